@@ -1,9 +1,10 @@
 import { assert, toLogIndex } from '../base/index.js'
 import type { LogIndex, MemberId } from '../base/index.js'
 import { encodeConfiguration } from '../../protocols/replication/index.js'
-import type { DiskRoom, EntryKind, ReplicationMessage } from '../../protocols/replication/index.js'
+import type { EntryKind, ReplicationMessage } from '../../protocols/replication/index.js'
 import { AppendSender } from './append-sender.js'
 import { hasSameVoters, isVoter } from './configurations.js'
+import { FollowersRoom } from './followers-room.js'
 import { Handover } from './handover.js'
 import { LeaderReads } from './leader-reads.js'
 import { leaseMsOf } from './leases.js'
@@ -39,6 +40,7 @@ export class Leadership {
   readonly #sender: AppendSender
   readonly #rounds: Rounds
   readonly #thriftyQuorum: ThriftyQuorum
+  readonly #room: FollowersRoom
   /** The first entry of this leader's term. Once it is committed, all earlier entries are known to be committed too. */
   readonly #termStartIndex: LogIndex
   #uncommittedBytes = 0
@@ -68,6 +70,7 @@ export class Leadership {
     this.#rounds = new Rounds(2 * options.electionTimeoutMsMax)
     this.#sender = new AppendSender(state, this.#rounds)
     this.#thriftyQuorum = new ThriftyQuorum(state)
+    this.#room = new FollowersRoom(state, this.#progress)
     this.handover = new Handover(state, this.#progress)
     this.#updateFollowers()
     for (let index = state.commitIndex + 1; index <= log.lastIndex; index++) this.#uncommittedBytes += entryBytes(log.entryAt(toLogIndex(index)))
@@ -128,30 +131,14 @@ export class Leadership {
 
   readonly #contactOf = (member: MemberId): number => this.#progress.get(member)?.contactMs ?? Infinity
   readonly #promiseOf = (member: MemberId): number => this.#progress.get(member)?.promisedUntilMs ?? Infinity
-  readonly #hasRoom = (member: MemberId): number => this.#roomOf(member) === 'ample' ? 1 : 0
-  readonly #takesEntries = (member: MemberId): number => this.#roomOf(member) === 'none' ? 0 : 1
   readonly #roundOf = (member: MemberId): number => this.#progress.get(member)?.echoedRound ?? this.#rounds.newest
   /** This replica's own log counts only as far as it is durable (thesis section 10.2.1). */
   readonly #matchOf = (member: MemberId): number => this.#progress.get(member)?.matchIndex ?? this.#state.durability.durableIndex
 
   /** Whether this leader and a quorum have room on their disks for more than deletions. */
   get hasRoom (): boolean {
-    if (this.#state.room !== 'ample') return false
-    if (!this.#isAnyDiskLow) return true
-    this.#readLiveness()
-    return this.#state.voters.quorumValue(this.#hasRoom) === 1
-  }
-
-  get #isAnyDiskLow (): boolean {
-    for (const { room } of this.#progress.values()) if (room !== 'ample') return true
-    return false
-  }
-
-  /** An unreachable follower counts as full, whatever it reported last. */
-  #roomOf (member: MemberId): DiskRoom {
-    const progress = this.#progress.get(member)
-    if (progress === undefined) return this.#state.room
-    return progress.isUnreachable(this.#state.nowMs) ? 'none' : progress.room
+    if (this.#room.isAnyShort) this.#readLiveness()
+    return this.#room.isAmple
   }
 
   /** Updates what is known of quiescent followers. They send no answers; instead, their nodes exchange heartbeats with this node (`NodeLiveness`). */
@@ -461,7 +448,7 @@ export class Leadership {
     let isNoticePending = false
     // Heartbeats also tell followers how fresh the commit index is.
     this.#sender.quorumContactMs = this.#mustSend && this.isReady ? this.quorumContactMs : undefined
-    this.#sender.skipsFull = this.#isAnyDiskLow && this.#state.voters.quorumValue(this.#takesEntries) === 1
+    this.#sender.skipsFull = this.#room.canSkipFull
     this.#deferredEntriesMs = Infinity
     for (const progress of this.#progress.values()) {
       const isOptional = mustAsk && this.#thriftyQuorum.isOptional(progress)

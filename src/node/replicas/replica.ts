@@ -1,7 +1,7 @@
 import { assert, DecodeError, toLogIndex, toTerm } from '../../base/index.js'
 import type { BatchNumber, LogIndex, MemberId, PartitionId, Term } from '../../base/index.js'
 import { DamagedReplica, ReplicationGroup } from '../../replication/index.js'
-import type { ConfigurationChange, Fitness, GroupBoot, GroupEffects, GroupOptions, WakeUp } from '../../replication/index.js'
+import type { ConfigurationChange, Fitness, GroupBoot, GroupEffects, GroupOptions, GroupView, WakeUp } from '../../replication/index.js'
 import type { EntryKind, HardState, LogEntry, ReplicationMessage } from '../../../protocols/replication/index.js'
 import type { SnapshotHeader } from '../../../protocols/snapshot/index.js'
 import { DiskError } from '../../ports/index.js'
@@ -82,7 +82,7 @@ export class Replica {
   }
 
   /** The group's state, for reading. Inputs go through the replica. */
-  get group (): Pick<ReplicationGroup, 'role' | 'term' | 'leader' | 'isHandingOver' | 'commitIndex' | 'appliedIndex' | 'isLeaderReady' | 'isInstalling' | 'lastLeaderContactMs' | 'asOfMs' | 'followers' | 'configuration' | 'isConfigurationCommitted' | 'configurationAt' | 'lastIndex' | 'durableIndex' | 'termAt' | 'isMember' | 'isVoter' | 'mayVote' | 'isAnyLogLost' | 'isContradicted' | 'readCount' | 'hasRoom' | 'fullMembers' | 'agreesWith'> {
+  get group (): GroupView {
     return this.#group
   }
 

@@ -1,0 +1,41 @@
+import type { MemberId } from '../base/index.js'
+import type { DiskRoom } from '../../protocols/replication/index.js'
+import type { Progress } from './progress.js'
+import type { ReplicaState } from './replica-state.js'
+
+/** Tells a leader whether a quorum has room for more entries, according to the followers' newest answers (DESIGN.md, "Full disks"). */
+export class FollowersRoom {
+  readonly #state: ReplicaState
+  readonly #progress: ReadonlyMap<MemberId, Progress>
+
+  constructor (state: ReplicaState, progress: ReadonlyMap<MemberId, Progress>) {
+    this.#state = state
+    this.#progress = progress
+  }
+
+  /** Whether any follower is short of room. */
+  get isAnyShort (): boolean {
+    for (const { room } of this.#progress.values()) if (room !== 'ample') return true
+    return false
+  }
+
+  /** Whether the leader and a quorum have room on their disks for more than deletions. */
+  get isAmple (): boolean {
+    return this.#state.room === 'ample' && (!this.isAnyShort || this.#state.voters.quorumValue(this.#hasRoom) === 1)
+  }
+
+  /** Whether followers without any room can be sent no entries, because the other voters form a quorum. */
+  get canSkipFull (): boolean {
+    return this.isAnyShort && this.#state.voters.quorumValue(this.#takesEntries) === 1
+  }
+
+  readonly #hasRoom = (member: MemberId): number => this.#roomOf(member) === 'ample' ? 1 : 0
+  readonly #takesEntries = (member: MemberId): number => this.#roomOf(member) === 'none' ? 0 : 1
+
+  /** An unreachable follower counts as full, whatever it reported last. */
+  #roomOf (member: MemberId): DiskRoom {
+    const progress = this.#progress.get(member)
+    if (progress === undefined) return this.#state.room
+    return progress.isUnreachable(this.#state.nowMs) ? 'none' : progress.room
+  }
+}

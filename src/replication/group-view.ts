@@ -1,0 +1,194 @@
+import type { LogIndex, MemberId, Term } from '../base/index.js'
+import type { LoggedConfiguration } from '../../protocols/replication/index.js'
+import { isMember } from './configurations.js'
+import { followerView, type FollowerView } from './progress.js'
+import type { ReplicaState } from './replica-state.js'
+import type { Roles } from './roles.js'
+import type { SnapshotPosition } from './snapshot-offer.js'
+
+/** The read-only part of `ReplicationGroup`: what one replica knows of itself and of its Raft group. Times are in ms of one monotonic clock. */
+export class GroupView {
+  readonly #state: ReplicaState
+  readonly #roles: Roles
+
+  constructor (state: ReplicaState, roles: Roles) {
+    this.#state = state
+    this.#roles = roles
+  }
+
+  get role (): 'leader' | 'follower' | 'candidate' | 'pre-candidate' {
+    return this.#roles.current.role
+  }
+
+  get term (): Term {
+    return this.#state.term
+  }
+
+  /** The member this replica voted for in the current term; 0: none yet. */
+  get vote (): MemberId | 0 {
+    return this.#state.vote
+  }
+
+  /** The leader of the current term, as far as this replica knows; 0: none. */
+  get leader (): MemberId | 0 {
+    return this.#roles.current.leader
+  }
+
+  /** The configuration in force, which is the newest in the log. After a change this is another object, so callers can compare by identity. */
+  get configuration (): LoggedConfiguration {
+    return this.#state.configurations.current
+  }
+
+  get isConfigurationCommitted (): boolean {
+    return this.#state.configurations.current.index <= this.#state.commitIndex
+  }
+
+  /** The configuration at a position that is not before the start of the log, for a snapshot of the state at that position. */
+  configurationAt (index: LogIndex): LoggedConfiguration {
+    return this.#state.configurations.at(index)
+  }
+
+  /** The committed log position at which the group has removed this replica; undefined: no removal is known. */
+  get retiredIndex (): LogIndex | undefined {
+    return this.#state.retiredIndex
+  }
+
+  /** Whether this replica may vote and campaign: its log reaches the vote floor (`GroupBoot.voteFloor`). */
+  get mayVote (): boolean {
+    return this.#state.mayVote
+  }
+
+  /** Whether this replica is a voter in the configuration in force. */
+  get isVoter (): boolean {
+    return this.#state.isVoter
+  }
+
+  /** Whether this replica is in the configuration in force. */
+  get isMember (): boolean {
+    return isMember(this.#state.configurations.current, this.#state.self)
+  }
+
+  get commitIndex (): LogIndex {
+    return this.#state.commitIndex
+  }
+
+  /** The last position handed out in `committed` or brought by a snapshot. */
+  get appliedIndex (): LogIndex {
+    return this.#state.appliedIndex
+  }
+
+  /** Entries up to this index are durable on this replica's disk. */
+  get durableIndex (): LogIndex {
+    return this.#state.durability.durableIndex
+  }
+
+  get firstIndex (): LogIndex {
+    return this.#state.log.firstIndex
+  }
+
+  get lastIndex (): LogIndex {
+    return this.#state.log.lastIndex
+  }
+
+  /** Bytes of the log kept in memory. */
+  get logBytes (): number {
+    return this.#state.log.bytes
+  }
+
+  /** The term of the entry at a position; undefined if the log does not know it. */
+  termAt (index: LogIndex): Term | undefined {
+    return this.#state.log.termAt(index)
+  }
+
+  /** Whether this replica has no state until a snapshot is installed. */
+  get isInstalling (): boolean {
+    return this.#state.installing
+  }
+
+  /** Number of reads that wait for a read index, or for that index to be applied. A leader's own reads that wait for a quorum are not counted. */
+  get readCount (): number {
+    return this.#roles.forwarded.count + this.#state.reads.count
+  }
+
+  /** Whether this replica leads and has committed an entry of its term. From then on, it knows the group's commit index. */
+  get isLeaderReady (): boolean {
+    const role = this.#roles.current
+    return role.role === 'leader' && role.isReady
+  }
+
+  /** The latest time for which the applied state is known to contain everything that the group had committed by then; -Infinity: not known. */
+  get asOfMs (): number {
+    const role = this.#roles.current
+    const { freshness, appliedIndex } = this.#state
+    if (role.role === 'leader' && role.includesEarlierTerms(appliedIndex)) return role.quorumContactMs
+    return role.role === 'follower' ? role.asOfMs : freshness.asOfMs(appliedIndex)
+  }
+
+  /** The time at which this replica last heard from a leader or, as the leader, from a quorum; -Infinity: never. */
+  get lastLeaderContactMs (): number {
+    const role = this.#roles.current
+    return role.role === 'follower' ? role.contactMs : this.#state.leaderContactMs
+  }
+
+  /** Followers need the log after this position; `lastIndex`: no follower needs any of it. Followers with full disks do not count. */
+  get neededIndex (): LogIndex {
+    const { log: { lastIndex, startIndex }, nowMs } = this.#state
+    const role = this.#roles.current
+    let needed = lastIndex
+    if (role.role !== 'leader') return needed
+    for (const follower of role.followers) {
+      const from = follower.neededFrom(startIndex, nowMs)
+      if (from !== undefined && from < needed) needed = from
+    }
+    return needed
+  }
+
+  /** Members whose disks are nearly full, this replica included, as far as this leader knows; empty if it does not lead. */
+  get fullMembers (): readonly MemberId[] {
+    const role = this.#roles.current
+    if (role.role !== 'leader') return []
+    const full = [...role.followers].filter(({ room }) => room !== 'ample').map(({ member }) => member)
+    return this.#state.room === 'ample' ? full : [this.#state.self, ...full]
+  }
+
+  /** Whether a leader's log contradicted entries that are committed here. In this case, one of the two logs will be lost. */
+  get isContradicted (): boolean {
+    return this.#state.isContradicted
+  }
+
+  /** Whether this leader knows of a member that has lost its log or its votes. */
+  get isAnyLogLost (): boolean {
+    const role = this.#roles.current
+    return role.role === 'leader' && role.isAnyLogLost
+  }
+
+  /** What this leader knows of its followers; empty if it does not lead. */
+  get followers (): readonly FollowerView[] {
+    const role = this.#roles.current
+    if (role.role !== 'leader') return []
+    const { learners } = this.#state
+    return [...role.followers].map((progress) => followerView(progress, learners.includes(progress.member), role.isCaughtUp(progress)))
+  }
+
+  /** Whether this replica leads and is handing leadership over. It then accepts no proposals. */
+  get isHandingOver (): boolean {
+    return this.#roles.current.role === 'leader' && this.#roles.current.handover.isUnderWay
+  }
+
+  /** Whether this replica leads and new values may be written, because it and a quorum have room on their disks. Deletions are always possible. */
+  get hasRoom (): boolean {
+    const role = this.#roles.current
+    return role.role === 'leader' && role.hasRoom
+  }
+
+  /** Whether this leader is sending a snapshot to a follower, which will need the log entries after the snapshot. */
+  get isSendingSnapshot (): boolean {
+    const role = this.#roles.current
+    return role.role === 'leader' && role.isSendingSnapshot
+  }
+
+  /** Whether a snapshot still agrees with what is committed here. Only a faulty leader commits entries that contradict its snapshot. */
+  agreesWith ({ lastIndex, lastTerm }: SnapshotPosition): boolean {
+    return lastIndex > this.#state.commitIndex || this.#state.log.has(lastIndex, lastTerm)
+  }
+}
