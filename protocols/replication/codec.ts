@@ -85,12 +85,13 @@ function readAppend (reader: Reader): Append {
 const ROOMS: readonly DiskRoom[] = ['ample', 'short', 'none']
 
 function readAppendReply (reader: Reader): ReplicationMessage {
-  const [partition, term, accepted, index, hintTerm, round, snapshotWanted, quiesceSession, promiseMs, unfit, roomNumber] = readUints('append reply', reader, 11, 7)
+  const [partition, term, accepted, index, hintTerm, round, snapshotWanted, quiesceSession, promiseMs, unfit, roomNumber, logFull] = readUints('append reply', reader, 12, 7)
   const room = ROOMS[roomNumber]
   if (room === undefined) throw new DecodeError(`an append reply with an unknown disk room: ${roomNumber}`)
   return {
     kind: 'append-reply', partition: partitionFrom(partition), term: termFrom(term), accepted: accepted !== 0,
-    index: indexFrom(index), hintTerm: termFrom(hintTerm), round, snapshotWanted: snapshotWanted !== 0, quiesceSession, promiseMs, unfit: unfit !== 0, room
+    index: indexFrom(index), hintTerm: termFrom(hintTerm), round, snapshotWanted: snapshotWanted !== 0, quiesceSession, promiseMs, unfit: unfit !== 0, room,
+    logFull: logFull !== 0
   }
 }
 
@@ -192,6 +193,7 @@ function write (writer: Writer, message: Message): void {
       if (message.promiseMs !== 0) writer.uint(9, message.promiseMs)
       if (message.unfit) writer.bool(10, true)
       if (message.room !== 'ample') writer.uint(11, ROOMS.indexOf(message.room))
+      if (message.logFull) writer.bool(12, true)
       return
     case 'vote-request':
       writer.bool(3, message.preVote).bool(4, message.transfer).uint(5, message.lastIndex).uint(6, message.lastTerm)

@@ -91,6 +91,8 @@ export type ReplicationMessage =
     readonly unfit: boolean
     /** Room on the sender's disk. */
     readonly room: DiskRoom
+    /** The sender has no state, so it cannot compact its log, and the log has reached its size limit. */
+    readonly logFull: boolean
   }
   | {
     readonly kind: 'vote-request'

@@ -28,7 +28,7 @@ export class AppendSender {
    * due, or because the group's commit index is not known yet.
    */
   quorumContactMs: number | undefined
-  /** Whether enough voters for a quorum have room on their disks. If so, followers without room are sent no entries until they have room again. */
+  /** Whether enough voters for a quorum have room for entries. If so, followers without room are sent no entries until they have room again. */
   skipsFull = false
   /**
    * Set by each call of `send`: the time at which it has to be called again for the same follower, because entries have to wait; Infinity: no entries
@@ -84,8 +84,8 @@ export class AppendSender {
     return false
   }
 
-  #isSkipped ({ room }: Progress): boolean {
-    return room === 'none' && this.skipsFull
+  #isSkipped ({ isFull }: Progress): boolean {
+    return isFull && this.skipsFull
   }
 
   #batch (progress: Progress): readonly LogEntry[] {

@@ -13,9 +13,9 @@ export class FollowersRoom {
     this.#progress = progress
   }
 
-  /** Whether any follower is short of room. */
+  /** Whether any follower is short of room, on its disk or in its log. */
   get isAnyShort (): boolean {
-    for (const { room } of this.#progress.values()) if (room !== 'ample') return true
+    for (const { room, isLogFull } of this.#progress.values()) if (room !== 'ample' || isLogFull) return true
     return false
   }
 
@@ -29,8 +29,14 @@ export class FollowersRoom {
     return this.isAnyShort && this.#state.voters.quorumValue(this.#takesEntries) === 1
   }
 
+  /** Whether a follower's log is full, and the other voters form no quorum without that follower. */
+  get needsFullLog (): boolean {
+    for (const { isLogFull } of this.#progress.values()) if (isLogFull) return !this.canSkipFull
+    return false
+  }
+
   readonly #hasRoom = (member: MemberId): number => this.#roomOf(member) === 'ample' ? 1 : 0
-  readonly #takesEntries = (member: MemberId): number => this.#roomOf(member) === 'none' ? 0 : 1
+  readonly #takesEntries = (member: MemberId): number => this.#roomOf(member) === 'none' || this.#progress.get(member)?.isLogFull === true ? 0 : 1
 
   /** An unreachable follower counts as full, whatever it reported last. */
   #roomOf (member: MemberId): DiskRoom {

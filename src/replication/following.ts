@@ -247,12 +247,13 @@ export class Following {
   }
 
   #answer (isDurable: boolean, accepted: boolean, index: LogIndex, hintTerm: Term): void {
-    const { effects, partition, term, installing, isContradicted, promiseMs, nowMs, isUnfit, room, freshness } = this.#state
+    const { effects, partition, term, installing, isContradicted, promiseMs, nowMs, isUnfit, room, isLogFull, freshness } = this.#state
     if (this.#leader === 0) return
     freshness.answered(term, this.#round, nowMs)
     const quiesceSession = isDurable && accepted ? this.#quiesce(index) : 0
     const message = {
-      kind: 'append-reply', partition, term, accepted, index, hintTerm, round: this.#round, snapshotWanted: installing || isContradicted, quiesceSession, promiseMs, unfit: isUnfit, room
+      kind: 'append-reply', partition, term, accepted, index, hintTerm, round: this.#round, snapshotWanted: installing || isContradicted, quiesceSession, promiseMs, unfit: isUnfit, room,
+      logFull: installing && isLogFull
     } as const
     if (isDurable) effects.sendNow(this.#leader, message)
     else effects.sendAfter(this.#leader, message)

@@ -181,6 +181,12 @@ export class GroupView {
     return role.role === 'leader' && role.hasRoom
   }
 
+  /** Whether this replica leads, and every quorum includes a follower whose log is full. Clients' writes must then be refused. */
+  get needsFullLog (): boolean {
+    const role = this.#roles.current
+    return role.role === 'leader' && role.needsFullLog
+  }
+
   /** Whether this leader is sending a snapshot to a follower, which will need the log entries after the snapshot. */
   get isSendingSnapshot (): boolean {
     const role = this.#roles.current

@@ -226,6 +226,11 @@ export class ReplicationGroup extends GroupView {
     role.roomChanged()
   }
 
+  /** Sets whether the log has reached its size limit. To be called while this replica has no state, and so cannot compact its log. */
+  setLogFull (isFull: boolean): void {
+    this.#state.isLogFull = isFull
+  }
+
   /** Drops log entries up to `toIndex`, which must be applied. Nothing happens while a snapshot is being installed. */
   compact (toIndex: LogIndex): void {
     this.#hasEffects = true

@@ -141,6 +141,11 @@ export class Leadership {
     return this.#room.isAmple
   }
 
+  /** As `FollowersRoom.needsFullLog`. */
+  get needsFullLog (): boolean {
+    return this.#room.needsFullLog
+  }
+
   /** Updates what is known of quiescent followers. They send no answers; instead, their nodes exchange heartbeats with this node (`NodeLiveness`). */
   #readLiveness (): void {
     const { liveness, partition } = this.#state
@@ -289,6 +294,7 @@ export class Leadership {
     progress.isUnfit = reply.unfit || reply.room !== 'ample'
     if (reply.room === 'ample' && progress.room !== 'ample') progress.snapshots.retry()
     progress.room = reply.room
+    progress.isLogFull = reply.logFull
     if (reply.round > progress.echoedRound) {
       progress.echoedRound = reply.round
       progress.echoedMs = nowMs

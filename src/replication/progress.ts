@@ -69,9 +69,11 @@ export class Progress {
   isUnfit = false
   /** The room on the follower's disk, as last reported. */
   room: DiskRoom = 'ample'
+  /** Whether the follower reports that its log has reached its size limit, because it has no state and so cannot compact the log. */
+  isLogFull = false
   /** Whether the follower's log or votes are damaged, as it has reported or its answers have shown. */
   hasLostLog = false
-  /** Whether the follower lacks entries but is sent none, since its disk is full. */
+  /** Whether the follower lacks entries but is sent none, since its disk or its log is full. */
   isSkipped = false
   /** Whether the follower reports that it has no state. */
   wantsSnapshot = false
@@ -104,6 +106,11 @@ export class Progress {
 
   get nextIndex (): LogIndex {
     return this.#nextIndex
+  }
+
+  /** Whether the follower has no room for more entries, on its disk or in its log. */
+  get isFull (): boolean {
+    return this.room === 'none' || this.isLogFull
   }
 
   /**

@@ -52,6 +52,8 @@ export class ReplicaState {
   promisedUntilMs: number
   /** Whether this replica has no applied state, and installs a snapshot or waits for one. */
   installing: boolean
+  /** Whether the log has reached its size limit. Only valid while `installing`, when the log cannot be compacted. */
+  isLogFull = false
   /** Room on this replica's disk. */
   room: DiskRoom = 'ample'
   /** Whether a leader's log contradicts what is committed here. Reset when this replica becomes the leader. */

@@ -280,7 +280,7 @@ export class Roles {
     const { effects, partition, term, log, installing, isUnfit, room } = this.#state
     effects.sendAfter(from, {
       kind: 'append-reply', partition, term, accepted: false, index: toLogIndex(log.lastIndex), hintTerm: log.lastTerm, round: 0, snapshotWanted: installing,
-      quiesceSession: 0, promiseMs: 0, unfit: isUnfit, room
+      quiesceSession: 0, promiseMs: 0, unfit: isUnfit, room, logFull: false
     })
   }
 }

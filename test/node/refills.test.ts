@@ -9,6 +9,31 @@ import { expect, suite } from '../harness.js'
 const NAMES = ['a', 'b', 'c']
 const VALUE = 'v'.repeat(1000)
 const LOG_BYTES = 20_000
+/** A log is full at eight times its share, and two partitions share `LOG_BYTES`. Some entries may be under way at that moment. */
+const BOUND_BYTES = 5 * LOG_BYTES
+
+const roleOfC = (world: World): string | undefined => world.node('c').driver?.partitions()[0]?.role
+const logBytes = (world: World): number => world.node('c').disk.entries(logRange(toPartitionId(0))).reduce((sum, { value }) => sum + value.length, 0)
+
+async function startCluster (): Promise<World> {
+  const world = new World({ seed: 'long log', tuning: { logRetainBytes: LOG_BYTES, logBytesMin: 1000, lazyFlushMs: 10 } })
+  for (const name of NAMES) world.add(name, namedOrigin(NAMES, { partitions: 1, groups: [NAMES] }))
+  for (const name of NAMES) world.start(name)
+  expect.ok(await world.until(() => NAMES.every((name) => world.node(name).driver?.readiness().ready === true), 20_000))
+  expect.is((await world.set('a', 'key', VALUE)).kind, 'set')
+  return world
+}
+
+/** Waits until node c has a state, and lets one read of it fail, so that c gives it up. */
+async function failRead (world: World): Promise<void> {
+  const { disk } = world.node('c')
+  expect.ok(await world.until(() => roleOfC(world) === 'slave', 60_000))
+  await world.run(3000)
+  disk.failReads(new DiskError('read_failed', 'a simulated read error'))
+  await world.get('c', 'key', { consistency: 'local', timeoutMs: 100 })
+  disk.failReads(undefined)
+  expect.is(roleOfC(world), 'installing')
+}
 
 suite('a replica whose state cannot be read', ({ test }) => {
   test('gets a new state at once the first time, and later after longer and longer delays', () => {
@@ -36,25 +61,54 @@ suite('a replica whose state cannot be read', ({ test }) => {
 
 suite('a replica that has to wait five minutes for a new state', ({ test }) => {
   test('gets it earlier if its log outgrows the space for logs, because it keeps all entries until then', async () => {
-    const world = new World({ seed: 'long log', tuning: { logRetainBytes: LOG_BYTES, logBytesMin: 1000, lazyFlushMs: 10 } })
-    for (const name of NAMES) world.add(name, namedOrigin(NAMES, { partitions: 1, groups: [NAMES] }))
-    for (const name of NAMES) world.start(name)
-    expect.ok(await world.until(() => NAMES.every((name) => world.node(name).driver?.readiness().ready === true), 20_000))
-    const roleOfC = (): string | undefined => world.node('c').driver?.partitions()[0]?.role
-    const { disk } = world.node('c')
-    expect.is((await world.set('a', 'key', VALUE)).kind, 'set')
-    for (let failure = 1; failure <= 4; failure++) {
-      expect.ok(await world.until(() => roleOfC() === 'slave', 60_000), `before failure ${failure}`)
-      await world.run(3000)
-      disk.failReads(new DiskError('read_failed', 'a simulated read error'))
-      await world.get('c', 'key', { consistency: 'local', timeoutMs: 100 })
-      disk.failReads(undefined)
-      expect.is(roleOfC(), 'installing', `after failure ${failure}`)
-    }
-    for (const endMs = world.nowMs + 120_000; world.nowMs < endMs && roleOfC() === 'installing'; await world.run(250)) {
+    const world = await startCluster()
+    for (let failure = 1; failure <= 4; failure++) await failRead(world)
+    for (const endMs = world.nowMs + 120_000; world.nowMs < endMs && roleOfC(world) === 'installing'; await world.run(250)) {
       expect.is((await world.set('a', 'key', VALUE)).kind, 'set')
     }
-    const logBytes = disk.entries(logRange(toPartitionId(0))).reduce((sum, { value }) => sum + value.length, 0)
-    expect.is(roleOfC(), 'slave', `its log has ${logBytes} bytes`)
+    expect.is(roleOfC(world), 'slave', `its log has ${logBytes(world)} bytes`)
+  })
+})
+
+suite('a replica without a state that no snapshot reaches', ({ test }) => {
+  /** Enough writes to fill the space for logs ten times. */
+  const WRITE_COUNT = 10 * LOG_BYTES / VALUE.length
+
+  /** Returns a function after whose call snapshots arrive again. */
+  function loseSnapshots (world: World): () => void {
+    const { network } = world
+    const open = network.openSnapshot.bind(network)
+    network.openSnapshot = (_sender, _frames, done) => { done('a simulated loss') }
+    return () => { network.openSnapshot = open }
+  }
+
+  test('gets no more entries once its log is full, while the others accept all writes', async () => {
+    const world = await startCluster()
+    const deliverSnapshots = loseSnapshots(world)
+    await failRead(world)
+    for (let count = 0; count < WRITE_COUNT; count++) {
+      expect.is((await world.set('a', 'key', VALUE)).kind, 'set')
+      await world.run(20) // so that c keeps up, and the master's log always has the entries that c needs
+    }
+    expect.ok(logBytes(world) < BOUND_BYTES, `its log has ${logBytes(world)} bytes`)
+    deliverSnapshots()
+    expect.ok(await world.until(() => roleOfC(world) === 'slave', 70_000))
+  })
+
+  test('has writes refused while its log is full and the quorum needs it, until a snapshot arrives', async () => {
+    const world = await startCluster()
+    const deliverSnapshots = loseSnapshots(world)
+    await failRead(world)
+    world.crash('b')
+    let answer = await world.set('a', 'key', VALUE)
+    expect.is(answer.kind, 'set', 'its log still counts towards the quorum')
+    for (let count = 0; count < WRITE_COUNT && answer.kind === 'set'; count++) answer = await world.set('a', 'key', VALUE)
+    expect.ok(logBytes(world) < BOUND_BYTES, `its log has ${logBytes(world)} bytes`)
+    expect.is(answer.kind === 'failed' && answer.detail.code, 'overloaded')
+    expect.is((await world.get('a', 'key')).kind, 'value')
+    deliverSnapshots()
+    expect.ok(await world.until(() => roleOfC(world) === 'slave', 70_000))
+    await world.run(1000)
+    expect.is((await world.set('a', 'key', VALUE)).kind, 'set')
   })
 })

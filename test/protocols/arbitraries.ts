@@ -108,7 +108,7 @@ export const replicationMessage: fc.Arbitrary<ReplicationMessage | NodeHeartbeat
   { weight: 3, arbitrary: append },
   fc.record({
     kind: fc.constant('append-reply' as const), partition, term, accepted: fc.boolean(), index, hintTerm: term, round: count,
-    snapshotWanted: fc.boolean(), quiesceSession: count, promiseMs: count, unfit: fc.boolean(),
+    snapshotWanted: fc.boolean(), quiesceSession: count, promiseMs: count, unfit: fc.boolean(), logFull: fc.boolean(),
     room: fc.constantFrom('ample' as const, 'short' as const, 'none' as const)
   }),
   fc.record({

@@ -241,6 +241,8 @@ export const goldenBytes: Readonly<Record<string, string>> = {
     '0a14121208bc05100b180120af022800300638005001',
   'replication append-reply from a full disk':
     '0a14121208bc05100b180120af022800300638005802',
+  'replication append-reply with a full log':
+    '0a14121208bc05100b180120af022800300638016001',
   'replication node-heartbeat':
     '0a214a1f0880d0acf30e10f0a20418ad0220ab022a0508bc05100b2a0608ffff031003'
 }

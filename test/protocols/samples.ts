@@ -62,7 +62,7 @@ export const replicationSamples: ReadonlyArray<ReplicationMessage | NodeHeartbea
   append,
   {
     kind: 'append-reply', partition, term, accepted: false, index: toLogIndex(303), hintTerm: toTerm(8), round: 6,
-    snapshotWanted: true, quiesceSession: 0, promiseMs: 0, unfit: false, room: 'ample'
+    snapshotWanted: true, quiesceSession: 0, promiseMs: 0, unfit: false, room: 'ample', logFull: false
   },
   {
     kind: 'vote-request', partition: SYSTEM_PARTITION, term, preVote: true, transfer: false, lastIndex: toLogIndex(303),
@@ -78,19 +78,23 @@ export const replicationSamples: ReadonlyArray<ReplicationMessage | NodeHeartbea
   { ...append, prevIndex: toLogIndex(303), prevTerm: toTerm(10), commitIndex: toLogIndex(303), entries: [], heardRound: 300, quorumAgeMs: 130 },
   {
     kind: 'append-reply', partition, term, accepted: true, index: toLogIndex(303), hintTerm: toTerm(0), round: 6,
-    snapshotWanted: false, quiesceSession: 70_000, promiseMs: 0, unfit: false, room: 'ample'
+    snapshotWanted: false, quiesceSession: 70_000, promiseMs: 0, unfit: false, room: 'ample', logFull: false
   },
   {
     kind: 'append-reply', partition, term, accepted: true, index: toLogIndex(303), hintTerm: toTerm(0), round: 6,
-    snapshotWanted: false, quiesceSession: 0, promiseMs: 300, unfit: false, room: 'ample'
+    snapshotWanted: false, quiesceSession: 0, promiseMs: 300, unfit: false, room: 'ample', logFull: false
   },
   {
     kind: 'append-reply', partition, term, accepted: true, index: toLogIndex(303), hintTerm: toTerm(0), round: 6,
-    snapshotWanted: false, quiesceSession: 0, promiseMs: 0, unfit: true, room: 'ample'
+    snapshotWanted: false, quiesceSession: 0, promiseMs: 0, unfit: true, room: 'ample', logFull: false
   },
   {
     kind: 'append-reply', partition, term, accepted: true, index: toLogIndex(303), hintTerm: toTerm(0), round: 6,
-    snapshotWanted: false, quiesceSession: 0, promiseMs: 0, unfit: false, room: 'none'
+    snapshotWanted: false, quiesceSession: 0, promiseMs: 0, unfit: false, room: 'none', logFull: false
+  },
+  {
+    kind: 'append-reply', partition, term, accepted: true, index: toLogIndex(303), hintTerm: toTerm(0), round: 6,
+    snapshotWanted: true, quiesceSession: 0, promiseMs: 0, unfit: false, room: 'ample', logFull: true
   },
   { kind: 'node-heartbeat', session: 4_000_000_000, peerSession: 70_000, round: 301, echo: 299, woken: [{ partition, term }, { partition: SYSTEM_PARTITION, term: toTerm(3) }] }
 ]

@@ -102,11 +102,11 @@ export function replicationPlain (messages: ReadonlyArray<ReplicationMessage | N
         return { append: { ...numbers, ...unlessZero({ quiesceSession: session, heardRound, quorumAgeMs }), ...repeated('entries', entriesPlain(entries, compact ? message.prevTerm : undefined)) } }
       }
       case 'append-reply': {
-        const { quiesceSession: session, promiseMs, unfit, room, kind: _, ...numbers } = message
+        const { quiesceSession: session, promiseMs, unfit, room, logFull, kind: _, ...numbers } = message
         return {
           appendReply: {
             ...numbers, ...optional('quiesceSession', session === 0 ? undefined : session), ...optional('promiseMs', promiseMs === 0 ? undefined : promiseMs), ...optional('unfit', unfit || undefined),
-            ...optional('room', room === 'ample' ? undefined : room === 'short' ? 1 : 2)
+            ...optional('room', room === 'ample' ? undefined : room === 'short' ? 1 : 2), ...optional('logFull', logFull || undefined)
           }
         }
       }

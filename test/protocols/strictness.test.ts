@@ -12,7 +12,7 @@ const MAY_BE_ABSENT = new Set([
   'MapPartition.merge', 'PartitionMerge.sealedAt', 'ClusterMap.partitionIdMax', 'ClusterMap.foundingPartitionCount', 'ClusterMap.plan',
   'ScalePlan.cancelledByOperator', 'MapCancelling.byOperator',
   'MapPartition.recovery', 'GroupRecovery.isEmpty', 'GroupRecovery.lastBucket', 'GroupCopy.hasState', 'GroupCopy.isMaster', 'GroupCopy.isBarred', 'GroupCopy.voters', 'GroupCopy.first', 'GroupCopy.last', 'GroupCopy.mapEpoch', 'MapScaling.placement', 'PlanStage.deadlineMs', 'MapRequest.changesOnly',
-  'Append.quiesceSession', 'Append.heardRound', 'Append.quorumAgeMs', 'AppendReply.quiesceSession', 'AppendReply.promiseMs', 'AppendReply.unfit', 'AppendReply.room'
+  'Append.quiesceSession', 'Append.heardRound', 'Append.quorumAgeMs', 'AppendReply.quiesceSession', 'AppendReply.promiseMs', 'AppendReply.unfit', 'AppendReply.room', 'AppendReply.logFull'
 ])
 
 /** One encoded field. The value of a sub-message is the list of its fields. */

@@ -64,11 +64,11 @@ export const append = ({ term, prev, log, commit, round, quiesceSession, heard, 
 })
 
 export const accepted = (term: number, index: number, round = 1, snapshotWanted = false, quiesceSession = 0): Of<'append-reply'> => ({
-  kind: 'append-reply', partition, term: toTerm(term), accepted: true, index: toLogIndex(index), hintTerm: toTerm(0), round, snapshotWanted, quiesceSession, promiseMs: 0, unfit: false, room: 'ample'
+  kind: 'append-reply', partition, term: toTerm(term), accepted: true, index: toLogIndex(index), hintTerm: toTerm(0), round, snapshotWanted, quiesceSession, promiseMs: 0, unfit: false, room: 'ample', logFull: false
 })
 
 export const refused = (term: number, index: number, hintTerm: number, round = 1): Of<'append-reply'> => ({
-  kind: 'append-reply', partition, term: toTerm(term), accepted: false, index: toLogIndex(index), hintTerm: toTerm(hintTerm), round, snapshotWanted: false, quiesceSession: 0, promiseMs: 0, unfit: false, room: 'ample'
+  kind: 'append-reply', partition, term: toTerm(term), accepted: false, index: toLogIndex(index), hintTerm: toTerm(hintTerm), round, snapshotWanted: false, quiesceSession: 0, promiseMs: 0, unfit: false, room: 'ample', logFull: false
 })
 
 export const voteRequest = (term: number, last: readonly [index: number, term: number], flags: { preVote?: boolean, transfer?: boolean } = {}): Of<'vote-request'> => ({

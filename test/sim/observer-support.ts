@@ -100,7 +100,7 @@ export const append = (term: number, prevIndex: number, prevTerm: number, commit
   kind: 'append', partition: P, term: toTerm(term), prevIndex: toLogIndex(prevIndex), prevTerm: toTerm(prevTerm), commitIndex: toLogIndex(commitIndex), round: 1, entries, quiesceSession: 0, heardRound: 0, quorumAgeMs: 0
 })
 export const accept = (term: number, index: number): Message<'append-reply'> => ({
-  kind: 'append-reply', partition: P, term: toTerm(term), accepted: true, index: toLogIndex(index), hintTerm: toTerm(0), round: 1, snapshotWanted: false, quiesceSession: 0, promiseMs: 0, unfit: false, room: 'ample'
+  kind: 'append-reply', partition: P, term: toTerm(term), accepted: true, index: toLogIndex(index), hintTerm: toTerm(0), round: 1, snapshotWanted: false, quiesceSession: 0, promiseMs: 0, unfit: false, room: 'ample', logFull: false
 })
 export const refuse = (term: number, index: number): Message<'append-reply'> => ({ ...accept(term, index), accepted: false })
 export const vote = (term: number, options: { readonly granted?: boolean, readonly preVote?: boolean } = {}): Message<'vote-reply'> => ({

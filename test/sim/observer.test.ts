@@ -276,7 +276,7 @@ function randomMessage (random: Prng): ReplicationMessage {
       }))
       return { kind: 'append', partition, term, prevIndex: toLogIndex(prevIndex), prevTerm: toTerm(random.below(5)), commitIndex: toLogIndex(number()), round: number(), entries, quiesceSession: number(), heardRound: number(), quorumAgeMs: number() }
     }
-    case 1: return { kind: 'append-reply', partition, term, accepted: flag(), index: toLogIndex(number()), hintTerm: toTerm(number()), round: number(), snapshotWanted: flag(), quiesceSession: number(), promiseMs: number(), unfit: flag(), room: 'ample' }
+    case 1: return { kind: 'append-reply', partition, term, accepted: flag(), index: toLogIndex(number()), hintTerm: toTerm(number()), round: number(), snapshotWanted: flag(), quiesceSession: number(), promiseMs: number(), unfit: flag(), room: 'ample', logFull: false }
     case 2: return { kind: 'vote-request', partition, term, preVote: flag(), transfer: flag(), lastIndex: toLogIndex(number()), lastTerm: toTerm(number()) }
     case 3: return { kind: 'vote-reply', partition, term, preVote: flag(), granted: flag() }
     case 4: return { kind: 'timeout-now', partition, term }

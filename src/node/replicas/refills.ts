@@ -5,6 +5,8 @@ import type { ReplicationGroup } from '../../replication/index.js'
  * later refill, in ms. So a single failed read is repaired at once, but a disk that keeps failing is not filled again and again.
  */
 const DELAYS_MS = [0, 5000, 30_000, 300_000]
+/** ms between two attempts to read a damaged state again while no other node sends an intact state. */
+export const REREAD_EVERY_MS = 1000
 /** After this many ms without a failure, the next refill counts as the first one again. */
 const FORGET_MS = 60 * 60_000
 

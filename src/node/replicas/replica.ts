@@ -10,13 +10,11 @@ import type { SnapshotProgress } from './log-pace.js'
 import { LogRetention } from './log-retention.js'
 import type { LogRecords } from '../persistence/log-records.js'
 import type { AppliedPosition, Machine } from '../state-machines/machine.js'
-import { canBeRefilled, Refills } from './refills.js'
+import { canBeRefilled, Refills, REREAD_EVERY_MS } from './refills.js'
 import type { ReplicaListener } from './replica-listener.js'
 import type { ReplicaParts } from './replica-parts.js'
 import { UnstoredState } from './unstored-state.js'
 
-/** ms between two attempts to read a damaged state again while no other node sends an intact state. */
-const REREAD_EVERY_MS = 1000
 /** ms between two log messages about the same kind of problem with one replica. */
 const WARN_EVERY_MS = 60_000
 
@@ -129,6 +127,7 @@ export class Replica {
 
   step (from: MemberId, message: ReplicationMessage, nowMs: number): void {
     this.#nowMs = nowMs
+    if (this.#group.isInstalling) this.#group.setLogFull(this.#retention.isFull)
     if (this.#failure === undefined) this.#touch().step(from, message, nowMs)
     const answer = this.#damaged?.step(from, message)
     if (answer !== undefined) this.#parts.owner.sendToMember(from, answer)

@@ -166,7 +166,7 @@ export class RequestQueue implements ReplicaListener {
     const { replica } = this
     const taken: WriteWork[] = []
     const origins = new Map<PeerId, { peer: PeerId, generation: Generation, floor: number, commands: Command[] }>()
-    const { hasRoom } = replica.group
+    const { hasRoom, needsFullLog } = replica.group
     let bytes = 0
     let used = 0
     for (const work of this.#writes) {
@@ -174,7 +174,7 @@ export class RequestQueue implements ReplicaListener {
       const known = origins.get(work.peer)
       if (known !== undefined && known.generation !== work.generation) break
       used++
-      if (this.#settledEarly(work, hasRoom)) continue
+      if (this.#settledEarly(work, hasRoom, needsFullLog)) continue
       bytes += work.operation.key.length + (work.operation.op === 'set' ? work.operation.value.length : 0)
       taken.push(work)
       const command = { sequence: work.sequence, write: work.operation }
@@ -206,10 +206,11 @@ export class RequestQueue implements ReplicaListener {
 
   /**
    * Handles a write that needs no log entry, or cannot have one. If the same command is already in the log, the write waits for its result. The write
-   * is settled at once if its result is still known, its key is in another partition, the disk is full, or the old value cannot be read.
+   * is settled at once if its result is still known, its key is in another partition, a disk or a slave's log is full, or the old value cannot
+   * be read.
    * @returns false if the write needs a log entry
    */
-  #settledEarly (work: WriteWork, hasRoom: boolean): boolean {
+  #settledEarly (work: WriteWork, hasRoom: boolean, needsFullLog: boolean): boolean {
     const result = this.machine.lookup(work.peer, work.generation, work.sequence)
     if (result !== undefined) {
       work.settle({ kind: 'result', result })
@@ -225,6 +226,10 @@ export class RequestQueue implements ReplicaListener {
     }
     if (work.operation.op === 'set' && !hasRoom) {
       work.settle(failed('disk_full', 'that of the master, or those of most replicas'))
+      return true
+    }
+    if (needsFullLog) {
+      work.settle(failed('overloaded', 'a slave that the quorum needs is waiting for a snapshot, and its log is full'))
       return true
     }
     return this.replica.voterCount === 1 && this.#failedUnread(work)
