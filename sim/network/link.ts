@@ -8,6 +8,8 @@ import { Frame } from './in-flight.js'
 import type { LinkEnd } from './in-flight.js'
 import type { LinkOptions } from './link-options.js'
 import { Recorder } from './recorder.js'
+import { StreamTurns } from './stream-turns.js'
+import type { Piece } from './stream-turns.js'
 
 /** The parts of the network that a link uses. */
 export interface LinkHost {
@@ -50,7 +52,7 @@ export class Link {
   #frameCount = 0
   #controlCount = 0
   /** Frames that wait until the limited bandwidth allows their transmission. */
-  readonly #waiting: ChannelQueue<Frame>
+  readonly #waiting: StreamTurns
   /**
    * Frames that were sent at the current time without a bandwidth limit. They are only counted here. The real transport queues frames until the
    * sender's turn (a pass of its main loop) has ended, and drops the frames above its limits. So the same limits apply here.
@@ -58,8 +60,8 @@ export class Link {
   readonly #turn: ChannelQueue<Frame>
   /** The time at which the frames in `#turn` were sent. */
   #turnUs = -1
-  /** The frame that is currently being transmitted with limited bandwidth. */
-  #transmitting: Frame | undefined
+  /** The piece of a frame that is currently being transmitted with limited bandwidth. */
+  #transmitting: Piece | undefined
   readonly #recorder: Recorder
 
   constructor (host: LinkHost, seed: string, from: string, to: string, options: LinkOptions) {
@@ -69,7 +71,7 @@ export class Link {
     this.#events = host.events
     this.#chance = new KeyedChance(`${seed}/link ${from} ${to}`)
     this.#options = checked(options)
-    this.#waiting = new ChannelQueue(host.limits, true)
+    this.#waiting = new StreamTurns(host.limits)
     this.#turn = new ChannelQueue(host.limits, true, (frame) => { frame.isDropped = true })
     this.#recorder = new Recorder(host.events, (sender, receiver, channel, payload) => { host.inject(this, sender, receiver, channel, payload) })
   }
@@ -128,16 +130,15 @@ export class Link {
   }
 
   #transmitNext (): void {
-    let frame = this.#waiting.shift()
-    while (frame !== undefined && !frame.end.isOpen) frame = this.#waiting.shift() // dropped with its connection
-    this.#transmitting = frame
-    if (frame === undefined) return
+    const piece = this.#waiting.nextPiece()
+    this.#transmitting = piece
+    if (piece === undefined) return
     const { bandwidth } = this.#options
-    this.#events.after(bandwidth === 0 ? 0 : Math.ceil(frame.sizeBytes * 1_000_000 / bandwidth), this.#transmitted)
+    this.#events.after(bandwidth === 0 ? 0 : Math.ceil(piece.sizeBytes * 1_000_000 / bandwidth), this.#transmitted)
   }
 
   readonly #transmitted = (): void => {
-    if (this.#transmitting !== undefined) this.#launch(this.#transmitting)
+    if (this.#transmitting?.completes !== undefined) this.#launch(this.#transmitting.completes)
     this.#transmitNext()
   }
 

@@ -147,6 +147,18 @@ suite('links of the virtual network', ({ test }) => {
     expect.ok((b.first('peer-disconnected')?.atUs ?? 0) <= (a.first('peer-disconnected')?.atUs ?? 0))
   })
 
+  test('with limited bandwidth, a frame waits for large frames of its own channel, but only for a piece of those of other channels', () => {
+    const { bench, a, b } = pair({})
+    bench.network.setLink(A, B, { bandwidth: 1_000_000 })
+    a.send('b', '1'.repeat(500_000), 'replication')
+    a.send('b', '2', 'replication')
+    a.send('b', '3', 'membership')
+    bench.run(200_000)
+    expect.equal(b.texts, ['3'])
+    bench.run(400_000)
+    expect.is(b.texts.map((text) => text[0]).join(''), '312')
+  })
+
   test('a full queue behaves as its channel requires: it drops the oldest frame, or refuses the newest, or refuses all', () => {
     const small = { frameBytesMax: 1000, queueBytesMax: 400, queueFramesMax: 100, waitingBytesMax: 500, waitingFramesMax: 4, keeps: () => false }
     const limits: ChannelLimits = {

@@ -1,0 +1,72 @@
+import type { ChannelLimits, ChannelName } from '../../src/ports/index.js'
+import { ChannelQueue } from './channel-queue.js'
+import type { Frame } from './in-flight.js'
+
+/** The real transport sends at most this many bytes of one stream before the next stream has its turn (`src/transport/write-scheduler.ts`). */
+const PIECE_BYTES = 64 * 1024
+
+/** Bytes of one frame that are transmitted together. */
+export interface Piece {
+  readonly sizeBytes: number
+  /** The frame, if this is its last piece. */
+  readonly completes: Frame | undefined
+}
+
+interface Stream {
+  readonly queue: ChannelQueue<Frame>
+  /** The frame of which some pieces were taken already, and the bytes that are left of it. */
+  begun: Frame | undefined
+  leftBytes: number
+  /** Bytes that the stream may still send in its turn. */
+  turnBytes: number
+}
+
+/**
+ * The frames that wait for a link with limited bandwidth. Each channel is a stream of its own, and all snapshots together are another one. The streams
+ * take turns of `PIECE_BYTES`. So a frame waits for the earlier frames of its channel, but not for all the large frames of other channels.
+ */
+export class StreamTurns {
+  readonly #limits: ChannelLimits
+  /** The streams that have something to send, in the order of their turns. */
+  readonly #streams = new Map<ChannelName | undefined, Stream>()
+
+  constructor (limits: ChannelLimits) {
+    this.#limits = limits
+  }
+
+  push (frame: Frame): void {
+    const stream = this.#streams.get(frame.channel) ?? { queue: new ChannelQueue<Frame>(this.#limits, true), begun: undefined, leftBytes: 0, turnBytes: PIECE_BYTES }
+    this.#streams.set(frame.channel, stream)
+    stream.queue.push(frame)
+  }
+
+  /** Removes and returns the next piece; undefined: no frame waits. Frames of closed connections are dropped. */
+  nextPiece (): Piece | undefined {
+    for (const [channel, stream] of this.#streams) {
+      while (stream.begun?.end.isOpen !== true && stream.queue.count > 0) {
+        stream.begun = stream.queue.shift()
+        stream.leftBytes = stream.begun?.sizeBytes ?? 0
+      }
+      const frame = stream.begun
+      if (frame?.end.isOpen !== true) {
+        this.#streams.delete(channel)
+        continue
+      }
+      const sizeBytes = Math.min(stream.turnBytes, stream.leftBytes)
+      stream.leftBytes -= sizeBytes
+      stream.turnBytes -= sizeBytes
+      if (stream.leftBytes === 0) stream.begun = undefined
+      this.#endTurnIfOver(channel, stream)
+      return { sizeBytes, completes: stream.leftBytes === 0 ? frame : undefined }
+    }
+    return undefined
+  }
+
+  #endTurnIfOver (channel: ChannelName | undefined, stream: Stream): void {
+    const isEmpty = stream.begun === undefined && stream.queue.count === 0
+    if (!isEmpty && stream.turnBytes > 0) return
+    this.#streams.delete(channel)
+    stream.turnBytes = PIECE_BYTES
+    if (!isEmpty) this.#streams.set(channel, stream)
+  }
+}
