@@ -35,6 +35,8 @@ const NODE_HEARTBEATS_PER_TIMEOUT = 2.5
  * next answer usually replaces its own heartbeat.
  */
 const LATE_BEAT = 0.9
+/** At most this many intervals pass between two heartbeats. The rest of the election timeout is for delays on the way. */
+const GAP_MAX = 1.5
 
 /** The state of the heartbeats that this node exchanges with one other node while the two share a quiescent group. */
 class Link {
@@ -185,7 +187,8 @@ export class NodeLiveness {
 
   #send (to: MemberId, link: Link, nowMs: number): void {
     link.sentMs = nowMs
-    link.dueMs = this.#nextBeatMs(nowMs + LATE_BEAT * this.#intervalMs) + (link.isAnswering ? this.#intervalMs / 2 : 0)
+    const beatMs = this.#nextBeatMs(nowMs + LATE_BEAT * this.#intervalMs) + (link.isAnswering ? this.#intervalMs / 2 : 0)
+    link.dueMs = Math.min(beatMs, nowMs + GAP_MAX * this.#intervalMs)
     this.#heartbeats.push({ to, heartbeat: heartbeatOf(link, nowMs) })
   }
 

@@ -43,6 +43,15 @@ suite('node heartbeats', ({ test }) => {
     expect.is(leader.contactMs(FOLLOWER, p), 200)
   })
 
+  test('are never more than one and a half intervals apart, whenever the last one was sent', () => {
+    for (let delayMs = 1; delayMs < 200; delayMs += 7) {
+      const { leader, follower } = agreed()
+      follower.step(LEADER, beat(leader, 200), 200 + delayMs)
+      expect.is(follower.takeEffects().heartbeats.length, 1, 'the follower answers')
+      expect.ok(follower.nextDeadlineMs <= 200 + delayMs + 300, `after an answer at ${200 + delayMs} ms, the next one is due at ${follower.nextDeadlineMs} ms`)
+    }
+  })
+
   test('list a woken group until the peer has echoed a heartbeat that listed it', () => {
     const { leader, follower } = agreed()
     leader.announceWake(FOLLOWER, p)
