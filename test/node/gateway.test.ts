@@ -15,6 +15,7 @@ const MASTER = toPeerId('12D3KooWmaster'.padEnd(52, 'z'))
 const masterId = toMemberId(3)
 
 /** One partition has all buckets. */
+const MIB = 1024 * 1024
 const MAP = { partitions: [{ id: toPartitionId(0), range: { first: 0, last: BUCKET_COUNT - 1 } }] } as unknown as ClusterMap
 
 /** A gateway of a node that forwards every request to one other node. */
@@ -110,6 +111,24 @@ suite('a gateway', ({ test }) => {
     const again = asked.requests[1] as KvRequestMessage
     asked.gateway.response(MASTER, { kind: 'result', id: again.id, result: { kind: 'set', revision: toRevision(7) } })
     expect.is(answers[0]?.kind, 'set')
+  })
+
+  test('holds a large value back while 2 MiB are under way to its master, and does not send those again after a second', () => {
+    const asked = new Asked(1)
+    const { gateway, requests } = asked
+    const answers: KvAnswer[] = []
+    for (const sizeBytes of [MIB, MIB, MIB, MIB, 1]) {
+      gateway.write({ op: 'set', key: Buffer.from('k'), value: new Uint8Array(sizeBytes) }, { timeoutMs: 5000 }, (answer) => { answers.push(answer) }, 0)
+    }
+    const sent = (): unknown => requests.map((each) => each.op === 'write' ? each.command.sequence : 0)
+    asked.route(0)
+    asked.route(4900)
+    expect.equal(sent(), [1, 2, 5])
+    gateway.response(OTHER, { kind: 'result', id: requests[0]?.id as number, result: { kind: 'set', revision: toRevision(7) } })
+    asked.route(4900)
+    expect.equal(sent(), [1, 2, 5, 3])
+    asked.route(5000)
+    expect.equal(answers.map((answer) => answer.kind === 'failed' ? answer.detail.code : answer.kind).sort(), ['no_quorum', 'set', 'write_unknown', 'write_unknown', 'write_unknown'])
   })
 
   test('asks a slave to forward a write if the gateway cannot reach the master that the slave names', () => {

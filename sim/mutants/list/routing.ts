@@ -46,7 +46,7 @@ export const routingMutants: readonly Mutant[] = [
     more: [
       { file: 'src/node/requests/client-request.ts', find: lines('id = 0', '  target: PeerId | undefined'), replace: lines('id = 0', '  firstId = 0', '  target: PeerId | undefined') },
       { file: 'src/node/requests/gateway.ts', find: '#messageFor ({ id, ', replace: '#messageFor ({ id, firstId, ' },
-      { file: 'src/node/requests/gateway.ts', find: 'request.id = this.nextId()', replace: lines('request.id = this.nextId()', '    if (request.firstId === 0) request.firstId = request.id') }
+      { file: 'src/node/requests/gateway.ts', find: 'this.#forwarded.add(request, this.nextId(), peer, nowMs)', replace: lines('this.#forwarded.add(request, this.nextId(), peer, nowMs)', '    if (request.firstId === 0) request.firstId = request.id') }
     ],
     scenario: 'retry-across-master-change',
     seedsMax: 300

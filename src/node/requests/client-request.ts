@@ -36,6 +36,8 @@ export class ClientRequest implements ReadWork, WriteWork {
   id = 0
   target: PeerId | undefined
   sentAtMs = 0
+  /** The time at which the forwarded request is routed again if it has no answer by then. */
+  resendAtMs = 0
   retryAtMs = 0
   attempts = 0
   redirects = 0

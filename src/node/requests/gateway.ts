@@ -11,16 +11,11 @@ import type { ReplicaSet } from '../replicas/replica-set.js'
 import { answers, ClientRequest, toAnswer } from './client-request.js'
 import type { RequestOwner } from './client-request.js'
 import { Deadlines } from './deadlines.js'
+import { ForwardedRequests } from './forwarded-requests.js'
 import { SequenceWindow } from './sequence-window.js'
 import { UnroutedRequests } from './unrouted-requests.js'
 import type { WorkResult } from '../replicas/pending-request.js'
 
-/** If a forwarded request gets no answer for this many ms, it is sent again: its frame may have been dropped on the way. */
-const RESEND_AFTER_MS = 1000
-/**
- * For a write, `RESEND_AFTER_MS` is extended by the size of its value divided by this number: sending a large write twice makes a busy link busier.
- */
-const RESEND_BYTES_PER_MS = 256
 /** After a refusal that named no better node, a request waits this many ms before it is routed again. */
 const RETRY_DELAY_MS = 20
 /**
@@ -83,8 +78,7 @@ export class Gateway implements RequestOwner {
   readonly #options: GatewayOptions
   readonly #deadlines = new Deadlines<ClientRequest>()
   readonly #writes = new SequenceWindow<ClientRequest>()
-  /** Requests that were sent to other nodes, by the id of the message. */
-  readonly #forwarded = new Map<number, ClientRequest>()
+  readonly #forwarded = new ForwardedRequests()
   /** For each partition without a replica here, the peer that last answered a request or was named as the master. */
   readonly #hints = new Map<PartitionId, PeerId>()
   /**
@@ -237,10 +231,7 @@ export class Gateway implements RequestOwner {
         }
         if (queue.replica.master === 0) return this.#detoured(request, nowMs)
         const elsewhere = queue.sendsReadsToMaster(nowMs) ? this.#parts.cluster.peerOf(queue.replica.master) : undefined
-        if (elsewhere !== undefined) {
-          this.#forward(request, elsewhere, nowMs)
-          return true
-        }
+        if (elsewhere !== undefined) return this.#forward(request, elsewhere, nowMs)
         request.stage = 'local'
         queue.read(request)
         return true
@@ -253,14 +244,12 @@ export class Gateway implements RequestOwner {
       const master = queue.replica.master
       const peer = master === 0 ? undefined : this.#parts.cluster.peerOf(master)
       if (peer === undefined || peer === this.self) return this.#detoured(request, nowMs)
-      this.#forward(request, peer, nowMs)
-      return true
+      return this.#forward(request, peer, nowMs)
     }
     const { via } = request
     const peer = via ?? this.#pick(request)
-    if (peer === undefined) return false
+    if (peer === undefined || !this.#forward(request, peer, nowMs, via !== undefined)) return false
     request.via = undefined
-    this.#forward(request, peer, nowMs, via !== undefined)
     return true
   }
 
@@ -275,8 +264,7 @@ export class Gateway implements RequestOwner {
     const peers = this.#parts.locations.peersOf(request.partition).filter((peer) => this.#parts.transport.isConnected(peer))
     const peer = known ?? peers[request.attempts % Math.max(1, peers.length)]
     if (peer === undefined) return false
-    this.#forward(request, peer, nowMs, true)
-    return true
+    return this.#forward(request, peer, nowMs, true)
   }
 
   /**
@@ -294,17 +282,22 @@ export class Gateway implements RequestOwner {
     return candidates[request.attempts % Math.max(1, candidates.length)]
   }
 
-  /** @param isDetour whether the peer should pass a write on to the master */
-  #forward (request: ClientRequest, peer: PeerId, nowMs: number, isDetour = false): void {
+  /**
+   * @param isDetour whether the peer should pass a write on to the master
+   * @returns false: the request has to wait, because too many bytes are under way to the peer
+   */
+  #forward (request: ClientRequest, peer: PeerId, nowMs: number, isDetour = false): boolean {
+    if (!this.#forwarded.admits(request, peer)) {
+      request.lastReason = 'other large values were still being sent to the master'
+      return false
+    }
     request.stage = 'forwarded'
-    request.target = peer
     request.isDetour = isDetour
-    request.id = this.nextId()
-    request.sentAtMs = nowMs
     request.attempts++
     request.wasSent = this.#parts.transport.isConnected(peer)
-    this.#forwarded.set(request.id, request)
+    this.#forwarded.add(request, this.nextId(), peer, nowMs)
     this.#parts.outbox.kv(peer, { kind: 'request', request: this.#messageFor(request, nowMs) })
+    return true
   }
 
   /** Each field is written out: V8 takes 4 µs to copy an object with `...` and add fields to the copy. */
@@ -316,14 +309,10 @@ export class Gateway implements RequestOwner {
   }
 
   #resend (nowMs: number): void {
-    for (const request of this.#forwarded.values()) {
-      if (request.sentAtMs > nowMs - RESEND_AFTER_MS) break // a Map keeps the order of sending
-      if (request.sentAtMs > nowMs - RESEND_AFTER_MS - request.bytes / RESEND_BYTES_PER_MS) continue
-      this.#abandon(request, 'no answer came in time')
-    }
+    this.#forwarded.forEachOverdue(nowMs, (request) => { this.#abandon(request, 'no answer came in time') })
     if (nowMs < this.#checkAtMs) return
     this.#checkAtMs = nowMs + CHECK_EVERY_MS
-    for (const request of [...this.#forwarded.values()]) {
+    for (const request of this.#forwarded.all()) {
       if (this.#waitsAtFormerMaster(request)) this.#abandon(request, 'the partition has another master now')
     }
   }
@@ -340,7 +329,7 @@ export class Gateway implements RequestOwner {
 
   /** Stops waiting for the answer to a forwarded request, and routes the request again. Whether the abandoned attempt took effect is unknown. */
   #abandon (request: ClientRequest, reason: string): void {
-    this.#forwarded.delete(request.id)
+    this.#forwarded.delete(request)
     if (!request.wasSent && request.target !== undefined) this.#missed(request.target)
     request.uncertain = true
     if (request.isDetour) this.#detours.delete(request.partition)
@@ -368,7 +357,7 @@ export class Gateway implements RequestOwner {
   response (from: PeerId, response: KvResponseMessage): void {
     const request = this.#forwarded.get(response.id)
     if (request === undefined || request.target !== from || !answers(response, request)) return // the request was answered in the meantime, or was never sent to this peer
-    this.#forwarded.delete(response.id)
+    this.#forwarded.delete(request)
     if (response.kind !== 'failed') remember(this.#hints, request.partition, from)
     if (request.isDetour && response.kind === 'failed') this.#detours.delete(request.partition)
     else if (request.isDetour) remember(this.#detours, request.partition, from)
@@ -442,7 +431,7 @@ export class Gateway implements RequestOwner {
   /** A connection was lost: requests that were sent over it are routed again. */
   disconnected (peer: PeerId): void {
     for (const peers of [this.#hints, this.#detours]) for (const [partition, each] of peers) if (each === peer) peers.delete(partition)
-    for (const request of [...this.#forwarded.values()]) {
+    for (const request of this.#forwarded.all()) {
       if (request.target === peer) this.#abandon(request, 'the connection to the replica was lost')
     }
   }
@@ -450,15 +439,15 @@ export class Gateway implements RequestOwner {
   /** A peer has connected, so the requests that waited for this connection have been sent. */
   connected (peer: PeerId): void {
     this.#unreached.delete(peer)
-    for (const request of this.#forwarded.values()) if (request.target === peer) request.wasSent = true
+    for (const request of this.#forwarded.all()) if (request.target === peer) request.wasSent = true
   }
 
   /** A dial failed, so the requests that waited for this connection were never sent. */
   unreachable (peer: PeerId): void {
     if (!this.#parts.transport.isConnected(peer)) this.#missed(peer)
-    for (const request of [...this.#forwarded.values()]) {
+    for (const request of this.#forwarded.all()) {
       if (request.target !== peer || request.wasSent) continue
-      this.#forwarded.delete(request.id)
+      this.#forwarded.delete(request)
       this.#again(request, 'the replica cannot be reached', this.#nowMs + RETRY_DELAY_MS)
     }
   }
@@ -482,7 +471,7 @@ export class Gateway implements RequestOwner {
   }
 
   #finish (request: ClientRequest, answer: KvAnswer): void {
-    if (request.stage === 'forwarded') this.#forwarded.delete(request.id)
+    if (request.stage === 'forwarded') this.#forwarded.delete(request)
     request.stage = 'done'
     this.#deadlines.remove(request)
     if (request.write !== undefined) this.#writes.close(request.sequence)

@@ -1,0 +1,71 @@
+import type { PeerId } from '../../base/index.js'
+import type { ClientRequest } from './client-request.js'
+
+/** If a forwarded request gets no answer for this many ms, it is sent again: its frame may have been dropped on the way. */
+const RESEND_AFTER_MS = 1000
+/**
+ * `RESEND_AFTER_MS` is extended by the time that the values under way to the same node take at this rate (512 kbit/s). On a slow link, a request that
+ * is sent again too early only makes the queue longer, until no answer comes in time any more.
+ */
+const RESEND_BYTES_PER_MS = 64
+/**
+ * Large values wait at this node while this many bytes of values are under way to their master. Up to 256 KiB are on the wire, and the rest waits in
+ * the transport's queue. A higher value gives more throughput if masters are slow to commit. With a lower one, small requests wait less behind large
+ * values, and more of the writes that time out are known to be unchanged.
+ */
+const BYTES_MAX = 2 * 1024 * 1024
+/** Values of up to this many bytes never wait for `BYTES_MAX`. */
+const SMALL_BYTES = 16 * 1024
+
+/** The requests that this node has sent to other nodes and that have no answer yet, by the id of the message. */
+export class ForwardedRequests {
+  /** In the order in which they were sent. */
+  readonly #requests = new Map<number, ClientRequest>()
+  /** The total size of the values in these requests, for each receiver that has any. */
+  readonly #bytes = new Map<PeerId, number>()
+
+  get size (): number {
+    return this.#requests.size
+  }
+
+  get (id: number): ClientRequest | undefined {
+    return this.#requests.get(id)
+  }
+
+  /** A copy of the list, so that requests may be removed while the caller goes through it. */
+  all (): ClientRequest[] {
+    return [...this.#requests.values()]
+  }
+
+  /** Whether a request may be sent to the peer now. If not, it has to wait until other large values were answered. */
+  admits ({ bytes }: ClientRequest, peer: PeerId): boolean {
+    return bytes <= SMALL_BYTES || (this.#bytes.get(peer) ?? 0) < BYTES_MAX
+  }
+
+  /** Adds a request that is sent to `peer` now, under the message id `id`. */
+  add (request: ClientRequest, id: number, peer: PeerId, nowMs: number): void {
+    const bytes = (this.#bytes.get(peer) ?? 0) + request.bytes
+    if (request.bytes > 0) this.#bytes.set(peer, bytes)
+    request.id = id
+    request.target = peer
+    request.sentAtMs = nowMs
+    request.resendAtMs = nowMs + RESEND_AFTER_MS + Math.floor(bytes / RESEND_BYTES_PER_MS)
+    this.#requests.set(id, request)
+  }
+
+  /** Removes a request, if it is among the forwarded ones. */
+  delete ({ id, target, bytes }: ClientRequest): void {
+    if (!this.#requests.delete(id) || target === undefined || bytes === 0) return
+    const leftBytes = (this.#bytes.get(target) ?? 0) - bytes
+    if (leftBytes > 0) this.#bytes.set(target, leftBytes)
+    else this.#bytes.delete(target)
+  }
+
+  /** Calls `resend` for each request whose answer is overdue. `resend` has to remove the request. */
+  forEachOverdue (nowMs: number, resend: (request: ClientRequest) => void): void {
+    for (const request of this.#requests.values()) {
+      if (request.sentAtMs > nowMs - RESEND_AFTER_MS) break
+      if (request.resendAtMs <= nowMs) resend(request)
+    }
+  }
+}
