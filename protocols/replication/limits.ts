@@ -2,6 +2,8 @@ import { PARTITION_COUNT_MAX } from '../types/index.js'
 
 /** The libp2p protocol id. Nodes with another major version do not speak this protocol. */
 export const REPLICATION_PROTOCOL = '/gokeydb/replication/1.0.0'
+/** A second stream with the same frames, for small messages that must not wait behind large entries. Nodes that do not speak it get them on the first. */
+export const URGENT_REPLICATION_PROTOCOL = '/gokeydb/replication-urgent/1.0.0'
 
 const MIB = 1024 * 1024
 

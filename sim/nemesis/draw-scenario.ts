@@ -185,7 +185,9 @@ function drawTuning (random: Prng): Scenario['tuning'] {
     ...drawn,
     commitDelayMsMax: { 0: 0, 1: 1, 200: 50 }[drawn.lazyFlushMs] ?? 4,
     thriftyDelayMs: { 1: 0, 2: 10 }[drawn.appendEntriesMax] ?? heartbeatMs / 2,
-    valueCacheBytes: { 1: 0, 2: 1500, 64: 1024 * 1024 }[drawn.inflightAppendsMax] ?? 0
+    valueCacheBytes: { 1: 0, 2: 1500, 64: 1024 * 1024 }[drawn.inflightAppendsMax] ?? 0,
+    // With so few bytes, even the simulator's small values back up a stream, and votes and heartbeats overtake them.
+    ...(drawn.lazyFlushMs === 1 ? { inflightBytesMax: 50 } : {})
   }
 }
 

@@ -23,7 +23,7 @@ export class Peer {
   readonly ends: End[] = []
   connectionCount = 0
   /** For each channel, which connection is the newest that has delivered a frame. Connections are numbered from 1 as they open; 0: none. */
-  readonly newest: Record<ChannelName, number> = { cluster: 0, membership: 0, replication: 0, kv: 0 }
+  readonly newest: Record<ChannelName, number> = { cluster: 0, membership: 0, replication: 0, urgent: 0, kv: 0 }
   /** Frames for the peer that wait for a dial. */
   waiting: ChannelQueue<WaitingFrame> | undefined
   /** Whether the node trusts the peer. Snapshots and frames of more than 64 KiB from untrusted peers are refused. */

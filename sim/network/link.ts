@@ -221,4 +221,4 @@ function checked (options: LinkOptions): LinkOptions {
  * requests and handshakes rely on the transport's streams. These streams never repeat or reorder anything, because libp2p's encryption (noise)
  * numbers every message.
  */
-const isRepeatable = (channel: ChannelName | undefined): boolean => channel === 'replication' || channel === 'membership'
+const isRepeatable = (channel: ChannelName | undefined): boolean => channel === 'replication' || channel === 'urgent' || channel === 'membership'

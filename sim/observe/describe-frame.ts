@@ -24,6 +24,7 @@ export function describeFrame (channel: ChannelName, payload: Uint8Array): strin
 
 function describeMessages (channel: ChannelName, payload: Uint8Array): string[] {
   switch (channel) {
+    case 'urgent':
     case 'replication': return decodeReplicationFrame(payload).map((message) => message.kind === 'node-heartbeat' ? describeNodeHeartbeat(message) : describeReplication(message))
     case 'kv': return decodeKvFrame(payload).map(describeKv)
     case 'membership': return decodeMembershipFrame(payload).map(describeMembership)

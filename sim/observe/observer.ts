@@ -187,7 +187,7 @@ export class Observer implements Watcher {
   }
 
   sent (atUs: number, node: string, to: string, channel: ChannelName, payload: Uint8Array): void {
-    if (channel !== 'replication') return
+    if (channel !== 'replication' && channel !== 'urgent') return
     this.#beginEvent(atUs, node).isReportDue = true
     this.#to = to
     try {

@@ -54,6 +54,7 @@ export const tuningFields: Fields<NodeTuning> = {
   thriftyDelayMs: required('thrifty-delay', milliseconds(0, HOUR_MS)),
   valueCacheBytes: required('value-cache', bytes),
   inflightAppendsMax: required('inflight-appends-max', count(1, COUNT_MAX)),
+  inflightBytesMax: required('inflight-bytes-max', count(1, 2 ** 30)),
   appendEntriesMax: required('append-entries-max', count(1, COUNT_MAX))
 }
 

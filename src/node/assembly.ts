@@ -102,9 +102,14 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
    * Implements `ReplicaSetOwner.sendToMember`. Just after its start, this node waits for other nodes to dial it. During that time, it sends nothing
    * to members that are not connected, because each message would start a dial.
    */
-  sendToMember (to: MemberId, message: ReplicationMessage | NodeHeartbeat): void {
+  sendToMember (to: MemberId, message: ReplicationMessage | NodeHeartbeat, isUrgent = false): void {
+    const { nowMs } = this.#given.turn
     const peer = this.cluster.peerOf(to)
-    if (peer !== undefined && (this.cluster.isAccepted(peer) || !this.peerManager.waitsForDials(this.#given.turn.nowMs))) this.outbox.replication(peer, message)
+    if (peer === undefined) return
+    const isAccepted = this.cluster.isAccepted(peer)
+    // Appends must stay in order, so only their group can mark them as urgent. All other messages may overtake them.
+    if (isAccepted && (isUrgent || (message.kind !== 'append' && this.replicas.windows.isBackedUp(to, nowMs)))) this.outbox.urgent(peer, message)
+    else if (isAccepted || !this.peerManager.waitsForDials(nowMs)) this.outbox.replication(peer, message)
   }
 
   snapshotWanted (partition: PartitionId, to: MemberId): void {

@@ -202,16 +202,14 @@ export class NodeDriver extends LocalApi implements Turn {
         return
       }
       switch (channel) {
-        case 'replication': {
+        case 'replication':
+        case 'urgent': {
           const member = this.parts.cluster.memberOf(peer)
           if (member === undefined) return
           for (const message of decodeReplicationFrame(payload)) {
-            if (message.kind === 'node-heartbeat') {
-              this.parts.replicas.heartbeat(member, message, nowMs)
-              continue
-            }
             if (message.kind === 'vote-request') this.parts.replicas.voteWanted(message.partition, nowMs)
-            this.parts.replicas.get(message.partition)?.step(member, message, nowMs)
+            if (message.kind === 'node-heartbeat') this.parts.replicas.heartbeat(member, message, nowMs)
+            else this.parts.replicas.get(message.partition)?.step(member, message, nowMs)
           }
           return
         }

@@ -9,7 +9,7 @@ const MIB = 1024 * KIB
 
 /** What happens to a frame that does not fit into its channel's queue. */
 export type Overflow =
-  /** The oldest unsent frames are dropped, because newer ones replace their contents (membership). Frames that `keeps` selects are dropped last. */
+  /** The oldest unsent frames are dropped, because newer ones replace their contents (membership, urgent), but those that `keeps` selects last. */
   | 'drop-oldest'
   /** The new frame is dropped. Requests that remain unanswered are repeated, or fail at their deadlines (cluster, kv). */
   | 'drop-newest'
@@ -88,6 +88,15 @@ export const channelLimits: ChannelLimits = {
     waitingBytesMax: MIB,
     waitingFramesMax: 256,
     overflow: 'restart',
+    keeps: keepsNone
+  },
+  urgent: {
+    frameBytesMax: REPLICATION_FRAME_SIZE_BYTES_MAX,
+    queueBytesMax: MIB,
+    queueFramesMax: BULK_FRAMES_MAX,
+    waitingBytesMax: 256 * KIB,
+    waitingFramesMax: 8,
+    overflow: 'drop-oldest',
     keeps: keepsNone
   },
   kv: {

@@ -1,7 +1,10 @@
 import type { Multiaddr, PeerId } from '../base/index.js'
 
-/** The long-lived streams between two peers, each with its own protocol id and frame limit. */
-export type ChannelName = 'cluster' | 'membership' | 'replication' | 'kv'
+/**
+ * The long-lived streams between two peers, each with its own protocol id and frame limit. `urgent` has the same messages as `replication`: votes,
+ * heartbeats and answers take it while large entries fill the `replication` stream.
+ */
+export type ChannelName = 'cluster' | 'membership' | 'replication' | 'urgent' | 'kv'
 
 /** What the transport reports to the node. */
 export type TransportInput =

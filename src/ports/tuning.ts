@@ -119,6 +119,11 @@ const FIXED_TUNING = {
    */
   inflightAppendsMax: 64,
   /**
+   * Bytes of entries that may be in flight to one node, over all partitions. A higher value gives more throughput; a lower one takes less memory for
+   * nodes with slow links or disks.
+   */
+  inflightBytesMax: 8 * 1024 * 1024,
+  /**
    * Maximum number of entries in one append. A higher value means fewer messages while a slave catches up; with a lower one, other messages wait less
    * behind an append.
    */

@@ -1,12 +1,16 @@
-import { assert, toLogIndex } from '../base/index.js'
+import { assert, toLogIndex, toTerm } from '../base/index.js'
 import type { LogIndex } from '../base/index.js'
-import type { LogEntry } from '../../protocols/replication/index.js'
+import type { LogEntry, ReplicationMessage } from '../../protocols/replication/index.js'
 import { entryBytes } from './log.js'
+import type { LogPosition } from './log.js'
 import type { Progress } from './progress.js'
 import type { ReplicaState } from './replica-state.js'
 import type { Rounds } from './rounds.js'
+import type { SendWindow } from './send-windows.js'
 
 const noEntries: readonly LogEntry[] = Object.freeze([])
+/** The position before the first entry. Every follower accepts an append that follows it. */
+const LOG_BEGINNING: LogPosition = { index: toLogIndex(0), term: toTerm(0) }
 
 /**
  * Maximum payload bytes of a probe, which is the first append to a follower whose log the leader does not know. The follower may refuse a probe, so
@@ -55,6 +59,7 @@ export class AppendSender {
     this.retryAtMs = Infinity
     if (progress.mode !== 'snapshot' && progress.nextIndex <= log.startIndex) progress.awaitSnapshot()
     progress.isSkipped = this.#isSkipped(progress) && progress.nextIndex <= log.lastIndex
+    if (mustSend && !isIgnored) this.#overtakeIfLate(progress, window)
     if (progress.mode === 'probe' && !progress.isProbeSent) {
       const entries = this.#batch(progress)
       const isLarge = bytesOf(entries) > PROBE_BYTES_MAX
@@ -79,9 +84,27 @@ export class AppendSender {
     }
     if (isSent) return false
     if (!mustSend) return progress.mode === 'replicate' && progress.commitSent < Math.min(commitIndex, progress.nextIndex - 1)
-    const prevIndex = progress.mode === 'snapshot' ? log.startIndex : toLogIndex(progress.nextIndex - 1)
-    this.#append(progress, prevIndex, noEntries)
+    this.#append(progress, this.#lastSent(progress), noEntries)
     return false
+  }
+
+  /** The position that an empty append follows, if it arrives after all earlier appends. */
+  #lastSent ({ mode, nextIndex }: Progress): LogIndex {
+    return mode === 'snapshot' ? this.#state.log.startIndex : toLogIndex(nextIndex - 1)
+  }
+
+  /**
+   * Sends an additional heartbeat on the urgent stream, if heartbeats are late because they wait behind large entries. It may arrive before this
+   * group's own entries, so it follows a position that the follower has for certain. Otherwise the follower would refuse it.
+   */
+  #overtakeIfLate (progress: Progress, window: SendWindow): void {
+    const { effects, log, nowMs } = this.#state
+    progress.askedMs = Math.min(progress.askedMs, nowMs)
+    if (progress.isLate(nowMs - progress.askedMs)) window.heartbeatOverdue(progress.askedMs, nowMs)
+    if (!window.isOvertaking(nowMs)) return
+    const prevIndex = progress.inflight.count > 0 ? progress.matchIndex : this.#lastSent(progress)
+    const prevTerm = log.termAt(prevIndex)
+    effects.sendUrgent(progress.member, this.#message(progress, prevTerm === undefined ? LOG_BEGINNING : { index: prevIndex, term: prevTerm }, noEntries))
   }
 
   #isSkipped ({ isFull }: Progress): boolean {
@@ -95,15 +118,20 @@ export class AppendSender {
   }
 
   #append (progress: Progress, prevIndex: LogIndex, entries: readonly LogEntry[]): void {
-    const { effects, partition, term, commitIndex, log, liveness, nowMs } = this.#state
+    const { effects, commitIndex, log } = this.#state
     const prevTerm = log.termAt(prevIndex)
     assert(prevTerm !== undefined, 'an append follows an entry that the leader knows')
+    effects.sendNow(progress.member, this.#message(progress, { index: prevIndex, term: prevTerm }, entries))
+    const commitSent = Math.min(commitIndex, prevIndex + entries.length)
+    if (commitSent > progress.commitSent) progress.commitSent = commitSent
+  }
+
+  #message (progress: Progress, { index: prevIndex, term: prevTerm }: LogPosition, entries: readonly LogEntry[]): ReplicationMessage {
+    const { partition, term, commitIndex, liveness, nowMs } = this.#state
     const quiesceSession = this.offersQuiescence && (progress.isQuiescent || !progress.isUnreachable(nowMs)) ? liveness.offerQuiescence(progress.member, partition, term, nowMs) : 0
     const heardRound = this.quorumContactMs === undefined ? 0 : progress.echoedRound
     const quorumAgeMs = heardRound === 0 ? 0 : Math.max(0, Math.ceil(progress.echoedMs - (this.quorumContactMs as number)))
-    effects.sendNow(progress.member, { kind: 'append', partition, term, prevIndex, prevTerm, commitIndex, round: this.#rounds.newest, entries, quiesceSession, heardRound, quorumAgeMs })
-    const commitSent = Math.min(commitIndex, prevIndex + entries.length)
-    if (commitSent > progress.commitSent) progress.commitSent = commitSent
+    return { kind: 'append', partition, term, prevIndex, prevTerm, commitIndex, round: this.#rounds.newest, entries, quiesceSession, heardRound, quorumAgeMs }
   }
 }
 

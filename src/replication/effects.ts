@@ -6,6 +6,8 @@ import type { LogPosition } from './log.js'
 export interface AddressedMessage {
   readonly to: MemberId
   readonly message: ReplicationMessage
+  /** Whether the message is a heartbeat that should overtake the entries that are under way to the receiver. */
+  readonly isUrgent?: true
 }
 
 /**
@@ -78,6 +80,11 @@ export class EffectCollector {
   /** Sends a message that remains valid after a crash of this node. */
   sendNow (to: MemberId, message: ReplicationMessage): void {
     this.now.push({ to, message })
+  }
+
+  /** As `sendNow`, for a heartbeat that should overtake the entries that are under way. */
+  sendUrgent (to: MemberId, message: ReplicationMessage): void {
+    this.now.push({ to, message, isUrgent: true })
   }
 
   /** Sends a message once all earlier decisions of this replica are durable. */

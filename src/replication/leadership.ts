@@ -298,6 +298,7 @@ export class Leadership {
     if (reply.round > progress.echoedRound) {
       progress.echoedRound = reply.round
       progress.echoedMs = nowMs
+      progress.askedMs = Infinity
       const beganMs = this.#rounds.beganMs(reply.round)
       progress.contactMs = Math.max(progress.contactMs, beganMs)
       // The promise counts from when the follower received the round. Counting from the start of the round, which was earlier, is safe.

@@ -53,6 +53,8 @@ export class Progress {
   echoedMs: number
   /** The time of the follower's newest answer or, before the first answer, the time at which this leader began to wait for it. */
   answeredMs: number
+  /** The time at which the first heartbeat after `echoedMs` was sent; Infinity: none was sent yet. */
+  askedMs = Infinity
   /** Whether the follower has ever answered this leader. */
   hasAnswered = false
   /** Average time in ms that the follower takes to answer a heartbeat. */
@@ -121,7 +123,12 @@ export class Progress {
   repliedAfter (ms: number): boolean {
     this.#roundTripMs = Math.min(ms, this.#roundTripMs * ROUND_TRIP_GROWTH)
     this.replyMs += (ms - this.replyMs) / REPLIES_AVERAGED
-    return ms - this.#roundTripMs < this.#silentAfterMs / 2
+    return !this.isLate(ms)
+  }
+
+  /** Whether an answer that takes `ms` is much later than a plain round trip. */
+  isLate (ms: number): boolean {
+    return ms - (this.#roundTripMs === Infinity ? 0 : this.#roundTripMs) >= this.#silentAfterMs / 2
   }
 
   /** Records what heartbeats of the follower's node show: it was alive at `heardMs`, and still followed this leader at `contactMs`. */

@@ -13,6 +13,10 @@ const RETRY_LATER_MS = 100
 const GIVEN_UP_MS = 300
 /** A group that this node no longer leads stops reporting. After this many ms without a report, its bytes no longer count as under way. */
 const OUTDATED_MS = 1000
+/** A stream counts as backed up for this many ms after it had `BYTES_MIN` under way, so that messages do not change streams all the time. */
+const BACKED_UP_MS = 5000
+/** After a late heartbeat, heartbeats overtake entries for this many ms. After that, it is tried again whether they arrive in time without that. */
+const OVERTAKING_MS = 1000
 /** ms without use after which a member's window is forgotten. */
 const UNUSED_MS = 60_000
 
@@ -21,6 +25,7 @@ const UNUSED_MS = 60_000
  * wait too long behind these bytes. When the limit is reached, the groups take turns.
  */
 export class SendWindow {
+  readonly #bytesMin: number
   readonly #bytesMax: number
   /** The bytes that may be under way now. `adapt` changes it. */
   #bytesAllowed: number
@@ -34,13 +39,16 @@ export class SendWindow {
   #raisedMs = -Infinity
   #loweredMs = -Infinity
   #checkedMs = -Infinity
+  #backedUpUntilMs = -Infinity
+  #overtakingUntilMs = -Infinity
   /** The time of the member's newest answer to a heartbeat of any group. */
   heardMs = -Infinity
   usedMs = -Infinity
 
   constructor (bytesMax: number) {
     this.#bytesMax = bytesMax
-    this.#bytesAllowed = Math.min(BYTES_MIN, bytesMax)
+    this.#bytesMin = Math.min(BYTES_MIN, bytesMax)
+    this.#bytesAllowed = this.#bytesMin
   }
 
   /** Reports how many bytes a group has under way. Groups repeat this with every heartbeat. */
@@ -51,6 +59,24 @@ export class SendWindow {
     if (bytes === 0) this.#groups.delete(partition)
     else this.#groups.set(partition, { bytes, atMs: nowMs })
     if (this.#bytes >= this.#bytesAllowed) this.#wasFull = true
+    if (this.#bytes >= this.#bytesMin) this.#backedUpUntilMs = nowMs + BACKED_UP_MS
+  }
+
+  /** Whether so many bytes are under way, or were a moment ago, that small messages may have to wait behind them. */
+  isBackedUp (nowMs: number): boolean {
+    return nowMs < this.#backedUpUntilMs
+  }
+
+  /** To be called when the answer to a heartbeat is overdue. If the entries under way can be the cause, the next heartbeats overtake them. */
+  heartbeatOverdue (sentMs: number, nowMs: number): void {
+    if (!this.isBackedUp(nowMs)) return
+    this.#lower(sentMs, nowMs)
+    this.#overtakingUntilMs = nowMs + OVERTAKING_MS
+  }
+
+  /** Whether each heartbeat is also sent on the urgent stream. */
+  isOvertaking (nowMs: number): boolean {
+    return nowMs < this.#overtakingUntilMs
   }
 
   /** Whether a group may send an append now. If not, it has to ask again after `retryAfterMs`. */
@@ -96,17 +122,20 @@ export class SendWindow {
    */
   adapt (isSoon: boolean, sentMs: number, nowMs: number): void {
     this.heardMs = nowMs
-    if (!isSoon) {
-      if (sentMs < this.#loweredMs) return
-      this.#loweredMs = nowMs
-      this.#bytesAllowed = Math.max(this.#bytesAllowed / 2, Math.min(BYTES_MIN, this.#bytesMax))
-    } else if (sentMs >= Math.max(this.#raisedMs, this.#loweredMs)) {
+    if (!isSoon) this.#lower(sentMs, nowMs)
+    else if (sentMs >= Math.max(this.#raisedMs, this.#loweredMs, this.#overtakingUntilMs)) { // a heartbeat that overtook the entries has not tested the limit
       if (this.#wasFull) {
         this.#raisedMs = nowMs
         this.#bytesAllowed = Math.min(2 * this.#bytesAllowed, this.#bytesMax)
       }
       this.#wasFull = false
     }
+  }
+
+  #lower (sentMs: number, nowMs: number): void {
+    if (sentMs < this.#loweredMs) return
+    this.#loweredMs = nowMs
+    this.#bytesAllowed = Math.max(this.#bytesAllowed / 2, this.#bytesMin)
   }
 }
 
@@ -123,5 +152,10 @@ export class SendWindows {
     }
     window.usedMs = nowMs
     return window
+  }
+
+  /** As `SendWindow.isBackedUp`, for the window to this member. */
+  isBackedUp (member: MemberId, nowMs: number): boolean {
+    return this.#windows.get(member)?.isBackedUp(nowMs) === true
   }
 }

@@ -35,6 +35,7 @@ export class OutboundChannel implements Writer {
   #stream: Stream | undefined
   #openedAtMs = 0
   #opening = false
+  #isUnsupported = false
   #reopenTimer: NodeJS.Timeout | undefined
   /** Runs while the stream accepts no data; when it fires, the stream is reset. */
   #drainTimer: NodeJS.Timeout | undefined
@@ -49,6 +50,11 @@ export class OutboundChannel implements Writer {
   /** Number of waiting frames. */
   get queued (): number {
     return this.#queue.count
+  }
+
+  /** Whether the connected process does not speak the protocol of this channel, which has a `fallback`. */
+  get isUnsupported (): boolean {
+    return this.#isUnsupported
   }
 
   /** Queues a frame, which must not be changed afterwards. If the queue is full, the channel's `overflow` rule decides which frames are dropped. */
@@ -92,6 +98,7 @@ export class OutboundChannel implements Writer {
 
   /** A connection is open: sends the waiting frames without a pause for earlier failures. */
   reconnected (): void {
+    this.#isUnsupported = false
     this.#backoff.reset()
     clearTimeout(this.#reopenTimer)
     this.#reopenTimer = undefined
@@ -113,6 +120,8 @@ export class OutboundChannel implements Writer {
     } catch (error) {
       this.#host.log.debug('a stream could not be opened', { protocol: this.#rules.protocol, reason: messageOf(error) })
       this.#backoff.failed(performance.now())
+      this.#isUnsupported = this.#rules.fallback !== undefined && toError(error).name === 'UnsupportedProtocolError'
+      if (this.#isUnsupported) this.#dropQueue()
     } finally {
       this.#opening = false
     }

@@ -108,7 +108,9 @@ export class PeerLink implements ChannelHost {
       outbound = new OutboundChannel(this, channelTable[channel])
       this.#channels.set(channel, outbound)
     }
-    outbound.send(frame)
+    const { fallback } = channelTable[channel]
+    if (fallback !== undefined && outbound.isUnsupported) this.send(fallback, frame)
+    else outbound.send(frame)
     if (!this.connected) this.#scheduleDial()
   }
 

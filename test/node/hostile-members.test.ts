@@ -19,7 +19,7 @@ import { filled, grown, mapOn } from './scaling-world.js'
 type Append = Extract<ReplicationMessage, { readonly kind: 'append' }>
 
 const decoders: Record<ChannelName, (payload: Uint8Array) => readonly unknown[]> = {
-  cluster: decodeClusterFrame, membership: decodeMembershipFrame, replication: decodeReplicationFrame, kv: decodeKvFrame
+  cluster: decodeClusterFrame, membership: decodeMembershipFrame, replication: decodeReplicationFrame, urgent: decodeReplicationFrame, kv: decodeKvFrame
 }
 
 /**
@@ -108,13 +108,14 @@ class Liar {
 
   /** Sends one message. A few of the random ones are not well-formed, and are left out. */
   lie (): void {
-    const channel = this.#pick<ChannelName | 'append'>(['append', 'append', 'cluster', 'kv', 'membership', 'replication'])
+    const channel = this.#pick<ChannelName | 'append'>(['append', 'append', 'cluster', 'kv', 'membership', 'replication', 'urgent'])
     this.#try(() => {
       switch (channel) {
         case 'append': return this.send('replication', encodeReplicationFrames([this.#append()]))
         case 'cluster': return this.send(channel, encodeClusterFrames([this.#sample(clusterMessage.filter(({ kind }) => !POWERFUL.includes(kind)))]))
         case 'kv': return this.send(channel, encodeKvFrames([this.#sample(kvMessage)]))
         case 'membership': return this.send(channel, encodeMembershipFrames([this.#sample(membershipMessage)]))
+        case 'urgent':
         case 'replication': return this.send(channel, encodeReplicationFrames([this.#sample(replicationMessage)]))
       }
     })

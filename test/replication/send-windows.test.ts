@@ -30,6 +30,17 @@ suite('the window of one member', ({ test }) => {
     expect.ok(window.admits(c, 1000), 'neither for the answer to the first nor for the turn of the second')
   })
 
+  test('lets heartbeats overtake only if entries can be what delays them, and is not raised by their quick answers', () => {
+    const window = new SendWindow(8 * MIB)
+    window.heartbeatOverdue(0, 200)
+    expect.equal([window.isBackedUp(200), window.isOvertaking(200)], [false, false])
+    window.report(a, LARGE, 200)
+    window.heartbeatOverdue(200, 400)
+    expect.equal([window.isBackedUp(400), window.isOvertaking(400), window.isOvertaking(1400)], [true, true, false])
+    window.adapt(true, 500, 501)
+    expect.ok(!window.admits(b, 501))
+  })
+
   test('changes its limit once in a round trip', () => {
     const window = new SendWindow(8 * MIB)
     const fits = (bytes: number): boolean => {

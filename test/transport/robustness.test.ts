@@ -131,6 +131,20 @@ suite('transport robustness', ({ test, afterEach }) => {
     expect.is(node.of('frame').length, 0)
   })
 
+  test('a peer of an older version, which has no urgent stream, gets those frames on the replication stream', async () => {
+    const node = await startTestNode()
+    let received = ''
+    const old = await startHostileNode({
+      [channelTable.replication.protocol]: (stream) => { stream.addEventListener('message', ({ data }) => { received += Buffer.from(data.subarray()).toString() }) }
+    })
+    await old.connect(addressOf(node))
+    await until('it is connected', () => node.transport.isConnected(old.peer))
+    await until('a repeated frame arrives', () => {
+      node.transport.send(old.peer, 'urgent', bytes('heartbeat'))
+      return received.includes('heartbeat')
+    })
+  })
+
   test('the newest stream of a channel replaces the older one', async () => {
     const node = await startTestNode()
     const hostile = await startHostileNode()

@@ -74,8 +74,8 @@ export const commitMutants: readonly Mutant[] = [
     about: 'A master does not send its commit index: slaves apply nothing, and a new master applies whatever its log has.',
     breaks: 'replicas converge, and slaves answer reads',
     file: 'src/replication/append-sender.ts',
-    find: "effects.sendNow(progress.member, { kind: 'append', partition, term, prevIndex, prevTerm, commitIndex, round: this.#rounds.newest, entries, quiesceSession, heardRound, quorumAgeMs })",
-    replace: "effects.sendNow(progress.member, { kind: 'append', partition, term, prevIndex, prevTerm, commitIndex: toLogIndex(0), round: this.#rounds.newest, entries, quiesceSession, heardRound, quorumAgeMs })",
+    find: "return { kind: 'append', partition, term, prevIndex, prevTerm, commitIndex, round: this.#rounds.newest, entries, quiesceSession, heardRound, quorumAgeMs }",
+    replace: "return { kind: 'append', partition, term, prevIndex, prevTerm, commitIndex: toLogIndex(0), round: this.#rounds.newest, entries, quiesceSession, heardRound, quorumAgeMs }",
     seedsMax: 20,
     liveness: true
   }

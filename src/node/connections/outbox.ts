@@ -20,11 +20,12 @@ class PeerBox {
   readonly cluster: ClusterMessage[] = []
   readonly membership: MembershipMessage[] = []
   readonly replication: Array<ReplicationMessage | NodeHeartbeat> = []
+  readonly urgent: Array<ReplicationMessage | NodeHeartbeat> = []
   readonly kv: KvMessage[] = []
 
   /** Whether all messages answer probes, so that the peer need not react to them. */
   get isAnswer (): boolean {
-    return this.cluster.length + this.replication.length + this.kv.length === 0 && this.membership.every(({ kind }) => kind === 'ack' || kind === 'nack')
+    return this.cluster.length + this.replication.length + this.urgent.length + this.kv.length === 0 && this.membership.every(({ kind }) => kind === 'ack' || kind === 'nack')
   }
 }
 
@@ -55,6 +56,11 @@ export class Outbox {
     this.#box(to).replication.push(message)
   }
 
+  /** Sends a replication message on a stream of its own, so that it does not wait behind large entries. */
+  urgent (to: PeerId, message: ReplicationMessage | NodeHeartbeat): void {
+    this.#box(to).urgent.push(message)
+  }
+
   kv (to: PeerId, message: KvMessage): void {
     this.#box(to).kv.push(message)
   }
@@ -65,6 +71,7 @@ export class Outbox {
       this.#sent(peer, box.isAnswer)
       if (box.replication.length > WAITING_REPLICATION_MAX && !this.#transport.isConnected(peer)) box.replication.length = WAITING_REPLICATION_MAX
       this.#send(peer, 'cluster', box.cluster, encodeClusterFrames)
+      this.#send(peer, 'urgent', box.urgent, encodeReplicationFrames)
       this.#send(peer, 'replication', box.replication, encodeReplicationFrames)
       this.#send(peer, 'kv', box.kv, encodeKvFrames)
       this.#send(peer, 'membership', box.membership, encodeMembershipFrames)

@@ -5,8 +5,8 @@ import type { MapListener } from '../state-machines/map-machine.js'
 
 /** The node that owns a `ReplicaSet`: it sends the replicas' messages, and reacts to their changes. `NodeParts` implements this interface. */
 export interface ReplicaSetOwner extends ResultListener, MapListener {
-  /** Sends a message to another member, in one frame with this turn's other messages. */
-  sendToMember (to: MemberId, message: ReplicationMessage | NodeHeartbeat): void
+  /** Sends a message to another member, in one frame with this turn's other messages. @param isUrgent as `AddressedMessage.isUrgent` */
+  sendToMember (to: MemberId, message: ReplicationMessage | NodeHeartbeat, isUrgent?: boolean): void
   /** Whether most of these members are present, according to membership (the failure detector). This node counts as present. */
   isMajorityPresent (members: readonly MemberId[]): boolean
   /** The slave `to` needs the applied state of a partition as a snapshot stream. */

@@ -64,6 +64,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   readonly #owner: ReplicaSetOwner
   readonly #options: ReplicaSetOptions
   readonly queues: RequestQueues
+  readonly windows = new SendWindows()
   readonly #owners = new BucketOwners()
   readonly #retired: RetiredReplicas
   readonly #splitAndMerge: SplitAndMerge
@@ -101,7 +102,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     this.queues = new RequestQueues(commit, tuning.commitDelayMsMax)
     this.#schedule = new ReplicaSchedule(this, owner, tuning, random)
     this.#room = new RoomReports(commit, log)
-    this.#replicaParts = { replicas: this, owner, liveness: this.#schedule.liveness, windows: new SendWindows(), budget: new LogBudget(tuning, this), commit, log, random }
+    this.#replicaParts = { replicas: this, owner, liveness: this.#schedule.liveness, windows: this.windows, budget: new LogBudget(tuning, this), commit, log, random }
     const isPlacedHere = (partition: PartitionId): boolean => this.map !== undefined && this.#self !== undefined && partitionById(this.map, partition)?.replicas.includes(this.#self) === true
     this.#retired = new RetiredReplicas({ commit, disk, sides, buckets, turn, owner, isPlacedHere })
     const changing = { replicas: this, buckets, retired: this.#retired, commit, log }
@@ -360,6 +361,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
       clockDriftPercentMax: tuning.clockDriftPercentMax,
       thriftyDelayMs: Math.min(tuning.thriftyDelayMs, tuning.heartbeatMs),
       inflightAppendsMax: tuning.inflightAppendsMax,
+      inflightBytesMax: tuning.inflightBytesMax,
       appendEntriesMax: tuning.appendEntriesMax
     }
     // If the partition was merged into another one and this replica's records are damaged, its voters are unknown. It must not count as one of them.

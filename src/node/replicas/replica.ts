@@ -353,7 +353,7 @@ export class Replica {
       if (isUrgent) commit.afterUrgentFlush(persisted)
       else commit.afterNextFlush(persisted)
     }
-    for (const { to, message } of effects.sendNow) this.#parts.owner.sendToMember(to, message)
+    for (const { to, message, isUrgent } of effects.sendNow) this.#parts.owner.sendToMember(to, message, isUrgent)
     if (effects.sendAfter.length > 0) {
       commit.afterBatch(this.#recordsBatch, () => {
         if (this.#failure !== undefined) return

@@ -8,7 +8,7 @@ import { bare } from './harness.js'
 import type { Endpoint, TransportWorld } from './harness.js'
 import { snapshotCases } from './snapshots.js'
 
-const CHANNELS: readonly ChannelName[] = ['cluster', 'membership', 'replication', 'kv']
+const CHANNELS: readonly ChannelName[] = ['cluster', 'membership', 'replication', 'urgent', 'kv']
 
 export const numbered = (count: number, from = 0): string[] => Array.from({ length: count }, (_, i) => `${from + i}`)
 
@@ -61,7 +61,7 @@ export function conformance (name: string, makeWorld: () => TransportWorld): voi
         a.send(b, `to b on ${channel}`, channel)
         b.send(a, `to a on ${channel}`, channel)
       }
-      await world.until('all frames arrive', () => a.texts().length === 4 && b.texts().length === 4)
+      await world.until('all frames arrive', () => a.texts().length === CHANNELS.length && b.texts().length === CHANNELS.length)
       for (const channel of CHANNELS) expect.equal([...a.texts(channel), ...b.texts(channel)], [`to a on ${channel}`, `to b on ${channel}`])
       expect.equal([a.news, b.news], [['peer-connected'], ['peer-connected']])
     })
