@@ -271,6 +271,19 @@ suite('a cluster that has lost its quorums for good', ({ test }) => {
     await takesWrites(world, ['c'])
   }, { limitMs: 60_000 })
 
+  test('gets the requests of a node that was given up as soon as that node knows it, although its old copies still have a quorum', async () => {
+    const world = await grown('told', 'ab', 1)
+    await world.run(5000)
+    world.crash('a')
+    expect.is(await recover(world, 'b', ['a']), undefined)
+    await filled(world, 1, 'b')
+    world.start('a')
+    expect.ok(await world.until(() => world.node('a').hasDeparted, 20_000))
+    await complete(world, 'a', 1)
+    await filled(world, 2, 'a')
+    await complete(world, 'b', 2)
+  })
+
   test('leaves copies where the configuration places them, for new machines with the same names', async () => {
     const names = [...'abc']
     const world = new World({ seed: 'placed' })

@@ -88,6 +88,8 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   #sweepAtMs = Infinity // the time of the next check of replicas that `#sweep` has kept
   /** Merged partitions whose replicas stay on this node until the replica that absorbs them has received a snapshot. */
   readonly #oldHalves = new Set<PartitionId>()
+  /** Whether this node is no longer a member. Replicas that it still has were given up by a recovery: they get no requests, even with a quorum. */
+  hasLeft = false
   #nowMs = 0
   /** Whether this node's disk and event loop are quick enough for a master, as last reported to the groups. */
   #fitness: Fitness = 'fit'
@@ -135,7 +137,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   /** The queue of the replica that has this hash bucket on this node's disk; undefined: no replica here has the bucket, or only an old copy. */
   queueAt (bucket: Bucket): RequestQueue | undefined {
     const owner = this.#owners.at(bucket)
-    return owner === undefined || this.#oldHalves.has(owner) ? undefined : this.queues.get(owner)
+    return owner === undefined || this.hasLeft || this.#oldHalves.has(owner) ? undefined : this.queues.get(owner)
   }
 
   get (partition: PartitionId): Replica | undefined {
