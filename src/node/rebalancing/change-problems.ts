@@ -65,7 +65,9 @@ export class ChangeProblems {
     if (isInConfiguredGroup(map, member)) return true
     const others = stayingMembers(map).filter(({ id }) => id !== member)
     const awaited = others.filter(({ id }) => this.#attendance.isAwaited(map, id, nowMs))
-    const neededCount = Math.min(map.replicaCount, others.length)
+    // Members that were declared lost are no longer among `others`, but their loss has made this member just as necessary.
+    const lostCount = map.members.filter(({ id, leaving }) => leaving && !this.#attendance.isPresent(id)).length
+    const neededCount = others.length + lostCount >= map.replicaCount ? map.replicaCount : others.length
     const isIrreplaceable = awaited.length < neededCount || this.#withoutSuccessor(map, member, awaited) !== undefined ||
       map.partitions.some((partition) => (partition.replicas.includes(member) && this.isBeyondRepair(map, partition, nowMs)))
     return this.#attendance.isPresent(member) && isIrreplaceable
