@@ -5,6 +5,8 @@ import { NodeClient, isObject, refusalOf } from './ask-node.js'
 const POLL_INTERVAL_MS = 500
 /** How many checks in a row may show that the member is not leaving. After a successful request, the asked node's cluster map may lag behind. */
 const STAYS_COUNT_MAX = 20
+/** After this many checks in a row without progress, the command makes sure that the cluster still has a coordinator. */
+const IDLE_COUNT_MAX = 20
 /** ms for the cluster to decide. If the member was killed a moment ago, the failure detector must notice that first. */
 const DECISION_MS_MAX = 20_000
 
@@ -39,7 +41,7 @@ export async function leaveCluster (url: string, name: string | undefined, io: L
   let isLost = false
   let isReported = false
   let before: number | undefined
-  for (let staysCount = 0; ;) {
+  for (let staysCount = 0, idleCount = 0; ;) {
     const members = await membersOf(node)
     const found = members.find(({ memberId }) => memberId === leavingMemberId) // by its member id, because a new node may take over its name at any moment
     isLost ||= found === undefined ? !isReported : found.peer === '' || isUnreachable(found.health ?? '') // a member can also be lost while it is leaving
@@ -54,9 +56,20 @@ export async function leaveCluster (url: string, name: string | undefined, io: L
     if (staysCount > STAYS_COUNT_MAX) throw new Error(`${member} stays a member: either that was requested, or its data cannot be moved any more, because too few other nodes are left or the configuration places it there`)
     const replicas = found.replicas ?? undefined
     if (replicas !== before && replicas !== undefined) io.say(replicas === 0 ? `${member}: the last replicas are being moved` : `${member}: ${replicas} partitions still to be placed elsewhere`)
+    idleCount = replicas === before && found.leaving === true ? idleCount + 1 : 0
+    if (idleCount > 0 && idleCount % IDLE_COUNT_MAX === 0) await checkCoordinator(node, member)
     before = replicas
     await io.wait(POLL_INTERVAL_MS)
   }
+}
+
+/**
+ * Only the coordinator can complete a leave or take it back. It is also the only node that answers questions about the plan.
+ * @throws {Error} if no coordinator answers
+ */
+async function checkCoordinator (node: NodeClient, member: string): Promise<void> {
+  const { status } = await node.ask(`/v1/cluster/plan?timeout=${DECISION_MS_MAX}`, 'GET', 2 * DECISION_MS_MAX)
+  if (status === 503) throw new Error(`${member} is still a member: its leave waits until the cluster has a coordinator again; "gokeydb members" shows what to do`)
 }
 
 /** Returns only members that the cluster map lists. Other peers were not admitted, and may have any name. */

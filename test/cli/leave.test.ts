@@ -83,6 +83,16 @@ suite('gokeydb leave', ({ test }) => {
     })
   })
 
+  test('waits for a slow leave, but fails if the cluster has lost its coordinator meanwhile', async () => {
+    const slow = [stays, leaving, ...Array<Answer>(21).fill(held(3))]
+    await answeringInTurn([...slow, [200, { state: 'none' }], members()], async (url) => {
+      expect.match((await said(url, 'b c')).pop() ?? '', /^b c has left/)
+    })
+    await answeringInTurn([...slow, [503, { error: { code: 'not_ready', message: 'not ready' } }]], async (url) => {
+      expect.match((await said(url, 'b c')).pop() ?? '', /^failed: b c is still a member: .* has a coordinator again/)
+    })
+  })
+
   test('a refusal is shown with the message of the node', async () => {
     await answeringInTurn([members(), [409, { error: { code: 'change_refused', message: 'the cluster was not changed: why' } }]], async (url) => {
       expect.equal(await said(url), ['failed: the cluster was not changed: why'])
