@@ -54,6 +54,7 @@ export async function openDataDirectory (directory: string, claim: DirectoryClai
     const loaded = loadBoot(await readRecords(disk, directory))
     const identity = await loadOrCreateIdentity(join(directory, 'identity.key'), log)
     if (!identity.created && loaded.node === undefined) throw lost(directory)
+    if (loaded.node !== undefined && identity.created && loaded.node.peer !== identity.peer) throw withoutIdentity(directory)
     const name = nameOf(claim, loaded, identity)
     const configurationBefore = loaded.node?.configuration
     const { boot, operations } = claimDisk(loaded, { peer: identity.peer, name, configuration: claim.configuration(configurationBefore) }, randomMark(), claim.tuning)
@@ -80,6 +81,10 @@ async function readRecords (disk: LevelDisk, directory: string): Promise<readonl
 
 function lost (directory: string): DiskError {
   return new DiskError('lost', `${directory} holds this node's identity but no data: the disk was lost, and this node must not return as itself. ${START_AS_NEW_NODE}`)
+}
+
+function withoutIdentity (directory: string): DiskError {
+  return new DiskError('lost', `${directory} holds a node's data, but its identity.key is missing: restore that file from a backup. ${START_AS_NEW_NODE}`)
 }
 
 /**

@@ -6,6 +6,7 @@ import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import type { PrivateKey } from '@libp2p/interface'
 import { silentLogger, toPeerId } from '../base/index.js'
 import type { Logger, PeerId } from '../base/index.js'
+import { START_AS_NEW_NODE } from '../ports/index.js'
 import { messageOf, TransportError } from './errors.js'
 
 /** A node's key pair and the peer id derived from it. */
@@ -87,7 +88,7 @@ async function read (file: string): Promise<Buffer | undefined> {
 }
 
 function parse (file: string, content: Buffer): PrivateKey {
-  const advice = 'restore the file from a backup; deleting it makes this a new, unknown node with a new peer id'
+  const advice = `restore the file from a backup. ${START_AS_NEW_NODE}`
   if (content.length !== IDENTITY_BYTES) {
     throw new TransportError('identity_broken', `${file}: not a node identity (${content.length} bytes instead of ${IDENTITY_BYTES}); ${advice}`)
   }

@@ -102,6 +102,15 @@ suite('a node\'s very first start', ({ test }) => {
     expect.is(await refusal(directory), 'lost')
   })
 
+  test('is not repeated if only the identity is missing: the refusal says so, and the node starts once the file is back', async () => {
+    const directory = join(root, 'no identity')
+    await start(directory)
+    await rename(join(directory, 'identity.key'), join(root, 'saved.key'))
+    expect.match(await start(directory).then(() => '', String), /identity\.key is missing: restore .* move the data directory away/)
+    await rename(join(root, 'saved.key'), join(directory, 'identity.key'))
+    await start(directory)
+  })
+
   test('does not close the database if its first write is slow, although the disk is not full', async () => {
     const directory = join(root, 'slow')
     delayOnce()

@@ -87,7 +87,7 @@ suite('transport identity', ({ test, before, after, beforeEach }) => {
       expect.ok(failure instanceof TransportError, `${content.length} bytes were accepted`)
       expect.is(failure.code, 'identity_broken')
       expect.ok(failure.message.startsWith(`${file}: `))
-      expect.match(failure.message, /restore the file from a backup/)
+      expect.match(failure.message, /restore the file from a backup.*move the data directory away/)
       expect.ok((await readFile(file)).equals(content))
     }
   })
