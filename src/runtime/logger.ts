@@ -20,6 +20,9 @@ export interface LoggerOptions {
 /** While the pipe is full, the process waits at most this many ms to write a line. After that, the rest of the line is dropped. */
 const WRITE_WAIT_MS_MAX = 50
 
+/** Whether the last line could not be written. Later lines do not wait then: a pipe that nobody reads would delay the node for each of them. */
+let isStuck = false
+
 /**
  * Standard error, written synchronously, so that the last lines of a crashing process are not lost. `process.stderr` is not used, because it reports
  * failures later, as an event that cannot be matched to a line.
@@ -27,7 +30,8 @@ const WRITE_WAIT_MS_MAX = 50
 export const stderrStream: LogStream = {
   write (line: string): void {
     const bytes = Buffer.from(line)
-    let waitedMs = 0
+    let waitedMs = isStuck ? WRITE_WAIT_MS_MAX : 0
+    isStuck = true
     for (let at = 0; at < bytes.length;) {
       try {
         at += writeSync(2, bytes, at)
@@ -38,6 +42,7 @@ export const stderrStream: LogStream = {
         waitedMs++
       }
     }
+    isStuck = false
   }
 }
 

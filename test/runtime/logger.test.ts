@@ -83,4 +83,11 @@ suite('logger', ({ test }) => {
     const code = await new Promise((resolve) => { child.once('close', resolve) })
     expect.equal([code, output], [0, 'logged\n'])
   })
+
+  test('a process does not wait again for each line while the pipe stays full', async () => {
+    // Waiting for each of these lines would take four minutes, far longer than a test may run.
+    const child = spawn(process.execPath, [childFile, '5000', 'unread'], { stdio: ['ignore', 'ignore', 'pipe'], timeout: 20_000 })
+    expect.is(await new Promise((resolve) => { child.once('exit', resolve) }), 0)
+    child.stderr.destroy()
+  }, { limitMs: 30_000 })
 })
