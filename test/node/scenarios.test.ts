@@ -214,6 +214,15 @@ suite('a cluster of three whole nodes in virtual time', ({ test }) => {
     expect.ok(await world.until(() => isReady() === true, 20_000))
   })
 
+  test('a node without copies that reaches no master gives that as its reason for not being ready', async () => {
+    const world = await three('no copies')
+    for (const name of ['b', 'c']) world.wipe(name)
+    world.start('c')
+    const reasons = (): string => world.node('c').driver?.status().reasons.join() ?? ''
+    expect.ok(await world.until(() => reasons().includes('masters: '), 30_000))
+    expect.match(reasons(), /masters: no partition has a master/)
+  })
+
   test('a wiped founder does not found a second cluster: it forwards requests, is not admitted, and has another identity', async () => {
     const world = await three('wiped')
     await world.set('a', 'k', 'v')

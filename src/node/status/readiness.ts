@@ -48,7 +48,9 @@ export function readinessReport (view: NodeView): ReadinessReport {
     {
       name: 'masters',
       ok: !isMasterless,
-      detail: withoutMaster.length === 0 ? 'every partition held here has a master' : `partitions held here without a master at the moment: ${withoutMaster.join(', ')}${missed.length === 0 ? '' : `; ${missed.join(', ')} cannot be reached`}`
+      detail: withoutMaster.length === 0
+        ? isMasterless ? 'no partition has a master that this node can reach' : 'every partition held here has a master'
+        : `partitions held here without a master at the moment: ${withoutMaster.join(', ')}${missed.length === 0 ? '' : `; ${missed.join(', ')} cannot be reached`}`
     },
     {
       name: 'replicas',
