@@ -4,7 +4,7 @@ import { isMergedAway, partitionAt, partitionById } from '../../cluster-map/inde
 import type { Overlay } from '../../kv/index.js'
 import { encodeInstalling, encodeLogStart, installingKey, logRange, logStartKey, recordRanges } from '../../disk-format/index.js'
 import { bucketRange } from '../../placement/index.js'
-import { defaultGroupOptions, SendWindows } from '../../replication/index.js'
+import { SendWindows } from '../../replication/index.js'
 import type { Fitness, GroupOptions } from '../../replication/index.js'
 import type { ClusterMap, MapCommand, MapPartition } from '../../../protocols/cluster/index.js'
 import { encodeMapCommand } from '../../../protocols/cluster/index.js'
@@ -13,6 +13,7 @@ import type { Disk, DiskUse, NodeTuning, Turn } from '../../ports/index.js'
 import type { KeysBoot, PartitionBoot } from '../persistence/boot.js'
 import { emptyPartition } from '../persistence/boot.js'
 import { restartedMap } from './group-restart.js'
+import { groupTuningOf } from './group-tuning.js'
 import { LogBudget } from './log-budget.js'
 import { BucketOwners } from './bucket-owners.js'
 import { RecoveredGroups } from './recovered-groups.js'
@@ -352,20 +353,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     const { preferred, initialVoters, initialLeader } = group
     const self = this.#self
     assert(self !== undefined, 'replicas run on members')
-    const options: GroupOptions = {
-      ...defaultGroupOptions,
-      partition,
-      self,
-      preferred,
-      heartbeatMs: tuning.heartbeatMs,
-      electionTimeoutMsMin: tuning.electionTimeoutMsMin,
-      electionTimeoutMsMax: tuning.electionTimeoutMsMax,
-      clockDriftPercentMax: tuning.clockDriftPercentMax,
-      thriftyDelayMs: Math.min(tuning.thriftyDelayMs, tuning.heartbeatMs),
-      inflightAppendsMax: tuning.inflightAppendsMax,
-      inflightBytesMax: tuning.inflightBytesMax,
-      appendEntriesMax: tuning.appendEntriesMax
-    }
+    const options: GroupOptions = { ...groupTuningOf(tuning), partition, self, preferred }
     // If the partition was merged into another one and this replica's records are damaged, its voters are unknown. It must not count as one of them.
     const configuration = boot.group.configuration ?? { index: toLogIndex(0), voters: initialVoters ?? [toMemberId(self + 1)], learners: [] }
     this.#retired.returned(partition)
