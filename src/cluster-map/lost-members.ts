@@ -110,8 +110,9 @@ export function applyRecover (map: ClusterMap, { lost, groups }: Recover): MapSt
     const replicas = desired.includes(recovery.member) || map.replicaCount === PLACED_BY_FILE ? desired : [recovery.member, ...desired].slice(0, PARTITION_REPLICA_COUNT_MAX)
     return { ...partition, replicas, recovery, merge }
   })
+  const cancelsLeaves = first.leaving || remaining.length < map.replicaCount // the members that were leaving are needed for copies now
   const { map: recovered, outcome } = changed({ ...map, epoch: toEpoch(map.epoch + EPOCHS_AHEAD) }, {
-    members: first.leaving ? members.map((member) => member.leaving ? stayingMember(member) : member) : members,
+    members: cancelsLeaves ? members.map((member) => member.leaving ? stayingMember(member) : member) : members,
     memberIdMax,
     systemVoters: systemVoters.length === 0 ? [first.id] : systemVoters,
     partitions: mendMerges(partitions),

@@ -234,11 +234,11 @@ suite('map commands that place replicas and remove members', ({ test }) => {
     expect.equal(successors.partitions.map(({ replicas }) => replicas), [[1, 4], [4, 5]])
   })
 
-  test('cancel the leave of a member if a recovery leaves no other member', () => {
+  test('cancel the leave of a member if a recovery leaves too few others for all copies', () => {
     const leaving = applyMapCommand(map, { kind: 'leave', member: member(4) }).map
     const recovered = (...lost: readonly number[]): unknown[] => applyMapCommand(leaving, { kind: 'recover', lost: lost.map(member), groups: [] }).map.members.map(({ id, leaving }) => [id, leaving])
     expect.equal(recovered(1, 2, 3), [[4, false]])
-    expect.equal(recovered(1, 2), [[3, false], [4, true]])
+    expect.equal(recovered(1, 2), [[3, false], [4, false]])
   })
 
   test('remove lost members from the plan, and complete a merge for both halves or not at all', () => {
