@@ -71,5 +71,5 @@ export const isUnreachable = (health: string): boolean => health === 'dead' || h
 function toleranceText (failureTolerance: number, isOneMissing: boolean, memberCount: number): string {
   if (failureTolerance > 0) return `any ${failureTolerance === 1 ? 'one node' : `${failureTolerance} nodes`} may be lost now, and everything can still be read and written`
   if (isOneMissing) return 'no other node may be lost now'
-  return `no node may be lost now${memberCount < MEMBERS_TO_LOSE_ONE ? `; with ${MEMBERS_TO_LOSE_ONE} nodes, one may` : ''}`
+  return `no node may be lost now${memberCount < MEMBERS_TO_LOSE_ONE ? `; with ${MEMBERS_TO_LOSE_ONE} nodes and as many copies, one may` : ''}`
 }

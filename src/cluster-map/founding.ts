@@ -55,7 +55,7 @@ export function stepFounding (setup: FoundingSetup, state: FoundingState, input:
 }
 
 function refuseForeign (peer: PeerId, own: ClusterId, other: ClusterId): FoundingEffect {
-  return refuse(peer, 'foreign_cluster', `this node belongs to cluster ${own}, not to ${other}`, own)
+  return refuse(peer, 'foreign_cluster', `the two nodes belong to different clusters, ${own} and ${other}: if one of them was started on an empty disk by mistake, stop it, move its data directory away, and start it with --join`, own)
 }
 
 /** The cluster that this node belongs to or has accepted; undefined: none. This node accepts no map of another cluster. */

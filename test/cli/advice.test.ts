@@ -9,7 +9,7 @@ suite('advice below the table of members', ({ test }) => {
   test('says how many nodes may be lost', () => {
     expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 1 }), ['any one node may be lost now, and everything can still be read and written'])
     expect.match(advice(members('alive', 'alive', 'alive', 'alive', 'alive'), { failureTolerance: 2 }).join(), /^any 2 nodes may/)
-    expect.equal(advice(members('alive', 'alive'), { failureTolerance: 0 }), ['no node may be lost now; with 3 nodes, one may'])
+    expect.equal(advice(members('alive', 'alive'), { failureTolerance: 0 }), ['no node may be lost now; with 3 nodes and as many copies, one may'])
     expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 0 }), ['no node may be lost now'])
   })
 

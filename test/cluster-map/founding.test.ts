@@ -85,7 +85,7 @@ suite('a named node', ({ test }) => {
     node.proposal(X)
     expect.equal(node.hello(3, X), ['map-request Node3Disk1'])
     expect.equal(node.hello(3, Y), ['refuse foreign_cluster'])
-    expect.is(node.reason, `this node belongs to cluster ${X}, not to ${Y}`)
+    expect.match(node.reason ?? '', new RegExp(`different clusters, ${X} and ${Y}: .* move its data directory away`))
   })
 
   test('ignores acceptances, other refusals and timers', () => {

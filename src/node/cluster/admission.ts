@@ -29,7 +29,7 @@ export function admissionOf (map: ClusterMap, { name, peer }: { readonly name: N
     const presence = presenceOf(holder.id)
     if (presence.kind === 'running') return taken(`${held}, which is running: start this node under another name`)
     if (!holder.leaving) {
-      if (presence.kind === 'awaited') return taken(`${held}, which cannot be reached; this node takes its place once that has been so for ${awaitedMs / 1000} s, or at once when it is declared gone: gokeydb leave HOST:PORT -node=${name}`)
+      if (presence.kind === 'awaited') return taken(`${held}, which cannot be reached; this node takes its place once that has been so for ${awaitedMs / 1000} s, or at once when it is declared gone: gokeydb leave HOST:PORT -node=${name} (both need a quorum; without one, "gokeydb members" says what to do)`)
       return presence.needed === undefined ? { kind: 'propose', command: { kind: 'lose', member: holder.id } } : taken(`${held}: ${presence.needed}`)
     }
   }
