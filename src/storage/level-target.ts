@@ -1,10 +1,11 @@
 import { setTimeout as pause } from 'node:timers/promises'
+import { DiskError } from '../ports/index.js'
 import type { DiskOperation, KeyRange } from '../ports/index.js'
 import { toDiskError } from './disk-errors.js'
 import { LAST_KEY } from './garbage.js'
 import { nextKeys } from './level-entries.js'
 import type { Database } from './level-entries.js'
-import { writeMarker } from './marker.js'
+import { isDatabaseGone, writeMarker } from './marker.js'
 import type { OpenedDirectory } from './opened-directory.js'
 import type { Reopening } from './reopening.js'
 import type { WriteTarget } from './write-queue.js'
@@ -24,6 +25,8 @@ const CHECK_INTERVAL_MS = 20
 const WAIT_MS_MAX = 30_000
 /** Batches smaller than this never wait, because they do not make a compaction noticeably larger. Most of them are deletions. */
 const SMALL_BYTES = 64 * 1024
+/** A write first checks that the database's files still exist, unless that was checked less than this many ms ago. */
+const EXISTENCE_CHECK_MS = 1000
 
 /**
  * Writes the batches of the write queue to LevelDB. Every batch is synced. Otherwise an earlier batch could be lost although later ones are durable,
@@ -34,6 +37,7 @@ export class LevelTarget implements WriteTarget {
   readonly #database: Database
   /** Whether the marker file exists, which says that the database contains data. */
   #marked: boolean
+  #checkAtMs = -Infinity
   /** Recovers the database after a write has failed because the disk was full. Undefined: such a write is not repeated, and its error is thrown. */
   reopening: Reopening | undefined
 
@@ -60,6 +64,13 @@ export class LevelTarget implements WriteTarget {
     }
   }
 
+  /** @throws {DiskError} if the data directory was deleted or moved while the database is open */
+  async #checkExistence (): Promise<void> {
+    const { directory } = this.#opened
+    if (await isDatabaseGone(directory)) throw new DiskError('lost', `the database in ${directory} was deleted or moved while this node was running`)
+    this.#checkAtMs = performance.now() + EXISTENCE_CHECK_MS
+  }
+
   nextKeys (range: KeyRange, after: Uint8Array | undefined): Promise<readonly Uint8Array[]> {
     return nextKeys(this.#database, range, after)
   }
@@ -74,6 +85,7 @@ export class LevelTarget implements WriteTarget {
       sizeBytes += operation.key.length + (operation.kind === 'put' ? operation.value.length : 0)
     }
     this.#opened.free.spend(sizeBytes)
+    if (performance.now() >= this.#checkAtMs) await this.#checkExistence()
     if (!isRepeated) await this.#awaitRoom(sizeBytes)
     if (sizeBytes <= operations.length * CHAINED_BYTES_PER_OPERATION_MAX) await this.#writeChained(operations)
     else await this.#writeArray(operations)

@@ -44,6 +44,14 @@ export async function inspectDirectory (directory: string): Promise<DirectorySta
   }
 }
 
+/**
+ * Whether the files of an open database were deleted or moved. LevelDB would not notice for a long time: it continues to write to its open log file,
+ * which no later process can find.
+ */
+export function isDatabaseGone (directory: string): Promise<boolean> {
+  return access(join(databaseDirectory(directory), 'CURRENT')).then(() => false, (error: unknown) => hasCode(error, 'ENOENT'))
+}
+
 /** Returns `value` if the file does not exist; any other error is thrown. */
 function absent<Value> (value: Value): (error: unknown) => Value {
   return (error) => {
