@@ -10,7 +10,8 @@ import { desiredShapeOf, goalOf, runningPlan } from './plan-commands.js'
 /**
  * A recovery, which removes members that are lost for good, raises the map's epoch (its version) by this number. Perhaps the removed members are only
  * cut off. They may then still have a quorum, and change their own copy of the map, but would not make this many changes in years. So when they reach
- * a remaining member again, that member's map is newer than theirs, and no longer lists them.
+ * a remaining member again, that member's map is newer than theirs, and no longer lists them. The number must not be lower than that of the terms
+ * which a recovery skips (`RemainingCopies.nextSystemTerm`).
  */
 const EPOCHS_AHEAD = 2 ** 20
 

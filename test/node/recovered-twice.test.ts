@@ -61,3 +61,24 @@ suite('a partition that was recovered without any copy', ({ test }) => {
     await complete(world, 'a', KEY_COUNT)
   }, { limitMs: 60_000 })
 })
+
+suite('a cluster map that is recovered twice, each time without a copy of its log', ({ test }) => {
+  test('gets a coordinator whose reports count, so that new nodes become ready', async () => {
+    const world = await grown('map recovered twice', 'ab', 1)
+    const join = async (name: string, through: string): Promise<void> => {
+      world.add(name, { kind: 'joiner' }, [world.node(through).address])
+      world.start(name)
+      await isReady(world, name)
+    }
+    world.lose('a')
+    expect.is(await recover(world, 'b', ['a']), undefined)
+    world.crash('b', 'nothing') // one more election, and so a term above that of the recovery
+    world.start('b')
+    await isReady(world, 'b')
+    await join('c', 'b')
+    await world.run(1000)
+    world.lose('b')
+    expect.is(await recover(world, 'c', ['b']), undefined)
+    for (const name of 'de') await join(name, 'c')
+  })
+})

@@ -169,7 +169,7 @@ export class Recovery {
     const copies = this.#remaining(command.lost)
     const found = copies.newest(SYSTEM_PARTITION)
     const isHere = found === undefined ? remainingMembers(map, command.lost)[0]?.id === selfMember : found.member === selfMember && !copies.canContinue(SYSTEM_PARTITION)
-    if (isHere && [...this.#answers.values()].every(({ epoch }) => epoch <= map.epoch)) replicas.recoverMap(copies.nextTerm({ id: SYSTEM_PARTITION }), nowMs)
+    if (isHere && [...this.#answers.values()].every(({ epoch }) => epoch <= map.epoch)) replicas.recoverMap(copies.nextSystemTerm(map), nowMs)
     return undefined
   }
 

@@ -1,5 +1,5 @@
 import type { BucketRange, MemberId, PartitionId, Term } from '../../base/index.js'
-import { toTerm } from '../../base/index.js'
+import { SYSTEM_PARTITION, toTerm } from '../../base/index.js'
 import { nextPartitionId } from '../../cluster-map/index.js'
 import { recoveryTerm } from '../../replication/index.js'
 import type { ClusterMap, GroupCopy, MapCommand, MapMember, MapPartition } from '../../../protocols/cluster/index.js'
@@ -48,6 +48,15 @@ export class RemainingCopies {
   /** The term in which a group continues after a recovery. */
   nextTerm ({ id, recovery }: Pick<MapPartition, 'id' | 'recovery'>): Term {
     return recoveryTerm(this.#byPartition.get(id) ?? [], recovery?.term ?? toTerm(0))
+  }
+
+  /**
+   * The term in which the system partition continues after a recovery. It has to be above the terms of earlier recoveries even if no copy is left,
+   * or the new master's reports would be taken for outdated ones. The map does not record these terms. But each recovery raises the map's epoch as
+   * much as the term, so the epoch stands in for them.
+   */
+  nextSystemTerm ({ epoch }: ClusterMap): Term {
+    return recoveryTerm(this.#byPartition.get(SYSTEM_PARTITION) ?? [], toTerm(epoch))
   }
 
   /**
