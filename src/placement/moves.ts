@@ -7,6 +7,8 @@ import type { MoveLimits } from './move-budget.js'
 export interface MovesInput<Member> extends BalanceInput<Member>, MoveLimits {
   /** Partitions that are moving: not all of their replicas are where `partitions` places them. */
   readonly busy: ReadonlySet<number>
+  /** Moving partitions that send no data at the moment. They count for the members that will get them, but not towards the limits on all moves. */
+  readonly stalled?: ReadonlySet<number>
   /** The size of each partition in bytes, for the limits in bytes. Small partitions may be given as 0. Undefined: all are 0. */
   readonly sizesBytes?: readonly number[]
   /**
@@ -43,7 +45,7 @@ export function nextMoves<Member> (input: MovesInput<Member>): Array<Move<Member
   const moves: Array<Move<Member>> = []
   for (const { move, newcomers } of candidates) {
     const sizeBytes = input.sizesBytes?.[move.partition] ?? 0
-    const isUnderWay = busy.has(move.partition)
+    const isUnderWay = busy.has(move.partition) && input.stalled?.has(move.partition) !== true
     if (!isUnderWay && !budget.mayBegin(sizeBytes)) continue
     if (newcomers.some((member) => !budget.mayArrive(sizeBytes, member))) continue
     if (!isUnderWay) budget.begin(sizeBytes)
@@ -55,11 +57,11 @@ export function nextMoves<Member> (input: MovesInput<Member>): Array<Move<Member
 
 /** The limits, with the moves in progress already counted. */
 function budgetOf<Member> (input: MovesInput<Member>): MoveBudget<Member> {
-  const { partitions, busy, arriving, sizesBytes } = input
+  const { partitions, busy, stalled, arriving, sizesBytes } = input
   const budget = new MoveBudget<Member>(input)
   for (const partition of busy) {
     const sizeBytes = sizesBytes?.[partition] ?? 0
-    budget.begin(sizeBytes)
+    if (stalled?.has(partition) !== true) budget.begin(sizeBytes)
     if (arriving === undefined) for (const member of partitions[partition] ?? []) budget.arrive(sizeBytes, member)
   }
   for (const [member, those] of arriving ?? []) for (const partition of those) budget.arrive(sizesBytes?.[partition] ?? 0, member)

@@ -90,14 +90,16 @@ export class CopyPlacer implements CopyPlacement {
       if (this.#reports.isSettled(partition) || attainable[index]?.length !== partition.replicas.length) return
       busy.add(index)
       const placement = this.#reports.of(partition.id) ?? NO_ROLES
+      if (this.#lacksAbleVoters(partition.id)) return // the new member is not the reason, and may get other partitions meanwhile
       for (const member of partition.replicas) if (!hasDesiredRole(placement, rolesOf(partition.replicas), member)) arriving.set(member, [...arriving.get(member) ?? [], index])
     })
+    const stalled = new Set(partitions.flatMap((partition, index) => busy.has(index) && this.#isStalled(partition) ? [index] : []))
     const sizesBytes = partitions.map(({ id }) => this.#reports.weightOf(id))
     // In a cluster of two members, one has all votes (`#inOrderOfRoles`), so preferred masters are not balanced.
     const isPair = members.length === 2 && map.replicaCount > 1
     const avoids = (index: number, member: MemberId): boolean => avoided[index]?.includes(member) === true
     const movesOf = (repairsOnly: boolean): ReturnType<typeof nextMoves<MemberId>> =>
-      nextMoves({ partitions: current, members, receivers: present, replicaCount: map.replicaCount, busy, arriving, sizesBytes, ...(how === 'repair-all' ? NO_LIMITS : limitsOf(map)), repairsOnly, avoids })
+      nextMoves({ partitions: current, members, receivers: present, replicaCount: map.replicaCount, busy, stalled, arriving, sizesBytes, ...(how === 'repair-all' ? NO_LIMITS : limitsOf(map)), repairsOnly, avoids })
     // `nextMoves` drops moves to avoided members. Balancing may choose such a member even for a missing copy; a repair without balancing does not. So
     // if any member is avoided, repairs come first.
     const repairs = avoided.every((each) => each.length === 0) ? [] : movesOf(true)
@@ -227,7 +229,7 @@ export class CopyPlacer implements CopyPlacement {
       const group = groupAt(goal, range.first) ?? replicas
       const to = group.filter((member) => replicas.includes(member) || (memberById(map, member)?.leaving === false && this.#attendance.isPresent(member)))
       const isUnchanged = to.length < replicas.length || hasSameReplicas(to, replicas) || !this.#reports.isSettled(partition)
-      return isUnchanged || !mayMove([partition]) ? [] : [{ kind: 'place', partition: id, from: replicas, to }]
+      return isUnchanged || !mayMove([partition], to) ? [] : [{ kind: 'place', partition: id, from: replicas, to }]
     })
   }
 
@@ -259,12 +261,35 @@ export class CopyPlacer implements CopyPlacement {
     return command.kind === 'place' ? this.#reports.weightOf(command.partition) : 0
   }
 
-  /** Returns a function that tells whether partitions may all begin to move now. It counts the moves under way and those that it has allowed. */
-  throttle (map: ClusterMap, underWay: readonly MapPartition[]): (partitions: readonly MapPartition[]) => boolean {
+  /**
+   * Whether a partition's move waits for something else than its data: each desired member has the data already or cannot take them, or the group
+   * lacks able voters. Such a move may last for any time, so it must not keep other partitions from moving.
+   */
+  #isStalled ({ id, replicas }: MapPartition): boolean {
+    const placement = this.#reports.of(id)
+    if (placement === undefined) return false
+    const { incomplete = [], full = [], silent = [], unusable = [] } = placement
+    const lacking = replicas.filter((member) => !this.#reports.hasCopy(id, member) || incomplete.includes(member))
+    return this.#lacksAbleVoters(id) || lacking.every((member) => !this.#attendance.isPresent(member) || [...full, ...silent, ...unusable].includes(member))
+  }
+
+  /** Whether too few of a partition's voters are present and store what they are sent. It may then be unable to commit the steps of a move. */
+  #lacksAbleVoters (id: PartitionId): boolean {
+    const placement = this.#reports.of(id)
+    if (placement === undefined) return false
+    const { voters, full = [], unavailable = [] } = placement
+    return 2 * voters.filter((member) => this.#attendance.isPresent(member) && ![...full, ...unavailable].includes(member)).length <= voters.length
+  }
+
+  /**
+   * Returns a function that tells whether partitions may all begin to move to some members now. It counts the moves under way and those that it has
+   * allowed. A change that makes no new copy counts like the move of a small partition.
+   */
+  throttle (map: ClusterMap, underWay: readonly MapPartition[]): (partitions: readonly MapPartition[], to: readonly MemberId[]) => boolean {
     const budget = new MoveBudget<MemberId>(limitsOf(map))
-    for (const { id } of underWay) budget.begin(this.#reports.weightOf(id))
-    return (partitions) => {
-      const weights = partitions.map(({ id }) => this.#reports.weightOf(id))
+    for (const partition of underWay) if (!this.#isStalled(partition)) budget.begin(this.#reports.weightOf(partition.id))
+    return (partitions, to) => {
+      const weights = partitions.map(({ id, replicas }) => to.every((member) => replicas.includes(member) || this.#reports.hasCopy(id, member)) ? 0 : this.#reports.weightOf(id))
       if (!weights.every((weight) => budget.mayBegin(weight))) return false
       for (const weight of weights) budget.begin(weight)
       return true

@@ -36,10 +36,10 @@ export interface CopyPlacement {
    */
   takeBackCheck (map: ClusterMap, nowMs: number): (partition: MapPartition, to: readonly MemberId[]) => MemberId | undefined
   /**
-   * Returns a function that says whether all of the given partitions may begin to move now. It counts the moves under way and those that it has
-   * allowed before.
+   * Returns a function that says whether all of the given partitions may begin to move to the given members now. It counts the moves under way
+   * and those that it has allowed before.
    */
-  throttle (map: ClusterMap, underWay: readonly MapPartition[]): (partitions: readonly MapPartition[]) => boolean
+  throttle (map: ClusterMap, underWay: readonly MapPartition[]): (partitions: readonly MapPartition[], to: readonly MemberId[]) => boolean
 }
 
 /** The parts of the coordinator that scaling works with. */
@@ -200,7 +200,7 @@ export class Scaling {
       }
       if (misplaced.length > 0) {
         const moves = this.#placeOn(map, misplaced, target, progress)
-        if (moves.length > 0 && mayMove(misplaced)) commands.push(...moves)
+        if (moves.length > 0 && mayMove(misplaced, target)) commands.push(...moves)
         continue
       }
       if (sealedCount >= SEALS_MAX) continue
@@ -318,7 +318,7 @@ export class Scaling {
       const target = this.#reachable(map, plan, groupAt(goalOf(plan), partition.range.first) ?? partition.replicas, [partition], nowMs)
       if (partition.replicas.every((member, index) => member === target[index]) && partition.replicas.length === target.length) continue
       const moves = this.#placeOn(map, [partition], target, progress)
-      if (moves.length > 0 && mayMove([partition])) commands.push(...moves)
+      if (moves.length > 0 && mayMove([partition], target)) commands.push(...moves)
     }
     return commands
   }
