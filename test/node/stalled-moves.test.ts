@@ -1,5 +1,5 @@
 import { SYSTEM_PARTITION, toLogIndex, toMemberId, toTerm } from '../../src/base/index.js'
-import type { PartitionId } from '../../src/base/index.js'
+import type { MemberId, PartitionId } from '../../src/base/index.js'
 import { applyMapCommand, rolesOf } from '../../src/cluster-map/index.js'
 import type { GroupRoles } from '../../src/cluster-map/index.js'
 import { PLACED_BY_FILE } from '../../protocols/cluster/index.js'
@@ -13,6 +13,7 @@ class Cluster extends CoordinatorFixture {
   readonly stuck = new Set<number>()
   nowMs = 0
   readonly #roles = new Map<PartitionId, GroupRoles>()
+  readonly #reportedFull = new Set<MemberId>()
   #index = 0
 
   apply (command: MapCommand): void {
@@ -29,15 +30,19 @@ class Cluster extends CoordinatorFixture {
   run (forMs: number): void {
     for (const endMs = this.nowMs + forMs; this.nowMs < endMs; this.nowMs += 500) {
       const common = { term: toTerm(1), index: toLogIndex(++this.#index), mapEpoch: this.map.epoch }
-      const reports = this.map.partitions.map(({ id, range, replicas }) => {
+      const reports = this.map.partitions.map(({ id, range, replicas, merge }, position) => {
         const before = this.#roles.get(id) ?? rolesOf(replicas)
-        const newcomers = replicas.filter((member) => !before.voters.includes(member))
+        const newcomers = replicas.filter((member) => !before.voters.includes(member) && !before.learners.includes(member))
         const incomplete = newcomers.filter((member) => this.full.has(member))
         const isStuck = this.stuck.has(id)
         this.#roles.set(id, incomplete.length > 0 || isStuck ? before : rolesOf(replicas))
-        const roles = incomplete.length > 0 || isStuck ? { voters: before.voters, learners: newcomers } : rolesOf(replicas)
-        const full = [...roles.voters, ...roles.learners].filter((member) => this.full.has(member))
-        return { ...common, ...roles, partition: id, incomplete, full, slice: { range, keyCount: 0, sizeBytes: this.partitionBytes, seal: undefined } }
+        const roles = incomplete.length > 0 || isStuck ? { voters: before.voters, learners: [...before.learners, ...newcomers] } : rolesOf(replicas)
+        for (const member of [...roles.voters, ...roles.learners]) if (this.full.has(member)) this.#reportedFull.add(member)
+        const full = [...this.#reportedFull] // also after a copy was taken back: with too few members, it stays as a spare one
+        const right = this.map.partitions[position + 1]
+        const last = right?.merge?.sealedAt === undefined ? range.last : right.range.last
+        const seal = merge && { epoch: merge.epoch, at: common, unconfirmed: [] }
+        return { ...common, ...roles, partition: id, incomplete, full, slice: { range: { first: range.first, last }, keyCount: 0, sizeBytes: this.partitionBytes, seal } }
       })
       this.coordinator.report([...reports, { ...common, ...rolesOf(this.map.systemVoters), partition: SYSTEM_PARTITION, slice: undefined }], toMemberId(1))
       this.commands(this.nowMs)
@@ -78,5 +83,48 @@ suite('a move of a large partition that cannot be completed', ({ test }) => {
     cluster.apply({ kind: 'scale', partitionCount: 1, placement, stepCount: 0, sizeBytes: 0 })
     cluster.run(70_000)
     expect.equal([cluster.map.plan?.state, cluster.map.partitions[0]?.replicas], ['cancelled', [1]])
+  })
+})
+
+/** Three members, of which the third has a full disk and no copy yet. */
+function withFullNewcomer (partitionCount: number): Cluster {
+  const cluster = placed(3, Array.from({ length: partitionCount }, () => [1, 2]))
+  cluster.full.add(3)
+  cluster.run(1000)
+  return cluster
+}
+
+const scale = (partitionCount: number): MapCommand => ({ kind: 'scale', partitionCount, placement: undefined, stepCount: 0, sizeBytes: 0 })
+
+suite('a plan is cancelled although a new copy never fits on its disk', ({ test }) => {
+  const isCancelled = (cluster: Cluster, partitionCount: number): void => {
+    const { epoch } = cluster.map
+    cluster.apply({ kind: 'cancel', epoch: undefined, reason: '' })
+    cluster.run(80_000)
+    expect.equal([cluster.map.plan?.state, cluster.map.partitions.length], ['cancelled', partitionCount])
+    expect.ok(cluster.map.epoch - epoch < 20, `${cluster.map.epoch - epoch} changes of the map`)
+  }
+
+  test('if it has not changed anything yet', () => {
+    const cluster = withFullNewcomer(1)
+    cluster.apply(scale(2))
+    isCancelled(cluster, 1)
+  })
+
+  test('if partitions have to merge again', () => {
+    const cluster = withFullNewcomer(1)
+    cluster.apply(scale(2))
+    cluster.apply({ kind: 'split', partitionCount: 2 })
+    cluster.map = { ...cluster.map, partitions: cluster.map.partitions.map((each, position) => position === 0 ? each : { ...each, replicas: each.replicas.slice(0, 2) }) }
+    isCancelled(cluster, 1)
+  })
+
+  test('if partitions have to split again', () => {
+    const cluster = withFullNewcomer(1)
+    const { map } = cluster
+    cluster.apply(scale(2))
+    const { plan } = cluster.map
+    cluster.map = { ...map, plan: plan && { ...plan, from: plan.to, to: plan.from } } // as if two partitions had just been merged
+    isCancelled(cluster, 2)
   })
 })

@@ -129,9 +129,17 @@ export class Scaling {
     return progress
   }
 
-  #placeCopies (map: ClusterMap, how: 'repair' | 'balance', nowMs: number): readonly MapCommand[] {
+  /**
+   * The coordinator's usual changes of the placement. A plan that is being cancelled leaves out those that it would take back at once, because they
+   * need a member that it does not wait for any more.
+   */
+  #placeCopies (map: ClusterMap, plan: ScalePlan, how: 'repair' | 'balance', nowMs: number): readonly MapCommand[] {
     const { placement } = this.#parts
-    return placement.placeCopies(map, placement.candidates(map, nowMs), how, nowMs)
+    const commands = placement.placeCopies(map, placement.candidates(map, nowMs), how, nowMs)
+    return plan.state === 'running' ? commands : commands.filter((command) => {
+      const partition = command.kind === 'place' ? partitionById(map, command.partition) : undefined
+      return command.kind !== 'place' || partition === undefined || hasSameReplicas(this.#reachable(map, plan, command.to, [partition], nowMs), command.to)
+    })
   }
 
   /**
@@ -157,7 +165,8 @@ export class Scaling {
     const largest = Math.max(...map.partitions.map(bucketCountOf))
     if (unsettled.length === 0) return [{ kind: 'split', partitionCount: Math.min(goal.partitionCount, 2 * BUCKET_COUNT / largest) }]
     progress.waitingFor = this.#whyUnsettled(map, unsettled)
-    if (map.replicaCount !== PLACED_BY_FILE) return this.#placeCopies(map, 'repair', nowMs)
+    const repairs = map.replicaCount !== PLACED_BY_FILE ? this.#placeCopies(map, plan, 'repair', nowMs) : undefined
+    if (repairs !== undefined && (repairs.length > 0 || plan.state === 'running')) return repairs
     return unsettled.flatMap((partition): MapCommand[] => {
       const to = this.#reachable(map, plan, partition.replicas, [partition], nowMs)
       return hasSameReplicas(to, partition.replicas) ? [] : [{ kind: 'place', partition: partition.id, from: partition.replicas, to }]
@@ -165,7 +174,7 @@ export class Scaling {
   }
 
   #merge (map: ClusterMap, plan: ScalePlan, goal: ClusterShape, progress: PlanProgress, nowMs: number): readonly MapCommand[] {
-    const commands: MapCommand[] = map.replicaCount !== PLACED_BY_FILE ? [...this.#placeCopies(map, 'repair', nowMs)] : []
+    const commands: MapCommand[] = map.replicaCount !== PLACED_BY_FILE ? [...this.#placeCopies(map, plan, 'repair', nowMs)] : []
     const repaired = new Set(commands.map((command) => command.kind === 'place' ? command.partition : SYSTEM_PARTITION))
     const smallest = Math.min(...map.partitions.map(bucketCountOf))
     const unsettled = this.#unsettled(map)
@@ -304,11 +313,21 @@ export class Scaling {
   }
 
   #move (map: ClusterMap, plan: ScalePlan, goal: ClusterShape, progress: PlanProgress, nowMs: number): readonly MapCommand[] {
-    const unsettled = this.#unsettled(map)
-    const commands = goal.replicaCount !== PLACED_BY_FILE ? this.#placeCopies(map, 'balance', nowMs) : this.#placeGroups(map, plan, unsettled, { progress, nowMs })
+    const unsettled = this.#unsettled(map).filter((partition) => !this.#mayStayUnsettled(map, plan, partition, nowMs))
+    const commands = goal.replicaCount !== PLACED_BY_FILE ? this.#placeCopies(map, plan, 'balance', nowMs) : this.#placeGroups(map, plan, unsettled, { progress, nowMs })
     if (commands.length > 0) return commands
     if (unsettled.length > 0) progress.waitingFor = this.#whyUnsettled(map, unsettled)
     return unsettled.length === 0 && progress.waitingFor === '' ? [{ kind: 'finish', epoch: plan.epoch }] : []
+  }
+
+  /**
+   * Whether a plan that is being cancelled may end although a partition is not settled: the partition has its buckets, and a member that the plan does
+   * not wait for any more is among its desired ones. The coordinator continues the move afterwards, unless the configuration places the copies.
+   */
+  #mayStayUnsettled (map: ClusterMap, plan: ScalePlan, { id, range, replicas }: MapPartition, nowMs: number): boolean {
+    const slice = this.#parts.reports.of(id)?.slice
+    const hasBuckets = slice?.range.last === range.last && slice.seal === undefined
+    return plan.state === 'cancelling' && map.replicaCount !== PLACED_BY_FILE && hasBuckets && replicas.some((member) => !this.#isAwaited(map, plan, member, nowMs))
   }
 
   #placeGroups (map: ClusterMap, plan: ScalePlan, underWay: readonly MapPartition[], { progress, nowMs }: { readonly progress: PlanProgress, readonly nowMs: number }): MapCommand[] {
