@@ -5,7 +5,7 @@ import type { GroupRoles } from '../../src/cluster-map/index.js'
 import { PLACED_BY_FILE } from '../../protocols/cluster/index.js'
 import type { MapCommand } from '../../protocols/cluster/index.js'
 import { expect, suite } from '../harness.js'
-import { CoordinatorFixture, REPLACE_AFTER_MS } from './coordinator-fixture.js'
+import { CoordinatorFixture, leave, REPLACE_AFTER_MS } from './coordinator-fixture.js'
 
 /** A coordinator, and masters of large partitions that carry out each placement at once, unless it needs a new copy on a full disk. */
 class Cluster extends CoordinatorFixture {
@@ -126,5 +126,20 @@ suite('a plan is cancelled although a new copy never fits on its disk', ({ test 
     const { plan } = cluster.map
     cluster.map = { ...map, plan: plan && { ...plan, from: plan.to, to: plan.from } } // as if two partitions had just been merged
     isCancelled(cluster, 2)
+  })
+})
+
+suite('a member whose copies could only move to a full disk', ({ test }) => {
+  test('may not leave, and has to stay if it is leaving already', () => {
+    const cluster = placed(4, [[1, 2, 3]])
+    const { problems } = cluster.coordinator
+    const leaver = toMemberId(1)
+    cluster.full.add(4)
+    leave(cluster, leaver)
+    cluster.run(REPLACE_AFTER_MS / 2)
+    expect.match(problems.ofLeave(cluster.map, leaver) ?? '', /have room for it/)
+    expect.is(problems.isNeeded(cluster.map, leaver, cluster.nowMs), false, 'the disk may have room again soon')
+    cluster.run(REPLACE_AFTER_MS)
+    expect.is(problems.isNeeded(cluster.map, leaver, cluster.nowMs), true)
   })
 })

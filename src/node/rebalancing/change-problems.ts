@@ -3,6 +3,7 @@ import { isInConfiguredGroup, memberById, stayingMembers } from '../../cluster-m
 import type { ClusterMap, MapMember, MapPartition } from '../../../protocols/cluster/index.js'
 import type { Attendance } from '../presence/attendance.js'
 import { absentNames } from '../presence/member-health.js'
+import type { FullDisks } from './full-disks.js'
 import type { MasterReports } from './master-reports.js'
 
 interface RecentCopies {
@@ -14,9 +15,11 @@ export class ChangeProblems {
   readonly #reports: Pick<MasterReports, 'votersOf' | 'hasCopy' | 'of'>
   readonly #attendance: Pick<Attendance, 'isPresent' | 'isAwaited'>
   readonly #unusable: RecentCopies
+  readonly #fullDisks: Pick<FullDisks, 'isFull' | 'staysFull'>
 
   /** @param unusable copies that were recently of no use, although their members were running */
-  constructor (reports: Pick<MasterReports, 'votersOf' | 'hasCopy' | 'of'>, attendance: Pick<Attendance, 'isPresent' | 'isAwaited'>, unusable: RecentCopies) {
+  constructor (reports: Pick<MasterReports, 'votersOf' | 'hasCopy' | 'of'>, attendance: Pick<Attendance, 'isPresent' | 'isAwaited'>, unusable: RecentCopies, fullDisks: Pick<FullDisks, 'isFull' | 'staysFull'>) {
+    this.#fullDisks = fullDisks
     this.#unusable = unusable
     this.#reports = reports
     this.#attendance = attendance
@@ -45,11 +48,17 @@ export class ChangeProblems {
     return 2 * voters.filter((member) => this.#attendance.isAwaited(map, member, nowMs)).length <= voters.length
   }
 
-  /** A partition whose copy on `member` cannot move, because too few of `others` can use a copy of that partition; undefined: there is none. */
-  #withoutSuccessor (map: ClusterMap, member: MemberId, others: readonly MapMember[]): MapPartition | undefined {
+  /**
+   * A partition whose copy on `member` cannot move, because too few of `others` can use a copy of that partition; undefined: there is none.
+   * @param isFull whether a member's disk has no room for a new copy
+   */
+  #withoutSuccessor (map: ClusterMap, member: MemberId, others: readonly MapMember[], isFull: (member: MemberId) => boolean): MapPartition | undefined {
     const recent = this.#unusable.current
+    const full = others.map(({ id }) => id).filter(isFull)
     return map.partitions.find(({ id }) => {
-      const unusable = [...this.#reports.of(id)?.unusable ?? [], ...recent.flatMap(({ partition, member: holder }) => partition === id ? [holder] : [])]
+      const report = this.#reports.of(id)
+      const withoutRoom = full.filter((other) => !this.#reports.hasCopy(id, other) || report?.incomplete?.includes(other) === true)
+      const unusable = [...report?.unusable ?? [], ...withoutRoom, ...recent.flatMap(({ partition, member: holder }) => partition === id ? [holder] : [])]
       const neededCount = Math.min(map.replicaCount, stayingMembers(map).filter((each) => each.id !== member).length)
       return unusable.length > 0 && this.#reports.hasCopy(id, member) && others.filter((other) => !unusable.includes(other.id)).length < neededCount
     })
@@ -68,7 +77,7 @@ export class ChangeProblems {
     // Members that were declared lost are no longer among `others`, but their loss has made this member just as necessary.
     const lostCount = map.members.filter(({ id, leaving }) => leaving && !this.#attendance.isPresent(id)).length
     const neededCount = others.length + lostCount >= map.replicaCount ? map.replicaCount : others.length
-    const isIrreplaceable = awaited.length < neededCount || this.#withoutSuccessor(map, member, awaited) !== undefined ||
+    const isIrreplaceable = awaited.length < neededCount || this.#withoutSuccessor(map, member, awaited, (other) => this.#fullDisks.staysFull(other)) !== undefined ||
       map.partitions.some((partition) => (partition.replicas.includes(member) && this.isBeyondRepair(map, partition, nowMs)))
     return this.#attendance.isPresent(member) && isIrreplaceable
   }
@@ -93,8 +102,8 @@ export class ChangeProblems {
     const others = stayingMembers(map).filter(({ id }) => id !== member)
     const gone = others.filter(({ id }) => !isPresent(id))
     const presentCount = others.length - gone.length
-    const unmovable = this.#withoutSuccessor(map, member, others.filter(({ id }) => isPresent(id)))
-    if (unmovable !== undefined) return `${name} has a copy of partition ${map.partitions.indexOf(unmovable)}, which cannot be moved, since too few other members can use one: the health checks of the others say why`
+    const unmovable = this.#withoutSuccessor(map, member, others.filter(({ id }) => isPresent(id)), (other) => this.#fullDisks.isFull(other))
+    if (unmovable !== undefined) return `${name} has a copy of partition ${map.partitions.indexOf(unmovable)}, which cannot be moved, since too few other members can use one, or have room for it: the health checks of the others say why`
     if (presentCount >= Math.min(map.replicaCount, others.length)) return undefined
     return `without ${name} only ${presentCount} of ${map.replicaCount} replicas of each partition could be placed, since ${gone.map((each) => each.name).join(', ')} cannot be reached`
   }

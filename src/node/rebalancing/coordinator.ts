@@ -111,7 +111,7 @@ export class Coordinator {
     this.#unusable = new Setbacks((one, other) => one.partition === other.partition && one.member === other.member, replaceAfterMs)
     this.#attendance = new Attendance(parts.health, replaceAfterMs)
     this.#fullDisks = new FullDisks(replaceAfterMs)
-    this.problems = new ChangeProblems(this.#reports, this.#attendance, this.#unusable)
+    this.problems = new ChangeProblems(this.#reports, this.#attendance, this.#unusable, this.#fullDisks)
     this.#placer = new CopyPlacer({
       reports: this.#reports, attendance: this.#attendance, problems: this.problems, links: this.#links, unusable: this.#unusable, fullDisks: this.#fullDisks,
       isUseless: (placement, member) => this.#isUseless(placement, member)

@@ -108,6 +108,11 @@ export class FullDisks {
     return disk !== undefined && (disk.reportedMs.size > 0 || (!disk.hasRoom && this.#nowMs - disk.lastMs < disk.avoidedMs))
   }
 
+  /** Whether a member's disk has been nearly full for `replaceAfterMs`. */
+  staysFull (member: MemberId): boolean {
+    return this.isFull(member) && this.#nowMs - (this.#disks.get(member)?.sinceMs ?? this.#nowMs) >= this.#replaceAfterMs
+  }
+
   /** Whether a member's disk is nearly full, or was a short time ago. It may have room now only because a copy that did not fit was deleted. */
   wasFull (member: MemberId): boolean {
     const disk = this.#disks.get(member)
