@@ -196,4 +196,19 @@ suite('a configuration file that has changed', ({ test }) => {
     expect.ok(await world.until(() => held(world).join() === 'n1: 0,n2: 1,n3: ', 60_000), held(world).join())
     await complete(world, 'n3', 20)
   }, { limitMs: 60_000 })
+
+  test('does not prevent the cancellation of a plan if the slave of a pair is lost, and the plan has made a copy for another master', async () => {
+    const world = new World({ seed: 'a pair without its slave', tuning: { replaceAfterMs: 3000, planPatienceMs: 5000 } })
+    for (const name of LEFT) world.add(name, { kind: 'joiner' })
+    for (const name of LEFT) {
+      world.node(name).origin = file(world, 1, LEFT, [['n1', 'n2']])
+      world.start(name)
+    }
+    for (const name of LEFT) await isReady(world, name)
+    await filled(world, 5, 'n1')
+    world.lose('n2')
+    await restart(world, 'n3', file(world, 1, LEFT, [['n3', 'n2']]))
+    await ends(world, 'cancelled', 30_000)
+    await complete(world, 'n3', 5)
+  })
 })

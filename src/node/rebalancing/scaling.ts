@@ -299,14 +299,19 @@ export class Scaling {
   }
 
   /**
-   * The target members that already have a copy of these partitions, are present, or are expected back; if there are none, the members on which the
-   * first of these partitions is now. If the configuration places the copies, a running plan leaves no member out: it waits for all of them until it
-   * is cancelled.
+   * The target members that no move of these partitions waits for, or that are present or expected back; if there are none, the members on
+   * which the first of these partitions is now. If the configuration places the copies, a running plan leaves no member out: it waits for all of them
+   * until it is cancelled.
    */
   #reachable (map: ClusterMap, plan: ScalePlan, target: readonly MemberId[], partitions: readonly MapPartition[], nowMs: number): readonly MemberId[] {
     if (plan.state === 'running' && goalOf(plan).replicaCount === PLACED_BY_FILE) return target
-    const hasRoles = (member: MemberId): boolean => partitions.every(({ id, replicas }) => hasDesiredRole(this.#parts.reports.of(id) ?? rolesOf(replicas), rolesOf(replicas), member))
-    const reachable = target.filter((member) => hasRoles(member) || this.#isAwaited(map, plan, member, nowMs))
+    const isDone = (member: MemberId): boolean => partitions.every(({ id, replicas }) => {
+      const desired = rolesOf(replicas)
+      const roles = this.#parts.reports.of(id) ?? desired
+      // A master removes no member before the desired learners have all data, so a move also waits for a learner that has its role.
+      return hasDesiredRole(roles, desired, member) && (roles.voters.includes(member) || hasSameRoles(roles, desired))
+    })
+    const reachable = target.filter((member) => isDone(member) || this.#isAwaited(map, plan, member, nowMs))
     if (reachable.length > 0) return reachable
     const [first] = partitions
     return first === undefined ? target : this.#parts.reports.of(first.id)?.voters ?? first.replicas
