@@ -47,6 +47,8 @@ suite('one safe step towards the desired replicas', ({ test }) => {
     ['removes the unreachable one of several undesired voters first', { voters: [1, 2, 3, 4, 5], desired: [1, 4, 5], gone: [3] }, 'remove 3'],
     ['removes no voter if the others are no quorum', { voters: [1, 2, 3], desired: [1], gone: [2, 3] }, 'nothing'],
     ['removes no voter while two of the others have not answered lately', { voters: [1, 2, 3, 4, 5], desired: [1, 3, 4], unsure: [4, 5] }, 'nothing'],
+    ['removes a voter that is behind before one that has caught up', { voters: [1, 2, 3], desired: [1], behind: [3] }, 'remove 3'],
+    ['removes no voter if the quorum would then need one that is behind', { voters: [1, 2, 3], desired: [3, 1], behind: [3] }, 'nothing'],
     ['removes an unreachable voter if the others are a quorum', { voters: [1, 2, 3], desired: [1, 2], gone: [3] }, 'remove 3'],
     ['lets an undesired master hand over last', { voters: [1, 2, 3, 4], desired: [2, 3, 4] }, 'hand-over 2'],
     ['hands over to a member that has caught up', { voters: [1, 2, 3, 4], desired: [2, 3, 4], behind: [2] }, 'hand-over 3'],

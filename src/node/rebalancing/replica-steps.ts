@@ -57,7 +57,8 @@ export type Step =
  *   the unreachable voter, that voter is removed even before the new member has caught up.
  * - A voter is removed only if a quorum of the others answered a moment ago. Otherwise this master might restart while only its own log contains the
  *   removal. The group could then not elect a master any more: this member would no longer count the vote of the removed voter, and would not vote
- *   for that voter, whose log is shorter.
+ *   for that voter, whose log is shorter. That quorum must also have caught up: a member with a full disk answers, but may need a snapshot that does
+ *   not fit. The group could then commit nothing any more, not even the removal.
  * - An odd number of voters becomes even only if the next step can follow at once. Between the two steps the group may tolerate one failure less, and
  *   with two voters it tolerates none. So if the group has a single voter, the successor of that voter gets its vote last, when all desired copies
  *   are complete.
@@ -89,12 +90,14 @@ export function nextStep (view: StepView): Step | undefined {
   const needsRoom = newcomer !== undefined && learners.length >= PARTITION_REPLICA_COUNT_MAX
   const removable = undesired.find((member) => needsRoom || (!isReady(member) && !isSpare(member)))
   if (removable !== undefined) return { kind: 'remove', member: removable }
-  /** Voters that should not vote any more: unreachable ones first, this master last. */
-  const leavers = voters.filter((member) => !desired.voters.includes(member)).sort((a, b) => Number(isPresent(a)) - Number(isPresent(b)) || Number(a === self) - Number(b === self))
+  const isCurrent = (member: MemberId): boolean => member === self || isReady(member)
+  /** Voters that should not vote any more: unreachable ones first, then those that are behind, this master last. */
+  const leavers = voters.filter((member) => !desired.voters.includes(member))
+    .sort((a, b) => Number(isPresent(a)) - Number(isPresent(b)) || Number(isCurrent(a)) - Number(isCurrent(b)) || Number(a === self) - Number(b === self))
   const leaver = leavers[0]
   const unreachableCount = leavers.filter((member) => !isPresent(member)).length
   const staying = voters.filter((member) => member !== leaver)
-  const mayLeave = leaver !== undefined && staying.filter(hasJustAnswered).length > staying.length / 2
+  const mayLeave = leaver !== undefined && staying.filter(hasJustAnswered).filter(isCurrent).length > staying.length / 2
   const ready = learners.filter((member) => desired.voters.includes(member) && isReady(member))
   if (ready[0] !== undefined) {
     if (mayLeave && !isPresent(leaver)) return removeVote(leaver)
