@@ -75,6 +75,14 @@ suite('a move of a large partition that cannot be completed', ({ test }) => {
     expect.equal(cluster.voters, ['123', '124'])
   })
 
+  test('is not begun if a member with room can take the copy, even if such members are too few for all copies', () => {
+    const cluster = placed(5, [[1, 3, 4], [2, 3, 5], [1, 2, 4], [1, 2, 5]])
+    for (const member of [4, 5]) cluster.full.add(member)
+    cluster.goneSince.set(3, 0)
+    cluster.run(3 * REPLACE_AFTER_MS)
+    expect.equal(cluster.voters, ['124', '125', '124', '125'])
+  })
+
   test('is taken back when its plan is cancelled, if the configuration places the copies', () => {
     const cluster = new Cluster(2, 1, { placed: true })
     cluster.run(1000)

@@ -12,13 +12,13 @@ interface RecentCopies {
 
 /** Finds partitions that have lost their quorum, and changes of the cluster that are impossible because of such partitions or absent members. */
 export class ChangeProblems {
-  readonly #reports: Pick<MasterReports, 'votersOf' | 'hasCopy' | 'of'>
+  readonly #reports: Pick<MasterReports, 'votersOf' | 'hasCopy' | 'hasData' | 'of'>
   readonly #attendance: Pick<Attendance, 'isPresent' | 'isAwaited'>
   readonly #unusable: RecentCopies
   readonly #fullDisks: Pick<FullDisks, 'isFull' | 'staysFull'>
 
   /** @param unusable copies that were recently of no use, although their members were running */
-  constructor (reports: Pick<MasterReports, 'votersOf' | 'hasCopy' | 'of'>, attendance: Pick<Attendance, 'isPresent' | 'isAwaited'>, unusable: RecentCopies, fullDisks: Pick<FullDisks, 'isFull' | 'staysFull'>) {
+  constructor (reports: Pick<MasterReports, 'votersOf' | 'hasCopy' | 'hasData' | 'of'>, attendance: Pick<Attendance, 'isPresent' | 'isAwaited'>, unusable: RecentCopies, fullDisks: Pick<FullDisks, 'isFull' | 'staysFull'>) {
     this.#fullDisks = fullDisks
     this.#unusable = unusable
     this.#reports = reports
@@ -56,9 +56,8 @@ export class ChangeProblems {
     const recent = this.#unusable.current
     const full = others.map(({ id }) => id).filter(isFull)
     return map.partitions.find(({ id }) => {
-      const report = this.#reports.of(id)
-      const withoutRoom = full.filter((other) => !this.#reports.hasCopy(id, other) || report?.incomplete?.includes(other) === true)
-      const unusable = [...report?.unusable ?? [], ...withoutRoom, ...recent.flatMap(({ partition, member: holder }) => partition === id ? [holder] : [])]
+      const withoutRoom = full.filter((other) => !this.#reports.hasData(id, other))
+      const unusable = [...this.#reports.of(id)?.unusable ?? [], ...withoutRoom, ...recent.flatMap(({ partition, member: holder }) => partition === id ? [holder] : [])]
       const neededCount = Math.min(map.replicaCount, stayingMembers(map).filter((each) => each.id !== member).length)
       return unusable.length > 0 && this.#reports.hasCopy(id, member) && others.filter((other) => !unusable.includes(other.id)).length < neededCount
     })

@@ -25,6 +25,13 @@ export interface UnusableCopy {
   readonly member: MemberId
 }
 
+/** Present members on which a new copy of any partition might never be complete. */
+interface UnfitMembers {
+  readonly all: readonly MemberId[]
+  /** Those whose disks are full now, or that are absent again and again. */
+  readonly unsteady: readonly MemberId[]
+}
+
 /** The parts of the coordinator that the placement of copies depends on. */
 export interface CopyPlacerParts {
   readonly reports: MasterReports
@@ -146,15 +153,12 @@ export class CopyPlacer implements CopyPlacement {
     return this.#parts.unusable.current.flatMap(({ partition, member }) => partition === id ? [member] : [])
   }
 
-  /**
-   * Three lists of members to avoid for every partition: all unfit ones, then only those with full disks or repeated absences, then none. A later
-   * list is used if an earlier one leaves too few other members (`#avoided`).
-   */
-  #unfit (present: readonly MemberId[]): ReadonlyArray<readonly MemberId[]> {
+  /** The members to avoid for every partition. */
+  #unfit (present: readonly MemberId[]): UnfitMembers {
     const { fullDisks, unusable } = this.#parts
     const failing = unusable.current.map(({ member }) => member) // the disk may be the reason, and fail for other partitions too
     const unsteady = present.filter((member) => fullDisks.isFull(member) || this.#attendance.isFlapping(member))
-    return [present.filter((member) => unsteady.includes(member) || fullDisks.isAvoided(member) || failing.includes(member)), unsteady, []]
+    return { all: present.filter((member) => unsteady.includes(member) || fullDisks.isAvoided(member) || failing.includes(member)), unsteady }
   }
 
   /** Leaves out moves that would bring too many copies at once to a member whose disk was full before. */
@@ -172,14 +176,14 @@ export class CopyPlacer implements CopyPlacement {
   /**
    * Present members that get no new copy of a partition because that copy might never be complete: their disks are nearly full or cannot be read, the
    * partition's master does not reach them, or they keep coming and going. If the other members are too few for all copies, fewer members are
-   * avoided, or none.
-   * @param unfit members to avoid for every partition: first the longest list, then shorter ones in case the other members are too few
+   * avoided: only the unsteady ones, then only those of them that do not have the partition yet, then none.
    */
-  #avoided (map: ClusterMap, { id, replicas }: MapPartition, present: readonly MemberId[], unfit: ReadonlyArray<readonly MemberId[]>): readonly MemberId[] {
+  #avoided (map: ClusterMap, { id, replicas }: MapPartition, present: readonly MemberId[], { all, unsteady }: UnfitMembers): readonly MemberId[] {
     const placement = this.#reports.of(id)
     const master = replicas.find((member) => present.includes(member)) // the preferred master, or the next replica that is present
     const useless = placement === undefined ? [] : [...placement.silent ?? [], ...placement.unusable ?? []].filter((member) => this.#parts.isUseless(placement, member))
     useless.push(...master === undefined ? [] : this.#parts.links.unreachableFrom(master), ...this.#unusableOn(id))
+    const unfit = [all, unsteady, unsteady.filter((member) => !this.#reports.hasData(id, member)), []]
     const choices = useless.length === 0 ? unfit : unfit.map((members) => present.filter((member) => members.includes(member) || useless.includes(member)))
     return choices.find((avoided) => present.length - avoided.length >= map.replicaCount) ?? []
   }
@@ -268,8 +272,8 @@ export class CopyPlacer implements CopyPlacement {
   #isStalled ({ id, replicas }: MapPartition): boolean {
     const placement = this.#reports.of(id)
     if (placement === undefined) return false
-    const { incomplete = [], full = [], silent = [], unusable = [] } = placement
-    const lacking = replicas.filter((member) => !this.#reports.hasCopy(id, member) || incomplete.includes(member))
+    const { full = [], silent = [], unusable = [] } = placement
+    const lacking = replicas.filter((member) => !this.#reports.hasData(id, member))
     return this.#lacksAbleVoters(id) || lacking.every((member) => !this.#attendance.isPresent(member) || [...full, ...silent, ...unusable].includes(member))
   }
 

@@ -46,6 +46,11 @@ export class MasterReports {
     return placement !== undefined && (placement.voters.includes(member) || placement.learners.includes(member))
   }
 
+  /** Whether a member has a replica of a partition that is not still being filled, by its master's last report. */
+  hasData (partition: PartitionId, member: MemberId): boolean {
+    return this.hasCopy(partition, member) && this.#placements.get(partition)?.incomplete?.includes(member) !== true
+  }
+
   /** Bytes of a partition that count towards the limits on moves; 0: it is small; Infinity: its size was not reported yet. */
   weightOf (partition: PartitionId): number {
     const sizeBytes = this.#placements.get(partition)?.slice?.sizeBytes ?? Infinity
