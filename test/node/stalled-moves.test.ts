@@ -11,6 +11,8 @@ import { CoordinatorFixture, leave, REPLACE_AFTER_MS } from './coordinator-fixtu
 class Cluster extends CoordinatorFixture {
   /** Partitions that never get any further. */
   readonly stuck = new Set<number>()
+  /** Members that vote, but wait for a snapshot. */
+  readonly stateless = new Set<number>()
   nowMs = 0
   readonly #roles = new Map<PartitionId, GroupRoles>()
   readonly #reportedFull = new Set<MemberId>()
@@ -42,7 +44,7 @@ class Cluster extends CoordinatorFixture {
         const right = this.map.partitions[position + 1]
         const last = right?.merge?.sealedAt === undefined ? range.last : right.range.last
         const seal = merge && { epoch: merge.epoch, at: common, unconfirmed: [] }
-        return { ...common, ...roles, partition: id, incomplete, full, slice: { range: { first: range.first, last }, keyCount: 0, sizeBytes: this.partitionBytes, seal } }
+        return { ...common, ...roles, partition: id, incomplete, full, unavailable: roles.voters.filter((member) => this.stateless.has(member)), slice: { range: { first: range.first, last }, keyCount: 0, sizeBytes: this.partitionBytes, seal } }
       })
       this.coordinator.report([...reports, { ...common, ...rolesOf(this.map.systemVoters), partition: SYSTEM_PARTITION, slice: undefined }], toMemberId(1))
       this.commands(this.nowMs)
@@ -81,6 +83,16 @@ suite('a move of a large partition that cannot be completed', ({ test }) => {
     cluster.goneSince.set(3, 0)
     cluster.run(3 * REPLACE_AFTER_MS)
     expect.equal(cluster.voters, ['124', '125', '124', '125'])
+  })
+
+  test('gets another member instead of a voter that has no room for its snapshot', () => {
+    const cluster = placed(5, [[1, 2, 3]])
+    cluster.full.add(2)
+    cluster.stateless.add(2)
+    cluster.stuck.add(0)
+    leave(cluster, 3)
+    cluster.run(REPLACE_AFTER_MS)
+    expect.equal(cluster.map.partitions[0]?.replicas.toSorted((a, b) => a - b), [1, 4, 5])
   })
 
   test('is taken back when its plan is cancelled, if the configuration places the copies', () => {

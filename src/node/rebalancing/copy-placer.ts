@@ -209,13 +209,16 @@ export class CopyPlacer implements CopyPlacement {
 
   /**
    * A partition's desired replicas, without new ones that would probably never be complete: those on members that are not expected back, whose disks
-   * are nearly full, or that the master does not reach.
+   * are nearly full, or that the master does not reach. A voter that waits for a snapshot on a full disk is left out too: the copy that should go is
+   * kept until that voter has its data, so the move would never end.
    */
   #attainable (map: ClusterMap, partition: MapPartition, avoided: readonly MemberId[], nowMs: number): readonly MemberId[] {
     const { id, replicas } = partition
     const placement = this.#reports.of(id)
     if (placement === undefined || this.#reports.isPlaced(id, replicas)) return replicas
-    return replicas.filter((member) => placement.voters.includes(member) || (this.#attendance.isAwaited(map, member, nowMs) && !this.#isHopeless(partition, member, avoided)))
+    const { voters, full = [], unavailable = [] } = placement
+    const isKeptVoter = (member: MemberId): boolean => voters.includes(member) && !(full.includes(member) && unavailable.includes(member))
+    return replicas.filter((member) => isKeptVoter(member) || (this.#attendance.isAwaited(map, member, nowMs) && !this.#isHopeless(partition, member, avoided)))
   }
 
   /**
