@@ -21,6 +21,8 @@ export class ClusterChecks implements ClusterHistory {
   readonly #reporter: ViolationReporter
   readonly #histories = new Map<number, PartitionHistory>()
   #foundingPartitionCount = Infinity
+  /** The nodes whose disks have been too full for a second copy of a state. */
+  readonly shortOfRoom = new Set<string>()
 
   constructor (reporter: ViolationReporter) {
     this.#reporter = reporter
@@ -85,10 +87,10 @@ export class ClusterChecks implements ClusterHistory {
 
   /**
    * A replica marks its state as incomplete, because a snapshot will overwrite it. This is a violation if the state has keys: the snapshot must then
-   * be written beside the old state. (Only a disk without room for both is an exception, and no simulated state is that large.)
+   * be written beside the old state. Only a disk without room for both is an exception.
    */
   installs ({ node, partition, installing, stateRecord, keyCount }: ReplicaModel): void {
-    if (!installing && stateRecord !== undefined && keyCount > 0) this.#reporter.report('copy-kept', node, partition, `it gives up a copy of ${keyCount} keys before it has a newer one`)
+    if (!installing && stateRecord !== undefined && keyCount > 0 && !this.shortOfRoom.has(node)) this.#reporter.report('copy-kept', node, partition, `it gives up a copy of ${keyCount} keys before it has a newer one`)
   }
 
   /** Log entries become durable. To be called before they are added to `replica.log`. */

@@ -61,7 +61,7 @@ const KINDS: readonly Kind[] = [
  * Machines are lost for good, one after another, as long as the others can continue without them. Some are replaced by a new machine with the same
  * name, some by another joining node, and some never. Operators declare some of them lost, before or after the replacement, and others never.
  * Meanwhile partitions split, merge and move, members leave, copies of running nodes' disks are started elsewhere, disks cannot be read, and disks,
- * links and processors are slow.
+ * links and processors are slow. In half of the lives all partitions count as large: they move one at a time, and do not fit on a disk that gets full.
  */
 export function losingScenario (seed: string, { durationUs, operationsPerSecond }: DrawOptions): Scenario {
   const random = new Prng(`${seed}/losses`)
@@ -85,12 +85,19 @@ export function losingScenario (seed: string, { durationUs, operationsPerSecond 
     at(atUs, ...actions)
     if (actions.some((action) => action.do === 'isolate')) at(atUs + drawTime(random), { do: 'heal' })
   }
+  const sizes = new Prng(`${seed}/sizes`) // a generator of its own, so that the draws above and below stay as they were for each seed
+  const isLarge = sizes.chance(1, 2)
+  if (isLarge && sizes.chance(2, 3)) {
+    const fault = pick(sizes, ['full', 'out-of-room'] as const)
+    at(fromUs + sizes.below(durationUs - fromUs), { do: 'disk', node: 'any running', fault, forUs: sizes.between(1, 8) * US_PER_S, factor: undefined, ifSpared: false })
+  }
   return {
     name: `losses ${seed}`, about: 'Machines are lost for good, and replaced or not.', nodes, partitions: pick(random, [1, 1, 2, 4]), groups: undefined, replicas, joiners: joining, late: [],
     tuning: {
       heartbeatMs: 100, electionTimeoutMsMin: 500, electionTimeoutMsMax: 1000, probeIntervalMs: 500, probeTimeoutMs: 200, reconnectIntervalMs: 2000,
       replaceAfterMs: pick(random, [300, 1000, 3000]), planPatienceMs: pick(random, [2000, 5000]),
-      lazyFlushMs: pick(random, [20, 200, 2000]), ...(random.chance(1, 3) ? { logRetainBytes: 1, logBytesMin: pick(random, [1, 300]) } : {})
+      lazyFlushMs: pick(random, [20, 200, 2000]), ...(random.chance(1, 3) ? { logRetainBytes: 1, logBytesMin: pick(random, [1, 300]) } : {}),
+      ...(isLarge ? { smallPartitionBytes: 1 } : {})
     },
     addresses: 1, network: { ...calmLink, delayUs: random.between(20, 500), jitterUs: pick(random, [20, 200, 1000]), cutNoticedUs: pick(random, [1, 100, 2000]) * US_PER_MS },
     disk: { flushUsMin: 50, flushUsMax: pick(random, [500, 5000]) }, turnUs: pick(random, [20, 200]), clocks: {}, slowness: {},

@@ -236,6 +236,11 @@ export class Observer implements Watcher {
     this.#submitted.delete(node)
   }
 
+  /** To be called when a node's disk gets too full for a second copy of a state. The node may then delete an old copy before it has the new one. */
+  lacksRoom (node: string): void {
+    this.#checks.shortOfRoom.add(node)
+  }
+
   /**
    * Checks that all replicas on these nodes are equal byte by byte. To be called at the end of a run, when the nodes have caught up and have
    * written everything to their disks.

@@ -339,6 +339,8 @@ export class Actions {
     const { fault } = action
     if (action.ifSpared && !canSpare(this.#context, node)) return
     if (DAMAGE.has(fault)) this.#excused.add(name)
+    // With the default tuning, every simulated state is so small that even a full disk accepts it.
+    if ((fault === 'full' || fault === 'out-of-room') && this.#context.scenario.tuning.smallPartitionBytes !== undefined) this.#context.observer.lacksRoom(name)
     const lasts = (text: string, begin: () => void, end: () => void): void => {
       note(`${text}${action.forUs === undefined ? '' : ` for ${ms(action.forUs)}`}`)
       begin()

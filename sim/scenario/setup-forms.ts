@@ -47,6 +47,7 @@ export const tuningFields: Fields<NodeTuning> = {
   planPatienceMs: required('plan-patience', milliseconds(1, 24 * HOUR_MS)),
   meshMembersMax: required('mesh-members-max', count(1, COUNT_MAX)),
   requestsMax: required('requests-max', count(1, COUNT_MAX)),
+  smallPartitionBytes: required('small-partition-bytes', count(1, 2 ** 30)),
   logRetainBytes: required('log-retain', bytes),
   logBytesMin: required('log-min', bytes),
   lazyFlushMs: required('lazy-flush', milliseconds(0, HOUR_MS)),

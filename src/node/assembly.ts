@@ -87,7 +87,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     this.rebalancer = new Rebalancer({ cluster, replicas, peers: this.peerManager, commit, outbox, log }, options, boot, rebalancerRandom, nowMs)
     this.gateway = this.#newGateway()
     this.receivedRequests = new ReceivedRequests({ cluster, replicas, gateway: this.gateway, outbox, turn }, REMOTE_REQUESTS_FACTOR * options.tuning.requestsMax)
-    this.snapshots = new SnapshotReceiver({ cluster, replicas, commit, disk, sides, transport, log, turn })
+    this.snapshots = new SnapshotReceiver({ cluster, replicas, commit, disk, sides, transport, log, turn }, options.tuning)
     this.#sender = new SnapshotSender({ cluster, replicas, commit, disk, transport, log, turn })
   }
 

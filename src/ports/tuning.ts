@@ -86,6 +86,11 @@ const FIXED_TUNING = {
    * every node. A higher value means more connections; with a lower one, more connections have to be opened on demand.
    */
   meshMembersMax: 200,
+  /**
+   * Partitions of up to this many bytes move so fast that clients do not notice, so only the number of such moves is limited. The limit on moving bytes
+   * and the size of snapshots that even a full disk accepts are multiples of it. The simulator lowers it, so that its tiny partitions meet these limits.
+   */
+  smallPartitionBytes: 64 * 1024,
   /** Bytes of log that all replicas of a node together keep for slow slaves. A higher value means fewer snapshots; a lower one takes less memory. */
   logRetainBytes: 64 * 1024 * 1024,
   /**

@@ -2,6 +2,7 @@ import { SYSTEM_PARTITION, toGeneration, toLogIndex, toMemberId, toTerm } from '
 import type { Generation, MemberId, NodeName, PeerId } from '../../src/base/index.js'
 import { applyMapCommand, foundMap, rolesOf } from '../../src/cluster-map/index.js'
 import { Coordinator } from '../../src/node/rebalancing/coordinator.js'
+import { defaultTuning } from '../../src/ports/index.js'
 import type { ClusterMap, MapCommand } from '../../protocols/cluster/index.js'
 import { clusterIdOf, nodeName, peerOf } from '../cluster-map/harness.js'
 import { expect } from '../harness.js'
@@ -40,7 +41,7 @@ export class CoordinatorFixture {
       clusterId: clusterIdOf(1), clusterName: 'test', names: numbers.map(nodeName), bound: new Map(numbers.map((number): [NodeName, PeerId] => [nodeName(number), peerOf(number)])),
       partitionCount: partitions, replicaSets: placed ? Array.from({ length: partitions }, () => [0]) : undefined, replicaCount: copies
     })
-    this.coordinator = new Coordinator({ system: this, cluster: this, health: this }, { replaceAfterMs: REPLACE_AFTER_MS, planPatienceMs: 60_000 })
+    this.coordinator = new Coordinator({ system: this, cluster: this, health: this }, { ...defaultTuning, replaceAfterMs: REPLACE_AFTER_MS, planPatienceMs: 60_000 })
   }
 
   get coordinatorMap (): ClusterMap | undefined {

@@ -2,6 +2,7 @@ import { toGeneration, toLogIndex, toMemberId, toPartitionId, toTerm } from '../
 import type { NodeName, PeerId } from '../../src/base/index.js'
 import { foundMap } from '../../src/cluster-map/index.js'
 import { Coordinator } from '../../src/node/rebalancing/coordinator.js'
+import { defaultTuning } from '../../src/ports/index.js'
 import { clusterIdOf, nodeName, peerOf } from '../cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 
@@ -16,7 +17,7 @@ suite('the report of a deposed master', ({ test }) => {
       system: { coordinatorMap: map, isMapChanging: false, isMapOutdated: false, proposeMap: () => true, recoverMap: () => {} },
       cluster: { map },
       health: { goneSinceMs: () => undefined, generationOf: () => toGeneration(1), hasEnded: () => false, isSuspect: () => false, isRunning: () => true, isConnected: () => true, reachesMost: true, isOwnDiskHanging: false }
-    }, { replaceAfterMs: 10_000, planPatienceMs: 60_000 })
+    }, { ...defaultTuning, replaceAfterMs: 10_000, planPatienceMs: 60_000 })
     /** The master of the only partition reports that the copies on these members are of no use. */
     const report = (master: number, term: number, unusable: readonly number[]): void => {
       coordinator.report([{ partition: toPartitionId(0), term: toTerm(term), index: toLogIndex(1), voters: [1, 2, 3].map(toMemberId), learners: [], slice: undefined, mapEpoch: map.epoch, unusable: unusable.map(toMemberId) }], toMemberId(master))

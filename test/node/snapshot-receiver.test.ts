@@ -7,6 +7,7 @@ import type { Replica } from '../../src/node/replicas/replica.js'
 import { SnapshotReceiver } from '../../src/node/snapshots/snapshot-receiver.js'
 import { encodeSnapshotFrame } from '../../protocols/snapshot/index.js'
 import type { SnapshotFrame, SnapshotHeader } from '../../protocols/snapshot/index.js'
+import { defaultTuning } from '../../src/ports/index.js'
 import { clusterIdOf, peerOf } from '../cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 
@@ -43,7 +44,7 @@ class Receiving {
       transport: { snapshotNext: () => { this.wanted++ }, snapshotClose: (_stream: number, reason: string | undefined) => { this.closed.push(reason) } } as unknown as Transport,
       log: silentLogger, cluster: { clusterId: clusterIdOf(1), memberOf: () => toMemberId(2), isAccepted: () => true }, replicas: { get: () => replica, bucketConflict: () => undefined, freeBuckets () {}, keepSplitOff: () => [] },
       turn: { input: (input) => { if (input.kind === 'work-done') this.#turns.push(input.proceed) }, diskFailed () {} }
-    })
+    }, defaultTuning)
     this.receiver.opened(1, peerOf(2))
     this.frame({ kind: 'header', header })
     this.settle()

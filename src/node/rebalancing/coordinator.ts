@@ -77,7 +77,7 @@ export class Coordinator {
   readonly problems: ChangeProblems
   readonly #parts: CoordinatorParts
   readonly #replaceAfterMs: number
-  readonly #reports = new MasterReports()
+  readonly #reports: MasterReports
   readonly #placer: CopyPlacer
   readonly #scaling: Scaling
   readonly #attendance: Attendance
@@ -104,8 +104,9 @@ export class Coordinator {
   /** The time since which this node has seen each present member. Masters may not have heard yet from a member that has just appeared. */
   readonly #presentSinceMs = new Map<MemberId, number>()
 
-  constructor (parts: CoordinatorParts, { replaceAfterMs, planPatienceMs }: Pick<NodeTuning, 'replaceAfterMs' | 'planPatienceMs'>) {
+  constructor (parts: CoordinatorParts, { replaceAfterMs, planPatienceMs, smallPartitionBytes }: Pick<NodeTuning, 'replaceAfterMs' | 'planPatienceMs' | 'smallPartitionBytes'>) {
     this.#parts = parts
+    this.#reports = new MasterReports(smallPartitionBytes)
     this.#replaceAfterMs = replaceAfterMs
     this.#links = new BrokenLinks(replaceAfterMs)
     this.#unusable = new Setbacks((one, other) => one.partition === other.partition && one.member === other.member, replaceAfterMs)

@@ -106,7 +106,7 @@ export class CopyPlacer implements CopyPlacement {
     const isPair = members.length === 2 && map.replicaCount > 1
     const avoids = (index: number, member: MemberId): boolean => avoided[index]?.includes(member) === true
     const movesOf = (repairsOnly: boolean): ReturnType<typeof nextMoves<MemberId>> =>
-      nextMoves({ partitions: current, members, receivers: present, replicaCount: map.replicaCount, busy, stalled, arriving, sizesBytes, ...(how === 'repair-all' ? NO_LIMITS : limitsOf(map)), repairsOnly, avoids })
+      nextMoves({ partitions: current, members, receivers: present, replicaCount: map.replicaCount, busy, stalled, arriving, sizesBytes, ...(how === 'repair-all' ? NO_LIMITS : limitsOf(map, this.#reports.smallPartitionBytes)), repairsOnly, avoids })
     // `nextMoves` drops moves to avoided members. Balancing may choose such a member even for a missing copy; a repair without balancing does not. So
     // if any member is avoided, repairs come first.
     const repairs = avoided.every((each) => each.length === 0) ? [] : movesOf(true)
@@ -293,7 +293,7 @@ export class CopyPlacer implements CopyPlacement {
    * allowed. A change that makes no new copy counts like the move of a small partition.
    */
   throttle (map: ClusterMap, underWay: readonly MapPartition[]): (partitions: readonly MapPartition[], to: readonly MemberId[]) => boolean {
-    const budget = new MoveBudget<MemberId>(limitsOf(map))
+    const budget = new MoveBudget<MemberId>(limitsOf(map, this.#reports.smallPartitionBytes))
     for (const partition of underWay) if (!this.#isStalled(partition)) budget.begin(this.#reports.weightOf(partition.id))
     return (partitions, to) => {
       const weights = partitions.map(({ id, replicas }) => to.every((member) => replicas.includes(member) || this.#reports.hasCopy(id, member)) ? 0 : this.#reports.weightOf(id))

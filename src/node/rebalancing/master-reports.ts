@@ -3,9 +3,6 @@ import type { MemberId, PartitionId } from '../../base/index.js'
 import { hasSameRoles, isMergedAway, rolesOf } from '../../cluster-map/index.js'
 import type { ClusterMap, GroupPlacement, MapPartition } from '../../../protocols/cluster/index.js'
 
-/** Partitions of up to this many bytes move so fast that clients do not notice. Only the number of such moves is limited. */
-const SMALL_BYTES_MAX = 64 * 1024
-
 /** A partition's last report, and the master that sent it. */
 export interface ReportedPlacement extends GroupPlacement {
   readonly master: MemberId
@@ -16,6 +13,12 @@ export interface ReportedPlacement extends GroupPlacement {
 /** The last report of each group's master: which members have the group's replicas, and what data these hold. */
 export class MasterReports {
   readonly #placements = new Map<PartitionId, ReportedPlacement>()
+  /** As `NodeTuning.smallPartitionBytes`. */
+  readonly smallPartitionBytes: number
+
+  constructor (smallPartitionBytes: number) {
+    this.smallPartitionBytes = smallPartitionBytes
+  }
 
   /** Stores a report, unless a report with a later term, or with the same term and a later index, is known. @returns whether the report was stored */
   take (placement: GroupPlacement, master: MemberId, receivedMs: number): boolean {
@@ -54,7 +57,7 @@ export class MasterReports {
   /** Bytes of a partition that count towards the limits on moves; 0: it is small; Infinity: its size was not reported yet. */
   weightOf (partition: PartitionId): number {
     const sizeBytes = this.#placements.get(partition)?.slice?.sizeBytes ?? Infinity
-    return sizeBytes <= SMALL_BYTES_MAX ? 0 : sizeBytes
+    return sizeBytes <= this.smallPartitionBytes ? 0 : sizeBytes
   }
 
   /** Whether a partition has its desired buckets (parts of the key space) and replicas, by its master's last report, and is not being merged. */

@@ -9,12 +9,13 @@ import type { ClusterMap } from '../../../protocols/cluster/index.js'
 export const MOVES_MAX = 64
 const MOVES_PER_MEMBER_MAX = 16
 /**
- * The most bytes that may move to one member at once. The limit is low because client requests come first. Small partitions do not count towards it
- * (`MasterReports.weightOf`). A partition that is larger than the limit may still move to a member if only small partitions are moving there.
+ * The most bytes that may move to one member at once, as a multiple of `NodeTuning.smallPartitionBytes`: 1 MiB. The limit is low because client
+ * requests come first. Small partitions do not count towards it (`MasterReports.weightOf`). A partition that is larger than the limit may still move
+ * to a member if only small partitions are moving there.
  */
-const BYTES_PER_MEMBER_MAX = 1024 * 1024
+const BYTES_PER_MEMBER_FACTOR = 16
 /**
- * The limit on the bytes that move in the whole cluster is `BYTES_PER_MEMBER_MAX` for every 8 members (rounded up), but at most 8 times that value.
+ * The limit on the bytes that move in the whole cluster is that of one member for every 8 members (rounded up), but at most 8 times that value.
  * So most members are not slowed down by moves.
  */
 const MEMBERS_PER_RECEIVER = 8
@@ -24,9 +25,9 @@ const RECEIVERS_MAX = 8
 export const NO_LIMITS: MoveLimits = { movesMax: Infinity, perMemberMax: Infinity }
 
 /** The limits on moves in progress, for a cluster of this size. */
-export const limitsOf = ({ members }: ClusterMap): MoveLimits => ({
+export const limitsOf = ({ members }: ClusterMap, smallPartitionBytes: number): MoveLimits => ({
   movesMax: MOVES_MAX,
   perMemberMax: MOVES_PER_MEMBER_MAX,
-  bytesMax: BYTES_PER_MEMBER_MAX * Math.min(RECEIVERS_MAX, Math.ceil(members.length / MEMBERS_PER_RECEIVER)),
-  bytesPerMemberMax: BYTES_PER_MEMBER_MAX
+  bytesMax: BYTES_PER_MEMBER_FACTOR * smallPartitionBytes * Math.min(RECEIVERS_MAX, Math.ceil(members.length / MEMBERS_PER_RECEIVER)),
+  bytesPerMemberMax: BYTES_PER_MEMBER_FACTOR * smallPartitionBytes
 })

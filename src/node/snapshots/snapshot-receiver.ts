@@ -3,7 +3,7 @@ import type { BucketRange, Logger, PeerId } from '../../base/index.js'
 import { encodeInstalling, installingKey, isDataKey } from '../../disk-format/index.js'
 import { decodeSnapshotFrame } from '../../../protocols/snapshot/index.js'
 import type { SnapshotFrame, SnapshotHeader } from '../../../protocols/snapshot/index.js'
-import type { BackgroundWork, Disk, Proceed, Transport, Turn } from '../../ports/index.js'
+import type { BackgroundWork, Disk, NodeTuning, Proceed, Transport, Turn } from '../../ports/index.js'
 import type { ClusterView } from '../cluster/cluster-view.js'
 import type { BucketSides } from '../persistence/bucket-sides.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
@@ -26,8 +26,8 @@ const MORE_ROOM = 5 / 4
  */
 const REPLACED_SHARE = 3 / 4
 
-/** A state of up to this many bytes is accepted even if the disk is full. */
-const SMALL_BYTES = 1024 * 1024
+/** A state of up to this many times `NodeTuning.smallPartitionBytes` (1 MiB) is accepted even if the disk is full. */
+const ALWAYS_FITS_FACTOR = 16
 
 /**
  * Bytes of records that are flushed together. With a higher value, a disk batch that also contains clients' writes takes longer. With a lower one, a
@@ -83,14 +83,16 @@ interface Install {
  */
 export class SnapshotReceiver {
   readonly #parts: SnapshotReceiverParts
+  readonly #alwaysFitsBytes: number
   readonly #installs = new Map<number, Install>()
   /** The free bytes with which a replica's last snapshot did not fit beside its old state. */
   readonly #tooFewBytes = new WeakMap<Replica, number>()
   /** Streams that wait until fewer snapshots are being installed. */
   #waiting: Array<{ readonly stream: number, readonly peer: PeerId }> = []
 
-  constructor (parts: SnapshotReceiverParts) {
+  constructor (parts: SnapshotReceiverParts, { smallPartitionBytes }: Pick<NodeTuning, 'smallPartitionBytes'>) {
     this.#parts = parts
+    this.#alwaysFitsBytes = ALWAYS_FITS_FACTOR * smallPartitionBytes
   }
 
   /** The number of snapshots that are being installed or wait for that. */
@@ -164,7 +166,7 @@ export class SnapshotReceiver {
     if (crowded !== undefined) throw new DecodeError(crowded)
     const hasOldState = slice !== undefined && replica.hasState && replica.machine.revision > 0
     install.roomBytes = this.#roomBytes
-    const keepsState = hasOldState && (slice.sizeBytes <= SMALL_BYTES || install.roomBytes >= Math.max(slice.sizeBytes, MORE_ROOM * (this.#tooFewBytes.get(replica) ?? 0)))
+    const keepsState = hasOldState && (slice.sizeBytes <= this.#alwaysFitsBytes || install.roomBytes >= Math.max(slice.sizeBytes, MORE_ROOM * (this.#tooFewBytes.get(replica) ?? 0)))
     if (slice !== undefined && !keepsState && this.#lacksRoom(replica, slice.sizeBytes)) throw new DecodeError(`the disk of this node has no room for the ${slice.sizeBytes} bytes of partition ${header.partition}`)
     if (!replica.offerSnapshot(member, header, keepsState, nowMs)) throw new DecodeError(`partition ${header.partition} needs no snapshot as of ${header.lastIndex}`)
     install.header = header
@@ -197,7 +199,7 @@ export class SnapshotReceiver {
    * still serve requests, only `REPLACED_SHARE` of its space counts.
    */
   #lacksRoom ({ machine: { storedBytes }, serves }: Replica, sizeBytes: number): boolean {
-    return sizeBytes > Math.max(SMALL_BYTES, this.#roomBytes + (serves ? REPLACED_SHARE * storedBytes : storedBytes))
+    return sizeBytes > Math.max(this.#alwaysFitsBytes, this.#roomBytes + (serves ? REPLACED_SHARE * storedBytes : storedBytes))
   }
 
   /** Begins to write the new state beside the old one, as soon as the data of an earlier draft are deleted. */
@@ -225,7 +227,7 @@ export class SnapshotReceiver {
    */
   #next (install: Install): void {
     const { commit } = this.#parts
-    const isSmall = (install.header?.slice?.sizeBytes ?? 0) <= SMALL_BYTES
+    const isSmall = (install.header?.slice?.sizeBytes ?? 0) <= this.#alwaysFitsBytes
     if (isSmall || commit.freeBytes > 0) this.#parts.transport.snapshotNext(install.stream)
     else this.#workDone(install, 'abort-snapshot', () => { if (this.#installs.has(install.stream)) this.#abort(install) })
   }
