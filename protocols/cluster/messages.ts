@@ -215,7 +215,7 @@ export interface GroupCopy {
    * read at the moment.
    */
   readonly hasState: boolean
-  /** Whether the copy is the group's master. If so, the group still has a quorum. */
+  /** Whether the copy is the group's master, and none of its voters waits for a snapshot on a full disk. If so, the group still has a quorum. */
   readonly isMaster: boolean
   /**
    * Whether the group cannot count on this copy to elect a master, for one of two reasons. The group has removed an earlier replica from this member,

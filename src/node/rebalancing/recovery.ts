@@ -2,6 +2,7 @@ import { SYSTEM_PARTITION, toEpoch, toTerm } from '../../base/index.js'
 import type { Epoch, MemberId, PeerId, Prng } from '../../base/index.js'
 import { memberById, remainingMembers } from '../../cluster-map/index.js'
 import type { ClusterMap, ClusterMessage, GroupCopy, MapCommand } from '../../../protocols/cluster/index.js'
+import type { GroupView } from '../../replication/index.js'
 import type { ClusterView } from '../cluster/cluster-view.js'
 import type { MessageRelay } from '../coordination/message-relay.js'
 import type { MemberHealth } from '../presence/member-health.js'
@@ -84,7 +85,7 @@ export class Recovery {
     // Replicas that have lost their logs are left out: they do not vote, and no group can continue from them.
     const copies = this.#parts.replicas.all.filter(({ failure }) => failure === undefined).map(({ partition, hasState, isReadable, isMaster, group, machine: { slice, keyCount } }): GroupCopy => ({
       partition, term: group.term, lastTerm: group.termAt(group.lastIndex) ?? toTerm(0), lastIndex: group.lastIndex,
-      hasState: hasState && (group.lastIndex > 0 || keyCount > 0), isMaster, isBarred: (isReadable && group.isInstalling && group.lastIndex > 0) || !group.mayVote, voters: group.configuration.voters, range: slice?.range, mapEpoch: slice?.mapEpoch ?? 0
+      hasState: hasState && (group.lastIndex > 0 || keyCount > 0), isMaster: isMaster && !hasStuckVoter(group), isBarred: (isReadable && group.isInstalling && group.lastIndex > 0) || !group.mayVote, voters: group.configuration.voters, range: slice?.range, mapEpoch: slice?.mapEpoch ?? 0
     }))
     return { epoch: this.#parts.cluster.map?.epoch ?? toEpoch(0), copies }
   }
@@ -177,4 +178,12 @@ export class Recovery {
   #remaining (lost: readonly MemberId[]): RemainingCopies {
     return new RemainingCopies([...this.#answers].flatMap(([member, { copies }]) => lost.includes(member) ? [] : [[member, copies] as const]))
   }
+}
+
+/**
+ * Whether a master has a voter that needs a snapshot and whose disk is full. That voter keeps the master in office, but stores no entries. So if
+ * the group needs it for a quorum, the group commits nothing, as if it had no master.
+ */
+function hasStuckVoter ({ followers, fullMembers }: GroupView): boolean {
+  return followers.some(({ member, isLearner, mode }) => !isLearner && mode === 'snapshot' && fullMembers.includes(member))
 }
