@@ -74,9 +74,8 @@ export class SnapshotSchedule {
 
   /** To be called when the cause of failed snapshots may be gone. The next attempt then does not have to wait. */
   retry (): void {
-    if (this.#isUnderWay || this.#failureCount === 0) return
-    this.#failureCount = 0
-    this.#notBeforeMs = -Infinity
+    if (!this.#isUnderWay && this.#failureCount > 0) this.#notBeforeMs = -Infinity
+    this.#failureCount = 0 // an attempt that is under way may still fail for the old cause, and must then be repeated soon
   }
 
   /**

@@ -35,4 +35,13 @@ suite('the schedule of snapshots for one follower', ({ test }) => {
     schedule.retry()
     expect.not(schedule.isDue(62_000))
   })
+
+  test('forgets earlier failures if their cause ends while a snapshot is under way, which then fails too', () => {
+    const schedule = new SnapshotSchedule(OPTIONS)
+    for (let failure = 0; failure < 10; failure++) schedule.end('no-room', 1, 0)
+    schedule.begin(toLogIndex(10), 60_000)
+    schedule.retry()
+    schedule.end('failed', 1, 61_000)
+    expect.ok(schedule.isDue(62_000))
+  })
 })
