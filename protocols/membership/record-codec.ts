@@ -32,7 +32,7 @@ export function writeRecord (writer: Writer, field: number, record: MemberRecord
   writer.uint(5, numberByHealth[record.health])
   writeMultiaddrs(writer, 6, record.multiaddrs)
   writeHttp(writer, 7, record.http)
-  assert(record.signature.length === SIGNATURE_SIZE_BYTES, 'a record without a signature is not passed on')
+  assert(record.signature.length === SIGNATURE_SIZE_BYTES, 'a member record must have a signature of the right size to be encoded')
   writer.bytes(8, record.signature)
   if (record.health === 'suspect' && record.accuser !== undefined) writer.string(9, record.accuser)
   writer.end(mark)

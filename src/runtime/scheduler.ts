@@ -6,8 +6,8 @@ const TIMEOUT_DELAY_MS_MAX = 2 ** 31 - 1
 
 /**
  * If the deadline is postponed by no more than this many ms, the timer is left as it is. A busy node postpones its deadline a little in every turn
- * (pass of its main loop), so it would otherwise set a new timer each time. In exchange, an idle node sometimes wakes up too early, which costs half
- * as much as a turn.
+ * (pass of its main loop), so it would otherwise set a new timer each time. In exchange, the timer of an idle node sometimes fires before the deadline.
+ * It is then only set again, which takes half the processor time of a turn.
  */
 const TIMER_SLACK_MS = 50
 
@@ -53,7 +53,7 @@ export class LoopScheduler implements Scheduler {
 
   /**
    * Calls `call` once the transport has written the frames of this turn. The transport joins and writes frames in microtasks, which may queue further
-   * microtasks. Node.js runs a `nextTick` callback only when no microtask is left.
+   * microtasks. A `nextTick` callback that is queued from within a microtask runs only after all of them.
    */
   whenSent (call: () => void): void {
     queueMicrotask(() => { process.nextTick(call) })

@@ -6,7 +6,7 @@ import type { ClusterMap, MapCommand, RefusalCode } from '../../../protocols/clu
 export type Presence =
   | { readonly kind: 'running' }
   | { readonly kind: 'awaited' }
-  /** `needed`: why the member cannot be removed although it is gone, as text for operators; undefined: it can be removed. */
+  /** If the member is gone but cannot be removed yet, `needed` is the reason, as text for operators. Otherwise it is undefined. */
   | { readonly kind: 'gone', readonly needed: string | undefined }
 
 /** The answer to a peer that asks to become a member. The coordinator gives it, because it decides on all changes of the cluster map. */
@@ -29,7 +29,7 @@ export function admissionOf (map: ClusterMap, { name, peer }: { readonly name: N
     const presence = presenceOf(holder.id)
     if (presence.kind === 'running') return taken(`${held}, which is running: start this node under another name`)
     if (!holder.leaving) {
-      if (presence.kind === 'awaited') return taken(`${held}, which cannot be reached; this node takes its place once that has been so for ${awaitedMs / 1000} s, or at once when it is declared gone: gokeydb leave HOST:PORT -node=${name} (both need a quorum; without one, "gokeydb members" says what to do)`)
+      if (presence.kind === 'awaited') return taken(`${held}, which cannot be reached; this node replaces that peer after ${awaitedMs / 1000} s, or as soon as the peer is declared gone: gokeydb leave HOST:PORT -node=${name}. Either way the cluster needs a quorum; if it has none, "gokeydb members" says what to do`)
       return presence.needed === undefined ? { kind: 'propose', command: { kind: 'lose', member: holder.id } } : taken(`${held}: ${presence.needed}`)
     }
   }

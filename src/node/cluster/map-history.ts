@@ -10,8 +10,8 @@ interface KeptChange {
 }
 
 /**
- * The last changes of the cluster map, without a gap up to this node's newest version (epoch). They are sent to nodes with an older map, and to
- * clients that watch the map. They are only in memory, so a new process starts without them.
+ * The most recent changes of the cluster map. They are consecutive, and end at this node's newest version (epoch). They are sent to nodes with an
+ * older map, and to clients that watch the map. They are only in memory, so a new process starts without them.
  */
 export class MapHistory {
   /** The epoch before the first change that is kept. */
@@ -67,7 +67,7 @@ export class MapHistory {
     }
   }
 
-  /** Every change after the epoch `after`, up to the epoch `upTo` or the newest; undefined: some are no longer known, or not known yet. */
+  /** The changes after the epoch `after`, up to the epoch `upTo` or the newest. Undefined if `after` is too old, or newer than this node's map. */
   between (after: Epoch, upTo?: Epoch): readonly MapCommand[] | undefined {
     const first = after - this.#since
     if (first < 0 || first > this.#changes.length) return undefined

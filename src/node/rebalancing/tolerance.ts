@@ -35,11 +35,11 @@ export interface ToleranceView {
  * How many nodes may fail, whichever they are, while everything can still be read and written: the lowest number that any partition tolerates,
  * including the system partition, which holds the cluster map. Undefined: not known yet.
  *
- * - If this node has a usable replica of a partition, its committed and its current configuration both count, and the lower result is used: a change
- *   that is not committed yet protects nothing. Otherwise the master's last report counts.
+ * - If this node has a usable replica of a partition, the tolerance is computed for its committed and its current configuration, and the lower
+ *   number is used. So an uncommitted change cannot raise the tolerance. Without such a replica, the voters are taken from the master's last report.
  * - A voter does not count if the partition's master does not hear from it, or if its replica has lost its log.
  * - A voter whose disk is nearly full accepts no `set`. It counts for the system partition only.
- * - A partition that has had no master for some seconds tolerates nothing, whichever members run.
+ * - A partition that has had no master for some seconds has a tolerance of 0, even if all its voters are up.
  */
 export function failureTolerance ({ nowMs, map, replicas, reportOf, isRunning, isPresent, reported }: ToleranceView): number | undefined {
   if (map === undefined) return 0
@@ -87,7 +87,7 @@ export interface MastersView extends Pick<ToleranceView, 'nowMs' | 'map' | 'repl
  */
 export function masterlessCount (view: MastersView): number {
   const { map, replicas, reportOf, isPresent } = view
-  // This includes replicas that have lost their log. A leader would remove such a replica, so while it exists, its group probably has no leader.
+  // `local` includes replicas that have lost their log. A master would remove such a replica, so if one is still here, it probably has no master.
   const local = new Map(replicas.filter(({ failure, isDamaged }) => failure === undefined || isDamaged).map((replica) => [replica.partition, replica]))
   return map === undefined ? 0 : map.partitions.filter(({ id, replicas: desired }) => {
     const replica = local.get(id)
@@ -105,7 +105,7 @@ function isLedElsewhere ({ nowMs, self, reportOf, isRunning }: MastersView, { pa
   const { voters, learners, unavailable = [], receivedMs } = report
   if (spareOf(voters, (member) => isRunning(member) && !unavailable.includes(member)) < 0) return false
   if (!voters.includes(self) && !learners.includes(self)) return true
-  // A master that loses contact to a member reports more often, but only after some seconds. So its last report may be old if the contact was lost a
-  // moment ago.
+  // A recent report proves that its sender is still the master. An old one is accepted too if this replica has heard from a master recently, because
+  // a master only starts to report frequently some seconds after it has lost contact with a member.
   return nowMs - receivedMs < REPORT_PROVES_MS || nowMs - lastLeaderContactMs < ELECTION_MS_MAX
 }

@@ -54,7 +54,7 @@ export class RetiredReplicas {
     this.#clear(partition, boot.slice?.range)
   }
 
-  /** The replica has ended. The next disk batch deletes its log and state records, and stores a record of its retirement (`encodeRetired`). */
+  /** The replica has ended. Adds a retirement record to the next disk batch, and starts to delete the replica's data once that batch is durable. */
   retire (partition: PartitionId, index: LogIndex, hardState: HardState, buckets: BucketRange | undefined): void {
     const { commit } = this.#parts
     commit.put(retiredKey(partition), encodeRetired(partition, { index, range: buckets }))
@@ -86,12 +86,13 @@ export class RetiredReplicas {
 
   #clear (partition: PartitionId, buckets: BucketRange | undefined): void {
     if (buckets !== undefined) this.#parts.buckets.claim(partition, buckets)
-    this.#clearRanges(partition, [logRange(partition), ...stateRanges(partition, buckets, this.#parts.sides.now)], 0) // `logRange`: damaged log records were not deleted with the replica
+    // The log's range is cleared too, because deleting a replica's log leaves damaged records behind.
+    this.#clearRanges(partition, [logRange(partition), ...stateRanges(partition, buckets, this.#parts.sides.now)], 0)
   }
 
   /**
-   * Called when a deletion of the partition's data has ended. After the last one, the buckets may belong to another partition, so their range is
-   * removed from the record. Otherwise a later process would clear them again.
+   * Called when a deletion of the partition's data has ended. Once no deletion is running, its buckets can be given to another partition. So
+   * they are removed from the retirement record; otherwise a restart would clear them again.
    */
   #cleared (partition: PartitionId): void {
     const runningCount = this.#clearing.get(partition) as number - 1
