@@ -208,8 +208,7 @@ export class NodeDriver extends LocalApi implements Turn {
           if (member === undefined) return
           for (const message of decodeReplicationFrame(payload)) {
             if (message.kind === 'vote-request') this.parts.replicas.voteWanted(message.partition, nowMs)
-            if (message.kind === 'node-heartbeat') this.parts.replicas.heartbeat(member, message, nowMs)
-            else this.parts.replicas.get(message.partition)?.step(member, message, nowMs)
+            this.parts.replicas.step(member, message, nowMs)
           }
           return
         }

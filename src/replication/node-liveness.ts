@@ -136,11 +136,20 @@ export class NodeLiveness {
     return link.quiescent.has(partition)
   }
 
-  /** If the peer's session is new, voids everything that was agreed in the previous one. */
+  /**
+   * To be called for every answer that accepts an offer, after its group has handled it, and even if the replica here has ended. The heartbeats that
+   * listed the group as woken may have overtaken the offer. So if this node no longer vouches for the group, the next heartbeats list it again.
+   */
+  checkAcceptance (member: MemberId, partition: PartitionId, term: Term): void {
+    const link = this.#links.get(member)
+    if (link === undefined || link.quiescent.has(partition) || term < (link.woken.get(partition)?.term ?? 0)) return
+    link.woken.set(partition, { term, round: link.rounds.newest + 1 })
+  }
+
+  /** If the peer's session is new, voids everything that was agreed in the previous one. Woken groups stay listed: the peer may have accepted them. */
   #enterSession (member: MemberId, link: Link, peerSession: number, nowMs: number): void {
     if (link.peerSession === peerSession) return
     if (link.peerSession !== 0) this.#wakeAll(member, link)
-    link.woken.clear()
     link.peerSession = peerSession
     link.heardRound = 0
     link.heardMs = nowMs

@@ -1,7 +1,11 @@
+import { partitionAt } from '../../src/cluster-map/index.js'
+import { bucketOf } from '../../src/placement/index.js'
+import { DiskError } from '../../src/ports/index.js'
 import { calmLink } from '../../sim/network/link-options.js'
 import { namedOrigin } from '../../sim/world/identities.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
+import { mapOn } from './scaling-world.js'
 
 const NAMES = ['a', 'b', 'c']
 const VALUE = new Uint8Array(900_000).fill(65)
@@ -13,14 +17,23 @@ const COPIES_MAX = 1.5
 
 const nameAt = (at: number): string => NAMES[at % NAMES.length] ?? ''
 
-/** Starts a cluster, limits its links, and starts clients that write one large value after another. The counts that are returned keep changing. */
-async function startWriting (bandwidth: number, writerCount: number): Promise<{ world: World, sentBytes: Record<'replication' | 'kv', number>, answers: string[] }> {
+/** Starts a cluster with one partition for each of the groups, and waits until all partitions are quiescent. */
+async function startCluster (groups: string[][]): Promise<World> {
   const world = new World({ seed: 'many large values' })
-  const groups = Array.from({ length: PARTITIONS }, (_, at) => NAMES.map((_name, place) => nameAt(at + place)))
-  for (const name of NAMES) world.add(name, namedOrigin(NAMES, { partitions: PARTITIONS, groups }))
+  for (const name of NAMES) world.add(name, namedOrigin(NAMES, { partitions: groups.length, groups }))
   for (const name of NAMES) world.start(name)
   expect.ok(await world.until(() => NAMES.every((name) => world.node(name).driver?.readiness().ready === true), 30_000))
   await world.run(3000)
+  return world
+}
+
+function keyIn (world: World, partition: number): string {
+  for (let count = 0; ; count++) if (partitionAt(mapOn(world, 'a'), bucketOf(Buffer.from(`key ${count}`))).id === partition) return `key ${count}`
+}
+
+/** Starts a cluster, limits its links, and starts clients that write one large value after another. The counts that are returned keep changing. */
+async function startWriting (bandwidth: number, writerCount: number): Promise<{ world: World, sentBytes: Record<'replication' | 'kv', number>, answers: string[] }> {
+  const world = await startCluster(Array.from({ length: PARTITIONS }, (_, at) => NAMES.map((_name, place) => nameAt(at + place))))
   world.network.setDefault({ ...calmLink, bandwidth })
   const sentBytes = { replication: 0, kv: 0 }
   world.network.onDelivered = (_to, _from, channel, payload) => { if (channel === 'replication' || channel === 'kv') sentBytes[channel] += payload.length }
@@ -59,4 +72,23 @@ suite('large values for many partitions', ({ test }) => {
       expect.ok(sentBytes.kv <= (answers.length + writerCount) * VALUE.length, `${sentBytes.kv} bytes were forwarded for ${answers.length} values`)
     })
   }
+})
+
+suite('a quiescent partition beside a large value', ({ test }) => {
+  test('elects a new master, although the old one\'s last offer to stay quiescent arrives after the news that it has stepped down', async () => {
+    const world = await startCluster([NAMES, NAMES])
+    const key = keyIn(world, 0)
+    expect.is((await world.set('a', key, 'old')).kind, 'set')
+    await world.run(5000)
+    world.network.setDefault({ ...calmLink, bandwidth: 1_250_000 })
+    const master = world.node('a')
+    master.write({ op: 'set', key: Buffer.from(keyIn(world, 1)), value: VALUE }, { timeoutMs: 5000 }, () => {})
+    await world.run(30)
+    await world.get('a', key, { timeoutMs: 30 }) // its round, which repeats the offer, waits behind the large value
+    master.disk.failReads(new DiskError('read_failed', 'a simulated read error'))
+    await world.get('a', key, { consistency: 'local', timeoutMs: 5 })
+    expect.is(master.driver?.partitions()[0]?.role, 'installing')
+    await world.run(5000)
+    expect.is((await world.set('b', key, 'new')).kind, 'set')
+  })
 })

@@ -8,7 +8,7 @@ import { SendWindows } from '../../replication/index.js'
 import type { Fitness, GroupOptions } from '../../replication/index.js'
 import type { ClusterMap, MapCommand, MapPartition } from '../../../protocols/cluster/index.js'
 import { encodeMapCommand } from '../../../protocols/cluster/index.js'
-import type { NodeHeartbeat } from '../../../protocols/replication/index.js'
+import type { NodeHeartbeat, ReplicationMessage } from '../../../protocols/replication/index.js'
 import type { Disk, DiskUse, NodeTuning, Turn } from '../../ports/index.js'
 import type { KeysBoot, PartitionBoot } from '../persistence/boot.js'
 import { emptyPartition } from '../persistence/boot.js'
@@ -411,9 +411,11 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     return this.#schedule.nextDeadlineMs
   }
 
-  /** Handles a heartbeat from another node. It counts for all quiescent (unused) groups that have replicas on both nodes. */
-  heartbeat (from: MemberId, heartbeat: NodeHeartbeat, nowMs: number): void {
-    this.#schedule.heartbeat(from, heartbeat, nowMs)
+  /** Handles a message of a replica on another node, or a heartbeat of that node for all quiescent (unused) groups that the two nodes share. */
+  step (from: MemberId, message: ReplicationMessage | NodeHeartbeat, nowMs: number): void {
+    if (message.kind === 'node-heartbeat') this.#schedule.heartbeat(from, message, nowMs)
+    else this.get(message.partition)?.step(from, message, nowMs)
+    if (message.kind === 'append-reply' && message.quiesceSession !== 0) this.#schedule.liveness.checkAcceptance(from, message.partition, message.term)
   }
 
   memberDisconnected (member: MemberId, nowMs: number): void {
