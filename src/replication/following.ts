@@ -176,7 +176,8 @@ export class Following {
       this.#refusal = outcome
       return
     }
-    if (message.commitIndex <= outcome.index) this.#offeredSession = message.quiesceSession // a follower that lacks entries must not quiesce
+    // A follower that lacks entries must not quiesce. An offer that a later round has overtaken does not show whether it lacks any.
+    if (message.commitIndex <= outcome.index && message.round === this.#round) this.#offeredSession = message.quiesceSession
     this.#matched(outcome.index)
     this.#commitConfirmed()
     // A repeated append is answered again, since the first answer may be lost. An empty append that only brings a new commit index needs no answer.

@@ -65,6 +65,13 @@ suite('a quiescent follower', ({ test }) => {
     expect.is(lacking.takeSent('append-reply').some(({ quiesceSession }) => quiesceSession !== 0), false, 'its leader has committed more than it has')
   })
 
+  test('does not accept an offer that a later heartbeat has overtaken, because it may lack entries that were committed since', () => {
+    const bench = quiescentFollower()
+    bench.group.step(member(2), append({ term: 1, prev: [1, 1], commit: 2, round: 30 }), bench.nowMs)
+    bench.step(2, append({ term: 1, prev: [1, 1], commit: 1, round: 3, quiesceSession: SESSION }))
+    expect.equal(bench.takeSent('append-reply').map(({ round, quiesceSession }) => [round, quiesceSession]), [[30, 0]])
+  })
+
   test('starts its election timeout again after an append without an offer to become quiescent', () => {
     const bench = quiescentFollower()
     bench.nowMs = 500
