@@ -16,7 +16,7 @@ const roleOfC = (world: World): string | undefined => world.node('c').driver?.pa
 const logBytes = (world: World): number => world.node('c').disk.entries(logRange(toPartitionId(0))).reduce((sum, { value }) => sum + value.length, 0)
 
 async function startCluster (): Promise<World> {
-  const world = new World({ seed: 'long log', tuning: { logRetainBytes: LOG_BYTES, logBytesMin: 1000, lazyFlushMs: 10 } })
+  const world = new World({ seed: 'long log', tuning: { logRetainBytes: LOG_BYTES, logBytesMin: 1000, lazyFlushMs: 10, smallPartitionBytes: 100 } })
   for (const name of NAMES) world.add(name, namedOrigin(NAMES, { partitions: 1, groups: [NAMES] }))
   for (const name of NAMES) world.start(name)
   expect.ok(await world.until(() => NAMES.every((name) => world.node(name).driver?.readiness().ready === true), 20_000))
@@ -110,5 +110,20 @@ suite('a replica without a state that no snapshot reaches', ({ test }) => {
     expect.ok(await world.until(() => roleOfC(world) === 'slave', 70_000))
     await world.run(1000)
     expect.is((await world.set('a', 'key', VALUE)).kind, 'set')
+  })
+
+  test('still lets stored keys be deleted, so that a snapshot that was too large for its disk fits', async () => {
+    const world = await startCluster()
+    const deliverSnapshots = loseSnapshots(world)
+    await failRead(world)
+    world.crash('b')
+    let count = 0
+    while ((await world.set('a', `key ${count}`, VALUE)).kind === 'set') expect.ok(++count < WRITE_COUNT)
+    world.node('c').disk.availableBytes = LOG_BYTES
+    deliverSnapshots()
+    expect.is(await world.until(() => roleOfC(world) === 'slave', 10_000), false)
+    expect.is((await world.delete('a', 'no such key')).kind, 'failed', 'such deletions could fill the log without a limit')
+    while (count > 0) expect.is((await world.delete('a', `key ${--count}`)).kind, 'delete')
+    expect.ok(await world.until(() => roleOfC(world) === 'slave', 70_000))
   })
 })

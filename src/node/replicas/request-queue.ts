@@ -228,11 +228,21 @@ export class RequestQueue implements ReplicaListener {
       work.settle(failed('disk_full', 'that of the master, or those of most replicas'))
       return true
     }
-    if (needsFullLog) {
+    if (needsFullLog && !this.#shrinksState(work)) {
       work.settle(failed('overloaded', 'a slave that the quorum needs is waiting for a snapshot, and its log is full'))
       return true
     }
     return this.replica.voterCount === 1 && this.#failedUnread(work)
+  }
+
+  /** Whether a write deletes a stored key. Such writes may be the only way to make a snapshot fit on a slave's disk, and their number is limited. */
+  #shrinksState ({ bucket, operation }: WriteWork): boolean {
+    try {
+      return operation.op === 'delete' && this.machine.read(bucket, operation.key) !== undefined
+    } catch (error) {
+      if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error
+      return false
+    }
   }
 
   /**
