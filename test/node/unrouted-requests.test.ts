@@ -85,6 +85,14 @@ suite('requests for a partition without a master', ({ test }) => {
     expect.equal([halved.set(true), halved.set(false)], [true, false])
   })
 
+  test('are not confused with large values that wait for their turn to be sent to a master', () => {
+    const halved = new Halved(10_000)
+    for (let count = 0; count < 50; count++) halved.set(false)
+    halved.turn(0)
+    expect.is(halved.underWay['requestsToRoute'], 48)
+    expect.is(halved.get(false, 1), 0, halved.reason)
+  })
+
   test('take little time, however many wait', () => {
     const halved = new Halved(10_000)
     halved.get(true, 6400)

@@ -39,6 +39,8 @@ export class ClientRequest implements ReadWork, WriteWork {
   /** The time at which the forwarded request is routed again if it has no answer by then. */
   resendAtMs = 0
   retryAtMs = 0
+  /** As `Unrouted.isHeldBack`. */
+  isHeldBack = false
   attempts = 0
   redirects = 0
   /** Whether an earlier attempt may have put the write into a log, or may still do so. */

@@ -218,6 +218,7 @@ export class Gateway implements RequestOwner {
   /** Passes a request to a replica on this node or to another node. @returns false: no replica can be tried now, so the request continues to wait */
   #routed (request: ClientRequest, nowMs: number): boolean {
     request.partition = this.#partitionAt(request.bucket) ?? request.partition
+    request.isHeldBack = false
     const queue = this.#parts.replicas.queueAt(request.bucket)
     // A replica that its group has not added yet knows nothing, not even the master. Local reads are sent to other nodes until this replica knows how
     // old its state is.
@@ -288,6 +289,7 @@ export class Gateway implements RequestOwner {
    */
   #forward (request: ClientRequest, peer: PeerId, nowMs: number, isDetour = false): boolean {
     if (!this.#forwarded.admits(request, peer)) {
+      request.isHeldBack = true
       request.lastReason = 'other large values were still being sent to the master'
       return false
     }

@@ -27,6 +27,8 @@ export interface Unrouted {
   readonly retryAtMs: number
   /** From this time on, the request may be sent through another node. */
   readonly detourAtMs: number
+  /** Whether the request only waits until other large values were sent. Its partition has a master, so other requests for it are not refused. */
+  readonly isHeldBack: boolean
 }
 
 /** Requests that no replica can take at the moment. Usually their partitions have no master. */
@@ -45,7 +47,7 @@ export class UnroutedRequests<Request extends Unrouted> {
   add (request: Request, nowMs: number): void {
     this.#requests.push(request)
     this.#bytes += request.bytes
-    this.#partitions.add(request.partition)
+    if (!request.isHeldBack) this.#partitions.add(request.partition)
     const { retryAtMs, detourAtMs } = request
     if (retryAtMs > nowMs) this.#dueMs = Math.min(this.#dueMs, retryAtMs)
     else if (detourAtMs > nowMs) this.#dueMs = Math.min(this.#dueMs, detourAtMs)
