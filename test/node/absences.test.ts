@@ -1,5 +1,7 @@
 import { toGeneration, toMemberId } from '../../src/base/index.js'
 import { Absences } from '../../src/node/presence/absences.js'
+import { Attendance } from '../../src/node/presence/attendance.js'
+import type { ClusterMap } from '../../protocols/cluster/index.js'
 import { expect, suite } from '../harness.js'
 
 const one = toMemberId(1)
@@ -66,5 +68,14 @@ suite('members that disappear and return again and again', ({ test }) => {
     const { absences, nowMs } = live([4000, 1000, 4000, 1000, 4000])
     absences.update([other], () => true, () => first, nowMs)
     expect.is(absences.owedMs(one), 0)
+  })
+})
+
+suite('a member that has been absent for a moment', ({ test }) => {
+  test('is waited for, unless it is leaving or was declared lost', () => {
+    const attendance = new Attendance({ goneSinceMs: () => 0, generationOf: () => first, isSuspect: () => false }, 10_000)
+    const map = { members: [{ id: one, leaving: false }, { id: other, leaving: true }] } as unknown as ClusterMap
+    attendance.watch([one, other], 0)
+    expect.equal([one, other].map((member) => attendance.isAwaited(map, member, 1000)), [true, false])
   })
 })

@@ -129,6 +129,9 @@ suite('a gateway', ({ test }) => {
     expect.equal(sent(), [1, 2, 5, 3])
     asked.route(5000)
     expect.equal(answers.map((answer) => answer.kind === 'failed' ? answer.detail.code : answer.kind).sort(), ['no_quorum', 'set', 'write_unknown', 'write_unknown', 'write_unknown'])
+    for (const sizeBytes of [MIB, MIB - 1, MIB]) gateway.write({ op: 'set', key: Buffer.from('k'), value: new Uint8Array(sizeBytes) }, { timeoutMs: 5000 }, () => {}, 5000)
+    asked.route(5000)
+    expect.equal(sent(), [1, 2, 5, 3, 6, 7, 8], 'requests that have ended no longer count')
   })
 
   test('asks a slave to forward a write if the gateway cannot reach the master that the slave names', () => {

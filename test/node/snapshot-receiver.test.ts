@@ -28,6 +28,8 @@ class Receiving {
   /** For each deletion on the disk, whether the receiver waits for it. */
   readonly clears: Array<boolean | undefined> = []
   failed = 0
+  /** Whether the handshake of the sender, which is a member, was accepted. */
+  isAccepted = true
   /** Number of frames that were requested and have not arrived. */
   wanted = 0
   readonly receiver: SnapshotReceiver
@@ -42,7 +44,7 @@ class Receiving {
       commit: { ...disk, put () {}, delete () {}, afterUrgentFlush: (call: () => void) => { this.waiting.push(call) } } as unknown as GroupCommit,
       sides: { now: ALL_FRONT, isFree: () => true, begin () {} } as unknown as BucketSides, disk: { clear: (_range: unknown, done: (error: undefined) => void, isAwaited?: () => boolean) => { this.clears.push(isAwaited?.()); done(undefined) } } as unknown as Disk,
       transport: { snapshotNext: () => { this.wanted++ }, snapshotClose: (_stream: number, reason: string | undefined) => { this.closed.push(reason) } } as unknown as Transport,
-      log: silentLogger, cluster: { clusterId: clusterIdOf(1), memberOf: () => toMemberId(2), isAccepted: () => true }, replicas: { get: () => replica, bucketConflict: () => undefined, freeBuckets () {}, keepSplitOff: () => [] },
+      log: silentLogger, cluster: { clusterId: clusterIdOf(1), memberOf: () => toMemberId(2), isAccepted: () => this.isAccepted }, replicas: { get: () => replica, bucketConflict: () => undefined, freeBuckets () {}, keepSplitOff: () => [] },
       turn: { input: (input) => { if (input.kind === 'work-done') this.#turns.push(input.proceed) }, diskFailed () {} }
     }, defaultTuning)
     this.receiver.opened(1, peerOf(2))
@@ -65,6 +67,13 @@ class Receiving {
 }
 
 suite('the receiver of a snapshot', ({ test }) => {
+  test('refuses a member whose handshake was not accepted: it may run on a copied or an old disk', () => {
+    const receiving = new Receiving()
+    receiving.isAccepted = false
+    receiving.receiver.opened(2, peerOf(2))
+    expect.equal(receiving.closed, ['the sender is not a member here'])
+  })
+
   test('refuses a snapshot whose records differ from its announcement, even if the difference shows only after the records are durable', () => {
     const receiving = new Receiving(() => { throw new DecodeError('it announced more keys than it carried') })
     receiving.frame({ kind: 'records', records: [{ key: Buffer.of(1), value: Buffer.of(2) }] })

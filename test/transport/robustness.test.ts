@@ -143,6 +143,16 @@ suite('transport robustness', ({ test, afterEach }) => {
       node.transport.send(old.peer, 'urgent', bytes('heartbeat'))
       return received.includes('heartbeat')
     })
+    node.transport.setAddresses(old.peer, ['/ip4/127.0.0.1/tcp/1' as Multiaddr]) // a peer without addresses would be forgotten when it disconnects
+    let urgent = ''
+    await old.node.handle(channelTable.urgent.protocol, (stream) => { stream.addEventListener('message', ({ data }) => { urgent += Buffer.from(data.subarray()).toString() }) })
+    await Promise.all(old.node.getConnections().map(async (connection) => { await connection.close() }))
+    await until('it is disconnected', () => !node.transport.isConnected(old.peer))
+    await old.connect(addressOf(node))
+    await until('the urgent stream is used after the upgrade', () => {
+      node.transport.send(old.peer, 'urgent', bytes('heartbeat'))
+      return urgent.includes('heartbeat')
+    })
   })
 
   test('the newest stream of a channel replaces the older one', async () => {
