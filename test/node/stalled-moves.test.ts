@@ -7,10 +7,12 @@ import type { MapCommand } from '../../protocols/cluster/index.js'
 import { expect, suite } from '../harness.js'
 import { CoordinatorFixture, leave, REPLACE_AFTER_MS } from './coordinator-fixture.js'
 
-/** A coordinator, and masters of large partitions that carry out each placement at once, unless it needs a new copy on a full disk. */
+/** A coordinator, and masters of large partitions that carry out each placement at once, unless it needs a new copy on a full disk or an absent member. */
 class Cluster extends CoordinatorFixture {
   /** Partitions that never get any further. */
   readonly stuck = new Set<number>()
+  /** Members whose new copies are still being filled. */
+  readonly filling = new Set<number>()
   /** Members that vote, but wait for a snapshot. */
   readonly stateless = new Set<number>()
   nowMs = 0
@@ -35,7 +37,7 @@ class Cluster extends CoordinatorFixture {
       const reports = this.map.partitions.map(({ id, range, replicas, merge }, position) => {
         const before = this.#roles.get(id) ?? rolesOf(replicas)
         const newcomers = replicas.filter((member) => !before.voters.includes(member) && !before.learners.includes(member))
-        const incomplete = newcomers.filter((member) => this.full.has(member))
+        const incomplete = newcomers.filter((member) => this.full.has(member) || this.goneSince.has(member) || this.filling.has(member))
         const isStuck = this.stuck.has(id)
         this.#roles.set(id, incomplete.length > 0 || isStuck ? before : rolesOf(replicas))
         const roles = incomplete.length > 0 || isStuck ? { voters: before.voters, learners: [...before.learners, ...newcomers] } : rolesOf(replicas)
@@ -93,6 +95,19 @@ suite('a move of a large partition that cannot be completed', ({ test }) => {
     leave(cluster, 3)
     cluster.run(REPLACE_AFTER_MS)
     expect.equal(cluster.map.partitions[0]?.replicas.toSorted((a, b) => a - b), [1, 4, 5])
+  })
+
+  test('does not cost its partition votes while the next move has to wait for another partition', () => {
+    const cluster = placed(5, [[1, 2, 3], [1, 2, 3]])
+    cluster.filling.add(4)
+    cluster.run(500)
+    cluster.map = { ...cluster.map, partitions: cluster.map.partitions.map((each, position) => ({ ...each, replicas: [1, 2, 4 + position].map(toMemberId) })) }
+    cluster.goneSince.set(5, 0)
+    cluster.run(2 * REPLACE_AFTER_MS)
+    expect.equal(cluster.voters, ['123', '123'])
+    cluster.filling.clear()
+    cluster.run(REPLACE_AFTER_MS)
+    expect.ok(cluster.voters.every((voters) => /^[1-4]{3}$/.test(voters)), cluster.voters.join())
   })
 
   test('is taken back when its plan is cancelled, if the configuration places the copies', () => {

@@ -112,8 +112,14 @@ export class CopyPlacer implements CopyPlacement {
     const repairs = avoided.every((each) => each.length === 0) ? [] : movesOf(true)
     const moves = repairs.length > 0 ? repairs : movesOf(how !== 'balance' || isPair)
     const moved = new Map(moves.map(({ partition, to }) => [partition, to]))
+    // A member that cannot get its copy is replaced in one step, even if that has to wait for other moves. If it were only left out, the master would
+    // meanwhile take the votes of the members that the partition still has: of two desired replicas, only one votes.
+    const awaitsTurn = (index: number): boolean => {
+      const kept = attainable[index] ?? []
+      return kept.length < map.replicaCount && present.some((member) => !kept.includes(member) && !avoids(index, member))
+    }
     const commands = partitions.flatMap(({ id, replicas }, index): MapCommand[] => {
-      const desired = this.#preferConnectedMaster(moved.get(index) ?? attainable[index] ?? replicas)
+      const desired = this.#preferConnectedMaster(moved.get(index) ?? (awaitsTurn(index) ? replicas : attainable[index] ?? replicas))
       const to = desired.length % 2 === 0 ? this.#inOrderOfRoles(map, desired, isPair ? map.systemVoters[0] : undefined, nowMs) : desired
       return to.length === 0 || isSameList(to, replicas) ? [] : [{ kind: 'place', partition: id, from: replicas, to }]
     })
