@@ -164,6 +164,21 @@ suite('a plan is cancelled although a new copy never fits on its disk', ({ test 
   })
 })
 
+suite('two partitions that are to merge while a lost member of one of them waits to be replaced', ({ test }) => {
+  test('keep three voters each', () => {
+    const cluster = placed(4, [[1, 2, 3], [1, 2, 4], [1, 2, 3], [1, 2, 4]])
+    cluster.filling.add(4)
+    cluster.goneSince.set(3, 0)
+    cluster.run(2 * REPLACE_AFTER_MS)
+    cluster.apply(scale(2))
+    cluster.run(2000)
+    expect.equal(cluster.voters, ['123', '124', '123', '124'])
+    cluster.filling.clear()
+    cluster.run(REPLACE_AFTER_MS)
+    expect.equal([cluster.map.plan?.state, cluster.voters], ['done', ['124', '124']])
+  })
+})
+
 suite('a member whose copies could only move to a full disk', ({ test }) => {
   test('may not leave, and has to stay if it is leaving already', () => {
     const cluster = placed(4, [[1, 2, 3]])

@@ -198,7 +198,8 @@ export class Scaling {
         continue
       }
       const refusedBy = (to: readonly MemberId[]): MemberId | undefined => findRefusing(left, to) ?? findRefusing(right, to)
-      const placed = goal.replicaCount !== PLACED_BY_FILE ? this.#common([left, right], candidates, refusedBy) : groupAt(goal, left.range.first) ?? left.replicas
+      const leftOutOf = (to: readonly MemberId[]): MemberId | undefined => to.find((member) => !this.#reachable(map, plan, to, [left, right], nowMs).includes(member))
+      const placed = goal.replicaCount !== PLACED_BY_FILE ? this.#common([left, right], candidates, (to) => refusedBy(to) ?? leftOutOf(to)) : groupAt(goal, left.range.first) ?? left.replicas
       const target = this.#reachable(map, plan, placed, [left, right], nowMs)
       const misplaced = [left, right].filter(({ replicas }) => !hasSameRoles(rolesOf(replicas), rolesOf(target)))
       // A copy that the repair above would take back is not placed: the map would change hundreds of times a second (simulator, --scaling 4).
@@ -226,7 +227,8 @@ export class Scaling {
 
   /**
    * The members that should hold two partitions before they are merged: those of the left one or, if it has fewer copies, those of the right one. A
-   * member on which a new copy would be taken back at once is replaced, preferably by one that has a copy of the other partition.
+   * member on which a new copy would be taken back at once, or that the plan does not wait for, is replaced, preferably by one that has a copy of the
+   * other partition. Only leaving it out would cost both partitions a copy, and with three copies two of their votes.
    */
   #common ([left, right]: readonly [MapPartition, MapPartition], candidates: readonly MemberId[], refusedBy: (to: readonly MemberId[]) => MemberId | undefined): readonly MemberId[] {
     const [{ replicas: first }, { replicas: second }] = right.replicas.length > left.replicas.length ? [right, left] : [left, right]
