@@ -40,6 +40,7 @@ export async function leaveCluster (url: string, name: string | undefined, io: L
   if (status !== 200 || typeof member !== 'string') throw refusalOf(body) ?? node.unexpectedAnswer(status)
   let isLost = false
   let isReported = false
+  let isExplained = false
   let before: number | undefined
   for (let staysCount = 0, idleCount = 0; ;) {
     const members = await membersOf(node)
@@ -58,10 +59,17 @@ export async function leaveCluster (url: string, name: string | undefined, io: L
     if (replicas !== before && replicas !== undefined) io.say(replicas === 0 ? `${member}: the last replicas are being moved` : `${member}: ${replicas} partitions still to be placed elsewhere`)
     idleCount = replicas === before && found.leaving === true ? idleCount + 1 : 0
     if (idleCount > 0 && idleCount % IDLE_COUNT_MAX === 0) await checkCoordinator(node, member)
+    if (idleCount === IDLE_COUNT_MAX && isLost && !isExplained) io.say(slowLossText(member))
+    isExplained ||= idleCount === IDLE_COUNT_MAX && isLost
     before = replicas
     await io.wait(POLL_INTERVAL_MS)
   }
 }
+
+/** The asked node cannot tell a large copy that takes its time from a partition that waits for a full disk, so this names both. */
+const slowLossText = (member: string): string =>
+  `${member} is still being replaced: either large copies are being made, or a partition waits for a node with a full disk. ` +
+  `"gokeydb members" at a node says if its disk is full. Then free space there, or run: gokeydb recover HOST:PORT --lost ${member}`
 
 /**
  * Only the coordinator can complete a leave or take it back. It is also the only node that answers questions about the plan.

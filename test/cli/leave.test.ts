@@ -93,6 +93,14 @@ suite('gokeydb leave', ({ test }) => {
     })
   })
 
+  test('says once what it may be waiting for, if nothing moves after a member was declared lost', async () => {
+    const idle = Array<Answer>(20).fill(members({ name: 'b c', peer: 'P2', memberId: 2, health: 'dead', replicas: 0, leaving: true }))
+    const plan: Answer = [200, { state: 'none' }]
+    await answeringInTurn([stays, leaving, ...idle.slice(0, 1), ...idle, plan, ...idle, plan, members()], async (url) => {
+      expect.is((await said(url, 'b c')).filter((line) => /full disk.*gokeydb recover/.test(line)).length, 1)
+    })
+  })
+
   test('a refusal is shown with the message of the node', async () => {
     await answeringInTurn([members(), [409, { error: { code: 'change_refused', message: 'the cluster was not changed: why' } }]], async (url) => {
       expect.equal(await said(url), ['failed: the cluster was not changed: why'])
