@@ -179,6 +179,24 @@ suite('two partitions that are to merge while a lost member of one of them waits
   })
 })
 
+suite('a partition that has to split again because its plan is cancelled', ({ test }) => {
+  test('goes back to its present voters if its new member is lost, and the next move has to wait', () => {
+    const cluster = placed(5, [[1, 2, 3], [1, 2, 3]])
+    cluster.filling.add(4)
+    cluster.run(500)
+    const map = { ...cluster.map, partitions: cluster.map.partitions.map((each, position) => ({ ...each, replicas: [1, 2, 4 + position].map(toMemberId) })) }
+    cluster.apply(scale(4))
+    const { plan } = cluster.map
+    cluster.map = { ...map, plan: plan && { ...plan, state: 'cancelling', from: plan.to, to: plan.from } } // as if four partitions had just been merged
+    cluster.goneSince.set(5, 0)
+    cluster.run(2 * REPLACE_AFTER_MS)
+    expect.equal(cluster.voters, ['123', '123'])
+    cluster.filling.clear()
+    cluster.run(4 * REPLACE_AFTER_MS)
+    expect.equal([cluster.map.plan?.state, cluster.map.partitions.length], ['cancelled', 4])
+  })
+})
+
 suite('a member whose copies could only move to a full disk', ({ test }) => {
   test('may not leave, and has to stay if it is leaving already', () => {
     const cluster = placed(4, [[1, 2, 3]])

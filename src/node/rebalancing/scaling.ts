@@ -168,7 +168,10 @@ export class Scaling {
     const repairs = map.replicaCount !== PLACED_BY_FILE ? this.#placeCopies(map, plan, 'repair', nowMs) : undefined
     if (repairs !== undefined && (repairs.length > 0 || plan.state === 'running')) return repairs
     return unsettled.flatMap((partition): MapCommand[] => {
-      const to = this.#reachable(map, plan, partition.replicas, [partition], nowMs)
+      const reachable = this.#reachable(map, plan, partition.replicas, [partition], nowMs)
+      // If the coordinator places the copies, the voters that were to be replaced stay, or three voters would become one. The map refuses leaving ones.
+      const voters = repairs === undefined ? [] : this.#parts.reports.of(partition.id)?.voters ?? []
+      const to = [...new Set([...reachable, ...voters.filter((member) => memberById(map, member)?.leaving === false)])].slice(0, Math.max(reachable.length, partition.replicas.length))
       return hasSameReplicas(to, partition.replicas) ? [] : [{ kind: 'place', partition: partition.id, from: partition.replicas, to }]
     })
   }
