@@ -53,7 +53,7 @@ export class FrameDecoder {
     while (at < chunk.length) {
       if (this.#lengthBytes < FRAME_LENGTH_BYTES) {
         at = this.#readLength(chunk, at)
-        if (this.#lengthBytes < FRAME_LENGTH_BYTES) return
+        if (at === chunk.length) break // no buffer is allocated yet: the whole frame may come in the next chunk
       }
       if (this.#gatheredBytes === 0 && chunk.length - at >= this.#length) {
         const payload = chunk.subarray(at, at + this.#length)

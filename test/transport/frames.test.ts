@@ -36,6 +36,19 @@ suite('transport frames', ({ test }) => {
     }
   })
 
+  test('every way to cut a short stream into four chunks gives the same frames', () => {
+    const frames = ['a longer frame', 'short', '', 'end'].map((text) => Buffer.from(text))
+    const stream = Buffer.concat(frames.map(framed))
+    for (let first = 0; first <= stream.length; first++) {
+      for (let second = first; second <= stream.length; second++) {
+        for (let third = second; third <= stream.length; third++) {
+          const chunks = [stream.subarray(0, first), stream.subarray(first, second), stream.subarray(second, third), stream.subarray(third)]
+          expect.equal(decode(chunks).map((frame) => Buffer.from(frame)), frames, `cut at ${first}, ${second} and ${third}`)
+        }
+      }
+    }
+  })
+
   test('frames are also decoded from single bytes', () => {
     const frames = [0, 1, 5, 0, 0, 300].map((size, i) => Buffer.alloc(size, i))
     const single = [...Buffer.concat(frames.map(framed))].map((byte) => Uint8Array.of(byte))
