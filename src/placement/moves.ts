@@ -45,10 +45,11 @@ export function nextMoves<Member> (input: MovesInput<Member>): Array<Move<Member
   const moves: Array<Move<Member>> = []
   for (const { move, newcomers } of candidates) {
     const sizeBytes = input.sizesBytes?.[move.partition] ?? 0
-    const isUnderWay = busy.has(move.partition) && input.stalled?.has(move.partition) !== true
-    if (!isUnderWay && !budget.mayBegin(sizeBytes)) continue
+    // A partition that only loses a member, because no receiver can take the copy, must not use up the limits: the caller may keep it as it is.
+    const isFree = (newcomers.length === 0 && move.to.length < Math.min(input.replicaCount, members.size)) || (busy.has(move.partition) && input.stalled?.has(move.partition) !== true)
+    if (!isFree && !budget.mayBegin(sizeBytes)) continue
     if (newcomers.some((member) => !budget.mayArrive(sizeBytes, member))) continue
-    if (!isUnderWay) budget.begin(sizeBytes)
+    if (!isFree) budget.begin(sizeBytes)
     for (const member of newcomers) budget.arrive(sizeBytes, member)
     moves.push(move)
   }

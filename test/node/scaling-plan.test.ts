@@ -69,7 +69,7 @@ suite('a plan that waits', ({ test }) => {
       reports: { of: (partition) => ({ partition, term: toTerm(1), index: toLogIndex(1), voters: [lost], learners: others, mapEpoch: map.epoch, slice: undefined, master: lost, receivedMs: 0 }), isSettled: () => false },
       attendance: { isPresent, isAwaited },
       problems: { isWithoutQuorum: () => true, ofQuorum: () => 'partition 0 has no quorum' },
-      placement: { candidates: () => others, placeCopies: () => [], takeBackCheck: () => () => undefined, throttle: () => () => true }
+      placement: { candidates: () => others, placeCopies: () => [], keepingVotes: (_map, _partition, chosen) => chosen, takeBackCheck: () => () => undefined, throttle: () => () => true }
     }, 10_000)
     const commandsAt = (nowMs: number): readonly MapCommand[] => scaling.nextCommands(map, map.plan as ScalePlan, nowMs)
     for (let nowMs = 0; nowMs < 10_000; nowMs += 500) expect.equal(commandsAt(nowMs), [])
@@ -104,7 +104,7 @@ suite('a merge', ({ test }) => {
       },
       attendance: { isPresent: () => true, isAwaited: () => true },
       problems: { isWithoutQuorum: () => false, ofQuorum: () => '' },
-      placement: { candidates: () => [first, second], placeCopies: () => [], takeBackCheck: () => () => undefined, throttle: () => () => true }
+      placement: { candidates: () => [first, second], placeCopies: () => [], keepingVotes: (_map, _partition, chosen) => chosen, takeBackCheck: () => () => undefined, throttle: () => () => true }
     }, patienceMs)
     let sealCount = 0
     let nowMs = 0
@@ -133,7 +133,7 @@ suite('a merge', ({ test }) => {
       },
       attendance: { isPresent: () => true, isAwaited: () => true },
       problems: { isWithoutQuorum: () => false, ofQuorum: () => '' },
-      placement: { candidates: () => [first, second], placeCopies: () => [], takeBackCheck: () => () => undefined, throttle: () => () => true }
+      placement: { candidates: () => [first, second], placeCopies: () => [], keepingVotes: (_map, _partition, chosen) => chosen, takeBackCheck: () => () => undefined, throttle: () => () => true }
     }, patienceMs)
     for (let nowMs = 0; nowMs < 2 * patienceMs; nowMs += 500) expect.equal(map.plan && scaling.nextCommands(map, map.plan, nowMs), [])
   })
@@ -150,7 +150,7 @@ suite('a merge', ({ test }) => {
         reports: { of: (partition) => partition === report.partition ? { ...report, master: toMemberId(1), receivedMs: 0 } : undefined, isSettled: () => true },
         attendance: { isPresent: () => true, isAwaited: () => true },
         problems: { isWithoutQuorum: () => false, ofQuorum: () => '' },
-        placement: { candidates: () => [], placeCopies: () => [], takeBackCheck: () => () => undefined, throttle: () => () => true }
+        placement: { candidates: () => [], placeCopies: () => [], keepingVotes: (_map, _partition, chosen) => chosen, takeBackCheck: () => () => undefined, throttle: () => () => true }
       }, 1000)
       return scaling.nextCommands(scalingMap, scalingMap.plan as ScalePlan, 0).some(({ kind }) => kind === 'merged')
     }

@@ -195,6 +195,24 @@ suite('a partition that has to split again because its plan is cancelled', ({ te
     cluster.run(4 * REPLACE_AFTER_MS)
     expect.equal([cluster.map.plan?.state, cluster.map.partitions.length], ['cancelled', 4])
   })
+
+  test('gets another new member if the voter that the lost one was to replace is leaving', () => {
+    const cluster = placed(6, [[1, 2, 3], [1, 2, 3]])
+    cluster.filling.add(4)
+    cluster.run(500)
+    const { partitions } = cluster.map
+    cluster.apply(scale(4))
+    leave(cluster, 3)
+    const { plan } = cluster.map
+    cluster.map = {
+      ...cluster.map, plan: plan && { ...plan, state: 'cancelling', from: plan.to, to: plan.from },
+      partitions: partitions.map((each, position) => ({ ...each, replicas: [1, 2, 4 + position].map(toMemberId) }))
+    }
+    cluster.goneSince.set(5, 0)
+    cluster.filling.add(6)
+    cluster.run(2 * REPLACE_AFTER_MS)
+    expect.equal(cluster.voters, ['123', '123'])
+  })
 })
 
 suite('a member whose copies could only move to a full disk', ({ test }) => {
@@ -209,5 +227,27 @@ suite('a member whose copies could only move to a full disk', ({ test }) => {
     expect.is(problems.isNeeded(cluster.map, leaver, cluster.nowMs), false, 'the disk may have room again soon')
     cluster.run(REPLACE_AFTER_MS)
     expect.is(problems.isNeeded(cluster.map, leaver, cluster.nowMs), true)
+  })
+})
+
+suite('a partition with a lost member that no other member can replace at the moment', ({ test }) => {
+  /** Of four members, 3 is lost, and 4 has been away for a short time when 3 is given up. */
+  function withTwoAway (sets: ReadonlyArray<readonly number[]>): Cluster {
+    const cluster = placed(4, sets)
+    cluster.goneSince.set(3, 0)
+    cluster.run(REPLACE_AFTER_MS - 1000)
+    cluster.goneSince.set(4, cluster.nowMs)
+    return cluster
+  }
+
+  test('keeps three voters, so that writes are on two disks, until the member is replaced', () => {
+    const cluster = withTwoAway([[1, 2, 3]])
+    cluster.run(REPLACE_AFTER_MS / 2)
+    expect.equal(cluster.voters, ['123'])
+    cluster.run(2 * REPLACE_AFTER_MS)
+    expect.equal(cluster.voters, ['123'])
+    cluster.goneSince.delete(4)
+    cluster.run(REPLACE_AFTER_MS)
+    expect.equal(cluster.voters, ['124'])
   })
 })

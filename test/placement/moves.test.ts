@@ -145,3 +145,11 @@ suite('moves', ({ test }) => {
     expect.throws(() => nextMoves({ ...input, movesMax: 1, perMemberMax: 0 }), /move limits must be above 0/)
   })
 })
+
+suite('a partition that lacks a copy which no receiver can take', ({ test }) => {
+  test('does not use up the limits that the repair of another partition needs', () => {
+    const partitions = [[1, 2, 3, 4, 9], [1, 2, 3, 5, 9]]
+    const moves = nextMoves({ ...FREE, partitions, members: [1, 2, 3, 4, 5], receivers: [1, 2, 3, 4], replicaCount: 5, movesMax: 1 })
+    expect.equal(moves.at(-1)?.to, [1, 2, 3, 5, 4])
+  })
+})

@@ -118,8 +118,10 @@ export class CopyPlacer implements CopyPlacement {
       const kept = attainable[index] ?? []
       return kept.length < map.replicaCount && present.some((member) => !kept.includes(member) && !avoids(index, member))
     }
-    const commands = partitions.flatMap(({ id, replicas }, index): MapCommand[] => {
-      const desired = this.#preferConnectedMaster(moved.get(index) ?? (awaitsTurn(index) ? replicas : attainable[index] ?? replicas))
+    const commands = partitions.flatMap((partition, index): MapCommand[] => {
+      const { id, replicas } = partition
+      const chosen = moved.get(index) ?? (awaitsTurn(index) ? replicas : attainable[index] ?? replicas)
+      const desired = this.#preferConnectedMaster(this.keepingVotes(map, partition, chosen, nowMs))
       const to = desired.length % 2 === 0 ? this.#inOrderOfRoles(map, desired, isPair ? map.systemVoters[0] : undefined, nowMs) : desired
       return to.length === 0 || isSameList(to, replicas) ? [] : [{ kind: 'place', partition: id, from: replicas, to }]
     })
@@ -128,6 +130,22 @@ export class CopyPlacer implements CopyPlacement {
     // wait for the new master.
     let largeCount = 0
     return this.#limitTrials(commands).filter((command) => this.weightOf(command) === 0 || ++largeCount <= LARGE_CHANGES_MAX).slice(0, MOVES_MAX)
+  }
+
+  /**
+   * A new placement for a partition, filled up with the partition's present voters if it would shrink. Of two desired replicas only one votes,
+   * so leaving out a third member without a successor would put every write on a single disk. A voter that is not expected back is kept only to
+   * make the number odd: the partition then tolerates as many failures as without it.
+   */
+  keepingVotes (map: ClusterMap, partition: MapPartition, chosen: readonly MemberId[], nowMs: number): readonly MemberId[] {
+    const count = Math.min(map.replicaCount, partition.replicas.length)
+    if (chosen.length >= count) return chosen
+    const voters = this.#reports.votersOf(partition).filter((member) => !chosen.includes(member) && memberById(map, member)?.leaving === false)
+    const awaited = voters.filter((member) => this.#attendance.isAwaited(map, member, nowMs))
+    const kept = [...chosen, ...awaited]
+    if (kept.length % 2 === 0) kept.push(...voters.filter((member) => !awaited.includes(member)).slice(0, 1))
+    const to = kept.slice(0, count)
+    return hasSameReplicas(to, partition.replicas) ? partition.replicas : to
   }
 
   /**

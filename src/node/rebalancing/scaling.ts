@@ -30,6 +30,8 @@ export interface CopyPlacement {
   candidates (map: ClusterMap, nowMs: number): readonly MemberId[]
   /** Changes of the desired placement that put replicas on some of these members: only to replace missing copies, or also to balance. */
   placeCopies (map: ClusterMap, members: readonly MemberId[], how: 'repair' | 'balance', nowMs: number): readonly MapCommand[]
+  /** A new placement for a partition, filled up with its present voters if it would shrink. */
+  keepingVotes (map: ClusterMap, partition: MapPartition, chosen: readonly MemberId[], nowMs: number): readonly MemberId[]
   /**
    * Returns a function that finds a member among `to` on which a new copy of the partition would probably never be complete. The coordinator would
    * take back such a copy at once.
@@ -167,11 +169,15 @@ export class Scaling {
     progress.waitingFor = this.#whyUnsettled(map, unsettled)
     const repairs = map.replicaCount !== PLACED_BY_FILE ? this.#placeCopies(map, plan, 'repair', nowMs) : undefined
     if (repairs !== undefined && (repairs.length > 0 || plan.state === 'running')) return repairs
+    const { placement } = this.#parts
+    const candidates = placement.candidates(map, nowMs)
+    const findRefusing = placement.takeBackCheck(map, nowMs)
     return unsettled.flatMap((partition): MapCommand[] => {
-      const reachable = this.#reachable(map, plan, partition.replicas, [partition], nowMs)
-      // If the coordinator places the copies, the voters that were to be replaced stay, or three voters would become one. The map refuses leaving ones.
-      const voters = repairs === undefined ? [] : this.#parts.reports.of(partition.id)?.voters ?? []
-      const to = [...new Set([...reachable, ...voters.filter((member) => memberById(map, member)?.leaving === false)])].slice(0, Math.max(reachable.length, partition.replicas.length))
+      const reachableOf = (members: readonly MemberId[]): readonly MemberId[] => this.#reachable(map, plan, members, [partition], nowMs)
+      const refusedBy = (members: readonly MemberId[]): MemberId | undefined => findRefusing(partition, members) ?? members.find((member) => !reachableOf(members).includes(member))
+      const kept = placement.keepingVotes(map, partition, reachableOf(partition.replicas), nowMs)
+      // The voter that was to be replaced may be leaving, or removed already. The move then continues to another member, which needs no new turn.
+      const to = repairs === undefined || kept.length === partition.replicas.length ? kept : placement.keepingVotes(map, partition, reachableOf(this.#common([partition, partition], candidates, refusedBy)), nowMs)
       return hasSameReplicas(to, partition.replicas) ? [] : [{ kind: 'place', partition: partition.id, from: partition.replicas, to }]
     })
   }
