@@ -15,6 +15,9 @@ export interface GroupRoles {
 export const rolesOf = (replicas: readonly MemberId[]): GroupRoles =>
   replicas.length % 2 === 1 ? { voters: replicas, learners: [] } : { voters: replicas.slice(0, -1), learners: replicas.slice(-1) }
 
+/** The fewest desired replicas of which more than one votes, so that a write is on two disks when it is acknowledged. */
+export const SAFE_VOTER_COUNT = 3
+
 /** Whether two lists have the same members in the same order. In a desired placement, the first member is the preferred master. */
 export const isSameList = (a: readonly MemberId[], b: readonly MemberId[]): boolean => a.length === b.length && a.every((member, position) => member === b[position])
 

@@ -250,4 +250,15 @@ suite('a partition with a lost member that no other member can replace at the mo
     cluster.run(REPLACE_AFTER_MS)
     expect.equal(cluster.voters, ['124'])
   })
+
+  test('is not merged on the two members that are left', () => {
+    const cluster = withTwoAway([[1, 2, 3], [1, 2, 4]])
+    cluster.run(2000)
+    cluster.apply(scale(1))
+    cluster.run(REPLACE_AFTER_MS / 2)
+    expect.equal(cluster.voters, ['123', '124'])
+    cluster.goneSince.delete(4)
+    cluster.run(REPLACE_AFTER_MS)
+    expect.equal([cluster.map.plan?.state, cluster.voters], ['done', ['124']])
+  })
 })

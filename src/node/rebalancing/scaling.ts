@@ -1,6 +1,6 @@
 import { BUCKET_COUNT, SYSTEM_PARTITION } from '../../base/index.js'
 import type { Epoch, MemberId, PartitionId } from '../../base/index.js'
-import { bucketCountOf, desiredShapeOf, goalOf, hasDesiredRole, hasSameReplicas, hasSameRoles, memberById, mergeTarget, partitionById, rolesOf, runningPlan } from '../../cluster-map/index.js'
+import { bucketCountOf, desiredShapeOf, goalOf, hasDesiredRole, hasSameReplicas, hasSameRoles, memberById, mergeTarget, partitionById, rolesOf, runningPlan, SAFE_VOTER_COUNT } from '../../cluster-map/index.js'
 import type { PlacedPartition } from '../../cluster-map/index.js'
 import { PLACED_BY_FILE, PLAN_STEP_COUNT_MAX } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, ClusterShape, MapCommand, MapPartition, PlanStage, PlanStep, PlanStepKind, PlanView, ScalePlan } from '../../../protocols/cluster/index.js'
@@ -210,6 +210,10 @@ export class Scaling {
       const leftOutOf = (to: readonly MemberId[]): MemberId | undefined => to.find((member) => !this.#reachable(map, plan, to, [left, right], nowMs).includes(member))
       const placed = goal.replicaCount !== PLACED_BY_FILE ? this.#common([left, right], candidates, (to) => refusedBy(to) ?? leftOutOf(to)) : groupAt(goal, left.range.first) ?? left.replicas
       const target = this.#reachable(map, plan, placed, [left, right], nowMs)
+      if (plan.state === 'running' && target.length < Math.min(placed.length, SAFE_VOTER_COUNT)) { // a cancellation has to end, even with one voter
+        progress.waitingFor = `${placed.filter((member) => !target.includes(member)).map((member) => nameOf(map, member)).join(', ')} cannot be reached, and no other member can take over`
+        continue
+      }
       const misplaced = [left, right].filter(({ replicas }) => !hasSameRoles(rolesOf(replicas), rolesOf(target)))
       // A copy that the repair above would take back is not placed: the map would change hundreds of times a second (simulator, --scaling 4).
       const refusing = refusedBy(target)
