@@ -262,3 +262,17 @@ suite('a partition with a lost member that no other member can replace at the mo
     expect.equal([cluster.map.plan?.state, cluster.voters], ['done', ['124']])
   })
 })
+
+suite('a voter of the map that leaves while its successor is away', ({ test }) => {
+  test('keeps its vote until the successor is back', () => {
+    const cluster = placed(4, [[1, 2, 3]])
+    cluster.run(500)
+    leave(cluster, 3)
+    cluster.goneSince.set(4, cluster.nowMs)
+    cluster.run(REPLACE_AFTER_MS / 2)
+    expect.equal(cluster.map.systemVoters, [1, 2, 3])
+    cluster.goneSince.delete(4)
+    cluster.run(REPLACE_AFTER_MS / 2)
+    expect.equal(cluster.map.systemVoters, [1, 2, 4])
+  })
+})

@@ -1,6 +1,6 @@
 import { SYSTEM_PARTITION } from '../../base/index.js'
 import type { Epoch, MemberId, PartitionId } from '../../base/index.js'
-import { hasSameReplicas, isInConfiguredGroup, isSystemVoter, memberById, runningPlan, stayingMembers } from '../../cluster-map/index.js'
+import { hasSameReplicas, isInConfiguredGroup, isSystemVoter, memberById, runningPlan, SAFE_VOTER_COUNT, stayingMembers } from '../../cluster-map/index.js'
 import { chooseVoters } from '../../placement/index.js'
 import { MAP_MEMBER_COUNT_MAX, PLACED_BY_FILE, SYSTEM_VOTER_COUNT_MAX } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, GroupPlacement, MapCommand, PlanView } from '../../../protocols/cluster/index.js'
@@ -318,7 +318,19 @@ export class Coordinator {
       isAwaited: (member) => this.#attendance.isAwaited(map, member, nowMs) && isReached(member),
       isCutOff: (member) => this.#attendance.isPresent(member) && this.#attendance.isAwaited(map, member, nowMs) && this.#isOutOfReach(placement, member)
     })
-    return voters.length === 0 || hasSameReplicas(voters, desired) ? undefined : voters
+    const isPremature = voters.length === 1 && this.#isLeaveUncertain(map, seated)
+    return voters.length === 0 || isPremature || hasSameReplicas(voters, desired) ? undefined : voters
+  }
+
+  /**
+   * Whether one of the map's voters is leaving, while a member that would take over from it does not answer. Either that member returns, or the
+   * leaving one has to stay (`ChangeProblems.isNeeded`). In both cases the map will have three voters, so it must not be left with one meanwhile.
+   */
+  #isLeaveUncertain (map: ClusterMap, seated: readonly MemberId[]): boolean {
+    const { isPresent } = this.#attendance
+    const staying = stayingMembers(map)
+    return Math.min(map.replicaCount, staying.length) >= SAFE_VOTER_COUNT && staying.some(({ id }) => !isPresent(id) || this.#parts.health.isSuspect(id)) &&
+      seated.some((member) => isPresent(member) && memberById(map, member)?.leaving === true)
   }
 
   /** Whether any desired placement contains the member, or will contain it at the end of a plan. */
