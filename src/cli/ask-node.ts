@@ -11,14 +11,17 @@ export interface NodeAnswer {
 export class NodeClient {
   readonly #url: string
   readonly #command: string
+  readonly #flags: readonly string[]
 
   /**
    * @param url `http://HOST:PORT`
    * @param command the command's name, for errors that say how to give it another address
+   * @param flags what the command needs in order to mean the same at another address
    */
-  constructor (url: string, command: string) {
+  constructor (url: string, command: string, flags: readonly string[] = []) {
     this.#url = url
     this.#command = command
+    this.#flags = flags
   }
 
   /**
@@ -31,7 +34,8 @@ export class NodeClient {
       return { status: response.status, body: await response.json().catch(() => undefined) }
     } catch (error) {
       const cause = error instanceof Error && error.cause instanceof Error ? error.cause.message : String(error)
-      throw new Error(`no node answers at ${this.#url} (${cause}); give the HTTP address of a running node: gokeydb ${this.#command} HOST:PORT`, { cause: error })
+      const command = ['gokeydb', this.#command, 'HOST:PORT', ...this.#flags].join(' ')
+      throw new Error(`no node answers at ${this.#url} (${cause}); give the HTTP address of a running node: ${command}`, { cause: error })
     }
   }
 

@@ -32,12 +32,13 @@ export interface LeaveIo {
  * @throws {Error} if it cannot leave; the message says why, and what to do
  */
 export async function leaveCluster (url: string, name: string | undefined, io: LeaveIo): Promise<void> {
-  const node = new NodeClient(url, 'leave')
+  let node = clientFor(url, name ?? 'NAME')
   const leavingMemberId = (await membersOf(node)).find((each) => name === undefined ? each.self === true : each.name === name)?.memberId
   const query = name === undefined ? '' : `&member=${encodeURIComponent(name)}`
   const { status, body } = await node.ask(`/v1/cluster/leave?timeout=${DECISION_MS_MAX}${query}`, 'POST', 2 * DECISION_MS_MAX)
   const member = isObject(body) ? body['member'] : undefined
   if (status !== 200 || typeof member !== 'string') throw refusalOf(body) ?? node.unexpectedAnswer(status)
+  node = clientFor(url, member)
   let isLost = false
   let isReported = false
   let isExplained = false
@@ -65,6 +66,9 @@ export async function leaveCluster (url: string, name: string | undefined, io: L
     await io.wait(POLL_INTERVAL_MS)
   }
 }
+
+/** If the node does not answer, the error suggests another address. Without `-node`, that command would make the other node leave. */
+const clientFor = (url: string, member: string): NodeClient => new NodeClient(url, 'leave', [`-node=${member}`])
 
 /** The asked node cannot tell a large copy that takes its time from a partition that waits for a full disk, so this names both. */
 const slowLossText = (member: string): string =>

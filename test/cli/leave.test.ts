@@ -101,6 +101,16 @@ suite('gokeydb leave', ({ test }) => {
     })
   })
 
+  test('if the asked node does not answer, the suggested command names the member, so that no other node leaves in its place', async () => {
+    await answeringInTurn([undefined], async (url) => {
+      expect.match((await said(url)).pop() ?? '', /^failed: no node answers .*: gokeydb leave HOST:PORT -node=NAME$/)
+      expect.match((await said(url, 'c')).pop() ?? '', /^failed: no node answers .*: gokeydb leave HOST:PORT -node=c$/)
+    })
+    await answeringInTurn([members(), [200, { member: 'other', leaving: true }], undefined], async (url) => {
+      expect.match((await said(url)).pop() ?? '', /^failed: no node answers .*: gokeydb leave HOST:PORT -node=other$/)
+    })
+  })
+
   test('a refusal is shown with the message of the node', async () => {
     await answeringInTurn([members(), [409, { error: { code: 'change_refused', message: 'the cluster was not changed: why' } }]], async (url) => {
       expect.equal(await said(url), ['failed: the cluster was not changed: why'])
