@@ -41,7 +41,7 @@ export async function leaveCluster (url: string, name: string | undefined, io: L
   node = clientFor(url, member)
   let isLost = false
   let isReported = false
-  let isExplained = false
+  let explained: string | undefined
   let before: number | undefined
   for (let staysCount = 0, idleCount = 0; ;) {
     const members = await membersOf(node)
@@ -59,9 +59,12 @@ export async function leaveCluster (url: string, name: string | undefined, io: L
     const replicas = found.replicas ?? undefined
     if (replicas !== before && replicas !== undefined) io.say(replicas === 0 ? `${member}: the last replicas are being moved` : `${member}: ${replicas} partitions still to be placed elsewhere`)
     idleCount = replicas === before && found.leaving === true ? idleCount + 1 : 0
-    if (idleCount > 0 && idleCount % IDLE_COUNT_MAX === 0) await checkCoordinator(node, member)
-    if (idleCount === IDLE_COUNT_MAX && isLost && !isExplained) io.say(slowLossText(member))
-    isExplained ||= idleCount === IDLE_COUNT_MAX && isLost
+    if (idleCount > 0 && idleCount % IDLE_COUNT_MAX === 0) {
+      await checkCoordinator(node, member)
+      const reason = absentText(member, members.filter((each) => each !== found)) ?? (isLost ? slowLossText(member) : undefined)
+      if (reason !== undefined && reason !== explained) io.say(reason)
+      explained = reason ?? explained
+    }
     before = replicas
     await io.wait(POLL_INTERVAL_MS)
   }
@@ -69,6 +72,12 @@ export async function leaveCluster (url: string, name: string | undefined, io: L
 
 /** If the node does not answer, the error suggests another address. Without `-node`, that command would make the other node leave. */
 const clientFor = (url: string, member: string): NodeClient => new NodeClient(url, 'leave', [`-node=${member}`])
+
+/** Names the other members that should have copies and cannot be reached: a leave may wait for them until they are replaced. Undefined: none. */
+function absentText (member: string, others: readonly Member[]): string | undefined {
+  const names = others.filter(({ health, replicas }) => isUnreachable(health ?? '') && (replicas ?? 0) > 0).map(({ name }) => name)
+  return names.length === 0 ? undefined : `${member}: the moves may be waiting for ${names.join(', ')}, which cannot be reached; "gokeydb members" shows what to do`
+}
 
 /** The asked node cannot tell a large copy that takes its time from a partition that waits for a full disk, so this names both. */
 const slowLossText = (member: string): string =>

@@ -111,6 +111,17 @@ suite('gokeydb leave', ({ test }) => {
     })
   })
 
+  test('names other members with copies that cannot be reached, if nothing moves, and then suggests no recovery', async () => {
+    const others = [{ name: 'away', peer: 'P3', memberId: 3, health: 'dead', replicas: 2 }, { name: 'replaced', peer: 'P4', memberId: 4, health: 'dead', replicas: 0 }]
+    const plan: Answer = [200, { state: 'none' }]
+    for (const health of ['alive', 'dead']) {
+      const idle = Array<Answer>(20).fill(members({ name: 'b c', peer: 'P2', memberId: 2, health, replicas: 3, leaving: true }, ...others))
+      await answeringInTurn([stays, leaving, ...idle.slice(0, 1), ...idle, plan, ...idle, plan, members()], async (url) => {
+        expect.equal((await said(url, 'b c')).slice(2, -1), ['b c: the moves may be waiting for away, which cannot be reached; "gokeydb members" shows what to do'])
+      })
+    }
+  })
+
   test('a refusal is shown with the message of the node', async () => {
     await answeringInTurn([members(), [409, { error: { code: 'change_refused', message: 'the cluster was not changed: why' } }]], async (url) => {
       expect.equal(await said(url), ['failed: the cluster was not changed: why'])
