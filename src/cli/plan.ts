@@ -85,13 +85,13 @@ function shareOf ({ steps, bytes }: Plan): number {
 
 /** A plan in one sentence, in any state. */
 export function headlineOf (plan: Plan): string {
-  const { state, partitions: { from, to, now }, bytes, reason } = plan
+  const { state, partitions: { from, to, now }, reason } = plan
   switch (state) {
     case 'none': return `${stateText(now)}, and no scaling plan has ever run`
     case 'proposed': return summaryOf(plan)
     case 'running': return `scaling from ${from} to ${countText(to, 'partition')}: ${[progressOf(plan), waitOf(plan)].filter(Boolean).join('; ')}`
     case 'cancelling': return `cancelling, back to ${countText(from, 'partition')}: ${progressOf(plan)}${because(reason)}`
-    case 'done': return `${stateText(now)}: the plan from ${from} to ${to} is done, ${sizeText(bytes.done)} copied`
+    case 'done': return `${stateText(now)}: the plan from ${from} to ${to} is done` // without bytes: only the estimate from its start is known
     case 'cancelled': return `${stateText(now)}: the plan from ${from} to ${to} was cancelled${because(reason)}`
   }
 }

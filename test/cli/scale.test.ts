@@ -59,7 +59,7 @@ class Told {
 
 const SUMMARY = '4 partitions become 8: 2 splits, 1 move, 3.0 MiB to copy'
 const PROGRESS = '50 %, moving, 2 of 3 steps, 1.0 MiB of 3.0 MiB'
-const END = 'there are 8 partitions: the plan from 4 to 8 is done, 3.0 MiB copied'
+const END = 'there are 8 partitions: the plan from 4 to 8 is done'
 
 suite('a plan as text', ({ test }) => {
   test('is a sentence before, while and after it runs', () => {
