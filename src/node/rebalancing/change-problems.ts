@@ -31,6 +31,14 @@ export class ChangeProblems {
     return 2 * voters.filter(this.#attendance.isPresent).length <= voters.length
   }
 
+  /** Whether `member` votes in a partition whose present voters form a quorum only if voters are counted that may have just failed. */
+  hasDoubtfulQuorum (map: ClusterMap, member: MemberId, isRunning: (voter: MemberId) => boolean): boolean {
+    return map.partitions.some((partition) => {
+      const voters = this.#reports.votersOf(partition)
+      return voters.includes(member) && !this.isWithoutQuorum(partition) && 2 * voters.filter(isRunning).length <= voters.length
+    })
+  }
+
   /** The names of a partition's voters that cannot be reached. */
   #absentVoters (map: ClusterMap, partition: MapPartition): string {
     return absentNames(map, this.#reports.votersOf(partition), this.#attendance.isPresent).join(', ')

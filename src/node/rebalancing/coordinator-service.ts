@@ -38,9 +38,21 @@ export class CoordinatorService implements ChangeReview, PlanSource {
   isOpen (map: ClusterMap, command: MapCommand, nowMs: number): boolean {
     const { recovery, health } = this.#parts
     if (command.kind === 'recover') return recovery.isOpen(map, command, nowMs)
+    if (command.kind !== 'leave') return false
+    if (!health.isPresent(command.member)) return command.generation === undefined && this.#isLossUncertain(map, command.member, nowMs)
     // The member may have been killed a moment ago, or its machine may have lost its power. Within seconds, the failure detector knows whether it
     // still runs and can hand over its replicas, or is lost.
-    return command.kind === 'leave' && health.isPresent(command.member) && (!health.isRunning(command.member) || health.isSilent(command.member, nowMs))
+    return !health.isRunning(command.member) || health.isSilent(command.member, nowMs)
+  }
+
+  /**
+   * Whether it is too early to declare an absent member lost, which cannot be undone. The member may have just returned, or another voter of one of
+   * its groups may have just failed, so that the group needs this member for a quorum. The failure detector will know either within seconds.
+   */
+  #isLossUncertain (map: ClusterMap, member: MemberId, nowMs: number): boolean {
+    const { coordinator, health } = this.#parts
+    const hasReturned = health.isConnected(member) === true && !health.isHanging(member) && !health.isSilent(member, nowMs)
+    return hasReturned || coordinator.problems.hasDoubtfulQuorum(map, member, (voter) => health.isRunning(voter))
   }
 
   recoverMap (command: MapCommand & { readonly kind: 'recover' }, nowMs: number): string | undefined {
@@ -82,7 +94,8 @@ export class CoordinatorService implements ChangeReview, PlanSource {
   #presenceOf (map: ClusterMap, member: MemberId, nowMs: number): Presence {
     const { coordinator, health } = this.#parts
     if (health.isRunning(member)) return { kind: 'running' }
-    return coordinator.isAwaited(map, member, nowMs) ? { kind: 'awaited' } : { kind: 'gone', needed: coordinator.problems.ofLeave(map, member) }
+    if (coordinator.isAwaited(map, member, nowMs) || this.#isLossUncertain(map, member, nowMs)) return { kind: 'awaited' }
+    return { kind: 'gone', needed: coordinator.problems.ofLeave(map, member) }
   }
 
   planAnswer (partitionCount: number | undefined, nowMs: number): PlanAnswer {
