@@ -35,6 +35,8 @@ export interface VerifyContext {
 const DRIFT_PPM_MAX = 100_000
 /** After healing, a write must succeed within this many election timeouts plus `RECONNECT_MS`. */
 const LIVENESS_ELECTIONS = 10
+/** ms after which a node whose map lists no other running member accepts a newer map from any peer (`src/node/cluster/map-trust.ts`), and some more. */
+const OUTDATED_MAP_MS = 65_000
 /** Maximum number of times that a failed read of a key is retried after healing. */
 const READ_RETRIES_MAX = 10
 /** Virtual ms within which replicas must catch up, even if they need a snapshot. */
@@ -207,11 +209,19 @@ async function checkFaultTolerance ({ world, scenario, observer, commands, lost,
   if (!await settles(world, () => broken() === undefined, limitMs)) violate('commands', `${limitMs / 1000} s after healing, ${broken()}`)
 }
 
+/** Whether all other members in a node's map were replaced while it was away. It then believes the new members only after a minute, on purpose. */
+function knowsOnlyLostMembers (world: World, { peer, driver }: VirtualNode): boolean {
+  const map = driver?.map()
+  const others = world.running().filter((other) => other.peer !== peer)
+  return map !== undefined && others.some((other) => (other.driver?.map()?.epoch ?? 0) > map.epoch) && !others.some((other) => map.members.some((member) => member.peer === other.peer))
+}
+
 /** Checks that a write to every partition through every running node is acknowledged within ten election timeouts and the time to reconnect. */
 async function checkWrites ({ world, scenario, clients, lost, violate }: VerifyContext): Promise<void> {
   const limitMs = LIVENESS_ELECTIONS * (scenario.tuning.electionTimeoutMsMax ?? 2000) + RECONNECT_MS
   const isUp = (): boolean => [...world.nodes.values()].every((node) => lost.has(node.name) || node.driver !== undefined)
   if (!await settles(world, isUp, limitMs)) violate('liveness', `after healing, ${[...world.nodes.values()].filter((node) => node.driver === undefined && !lost.has(node.name)).map((node) => `${node.name} is not running (${node.fatal ?? 'never started'})`).join(', ')}`)
+  await settles(world, () => !world.running().some((node) => knowsOnlyLostMembers(world, node)), OUTDATED_MAP_MS)
   const startUs = world.events.nowUs
   // The greatest number of partitions that the run may have, because a plan may still be running.
   const partitions = Math.max(scenario.partitions, ...scenario.steps.map(({ action }) => action.do === 'scale' ? action.partitions : 0))
