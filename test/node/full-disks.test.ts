@@ -28,6 +28,18 @@ function watchReads (world: World): () => number {
 }
 
 suite('full disks', ({ test }) => {
+  test('with two copies, the only vote goes to the disk that has room, and stays there', async () => {
+    const world = await grown('two copies, one full', 'abcd', 8, { replicas: 2 })
+    await filled(world, KEYS)
+    await world.run(5000)
+    world.node('c').disk.availableBytes = 0
+    await world.run(10_000)
+    await filled(world, KEYS)
+    const { epoch } = mapOn(world, 'a')
+    await world.run(20_000)
+    expect.is(mapOn(world, 'a').epoch, epoch)
+  })
+
   test('a cancelled plan merges without a slave whose disk is full, after waiting for it without harm to clients', async () => {
     const world = await withFullDisk('cancel with a full disk', 2)
     expect.is(await ask(world, 'a', 8), undefined)

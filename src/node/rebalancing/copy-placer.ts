@@ -122,7 +122,7 @@ export class CopyPlacer implements CopyPlacement {
       const { id, replicas } = partition
       const chosen = moved.get(index) ?? (awaitsTurn(index) ? replicas : attainable[index] ?? replicas)
       const desired = this.#preferConnectedMaster(this.keepingVotes(map, partition, chosen, nowMs))
-      const to = desired.length % 2 === 0 ? this.#inOrderOfRoles(map, desired, isPair ? map.systemVoters[0] : undefined, nowMs) : desired
+      const to = desired.length % 2 === 0 ? this.#inOrderOfRoles(map, id, desired, isPair ? map.systemVoters[0] : undefined, nowMs) : desired
       return to.length === 0 || isSameList(to, replicas) ? [] : [{ kind: 'place', partition: id, from: replicas, to }]
     })
     if (how === 'repair-all') return this.#limitTrials(commands)
@@ -222,12 +222,18 @@ export class CopyPlacer implements CopyPlacement {
   }
 
   /**
-   * Orders an even number of replicas, of which the last one does not vote (`rolesOf`). The last one should be a member that is not expected back.
+   * Orders an even number of replicas, of which the last one does not vote (`rolesOf`). The last one should be a member that is not expected back,
+   * or else one whose disk is nearly full, unless another replica is absent or incomplete and so cannot take its vote.
    * @param soleVoter in a cluster of two members, the only voter of the system partition. It also gets the only vote in every partition, so that the
    * cluster survives the loss of the other member. If each had some of the votes, the loss of either member would stop the cluster.
    */
-  #inOrderOfRoles (map: ClusterMap, replicas: readonly MemberId[], soleVoter: MemberId | undefined, nowMs: number): readonly MemberId[] {
-    const rank = (member: MemberId): number => member === soleVoter ? 0 : this.#attendance.isAwaited(map, member, nowMs) ? 1 : 2
+  #inOrderOfRoles (map: ClusterMap, id: PartitionId, replicas: readonly MemberId[], soleVoter: MemberId | undefined, nowMs: number): readonly MemberId[] {
+    const mayYield = replicas.every((member) => this.#attendance.isPresent(member) && this.#reports.hasData(id, member))
+    const rank = (member: MemberId): number => {
+      if (member === soleVoter) return 0
+      if (!this.#attendance.isAwaited(map, member, nowMs)) return 3
+      return mayYield && this.#parts.fullDisks.isFull(member) ? 2 : 1
+    }
     return [...replicas].sort((a, b) => rank(a) - rank(b))
   }
 
