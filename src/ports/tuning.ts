@@ -76,9 +76,9 @@ export type Tuning = { readonly [Name in TuningName]: number }
 /** Numbers that cannot be set in a configuration file, only by tests and by scenarios of the simulator. */
 const FIXED_TUNING = {
   /**
-   * ms without any progress after which a plan to change the number of partitions is cancelled: twice `replaceAfterMs`, so that a plan can wait until
-   * a lost replica has been replaced. With a higher value, a plan waits longer for nodes that are away; with a lower one, a plan that is stuck is
-   * reverted sooner.
+   * ms without any progress after which a plan to change the number of partitions is cancelled: at least twice `replaceAfterMs`, so that a plan can
+   * wait until a lost replica has been replaced. With a higher value, a plan waits longer for nodes that are away; with a lower one, a plan that is
+   * stuck is reverted sooner.
    */
   planPatienceMs: 600_000,
   /**
@@ -151,7 +151,8 @@ export function mapTuning<Value> (valueOf: (row: TuningRow, name: TuningName) =>
 
 /** All numbers that a node runs with, given those of its configuration. */
 export function nodeTuningOf ({ electionTimeoutMs, timeoutMsDefault, ...tuning }: Tuning): NodeTuning {
-  return { ...FIXED_TUNING, ...tuning, electionTimeoutMsMin: electionTimeoutMs, electionTimeoutMsMax: 2 * electionTimeoutMs }
+  const planPatienceMs = Math.max(FIXED_TUNING.planPatienceMs, 2 * tuning.replaceAfterMs)
+  return { ...FIXED_TUNING, ...tuning, planPatienceMs, electionTimeoutMsMin: electionTimeoutMs, electionTimeoutMsMax: 2 * electionTimeoutMs }
 }
 
 export const defaultTuning = nodeTuningOf(mapTuning((row) => row.default))
