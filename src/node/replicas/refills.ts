@@ -7,6 +7,11 @@ import type { ReplicationGroup } from '../../replication/index.js'
 const DELAYS_MS = [0, 5000, 30_000, 300_000]
 /** ms between two attempts to read a damaged state again while no other node sends an intact state. */
 export const REREAD_EVERY_MS = 1000
+/**
+ * A replica that hears no master reads its own state again at most this many ms after the failure, even if its refill is due later. The partition may
+ * have no other replica that can be elected.
+ */
+const REREAD_DELAY_MS_MAX = 5000
 /** After this many ms without a failure, the next refill counts as the first one again. */
 const FORGET_MS = 60 * 60_000
 
@@ -25,6 +30,11 @@ export class Refills {
 
   isDue (nowMs: number): boolean {
     return nowMs >= this.#fromMs
+  }
+
+  /** Whether the old state may be read again, if no master is heard. */
+  mayReread (nowMs: number): boolean {
+    return nowMs >= Math.min(this.#fromMs, this.#failedMs + REREAD_DELAY_MS_MAX)
   }
 
   /**

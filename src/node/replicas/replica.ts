@@ -448,7 +448,7 @@ export class Replica {
   #reread (): void {
     this.#rereadAtMs = this.#nowMs + REREAD_EVERY_MS
     const isLed = this.#nowMs - this.#group.lastLeaderContactMs < this.#silenceMsMax
-    if (isLed || this.#stateBatch > this.#parts.commit.durable || !this.#refills.isDue(this.#nowMs)) return
+    if (isLed || this.#stateBatch > this.#parts.commit.durable || !this.#refills.mayReread(this.#nowMs)) return
     let appliedIndex: LogIndex
     try {
       appliedIndex = this.machine.reread()
