@@ -210,7 +210,9 @@ export class Scaling {
       const leftOutOf = (to: readonly MemberId[]): MemberId | undefined => to.find((member) => !this.#reachable(map, plan, to, [left, right], nowMs).includes(member))
       const placed = goal.replicaCount !== PLACED_BY_FILE ? this.#common([left, right], candidates, (to) => refusedBy(to) ?? leftOutOf(to)) : groupAt(goal, left.range.first) ?? left.replicas
       const target = this.#reachable(map, plan, placed, [left, right], nowMs)
-      if (plan.state === 'running' && target.length < Math.min(placed.length, SAFE_VOTER_COUNT)) { // a cancellation has to end, even with one voter
+      // The merge waits for a third member only if one may return. A cancellation does not wait: it has to end, even with one voter.
+      const isThirdAwaited = candidates.some((member) => !target.includes(member) && this.#isAwaited(map, plan, member, nowMs))
+      if (plan.state === 'running' && isThirdAwaited && target.length < Math.min(placed.length, SAFE_VOTER_COUNT)) {
         progress.waitingFor = `${placed.filter((member) => !target.includes(member)).map((member) => nameOf(map, member)).join(', ')} cannot be reached, and no other member can take over`
         continue
       }
