@@ -51,6 +51,16 @@ suite('a replica whose state cannot be read', ({ test }) => {
     expect.equal([refills.accepts(2000, false), refills.accepts(2000, true), refills.accepts(2000, false)], [false, true, true])
   })
 
+  test('keeps its delay from growing while delays are cut short', () => {
+    const refills = new Refills()
+    for (const nowMs of [0, 1000, 2000]) {
+      refills.begin(nowMs)
+      refills.accepts(nowMs, true)
+    }
+    refills.begin(3000)
+    expect.equal([refills.isDue(7999), refills.isDue(8000)], [false, true])
+  })
+
   test('starts over with the shortest delay after an hour', () => {
     const refills = new Refills()
     for (const nowMs of [0, 1000, 2000]) refills.begin(nowMs)

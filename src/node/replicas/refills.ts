@@ -42,7 +42,10 @@ export class Refills {
    * @param isLogFull whether the replica's log has outgrown its space. This ends the delay, because the log keeps all entries until the refill
    */
   accepts (nowMs: number, isLogFull: boolean): boolean {
-    if (isLogFull && !this.isDue(nowMs)) this.#fromMs = nowMs
+    if (isLogFull && !this.isDue(nowMs)) {
+      this.#fromMs = nowMs
+      this.#count-- // the delay was cut short, so a further failure does not show that it was too short
+    }
     return this.isDue(nowMs)
   }
 }
