@@ -4,7 +4,6 @@ import type { MapReport } from '../../src/ports/index.js'
 import type { VirtualNode, World } from '../world/world.js'
 
 const DONE = 'done'
-const REVOKED = 'done, and revoked later'
 /** Timeout of every command, virtual ms. */
 const TIMEOUT_MS = 5000
 /**
@@ -20,8 +19,10 @@ type Member = MapReport['members'][number]
 /** A command that an operator gave to change the cluster. */
 interface Command {
   readonly text: string
-  /** `DONE`, `REVOKED`, or the reason why the cluster refused; undefined: no answer yet. */
+  /** `DONE`, or the reason why the cluster refused; undefined: no answer yet. */
   answer: string | undefined
+  /** Whether the cluster has accepted the command, and undone it later. */
+  isRevoked: boolean
   /** Checks whether the answer "done" is true for these nodes. Returns a contradiction, as readable text; undefined: there is none. */
   readonly broken: (nodes: readonly VirtualNode[]) => string | undefined
   /** The node that was asked. */
@@ -50,25 +51,24 @@ export class Commands {
       // If no node has joined with this name yet, "done" only means that the name is free.
       return member === undefined || member.peer === undefined ? undefined : staying(nodes, ({ memberId }) => memberId === member.memberId)
     })
-    through.driver?.changeMember(name, 'leave', { timeoutMs: TIMEOUT_MS }, (failure) => {
-      settle(command, failure)
-      if (failure === undefined && member !== undefined) this.#watch(command, member.memberId)
-    })
+    through.driver?.changeMember(name, 'leave', { timeoutMs: TIMEOUT_MS }, (failure) => { settle(command, failure) })
+    if (member !== undefined) this.#watch(command, member.memberId)
   }
 
   /**
    * Watches whether the member leaves, as the command `gokeydb leave` does. If other members are lost in the meantime, the cluster may revoke the
-   * removal. The recorded answer is then changed to say so.
+   * removal, which is then recorded. The watch begins with the request, because the answer may arrive after the revocation.
    */
   #watch (command: Command, member: number): void {
     let wasLeaving = false
     const check = (): void => {
+      if (command.answer !== DONE && (command.answer !== undefined || command.through.processNumber !== command.processNumber)) return
       const maps = this.#world.running().flatMap(({ driver }) => driver?.map() ?? [])
       const newest = maps.find(({ epoch }) => maps.every((other) => other.epoch <= epoch))
       const found = newest?.members.find(({ memberId }) => memberId === member)
       if (newest !== undefined && found === undefined) return
       if (wasLeaving && found?.leaving === false) {
-        command.answer = REVOKED
+        command.isRevoked = true
         return
       }
       wasLeaving ||= found?.leaving === true
@@ -119,16 +119,16 @@ export class Commands {
       const problem = staying(nodes, (member) => member.peer === peer)
       if (problem !== undefined) return `${name} is lost and was declared gone: ${problem}; the last answer was "${this.#asked.findLast(({ text }) => text === `leave ${name}`)?.answer}"`
     }
-    for (const { text, answer, through, processNumber, broken } of this.#asked) {
+    for (const { text, answer, isRevoked, through, processNumber, broken } of this.#asked) {
       if (answer === undefined && through.processNumber === processNumber) return `"${text}" through ${through.name} was never answered`
-      const problem = answer === DONE ? broken(nodes) : undefined
+      const problem = answer === DONE && !isRevoked ? broken(nodes) : undefined
       if (problem !== undefined) return `"${text}" through ${through.name} was answered "done": ${problem}`
     }
     return undefined
   }
 
   #ask (text: string, through: VirtualNode, broken: Command['broken']): Command {
-    const command: Command = { text, answer: undefined, broken, through, processNumber: through.processNumber }
+    const command: Command = { text, answer: undefined, isRevoked: false, broken, through, processNumber: through.processNumber }
     this.#asked.push(command)
     return command
   }
