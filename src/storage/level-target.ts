@@ -86,7 +86,8 @@ export class LevelTarget implements WriteTarget {
     }
     this.#opened.free.spend(sizeBytes)
     if (performance.now() >= this.#checkAtMs) await this.#checkExistence()
-    if (!isRepeated) await this.#awaitRoom(sizeBytes)
+    // Usually nothing is awaited here: an `await` would delay the write until the node's turn is over.
+    if (!isRepeated && this.#opened.free.isShort) await this.#awaitRoom(sizeBytes)
     if (sizeBytes <= operations.length * CHAINED_BYTES_PER_OPERATION_MAX) await this.#writeChained(operations)
     else await this.#writeArray(operations)
     if (!this.#marked && operations.length > 0) {
@@ -101,7 +102,6 @@ export class LevelTarget implements WriteTarget {
    */
   async #awaitRoom (writtenBytes: number): Promise<void> {
     const { free, firstLevels } = this.#opened
-    if (!free.isShort) return
     for (const endMs = performance.now() + WAIT_MS_MAX; performance.now() < endMs; await pause(CHECK_INTERVAL_MS)) {
       const { compactionBytes, isShrinking } = firstLevels.measure()
       // New data takes its size twice: first in a log file, and then also in a table, which the next compaction reads.
