@@ -5,8 +5,6 @@ import { type CachedValue, ValueCache } from './value-cache.js'
 
 /** The newest write of a key, if it is not in the database yet. */
 export interface UnflushedWrite extends KvWrite {
-  /** `key` as a string, for use as the key of a Map. */
-  readonly text: string
   value: StoredValue | undefined
   /** The storage batch that contains the write; undefined: it is in no batch yet. */
   batch: BatchNumber | undefined
@@ -42,8 +40,7 @@ export class Overlay {
    * Adds a write.
    * @returns the write if the caller has to put it into a batch; undefined: it has replaced an earlier write that still waits for a batch
    */
-  put ({ bucket, key, value }: KvWrite): UnflushedWrite | undefined {
-    const text = keyText(key)
+  put ({ bucket, key, text, value }: KvWrite): UnflushedWrite | undefined {
     const before = this.#writes.get(text)
     if (before === undefined) {
       const write: UnflushedWrite = { bucket, key, text, value, batch: undefined }
@@ -81,8 +78,7 @@ export class Overlay {
   }
 
   /** Returns undefined if the database has to be read. An entry whose `value` is undefined means that there is no such key. */
-  get (key: Uint8Array): CachedValue | undefined {
-    const text = keyText(key)
+  get (key: Uint8Array, text = keyText(key)): CachedValue | undefined {
     return this.#writes.get(text) ?? this.#cache.get(text)
   }
 

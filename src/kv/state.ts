@@ -150,7 +150,8 @@ export class KvState {
   }
 
   #change (session: Session, sequence: number, write: WriteOperation, bucket: Bucket, { readNewest, writes }: ApplyContext): AppliedResult {
-    const before = readNewest(bucket, write.key)
+    const text = keyText(write.key)
+    const before = readNewest(bucket, write.key, text)
     if (write.op === 'delete' && before === undefined) {
       session.record(sequence, 2, this.#revision)
       return { kind: 'delete', deleted: false, revision: this.#revision }
@@ -162,13 +163,13 @@ export class KvState {
     if (write.op === 'set') {
       if (before === undefined) this.#count(bucket, 1)
       this.#resize(write.key.length + write.value.length - sizeBefore)
-      writes.push({ bucket, key: write.key, value: { value: write.value, revision } })
+      writes.push({ bucket, key: write.key, text, value: { value: write.value, revision } })
       session.record(sequence, 0, revision)
       return { kind: 'set', revision }
     }
     this.#count(bucket, -1)
     this.#resize(-sizeBefore)
-    writes.push({ bucket, key: write.key, value: undefined })
+    writes.push({ bucket, key: write.key, text, value: undefined })
     session.record(sequence, 1, revision)
     return { kind: 'delete', deleted: true, revision }
   }
@@ -259,13 +260,11 @@ interface ApplyContext {
 function readThrough (writes: readonly KvWrite[], read: ValueReader): ValueReader {
   const staged = new Map<string, StoredValue | undefined>()
   let indexedCount = 0
-  return (bucket, key) => {
+  return (bucket, key, text) => {
     for (; indexedCount < writes.length; indexedCount++) {
       const write = writes[indexedCount] as KvWrite
-      staged.set(keyText(write.key), write.value)
+      staged.set(write.text, write.value)
     }
-    if (indexedCount === 0) return read(bucket, key)
-    const text = keyText(key)
-    return staged.has(text) ? staged.get(text) : read(bucket, key)
+    return staged.has(text) ? staged.get(text) : read(bucket, key, text)
   }
 }

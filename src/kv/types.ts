@@ -13,13 +13,16 @@ export interface StoredValue {
  * replica then stops: a failed read never means "missing".
  */
 export interface ValueReader {
-  (bucket: Bucket, key: Uint8Array): StoredValue | undefined
+  /** @param text `keyText(key)` */
+  (bucket: Bucket, key: Uint8Array, text: string): StoredValue | undefined
 }
 
 /** One change of the data; an undefined `value` deletes the key. */
 export interface KvWrite {
   readonly bucket: Bucket
   readonly key: Uint8Array
+  /** `key` as a string, for use as the key of a Map (`keyText`). */
+  readonly text: string
   readonly value: StoredValue | undefined
 }
 

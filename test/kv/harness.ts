@@ -12,7 +12,7 @@ export const bucketOf = (bytes: Uint8Array): Bucket => (bytes[0] === 0x78 ? 1 : 
 
 /** Puts a write into the overlay, and marks it as stored with the given batch at once. */
 export function putStored (overlay: Overlay, name: Uint8Array, value: StoredValue | undefined, batch: number): void {
-  const write = overlay.put({ bucket: toBucket(0), key: name, value })
+  const write = overlay.put({ bucket: toBucket(0), key: name, text: Buffer.from(name).toString('latin1'), value })
   if (write !== undefined) overlay.store([write], toBatchNumber(batch))
 }
 

@@ -57,7 +57,7 @@ suite('overlay', ({ test }) => {
 
   test('keeps entries that are in no batch yet, and has one pending write for each key', () => {
     const overlay = new Overlay()
-    const write = (text: string): UnflushedWrite | undefined => overlay.put({ bucket: toBucket(3), key: key('a'), value: value(text) })
+    const write = (text: string): UnflushedWrite | undefined => overlay.put({ bucket: toBucket(3), key: key('a'), text: 'a', value: value(text) })
     const first = write('1')
     expect.is(write('2'), undefined, 'it replaced the first one')
     expect.equal([first?.bucket, first?.value?.value.toString()], [3, '2'])
@@ -107,7 +107,7 @@ suite('overlay', ({ test }) => {
         } else {
           const name = `k${random.below(8)}`
           const written = random.chance(1, 4) ? undefined : value('v'.repeat(random.below(5)), step)
-          const unstored = overlay.put({ bucket: toBucket(0), key: key(name), value: written })
+          const unstored = overlay.put({ bucket: toBucket(0), key: key(name), text: name, value: written })
           if (unstored !== undefined) waiting.push(unstored)
           model.set(name, { value: written, batch: undefined })
         }

@@ -83,8 +83,8 @@ export class KvMachine implements Machine {
   readonly #parts: KvMachineParts
   /** The peers whose sessions (results of their last writes) have changed since the last `store`. */
   readonly #changedSessions = new Set<PeerId>()
-  readonly #read = (bucket: Bucket, key: Uint8Array): StoredValue | undefined => {
-    const known = this.#parts.overlay.get(key)
+  readonly #read = (bucket: Bucket, key: Uint8Array, text: string): StoredValue | undefined => {
+    const known = this.#parts.overlay.get(key, text)
     return known === undefined ? this.#stored(bucket, key) : known.value
   }
 
