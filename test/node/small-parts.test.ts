@@ -36,28 +36,31 @@ suite('sequence window', ({ test }) => {
 })
 
 suite('deadlines', ({ test }) => {
+  interface Item { deadlineMs: number, timeoutMs: number, earlier: Item | undefined, later: Item | undefined }
+
   test('only requests past their deadline expire, and the next deadline is the earliest one left', () => {
-    const deadlines = new Deadlines<{ deadlineMs: number, timeoutMs: number }>()
-    const items: Array<{ deadlineMs: number, timeoutMs: number }> = []
-    for (let at = 0; at < 100; at++) {
-      for (const timeoutMs of [10, 500]) {
-        const item = { deadlineMs: at + timeoutMs, timeoutMs }
-        items.push(item)
-        deadlines.add(item)
-      }
+    const random = new Prng('deadlines')
+    const deadlines = new Deadlines<Item>()
+    const added: Item[] = []
+    let waiting: Item[] = []
+    for (let nowMs = 0; nowMs < 2000; nowMs++) {
+      const timeoutMs = [1, 5, 50][random.below(3)] as number
+      const item = { deadlineMs: nowMs + timeoutMs, timeoutMs, earlier: undefined, later: undefined }
+      added.push(item)
+      waiting.push(item)
+      deadlines.add(item)
+      const answered = added.at(-1 - random.below(20)) // may have been removed before
+      if (answered !== undefined) deadlines.remove(answered)
+      const late = new Set<Item>()
+      deadlines.expire(nowMs, (each) => late.add(each))
+      waiting = waiting.filter((each) => each !== answered)
+      expect.equal([...late].map((each) => added.indexOf(each)).sort((a, b) => a - b), waiting.filter(({ deadlineMs }) => deadlineMs <= nowMs).map((each) => added.indexOf(each)).sort((a, b) => a - b))
+      waiting = waiting.filter((each) => !late.has(each))
+      expect.is(deadlines.nextMs, Math.min(...waiting.map(({ deadlineMs }) => deadlineMs)))
     }
-    deadlines.remove(items[0] as { deadlineMs: number, timeoutMs: number })
-    expect.is(deadlines.nextMs, 11)
-    const late: number[] = []
-    deadlines.expire(60, (item) => {
-      late.push(item.deadlineMs)
-      deadlines.remove(item)
-    })
-    expect.equal(late, Array.from({ length: 50 }, (_, i) => i + 11))
-    expect.is(deadlines.nextMs, 61)
   })
 
   test('without waiting requests there is no deadline', () => {
-    expect.is(new Deadlines<{ deadlineMs: number, timeoutMs: number }>().nextMs, Infinity)
+    expect.is(new Deadlines<Item>().nextMs, Infinity)
   })
 })

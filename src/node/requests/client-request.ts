@@ -60,6 +60,9 @@ export class ClientRequest implements ReadWork, WriteWork {
   via: PeerId | undefined
   /** The time at which the request is sent through another node if no master has been found by then. */
   detourAtMs: number
+  /** As in `Timed`. */
+  earlier: ClientRequest | undefined
+  later: ClientRequest | undefined
 
   constructor (gateway: RequestOwner, init: {
     key: Uint8Array, bucket: Bucket, partition: PartitionId, write: WriteOperation | undefined, consistency: Consistency

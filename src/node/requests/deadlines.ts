@@ -1,49 +1,57 @@
 /** Anything with a deadline. `timeoutMs` is the time from its arrival to its deadline. */
-export interface Timed {
+export interface Timed<Item> {
   readonly deadlineMs: number
   readonly timeoutMs: number
+  /** The item's neighbours in its list. Only `Deadlines` uses them. */
+  earlier: Item | undefined
+  later: Item | undefined
 }
 
 /**
  * Keeps the deadlines of many requests in order, at constant cost per request. Requests with the same timeout arrive in the order of their deadlines.
- * So there is one set for each timeout in use, and the insertion order of the set is the order of the deadlines.
+ * So there is one list for each timeout in use, and new requests are appended to it. The lists are linked through the requests themselves, which
+ * needs no hashing and no allocation.
  */
-export class Deadlines<Item extends Timed> {
-  readonly #sets = new Map<number, Set<Item>>()
+export class Deadlines<Item extends Timed<Item>> {
+  readonly #lists = new Map<number, { first: Item, last: Item }>()
 
   add (item: Item): void {
-    let set = this.#sets.get(item.timeoutMs)
-    if (set === undefined) {
-      set = new Set()
-      this.#sets.set(item.timeoutMs, set)
+    const list = this.#lists.get(item.timeoutMs)
+    if (list === undefined) {
+      this.#lists.set(item.timeoutMs, { first: item, last: item })
+      return
     }
-    set.add(item)
+    item.earlier = list.last
+    list.last.later = item
+    list.last = item
   }
 
+  /** Does nothing if the item was removed before. */
   remove (item: Item): void {
-    const set = this.#sets.get(item.timeoutMs)
-    if (set === undefined) return
-    set.delete(item)
-    if (set.size === 0) this.#sets.delete(item.timeoutMs)
+    const { earlier, later } = item
+    const list = this.#lists.get(item.timeoutMs)
+    if (list === undefined || (earlier === undefined && list.first !== item)) return
+    item.earlier = undefined
+    item.later = undefined
+    if (earlier !== undefined) earlier.later = later
+    else if (later !== undefined) list.first = later
+    if (later !== undefined) later.earlier = earlier
+    else if (earlier !== undefined) list.last = earlier
+    else this.#lists.delete(item.timeoutMs)
   }
 
   /** The earliest deadline, or Infinity. */
   get nextMs (): number {
     let next = Infinity
-    for (const set of this.#sets.values()) {
-      for (const item of set) {
-        if (item.deadlineMs < next) next = item.deadlineMs
-        break
-      }
-    }
+    for (const { first } of this.#lists.values()) if (first.deadlineMs < next) next = first.deadlineMs
     return next
   }
 
-  /** Calls `late` for each item whose deadline has passed. `late` has to remove the item. */
+  /** Removes each item whose deadline has passed, and calls `late` for it. */
   expire (nowMs: number, late: (item: Item) => void): void {
-    for (const set of this.#sets.values()) {
-      for (const item of set) {
-        if (item.deadlineMs > nowMs) break
+    for (const timeoutMs of this.#lists.keys()) {
+      for (let item = this.#lists.get(timeoutMs)?.first; item !== undefined && item.deadlineMs <= nowMs; item = this.#lists.get(timeoutMs)?.first) {
+        this.remove(item)
         late(item)
       }
     }
