@@ -28,7 +28,7 @@ export class Configurations {
 
   /** The configuration in force. */
   get current (): LoggedConfiguration {
-    return this.#changes[this.#changes.length - 1] ?? this.#base
+    return this.#changes.at(-1) ?? this.#base
   }
 
   /** The newest configuration at or before `index`, which must not be before the log's start. */
@@ -51,7 +51,7 @@ export class Configurations {
   /** To be called when the log has dropped entry `from` and all later ones. Returns whether a configuration was among them. */
   truncatedFrom (from: LogIndex): boolean {
     const before = this.#changes.length
-    while ((this.#changes[this.#changes.length - 1]?.index ?? -1) >= from) this.#changes.pop()
+    while ((this.#changes.at(-1)?.index ?? -1) >= from) this.#changes.pop()
     return this.#changes.length < before
   }
 

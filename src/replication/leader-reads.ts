@@ -58,7 +58,7 @@ export class LeaderReads {
   }
 
   get #newest (): Batch | undefined {
-    return this.#batches[this.#batches.length - 1]
+    return this.#batches.at(-1)
   }
 
   #join (isReady: boolean): Batch {

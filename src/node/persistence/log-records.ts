@@ -67,7 +67,7 @@ export class LogRecords {
     }
     if (truncateFrom !== undefined) this.#truncate(truncateFrom, entries[0]?.index === truncateFrom)
     const first = entries[0]
-    const last = entries[entries.length - 1]
+    const last = entries.at(-1)
     if (first !== undefined && last !== undefined) {
       const key = logKey(this.#partition, first.index)
       const record = withChecksum(key, encodeLogEntries(entries))
@@ -135,7 +135,7 @@ export class LogRecords {
 
   /** Adds the record that was just stored. If the last record has the same first index, it had the same key, so the new record has replaced it. */
   #add (span: LogRecordSpan): void {
-    const before = this.#spans[this.#spans.length - 1]
+    const before = this.#spans.at(-1)
     if (before?.first === span.first) {
       this.#spans.pop()
       this.#bytes -= costOf(before)

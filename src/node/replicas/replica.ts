@@ -379,7 +379,7 @@ export class Replica {
   }
 
   #apply (committed: readonly LogEntry[]): void {
-    const last = committed[committed.length - 1]
+    const last = committed.at(-1)
     if (last === undefined) return
     for (const entry of committed) {
       if (this.#failure !== undefined) return // applying the previous entry has ended this replica
