@@ -3,7 +3,9 @@ import { Setbacks } from './setbacks.js'
 
 type Link = readonly [MemberId, MemberId]
 
-/** Pairs of running members that cannot reach each other. One of the two reported this, as the master of a group to which the other belongs. */
+/**
+ * Pairs of running members that cannot reach each other. A link is reported by a group's master that does not hear from another member of the group.
+ */
 export class BrokenLinks {
   readonly #links: Setbacks<Link>
 

@@ -10,7 +10,7 @@ interface RecentCopies {
   readonly current: ReadonlyArray<{ readonly partition: PartitionId, readonly member: MemberId }>
 }
 
-/** Finds partitions that have lost their quorum, and changes of the cluster that are impossible because of such partitions or absent members. */
+/** Finds partitions that have lost their quorum, and tells which changes of the cluster are blocked by such partitions or by absent members. */
 export class ChangeProblems {
   readonly #reports: Pick<MasterReports, 'votersOf' | 'hasCopy' | 'hasData' | 'of'>
   readonly #attendance: Pick<Attendance, 'isPresent' | 'isAwaited'>
@@ -31,7 +31,7 @@ export class ChangeProblems {
     return 2 * voters.filter(this.#attendance.isPresent).length <= voters.length
   }
 
-  /** Whether `member` votes in a partition whose present voters form a quorum only if voters are counted that may have just failed. */
+  /** Whether `member` votes in a partition whose quorum is in doubt: enough voters still count as present, but too few are known to be running. */
   hasDoubtfulQuorum (map: ClusterMap, member: MemberId, isRunning: (voter: MemberId) => boolean): boolean {
     return map.partitions.some((partition) => {
       const voters = this.#reports.votersOf(partition)
@@ -49,7 +49,7 @@ export class ChangeProblems {
     return `${this.#absentVoters(map, partition)} cannot be reached, so partition ${map.partitions.findIndex(({ id }) => id === partition.id)} has no quorum`
   }
 
-  /** Whether a partition has lost its quorum for good: even with the absent voters that are expected back, too few are left. */
+  /** Whether a partition has lost its quorum permanently: even with the absent voters that are expected back, too few are left. */
   isBeyondRepair (map: ClusterMap, partition: MapPartition, nowMs: number): boolean {
     if (!this.isWithoutQuorum(partition)) return false
     const voters = this.#reports.votersOf(partition)
@@ -57,7 +57,7 @@ export class ChangeProblems {
   }
 
   /**
-   * A partition whose copy on `member` cannot move, because too few of `others` can use a copy of that partition; undefined: there is none.
+   * Finds a partition whose copy on `member` cannot move because too few of `others` can use a copy of it. Returns undefined if there is none.
    * @param isFull whether a member's disk has no room for a new copy
    */
   #withoutSuccessor (map: ClusterMap, member: MemberId, others: readonly MapMember[], isFull: (member: MemberId) => boolean): MapPartition | undefined {
@@ -72,16 +72,18 @@ export class ChangeProblems {
   }
 
   /**
-   * Whether a leaving member has to stay, because its replicas cannot move. Either too few other members are present or expected back, or too few of
-   * them can use a copy of one of its partitions, or one of its partitions has lost its quorum for good. A member also has to stay if the
-   * configuration places replicas on it. The configuration may have changed after the member began to leave, because a node was started with a new
-   * file, or a plan was cancelled.
+   * Whether a leaving member has to stay because its replicas cannot move. This is the case if:
+   * - too few other members are present or expected back,
+   * - too few of them can use a copy of one of its partitions,
+   * - one of its partitions has lost its quorum permanently, or
+   * - the configuration places replicas on it. The configuration can change after the member began to leave: a node may be started with a new file,
+   *   or a plan (a change of the number of partitions) may be cancelled.
    */
   isNeeded (map: ClusterMap, member: MemberId, nowMs: number): boolean {
     if (isInConfiguredGroup(map, member)) return true
     const others = stayingMembers(map).filter(({ id }) => id !== member)
     const awaited = others.filter(({ id }) => this.#attendance.isAwaited(map, id, nowMs))
-    // Members that were declared lost are no longer among `others`, but their loss has made this member just as necessary.
+    // Members that were declared lost are no longer among `others`. They are counted separately, so that their loss does not lower `neededCount`.
     const lostCount = map.members.filter(({ id, leaving }) => leaving && !this.#attendance.isPresent(id)).length
     const neededCount = others.length + lostCount >= map.replicaCount ? map.replicaCount : others.length
     const isIrreplaceable = awaited.length < neededCount || this.#withoutSuccessor(map, member, awaited, (other) => this.#fullDisks.staysFull(other)) !== undefined ||
@@ -90,8 +92,8 @@ export class ChangeProblems {
   }
 
   /**
-   * Why a member may not leave now or, if it is absent, may not be declared lost; undefined: it may leave. The map's own rules are checked elsewhere
-   * (`applyMapCommand`).
+   * Why a member may not leave now or, if it is absent, may not be declared lost. Returns undefined if there is no objection. The map's own rules are
+   * checked elsewhere (`applyMapCommand`).
    */
   ofLeave (map: ClusterMap, member: MemberId): string | undefined {
     const { isPresent } = this.#attendance
@@ -116,8 +118,8 @@ export class ChangeProblems {
   }
 
   /**
-   * Why the number of partitions cannot change now; undefined: it can change. A plan waits for every partition, so a partition without a quorum would
-   * block the plan, and even its cancellation, until absent members return.
+   * Why the number of partitions cannot change now, or undefined if it can. The plan that carries out such a change waits for every partition. A
+   * partition without a quorum would block the plan, and even its cancellation, until absent members return.
    */
   ofScale (map: ClusterMap): string | undefined {
     const stuck = map.partitions.find((partition) => this.isWithoutQuorum(partition))

@@ -40,14 +40,14 @@ export class CoordinatorService implements ChangeReview, PlanSource {
     if (command.kind === 'recover') return recovery.isOpen(map, command, nowMs)
     if (command.kind !== 'leave') return false
     if (!health.isPresent(command.member)) return command.generation === undefined && this.#isLossUncertain(map, command.member, nowMs)
-    // The member may have been killed a moment ago, or its machine may have lost its power. Within seconds, the failure detector knows whether it
-    // still runs and can hand over its replicas, or is lost.
+    // The member may have been killed a moment ago, or its machine may have lost power. Within seconds, the failure detector will know whether the
+    // member is lost, or is still running and can hand over its replicas.
     return !health.isRunning(command.member) || health.isSilent(command.member, nowMs)
   }
 
   /**
-   * Whether it is too early to declare an absent member lost, which cannot be undone. The member may have just returned, or another voter of one of
-   * its groups may have just failed, so that the group needs this member for a quorum. The failure detector will know either within seconds.
+   * Whether it is too early to declare an absent member lost, which cannot be undone. The member may have just returned. Or another voter in one of
+   * its groups may have just failed, so that the group needs this member for a quorum. In both cases, the failure detector will know within seconds.
    */
   #isLossUncertain (map: ClusterMap, member: MemberId, nowMs: number): boolean {
     const { coordinator, health } = this.#parts
@@ -90,7 +90,10 @@ export class CoordinatorService implements ChangeReview, PlanSource {
     return admissionOf(map, joining, (member) => this.#presenceOf(map, member, nowMs), this.#replaceAfterMs)
   }
 
-  /** Whether a member is running, is expected back, or is gone. If it is gone, also the reason why it cannot be declared lost. */
+  /**
+   * Whether a member is running, is expected back, or is gone. For a member that is gone, the result includes any reason why it cannot be declared
+   * lost.
+   */
   #presenceOf (map: ClusterMap, member: MemberId, nowMs: number): Presence {
     const { coordinator, health } = this.#parts
     if (health.isRunning(member)) return { kind: 'running' }

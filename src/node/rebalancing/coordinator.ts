@@ -25,7 +25,8 @@ const CHECK_EVERY_MS = 500
 /** ms between two checks while there is nothing to do and no master sends reports. These checks find members that have been gone for too long. */
 const CHECK_AT_REST_EVERY_MS = 2000
 /**
- * An absent member that may have the missing vote of a partition is removed from the map only after an absence of this many times `replaceAfterMs`.
+ * An absent member may hold the vote that a partition needs to regain its quorum. Such a member is removed from the map only after it has been absent
+ * for this many times `replaceAfterMs`.
  */
 const UNKNOWN_VOTE_FACTOR = 10
 /** ms until the next check if this node's log has a change of the map that is not applied yet. */
@@ -40,9 +41,9 @@ const BALANCE_BYTES_PER_MS = 2048
 const BALANCE_PAUSE_MS_MAX = 4000
 
 /**
- * If the map has more members than this, those that have been gone for too long and hold no replicas are removed. Otherwise, if every new machine has
- * a new name, the map would be full one day and admit no more nodes. A higher value leaves less room for many nodes that join at once; with a lower
- * value, a node that returns after weeks is more likely to have been removed.
+ * If the map has more members than this, those that have been gone for too long and hold no replicas are removed. Without this cleanup, a cluster
+ * whose machines always get new names would eventually fill its map and admit no more nodes. A higher value leaves less room for many nodes that join
+ * at once; with a lower value, a node that returns after weeks is more likely to have been removed.
  */
 const CLEANUP_MEMBER_COUNT = MAP_MEMBER_COUNT_MAX * 3 / 4
 /** The most members that are removed in one check because the map has too many. */
@@ -64,13 +65,13 @@ export interface CoordinatorParts {
 /**
  * Decides which members should hold each partition's replicas: the desired placement in the cluster map (`../DESIGN.md`, "How copies move"). It
  * replaces members that have been gone for a long time, moves all replicas off members that leave, and keeps up to five voters in the system
- * partition. It moves no data itself: each partition's master carries out the placement in safe steps, and reports each step. A failure that
- * membership detects can cause data to be moved, but never decides an election. Every node has a `Coordinator`; only the one on the system
- * partition's master proposes changes.
+ * partition. It moves no data itself: each partition's master carries out the placement in safe steps, and reports each step. The failure detector
+ * can cause data to be moved, but it never decides an election. Every node has a `Coordinator`; only the one on the system partition's master
+ * proposes changes.
  *
  * Terms used here: a member is *awaited* if it is present or expected back (`Attendance`); a *bucket* is one of 1,024 parts of the key space; a
  * partition is *settled* if its master has reported that it has its desired replicas and buckets; its *weight* is its size in bytes, or 0 if it is
- * too small for clients to notice a move.
+ * too small for clients to notice a move; a *plan* is a change of the number of partitions.
  */
 export class Coordinator {
   /** Tells which changes of the cluster are impossible now. */
@@ -86,7 +87,7 @@ export class Coordinator {
    * node coordinates, because that node may place copies on them again.
    */
   readonly #undesiredSince = new Map<MemberId, Epoch>()
-  /** How many members are leaving, and when that number last grew; -Infinity: it has not grown yet, or has shrunk again. */
+  /** How many members are leaving, and when that number last grew. `sinceMs` is -Infinity if it has never grown, or has shrunk since. */
   #leaving: { readonly count: number, readonly sinceMs: number } = { count: 0, sinceMs: -Infinity }
   #isCoordinating = false
   /** The time at which this node, while not the coordinator, last recorded which members are absent. */
@@ -151,7 +152,7 @@ export class Coordinator {
     this.#reports.forgetMerged(map)
   }
 
-  /** The last report of a partition's master; undefined: there was none since this node's start. */
+  /** The last report of a partition's master, or undefined if none has arrived since this node started. */
   reportOf (partition: PartitionId): ReportedPlacement | undefined {
     return this.#reports.of(partition)
   }
@@ -193,7 +194,7 @@ export class Coordinator {
 
   /**
    * Whether a leaving member may be removed from the map now. If its process asked to leave because it is shutting down, that process must still be
-   * running. Once it has ended, the request is void, and the member stays (`Departures`).
+   * running. Once it has exited, the request is void, and the member stays (`Departures`).
    */
   #mayRemove (map: ClusterMap, member: MemberId): boolean {
     const { health } = this.#parts
@@ -207,8 +208,8 @@ export class Coordinator {
   }
 
   /**
-   * Records absences and full disks while another node coordinates. If this node then takes over, it knows how long members have been gone or
-   * present. If each new coordinator began to count at 0, frequent changes of the coordinator could keep a lost member from ever being replaced.
+   * Records absences and full disks while another node coordinates, so that this node knows how long members have been gone or present when it takes
+   * over. If each new coordinator started counting from 0, frequent changes of the coordinator could keep a lost member from ever being replaced.
    */
   #trackAbsences (nowMs: number): void {
     if (nowMs < this.#trackedMs + CHECK_EVERY_MS) return
@@ -246,8 +247,8 @@ export class Coordinator {
   }
 
   /**
-   * Declares absent members lost if the map is nearly full, beginning with those that have been gone for the longest time. They hold no replicas, so
-   * they are then removed.
+   * Declares absent members lost if the map is nearly full, beginning with those that have been gone for the longest time. Only members without
+   * replicas are chosen, so they can be removed right afterwards.
    */
   #removeLongGone (map: ClusterMap, nowMs: number): MapCommand[] {
     const surplus = Math.min(REMOVALS_MAX, stayingMembers(map).length - CLEANUP_MEMBER_COUNT)
@@ -296,10 +297,11 @@ export class Coordinator {
   }
 
   /**
-   * The new desired voters of the system partition; undefined: they stay as they are, or its master has not reported yet. The choice starts from the
-   * current voters, not from the desired ones: if a desired voter cannot join the group, another member is chosen. A new voter has to be connected to
-   * this node: otherwise, a member behind a firewall would get a vote and lose it again, without end. In a large cluster, where connections are
-   * opened on demand, it suffices that the link between the two was not reported as broken lately.
+   * The new desired voters of the system partition, or undefined if they stay as they are or its master has not reported yet. The choice starts from
+   * the current voters, not from the desired ones, so that another member is chosen if a desired voter cannot join the group.
+   *
+   * A new voter has to be connected to this node. Otherwise a member behind a firewall would gain and lose its vote over and over. A large cluster
+   * opens connections on demand, so there it is enough that the link to the member has not recently been reported as broken.
    */
   #systemVoters (map: ClusterMap, nowMs: number): MemberId[] | undefined {
     const placement = this.#reports.of(SYSTEM_PARTITION)
@@ -323,8 +325,9 @@ export class Coordinator {
   }
 
   /**
-   * Whether one of the map's voters is leaving, while a member that would take over from it does not answer. Either that member returns, or the
-   * leaving one has to stay (`ChangeProblems.isNeeded`). In both cases the map will have three voters, so it must not be left with one meanwhile.
+   * Whether a voter of the system partition is leaving, while a member that would take over from it does not answer. Either that member returns, or
+   * the leaving voter has to stay (`ChangeProblems.isNeeded`). Both outcomes leave the system partition with three voters, so it must not be reduced
+   * to one voter in the meantime.
    */
   #isLeaveUncertain (map: ClusterMap, seated: readonly MemberId[]): boolean {
     const { isPresent } = this.#attendance
@@ -339,10 +342,11 @@ export class Coordinator {
   }
 
   /**
-   * Whether a member that is in no desired placement has no replica left, according to the masters. A report counts only if the master already had a
-   * map that places no replica on the member. An older report may be from before the member got its replica. A partition that has lost its quorum for
-   * good has no master, so its last report counts, however old it is. If there is no report of such a partition, an absent member may have the
-   * missing vote, and is given more time to return.
+   * Whether a member that is in no desired placement has no replica left, according to the masters. A report counts only if its master already knew a
+   * map that places no replica on the member. An older report may be from before the member got its replica.
+   *
+   * The exception is a partition that has lost its quorum permanently. It has no master, so its last report counts, however old it is. If there is no
+   * report from such a partition, an absent member may hold the vote that the partition needs, and is given more time to return.
    */
   #isEmpty (map: ClusterMap, member: MemberId, nowMs: number): boolean {
     const since = this.#undesiredSince.get(member) ?? map.epoch
@@ -357,8 +361,8 @@ export class Coordinator {
   }
 
   /**
-   * The progress of the plan that runs or ran last, or a preview of a new one. Undefined: this node is not the coordinator.
-   * @param partitionCount the number of partitions to preview a plan for; undefined: no preview
+   * The progress of the plan that runs or ran last, or a preview of a new one. Returns undefined if this node is not the coordinator.
+   * @param partitionCount the number of partitions to preview a plan for, or undefined to get the progress
    */
   plan (partitionCount: number | undefined, nowMs: number): PlanView | undefined {
     const map = this.#parts.system.coordinatorMap

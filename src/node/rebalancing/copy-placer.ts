@@ -28,7 +28,7 @@ export interface UnusableCopy {
 /** Present members on which a new copy of any partition might never be complete. */
 interface UnfitMembers {
   readonly all: readonly MemberId[]
-  /** Those whose disks are full now, or that are absent again and again. */
+  /** The members in `all` whose disks are full now, or that keep coming and going. */
   readonly unsteady: readonly MemberId[]
 }
 
@@ -67,8 +67,9 @@ export class CopyPlacer implements CopyPlacement {
     // to stay (`ChangeProblems.isNeeded`).
     const lackingCount = Math.min(map.replicaCount, staying.length) - staying.filter(this.#attendance.isPresent).length
     if (lackingCount > 0) candidates.push(...map.members.filter(({ id, leaving }) => leaving && this.#attendance.isPresent(id)).slice(0, lackingCount).map(({ id }) => id))
-    // Of an even number of replicas, the last one does not vote (`rolesOf`). So if the candidates are too few and their number is even, an absent
-    // member is added, and all replicas vote. The partition still tolerates the same number of failures, and each write is on more disks.
+    // Of an even number of replicas, the last one does not vote (`rolesOf`). If there are too few candidates and their number is even, an absent
+    // member is therefore added, so that all replicas vote. The partition still tolerates the same number of failures, and each write is on more
+    // disks.
     const [absent] = this.#attendance.missing(map, nowMs).filter((member) => !candidates.includes(member))
     if (absent !== undefined && candidates.length < map.replicaCount && candidates.length % 2 === 0) candidates.push(absent)
     return candidates.sort((a, b) => a - b)
@@ -76,7 +77,8 @@ export class CopyPlacer implements CopyPlacement {
 
   /**
    * The next changes of the desired placement. In the lists and maps here, partitions are referred to by their index in `partitions`.
-   * @param how `repair`: only replaces missing copies; `repair-all`: the same, including those that have to wait for moves in progress
+   * @param how `repair` only replaces missing copies. `repair-all` also includes the repairs that have to wait for moves in progress. `balance`
+   * repairs and balances.
    */
   placeCopies (map: ClusterMap, members: readonly MemberId[], how: 'repair' | 'repair-all' | 'balance', nowMs: number): readonly MapCommand[] {
     const present = members.filter(this.#attendance.isPresent)
@@ -86,8 +88,8 @@ export class CopyPlacer implements CopyPlacement {
     const unfit = this.#unfit(present)
     const avoided = partitions.map((partition) => this.#avoided(map, partition, present, unfit))
     const attainable = partitions.map((partition, index) => this.#attainable(map, partition, avoided[index] ?? [], nowMs))
-    // Voters that the master cannot reach, and copies for which a disk has no room, are left out, so that they are replaced. If there is no
-    // replacement, the partition keeps them.
+    // To get them replaced, leave out voters that the master cannot reach and copies for which a disk has no room. If there is no replacement, the
+    // partition keeps them.
     const surplus = this.#surplus(map, present)
     const current = partitions.map((partition, index) => (attainable[index] ?? []).filter((member) => !this.#isToBeReplaced(partition, member, avoided[index] ?? [], surplus)))
     // `busy`: partitions that are still moving to an attainable placement. `arriving`: for each member, the busy partitions that it will get.
@@ -97,7 +99,7 @@ export class CopyPlacer implements CopyPlacement {
       if (this.#reports.isSettled(partition) || attainable[index]?.length !== partition.replicas.length) return
       busy.add(index)
       const placement = this.#reports.of(partition.id) ?? NO_ROLES
-      if (this.#lacksAbleVoters(partition.id)) return // the new member is not the reason, and may get other partitions meanwhile
+      if (this.#lacksAbleVoters(partition.id)) return // the new member is not what delays this move, so it may get other partitions meanwhile
       for (const member of partition.replicas) if (!hasDesiredRole(placement, rolesOf(partition.replicas), member)) arriving.set(member, [...arriving.get(member) ?? [], index])
     })
     const stalled = new Set(partitions.flatMap((partition, index) => busy.has(index) && this.#isStalled(partition) ? [index] : []))
@@ -107,13 +109,13 @@ export class CopyPlacer implements CopyPlacement {
     const avoids = (index: number, member: MemberId): boolean => avoided[index]?.includes(member) === true
     const movesOf = (repairsOnly: boolean): ReturnType<typeof nextMoves<MemberId>> =>
       nextMoves({ partitions: current, members, receivers: present, replicaCount: map.replicaCount, busy, stalled, arriving, sizesBytes, ...(how === 'repair-all' ? NO_LIMITS : limitsOf(map, this.#reports.smallPartitionBytes)), repairsOnly, avoids })
-    // `nextMoves` drops moves to avoided members. Balancing may choose such a member even for a missing copy; a repair without balancing does not. So
-    // if any member is avoided, repairs come first.
+    // When it balances, `nextMoves` may choose an avoided member for a missing copy and then drop that move, so the copy stays missing. A pure repair
+    // never chooses such a member. So if any member is avoided, repairs come first.
     const repairs = avoided.every((each) => each.length === 0) ? [] : movesOf(true)
     const moves = repairs.length > 0 ? repairs : movesOf(how !== 'balance' || isPair)
     const moved = new Map(moves.map(({ partition, to }) => [partition, to]))
-    // A member that cannot get its copy is replaced in one step, even if that has to wait for other moves. If it were only left out, the master would
-    // meanwhile take the votes of the members that the partition still has: of two desired replicas, only one votes.
+    // A member that cannot get its copy stays in the placement until its replacement can be named, even if that has to wait for other moves. Dropping
+    // it earlier could leave two desired replicas, of which only one votes. The master would then take the vote away from a working replica.
     const awaitsTurn = (index: number): boolean => {
       const kept = attainable[index] ?? []
       return kept.length < map.replicaCount && present.some((member) => !kept.includes(member) && !avoids(index, member))
@@ -133,9 +135,9 @@ export class CopyPlacer implements CopyPlacement {
   }
 
   /**
-   * A new placement for a partition, filled up with the partition's present voters if it would shrink. Of two desired replicas only one votes,
-   * so leaving out a third member without a successor would put every write on a single disk. A voter that is not expected back is kept only to
-   * make the number odd: the partition then tolerates as many failures as without it.
+   * Returns the `chosen` placement. If that is smaller than the old one, it is filled up with the partition's current voters. Of two desired replicas
+   * only one votes, so dropping a third member without a replacement would leave every write on a single disk. A voter that is not expected back is
+   * kept only to make the number odd. The partition then tolerates as many failures as it would without that voter.
    */
   keepingVotes (map: ClusterMap, partition: MapPartition, chosen: readonly MemberId[], nowMs: number): readonly MemberId[] {
     const count = Math.min(map.replicaCount, partition.replicas.length)
@@ -149,8 +151,8 @@ export class CopyPlacer implements CopyPlacement {
   }
 
   /**
-   * Returns a function that checks a placement before it is proposed: it returns a member whose new copy would be taken back at once, because that
-   * copy would probably never be complete.
+   * Returns a function that checks a placement before it is proposed. The function finds a member whose new copy would probably never be complete,
+   * and would therefore be withdrawn immediately.
    */
   takeBackCheck (map: ClusterMap, nowMs: number): (partition: MapPartition, to: readonly MemberId[]) => MemberId | undefined {
     if (map.replicaCount === PLACED_BY_FILE) return () => undefined
@@ -199,8 +201,9 @@ export class CopyPlacer implements CopyPlacement {
 
   /**
    * Present members that get no new copy of a partition because that copy might never be complete: their disks are nearly full or cannot be read, the
-   * partition's master does not reach them, or they keep coming and going. If the other members are too few for all copies, fewer members are
-   * avoided: only the unsteady ones, then only those of them that do not have the partition yet, then none.
+   * partition's master does not reach them, or they keep coming and going. If that leaves too few members for all copies, the list is narrowed in
+   * steps until enough are left: first to the `unsteady` members, then to the unsteady members that do not have the partition's data yet, and finally
+   * to nobody.
    */
   #avoided (map: ClusterMap, { id, replicas }: MapPartition, present: readonly MemberId[], { all, unsteady }: UnfitMembers): readonly MemberId[] {
     const placement = this.#reports.of(id)
@@ -222,8 +225,9 @@ export class CopyPlacer implements CopyPlacement {
   }
 
   /**
-   * Orders an even number of replicas, of which the last one does not vote (`rolesOf`). The last one should be a member that is not expected back,
-   * or else one whose disk is nearly full, unless another replica is absent or incomplete and so cannot take its vote.
+   * Orders an even number of replicas, of which the last one does not vote (`rolesOf`). The last place goes to a member that is not expected back.
+   * Failing that, it goes to a member whose disk is nearly full, but only if all replicas are present and complete, so that another one can take over
+   * the vote.
    * @param soleVoter in a cluster of two members, the only voter of the system partition. It also gets the only vote in every partition, so that the
    * cluster survives the loss of the other member. If each had some of the votes, the loss of either member would stop the cluster.
    */
@@ -239,8 +243,8 @@ export class CopyPlacer implements CopyPlacement {
 
   /**
    * A partition's desired replicas, without new ones that would probably never be complete: those on members that are not expected back, whose disks
-   * are nearly full, or that the master does not reach. A voter that waits for a snapshot on a full disk is left out too: the copy that should go is
-   * kept until that voter has its data, so the move would never end.
+   * are nearly full, or that the master does not reach. A voter that waits for a snapshot on a full disk is left out too. Otherwise the move would
+   * never end, because the old copy is kept until that voter has its data.
    */
   #attainable (map: ClusterMap, partition: MapPartition, avoided: readonly MemberId[], nowMs: number): readonly MemberId[] {
     const { id, replicas } = partition
@@ -252,9 +256,9 @@ export class CopyPlacer implements CopyPlacement {
   }
 
   /**
-   * The next moves if the configuration determines where replicas are. Members that were absent when the last plan ended did not get their copies
-   * then, and get them once they are present. If a partition's copies are on other members because none of the configured ones was present, they stay
-   * there until enough configured members are present to take over all of them.
+   * The next moves if the configuration determines where replicas are. Members that were absent when the last plan (a change of the number of
+   * partitions) ended did not get their copies then, and get them once they are present. If a partition's copies are on other members because none of
+   * the configured ones was present, they stay there until enough configured members are present to take over all of them.
    */
   completeGroups (map: ClusterMap): MapCommand[] {
     const goal = map.plan === undefined ? undefined : goalOf(map.plan)
@@ -270,7 +274,7 @@ export class CopyPlacer implements CopyPlacement {
     })
   }
 
-  /** For each member whose disk has been full for too long, the partitions whose copies should move to other members: the largest ones. */
+  /** For each member whose disk has been full for too long, the partitions whose copies should move to other members. The largest are chosen. */
   #surplus (map: ClusterMap, present: readonly MemberId[]): ReadonlyMap<MemberId, ReadonlySet<PartitionId>> {
     const surplus = new Map<MemberId, ReadonlySet<PartitionId>>()
     for (const member of present) {
@@ -293,14 +297,14 @@ export class CopyPlacer implements CopyPlacement {
     return surplus.get(member)?.has(id) === true || this.#parts.isUseless(placement, member)
   }
 
-  /** Bytes that count towards the limits on moves; 0: the partition is small. */
+  /** Bytes that count towards the limits on moves, or 0 if the partition is small. */
   weightOf (command: MapCommand): number {
     return command.kind === 'place' ? this.#reports.weightOf(command.partition) : 0
   }
 
   /**
-   * Whether a partition's move waits for something else than its data: each desired member has the data already or cannot take them, or the group
-   * lacks able voters. Such a move may last for any time, so it must not keep other partitions from moving.
+   * Whether a partition's move is waiting for something other than the transfer of data. Either each desired member already has the data or cannot
+   * accept it, or the group has too few working voters. Such a move may last indefinitely, so it must not keep other partitions from moving.
    */
   #isStalled ({ id, replicas }: MapPartition): boolean {
     const placement = this.#reports.of(id)
@@ -319,8 +323,8 @@ export class CopyPlacer implements CopyPlacement {
   }
 
   /**
-   * Returns a function that tells whether partitions may all begin to move to some members now. It counts the moves under way and those that it has
-   * allowed. A change that makes no new copy counts like the move of a small partition.
+   * Returns a function that tells whether all the given partitions may now begin to move to the given members. The function counts the moves under
+   * way, and those that it has allowed in earlier calls. A change that makes no new copy counts like the move of a small partition.
    */
   throttle (map: ClusterMap, underWay: readonly MapPartition[]): (partitions: readonly MapPartition[], to: readonly MemberId[]) => boolean {
     const budget = new MoveBudget<MemberId>(limitsOf(map, this.#reports.smallPartitionBytes))

@@ -7,22 +7,22 @@ import type { Coordinator } from './coordinator.js'
 /** ms between two checks. */
 const CHECK_EVERY_MS = 500
 /**
- * ms for which a new coordinator (the node that decides on placement) does not count leaving members as gone: if its own process has just started, it
- * may not have heard from them yet.
+ * ms for which a new coordinator (the node that decides on placement) does not count leaving members as gone. If the coordinator's process has just
+ * started, it may not have heard from them yet.
  */
 const SETTLE_MS = 2000
 
 /**
- * Cancels requests to leave the cluster, so that the member stays. This happens in two cases: a process that asked to leave because it was shutting
- * down has ended before the member had left, or the leaving member's replicas cannot be moved, because too many other members were lost or because
- * the configuration file assigns these replicas to it.
+ * Cancels requests to leave the cluster, so that the member stays. This happens in two cases:
+ * - A process asked to leave because it was shutting down, but exited before its member had left.
+ * - The leaving member's replicas cannot be moved: too many other members were lost, or the configuration file assigns the replicas to this member.
  */
 export class Departures {
   readonly #system: SystemPartition
   readonly #health: MemberHealth
   readonly #coordinator: Coordinator
   readonly #log: Logger
-  /** The time at which this node became the coordinator; undefined: it is not the coordinator. */
+  /** The time at which this node became the coordinator, or undefined if it is not the coordinator. */
   #sinceMs: number | undefined
   #checkAtMs = 0
 
@@ -52,7 +52,7 @@ export class Departures {
     }
   }
 
-  /** Whether the process that asked to leave has ended; false if an operator asked. */
+  /** Whether the process that asked to leave has exited. Always false if the request came from an operator. */
   #hasProcessEnded ({ id, leavingProcess }: MapMember, nowMs: number): boolean {
     if (leavingProcess === undefined) return false
     return this.#health.hasEnded(id, leavingProcess) || (!this.#health.isPresent(id) && nowMs >= (this.#sinceMs ?? nowMs) + SETTLE_MS)

@@ -7,17 +7,18 @@ interface HeldCopy {
   readonly range: BucketRange | undefined
 }
 
-/** Some of a lost partition's buckets, and the copy from which they continue; undefined: no copy is left. */
+/** Some of a lost partition's buckets (parts of the key space), and the copy to restore them from. `source` is undefined if no copy is left. */
 export interface Piece<Copy> {
   readonly range: BucketRange
   readonly source: Copy | undefined
 }
 
 /**
- * Divides the buckets of a lost partition, so that each piece can continue on one member. There are several pieces if the remaining copies are older
- * than a merge, and different members have the copies of the two halves. The pieces are halves, quarters and so on.
+ * Divides the buckets of a lost partition, so that each piece can be restored from the copies on a single member. Several pieces are needed if the
+ * partition resulted from a merge, the remaining copies are from before that merge, and the copies of the two halves are on different members. The
+ * pieces are halves, quarters and so on.
  * @param copies all copies that the partition's keys may be taken from
- * @param sourceOf the best of these copies for some buckets
+ * @param sourceOf returns the best of these copies for a given range of buckets
  */
 export function dividedRange<Copy extends HeldCopy> (range: BucketRange, copies: readonly Copy[], sourceOf: (range: BucketRange) => Copy | undefined): ReadonlyArray<Piece<Copy>> {
   const { first, last } = range

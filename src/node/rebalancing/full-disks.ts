@@ -5,12 +5,12 @@ import type { GroupPlacement } from '../../../protocols/cluster/index.js'
 const REPORT_VALID_MS = 90_000
 /**
  * ms for which a member gets no new copies after the last report that its disk is nearly full. After that, it may get copies again. Waiting for a
- * report that the disk has room could take forever: no master reports on a member without copies.
+ * report that the disk has room could take forever, because no master reports on a member without copies.
  */
 const AVOIDED_MS = 60_000
-/** `avoidedMs` doubles, up to this maximum, each time the disk is full again after new copies, because each trial moves data there and back. */
+/** The limit of `avoidedMs`, which doubles each time a disk fills up again after getting new copies. Each such attempt moves data there and back. */
 const AVOIDED_MS_MAX = 3_600_000
-/** ms for which a disk is remembered once its member may get new copies again: filling the disk may take that long. */
+/** ms for which a disk is remembered after its member becomes eligible for new copies again. The disk may take that long to fill up again. */
 const REMEMBERED_MS = 3_600_000
 /**
  * ms between two rounds of moving copies off a disk that stays full. The space of the moved copies should be free before the next round. With a lower
@@ -19,7 +19,7 @@ const REMEMBERED_MS = 3_600_000
 const ROUND_MS = 60_000
 
 interface FullDisk {
-  /** The partitions whose masters report the disk as nearly full, and the times of their last reports. Empty: the disk has room again. */
+  /** The partitions whose masters report the disk as nearly full, and the times of their last reports. Empty once the disk has room again. */
   readonly reportedMs: Map<PartitionId, number>
   /** The time since which the disk has been full, apart from pauses shorter than `avoidedMs`. */
   sinceMs: number
@@ -28,9 +28,9 @@ interface FullDisk {
   /** Whether a master has reported after `lastMs` that the disk has room again. No master reports this if the member has no copies left. */
   hasRoom: boolean
   avoidedMs: number
-  /** The number of copies that the disk probably has room for; Infinity: none has been moved off the disk yet. */
+  /** The number of copies that the disk probably has room for, or Infinity if none has been moved off it yet. */
   keptCount: number
-  /** The number of copies that the member has or is to get, at the last check. */
+  /** The number of copies that the member held or was assigned at the last check. */
   count: number
   /** How many copies the next round moves off the disk. Doubles each time, so that all copies soon leave a disk that other programs have filled. */
   roundCount: number
@@ -81,7 +81,7 @@ export class FullDisks {
     }
   }
 
-  /** Decides how many copies each full disk should keep. @param copiesOn the number of copies that a member has or is to get */
+  /** Decides how many copies each full disk should keep. @param copiesOn the number of copies that a member holds or is assigned */
   plan (copiesOn: (member: MemberId) => number): void {
     const nowMs = this.#nowMs
     for (const [member, disk] of this.#disks) {
@@ -100,8 +100,8 @@ export class FullDisks {
   }
 
   /**
-   * Whether a member's disk is nearly full. If it is not known whether the disk has room again, it counts as full for `avoidedMs`: otherwise two full
-   * disks would get the same copy in turns, without end.
+   * Whether a member's disk is nearly full. Unless a master reports that the disk has room again, it counts as full for `avoidedMs`. Otherwise a copy
+   * could move back and forth between two full disks forever.
    */
   isFull (member: MemberId): boolean {
     const disk = this.#disks.get(member)
@@ -119,7 +119,7 @@ export class FullDisks {
     return disk !== undefined && (disk.reportedMs.size > 0 || this.#nowMs - disk.lastMs < AVOIDED_MS)
   }
 
-  /** Whether a member gets no further copies, because its disk was full or has just got as many copies as it may. */
+  /** Whether a member gets no further copies, because its disk was full or already has as many copies as `mostCopies` allows. */
   isAvoided (member: MemberId): boolean {
     const disk = this.#disks.get(member)
     return disk !== undefined && (disk.reportedMs.size > 0 || this.#nowMs - disk.lastMs < disk.avoidedMs || disk.count >= mostCopies(disk))
@@ -131,7 +131,7 @@ export class FullDisks {
     return disk === undefined ? Infinity : Math.max(1, mostCopies(disk) - disk.count)
   }
 
-  /** The number of copies that should stay on a member; Infinity: all of them. */
+  /** The number of copies that should stay on a member, or Infinity if all of them should stay. */
   keptCount (member: MemberId): number {
     return this.isFull(member) ? this.#disks.get(member)?.keptCount ?? Infinity : Infinity
   }

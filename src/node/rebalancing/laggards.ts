@@ -5,14 +5,17 @@ import type { MasterReports } from './master-reports.js'
 
 /**
  * Members that are present, but might fail to store what the masters send them: their disks are nearly full, or a master does not hear from them. A
- * plan has to know these members before it begins a merge. A partition that is being merged is sealed: it serves no requests, and the merge has to
- * wait until its replicas have stored the seal.
+ * plan (a change of the number of partitions) has to know these members before it begins a merge. A partition that is being merged is sealed by a log
+ * entry, after which it serves no requests. The merge then has to wait until the partition's replicas have stored this seal.
  */
 export class Laggards {
   readonly #reports: Pick<MasterReports, 'of'>
   /** The time since which each of these members has been lagging. */
   readonly #sinceMs = new Map<MemberId, number>()
-  /** Members whose disks are nearly full, according to any master. A master does not know this of a member that has never answered it. */
+  /**
+   * Members whose disks are nearly full, according to any master. All reports are combined, because a master knows nothing about the disk of a member
+   * that has never answered it.
+   */
   #full: ReadonlySet<MemberId> = new Set()
   /** Members that did not store the last seal in time. */
   readonly #missed = new Set<MemberId>()
@@ -49,12 +52,14 @@ export class Laggards {
     for (const member of replicas) if (!unconfirmed.includes(member)) this.#missed.delete(member)
   }
 
-  /** ms for which a member has been lagging; 0: it is not. */
+  /** ms for which a member has been lagging, or 0 if it is not lagging. */
   laggingMs (member: MemberId, nowMs: number): number {
     return nowMs - (this.#sinceMs.get(member) ?? nowMs)
   }
 
-  /** Why a member might fail to store what a partition's master sends it, as text for operators; undefined: the master knows of no problem. */
+  /**
+   * Why a member might fail to store what a partition's master sends it, as text for operators. Returns undefined if the master knows of no problem.
+   */
   problemOf (map: ClusterMap, { id }: Pick<MapPartition, 'id'>, member: MemberId): string | undefined {
     const { full = [], silent = [], unavailable = [], unusable = [] } = this.#reports.of(id) ?? {}
     const isBehind = [...silent, ...unavailable, ...unusable].includes(member)
@@ -67,8 +72,8 @@ export class Laggards {
   }
 
   /**
-   * Why a member would not store a partition's seal, as text for operators; undefined: it probably would. A nearly full disk may still have enough
-   * room for the seal, so it only counts after the member has failed to store a seal in time.
+   * Why a member would not store a partition's seal, as text for operators. Returns undefined if the member would probably store it. A nearly full
+   * disk may still have enough room for the seal, so it only counts after the member has failed to store a seal in time.
    */
   sealProblemOf (map: ClusterMap, partition: Pick<MapPartition, 'id'>, member: MemberId): string | undefined {
     const { silent = [], unavailable = [], unusable = [] } = this.#reports.of(partition.id) ?? {}

@@ -20,7 +20,7 @@ export class MasterReports {
     this.smallPartitionBytes = smallPartitionBytes
   }
 
-  /** Stores a report, unless a report with a later term, or with the same term and a later index, is known. @returns whether the report was stored */
+  /** Stores a report unless a newer one (by term, then by log index) is known. Returns whether the report was stored. */
   take (placement: GroupPlacement, master: MemberId, receivedMs: number): boolean {
     const known = this.#placements.get(placement.partition)
     if (known !== undefined && (placement.term < known.term || (placement.term === known.term && placement.index < known.index))) return false
@@ -33,7 +33,7 @@ export class MasterReports {
     for (const partition of this.#placements.keys()) if (partition !== SYSTEM_PARTITION && isMergedAway(map, partition)) this.#placements.delete(partition)
   }
 
-  /** The last report of a partition's master; undefined: there was none since this node's start. */
+  /** The last report of a partition's master, or undefined if none has arrived since this node started. */
   of (partition: PartitionId): ReportedPlacement | undefined {
     return this.#placements.get(partition)
   }
@@ -43,30 +43,32 @@ export class MasterReports {
     return this.#placements.get(id)?.voters ?? rolesOf(replicas).voters
   }
 
-  /** Whether a member has a replica of a partition, complete or not, by its master's last report. */
+  /** Whether a member has a replica of a partition, complete or not, according to its master's last report. */
   hasCopy (partition: PartitionId, member: MemberId): boolean {
     const placement = this.#placements.get(partition)
     return placement !== undefined && (placement.voters.includes(member) || placement.learners.includes(member))
   }
 
-  /** Whether a member has a replica of a partition that is not still being filled, by its master's last report. */
+  /** Whether a member has a replica of a partition that is not still being filled, according to its master's last report. */
   hasData (partition: PartitionId, member: MemberId): boolean {
     return this.hasCopy(partition, member) && this.#placements.get(partition)?.incomplete?.includes(member) !== true
   }
 
-  /** Bytes of a partition that count towards the limits on moves; 0: it is small; Infinity: its size was not reported yet. */
+  /** Bytes of a partition that count towards the limits on moves: 0 if it is small, and Infinity if its size has not been reported yet. */
   weightOf (partition: PartitionId): number {
     const sizeBytes = this.#placements.get(partition)?.slice?.sizeBytes ?? Infinity
     return sizeBytes <= this.smallPartitionBytes ? 0 : sizeBytes
   }
 
-  /** Whether a partition has its desired buckets (parts of the key space) and replicas, by its master's last report, and is not being merged. */
+  /**
+   * Whether a partition has its desired buckets (parts of the key space) and replicas according to its master's last report, and is not being merged.
+   */
   isSettled ({ id, range, replicas, merge }: MapPartition): boolean {
     const slice = this.#placements.get(id)?.slice
     return merge === undefined && this.isPlaced(id, replicas) && slice?.range.last === range.last && slice.seal === undefined
   }
 
-  /** Whether a group has exactly the desired voters and learners, by its master's last report. */
+  /** Whether a group has exactly the desired voters and learners, according to its master's last report. */
   isPlaced (partition: PartitionId, desired: readonly MemberId[]): boolean {
     const placement = this.#placements.get(partition)
     return placement !== undefined && hasSameRoles(placement, rolesOf(desired))

@@ -7,7 +7,7 @@ export interface MissingCopiesView {
   readonly map: ClusterMap
   /** Partitions that lack copies, for which the coordinator (the node that decides on placement) is about to choose new members. */
   readonly toRepair: ReadonlySet<PartitionId>
-  /** The last report of a partition's master; undefined: there was none yet. */
+  /** The last report of a partition's master, or undefined if none has arrived yet. */
   reportOf (partition: PartitionId): Pick<GroupPlacement, 'voters' | 'learners' | 'incomplete'> | undefined
   /** Whether a member is present or expected back. */
   isAwaited (member: MemberId): boolean
@@ -15,9 +15,10 @@ export interface MissingCopiesView {
 
 /**
  * The number of partitions, including the system partition (which holds the cluster map), that have fewer copies than they could have. Until these
- * copies are complete, the loss of another member may destroy data. A copy that only moves to another member does not count as missing, since the old
- * one stays until the new one is complete. A copy on an absent member that is expected back does not count as missing either, unless it was incomplete
- * when the member was lost. A copy for a configured node that has never joined does not count as missing: that node may be started later.
+ * copies are complete, the loss of another member may destroy data. The following do not count as missing:
+ * - A copy that is only moving to another member. The old copy stays until the new one is complete.
+ * - A copy on an absent member that is expected back, unless the copy was incomplete when the member went away.
+ * - A copy for a configured node that has never joined. That node may be started later.
  */
 export function missingCopies ({ map, toRepair, reportOf, isAwaited }: MissingCopiesView): number {
   const groups = [{ id: SYSTEM_PARTITION, replicas: map.systemVoters }, ...map.partitions]
@@ -30,9 +31,9 @@ export function missingCopies ({ map, toRepair, reportOf, isAwaited }: MissingCo
     const voters = report.voters.filter(isAwaited)
     // A learner that is not desired keeps its copy until the new one is complete.
     const learners = report.learners.filter((member) => isAwaited(member) && !(hasJoined(member) && report.incomplete?.includes(member) === true))
-    // Four replicas are three voters and a learner (`rolesOf`). So if only four of five desired members are awaited, three voters suffice. If one of
-    // the three voters among four desired members is not awaited, two voters suffice: if the configuration places the copies, the learner does not
-    // get the missing vote.
+    // `voterCount` is the number of voters that the group can have without the members that are not expected back. Four replicas are three voters and
+    // a learner (`rolesOf`), so three voters are enough if one of five desired members is gone. If one of four desired members is gone and it was a
+    // voter, two voters are enough, because the learner does not inherit the vote when the configuration places the copies.
     const voterCount = Math.min(rolesOf(desired).voters.length, rolesOf(replicas).voters.filter(isAwaited).length)
     return voters.length < voterCount || voters.length + learners.length < desired.length
   }).length

@@ -15,13 +15,13 @@ const MOVES_PER_MEMBER_MAX = 16
  */
 const BYTES_PER_MEMBER_FACTOR = 16
 /**
- * The limit on the bytes that move in the whole cluster is that of one member for every 8 members (rounded up), but at most 8 times that value.
- * So most members are not slowed down by moves.
+ * The byte limit of the whole cluster is the byte limit of one member times a factor. The factor is the number of members divided by 8, rounded up,
+ * and at most 8. This way, most members are not slowed down by moves.
  */
 const MEMBERS_PER_RECEIVER = 8
 const RECEIVERS_MAX = 8
 
-/** For finding out which copies are missing, however many of them may be created at once. */
+/** Used to find all missing copies, regardless of how many may be created at once. */
 export const NO_LIMITS: MoveLimits = { movesMax: Infinity, perMemberMax: Infinity }
 
 /** The limits on moves in progress, for a cluster of this size. */

@@ -9,8 +9,8 @@ import type { ReportedPlacement } from './master-reports.js'
 const REPORT_TO_ALL_MAX = 32
 
 /**
- * The members that masters report to: the voters of the system partition, and in small clusters all others too, for their `/status`. Each of these
- * voters may become the coordinator, which decides on placement.
+ * The listeners: the members that masters report to. The voters of the system partition always listen, because each of them may become the
+ * coordinator, which decides on placement. In small clusters, all other members listen too, and use the reports for their `/status`.
  */
 export const listenersOf = ({ members, systemVoters }: ClusterMap): readonly MemberId[] =>
   members.filter(({ id, peer }) => peer !== undefined && (members.length <= REPORT_TO_ALL_MAX || systemVoters.includes(id))).map(({ id }) => id)
@@ -32,7 +32,7 @@ export class PlacementReports {
   /**
    * Sends reports to all listeners, not only to the coordinator: the next coordinator needs them, and each node's `/status` shows how many more
    * nodes the cluster can lose.
-   * @param diskHangsMs how late this node's flush is; undefined: its disk does not hang
+   * @param diskHangsMs how late this node's flush is, or undefined if its disk does not hang
    */
   send (placements: readonly GroupPlacement[], diskHangsMs?: number): void {
     const { map, selfMember: self } = this.#cluster
@@ -43,7 +43,7 @@ export class PlacementReports {
     this.#relay.send(peers, { kind: 'placement-report', placements, ...(diskHangsMs === undefined ? {} : { diskHangsMs: Math.ceil(diskHangsMs) }) })
   }
 
-  /** The last report of a partition's master; undefined: there was none yet, or masters do not report to this node. */
+  /** The last report of a partition's master. Undefined if none has arrived yet, or if masters do not report to this node. */
   of (partition: PartitionId): ReportedPlacement | undefined {
     return this.isListener ? this.#coordinator.reportOf(partition) : undefined
   }

@@ -15,7 +15,10 @@ export interface PlannedPartition {
   readonly sizeBytes: number
 }
 
-/** The members on which the configuration places the partition that begins with this bucket; undefined: the coordinator chooses the members. */
+/**
+ * The members on which the configuration places the partition that begins with this bucket (a part of the key space). Returns undefined if the
+ * coordinator chooses the members.
+ */
 export function groupAt ({ partitionCount, groups }: ClusterShape, firstBucket: number): readonly MemberId[] | undefined {
   return groups[Math.floor(firstBucket / (BUCKET_COUNT / partitionCount)) % Math.max(1, groups.length)]
 }

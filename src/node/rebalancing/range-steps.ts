@@ -14,9 +14,11 @@ export interface RangeView {
 }
 
 /**
- * The next log entry that brings a partition closer to the buckets that the map assigns to it. Undefined: there is nothing to do, or another master
- * has to act first. A master does nothing while its map is older than the one on which the partition's last change was based (`slice.mapEpoch`). The
- * changes that such a map requires may have been made long ago, and must not be repeated.
+ * The next log entry that brings a partition closer to the buckets that the map assigns to it. Returns undefined if there is nothing to do, or if
+ * another master has to act first.
+ *
+ * A master does nothing while its map is older than the map that caused the partition's last change (`slice.mapEpoch`). Otherwise it could repeat
+ * changes that were made long ago.
  */
 export function nextSliceCommand ({ self, partition, slice: { range, sealed, mapEpoch: followed }, map }: RangeView): SliceCommand | undefined {
   const placed = partitionById(map, partition)
@@ -28,7 +30,7 @@ export function nextSliceCommand ({ self, partition, slice: { range, sealed, map
   const merge = neighbour?.merge?.sealedAt === undefined ? undefined : neighbour.merge
   const last = merge === undefined || neighbour === undefined ? placed.range.last : neighbour.range.last
   if (range.last > last) {
-    // The rightmost part is split off first. The map may have divided the right half further by now, and then its parts are split off one by one.
+    // The rightmost part is split off first. If the map has meanwhile divided the right half further, its parts are split off one by one.
     const right = partitionAt(map, range.last)
     assert(right.id !== partition, 'the last bucket of a partition that has to split must belong to another one')
     return { kind: 'split', mapEpoch, at: right.range.first, right: right.id, master: self }

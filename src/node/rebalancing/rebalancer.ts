@@ -58,8 +58,8 @@ export class Rebalancer {
   readonly #relay: MessageRelay
   readonly #hanging = new HangingDisks()
   /**
-   * Whether this node was in the map at the last tick, or may have been added afterwards. If false, the reconciler does not run. Its deadline would
-   * then stay in the past, so it is ignored.
+   * Whether this node was in the map at the last tick, or may have been added since. While this is false, the reconciler does not run, and its
+   * deadline is ignored because it would stay in the past.
    */
   #isPlaced = false
   #map: ClusterMap | undefined
@@ -89,17 +89,17 @@ export class Rebalancer {
     this.client = new CoordinatorClient({ cluster, health, changes: this.#changes, questions: this.#questions, outbox, replicas }, boot.generation)
   }
 
-  /** Implements `ToleranceView.reported`: the tolerance to assume for a partition whose master has not reported to this node. */
+  /** Implements `ToleranceView.reported`: how many failures a partition is assumed to tolerate if its master has not reported to this node. */
   reportedTolerance (nowMs: number): number | undefined {
     return this.reports.isListener ? 0 : this.#tolerance.at(nowMs)
   }
 
-  /** The number of partitions that lacked copies when this new node last asked the coordinator; undefined: there was no answer yet. */
+  /** The number of partitions that lacked copies when this new node last asked the coordinator, or undefined if there is no answer yet. */
   get missingCopies (): number | undefined {
     return this.#newcomer.missing
   }
 
-  /** Why the cluster does not follow the configuration that this node started with; undefined: it does, or has not answered yet. */
+  /** Why the cluster does not follow the configuration that this node started with. Undefined if the cluster follows it, or has not answered yet. */
   get fileRefusal (): string | undefined {
     return this.#file.refusal
   }
@@ -144,7 +144,7 @@ export class Rebalancer {
     this.#questions.tick(nowMs)
   }
 
-  /** A message of an accepted peer. */
+  /** Handles a message from an accepted peer. */
   step (from: PeerId, message: RebalancingMessage, nowMs: number): void {
     const member = this.#parts.cluster.memberOf(from)
     switch (message.kind) {

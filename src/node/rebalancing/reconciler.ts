@@ -27,7 +27,10 @@ const STEP_EVERY_MS = 100
  */
 const SPLIT_EVERY_MS = 100
 const SPLITS_IN_TURN = 8
-/** ms between two checks while a partition is sealed (it serves no requests) or has an even number of voters (it tolerates fewer failures). */
+/**
+ * ms between two checks while a partition is sealed for a merge (it serves no requests) or has an even number of voters (it tolerates fewer
+ * failures).
+ */
 const SHORT_STEP_EVERY_MS = 10
 /**
  * ms between two checks while any replica on this node is active, because this node may have become the master of more partitions. A change of the
@@ -37,10 +40,11 @@ const CHECK_EVERY_MS = 1000
 /** ms between two checks while all replicas are idle. Regular reports still have to be sent. */
 const CHECK_AT_REST_EVERY_MS = 10_000
 /**
- * ms between two reports on a group that does not have its desired replicas and buckets yet, and on any group while a plan (a change of the number of
- * partitions) runs or a member leaves. Plans and leaving members wait until the coordinator, which decides on placement, has a report on every
- * partition. Reports are repeated because the coordinator may have missed earlier ones. Groups with unavailable members are reported at this interval
- * too: such a member may know of the master only from these reports.
+ * ms between two reports on a group in the following cases. Reports are repeated because earlier ones may have been missed.
+ * - The group does not have its desired replicas and buckets yet.
+ * - A plan (a change of the number of partitions) is running, or a member is leaving. Both wait until the coordinator, which decides on placement,
+ *   has a report on every partition.
+ * - The group has unavailable members. These reports may be the only way for such a member to learn who the master is.
  */
 const REPORT_MOVING_EVERY_MS = 1000
 /** ms between two reports on any other group. */
@@ -62,13 +66,13 @@ export interface ReconcilerParts {
   readonly log: Logger
 }
 
-/** The state of one group that this node masters, as of its last report. */
+/** The state of one group whose master is this node, as of its last report. */
 interface Progress {
   readonly term: number
   readonly desired: readonly MemberId[]
   readonly configuration: LoggedConfiguration
   readonly sliceVersion: number
-  /** How many replicas have not stored the sealed state yet; undefined: the partition is not sealed. */
+  /** How many replicas have not stored the sealed state yet, or undefined if the partition is not sealed. */
   readonly unconfirmedCount: number | undefined
   readonly full: readonly MemberId[]
   readonly silent: readonly MemberId[]
@@ -80,7 +84,7 @@ interface Progress {
 }
 
 /**
- * Carries out the desired placement for the groups that this node masters: changes their replicas and buckets one step at a time, and reports the
+ * Carries out the desired placement for the groups whose master is this node: changes their replicas and buckets one step at a time, and reports the
  * groups' state to the coordinator.
  */
 export class Reconciler {
@@ -96,7 +100,7 @@ export class Reconciler {
   readonly #splitAtMs = new Map<PartitionId, number>()
   /** The time at which a replica that is not desired on this node next asks its group whether it was removed. */
   readonly #askAgainAtMs = new Map<PartitionId, number>()
-  /** For how long copies of slaves have been of no use, in the groups that this node masters. */
+  /** For each group whose master is this node, how long the copies of its slaves have been of no use. */
   readonly #useless = new Map<PartitionId, UselessCopies>()
   /** The members that masters report to. */
   #listeners: readonly MemberId[] = []
@@ -135,7 +139,7 @@ export class Reconciler {
 
   /**
    * @param replicas all replicas of this node
-   * @param activity a number that has changed since the last call if any replica was given something to do
+   * @param activity a number that changes whenever a replica is given something to do
    */
   tick (replicas: readonly Replica[], activity: number, map: ClusterMap, self: MemberId, nowMs: number): void {
     if (activity !== this.#activity) this.#checkBy(this.#checkedMs + CHECK_EVERY_MS)
@@ -189,7 +193,7 @@ export class Reconciler {
     if (atMs < this.#checkAtMs) this.#checkAtMs = atMs
   }
 
-  /** Takes the next step of a group that this node masters. @returns its report, if one is due */
+  /** Takes the next step for a group whose master is this node. Returns the group's report if one is due. */
   #reconcile (replica: Replica, map: ClusterMap, desired: readonly MemberId[], self: MemberId, nowMs: number): GroupPlacement | undefined {
     const { partition, group: { configuration, term, fullMembers: full }, machine: { slice, sliceVersion } } = replica
     if (slice !== undefined && slice.sealed !== 0) this.#checkBy(nowMs + SHORT_STEP_EVERY_MS)
@@ -238,9 +242,10 @@ export class Reconciler {
   }
 
   /**
-   * Learners that do not have all data yet: their logs do not reach the last change of the group's replicas, or they have no state. An absent
-   * learner only counts if its node has never joined, or if it lacked data when it was lost. When the node joins or returns, the coordinator may hear
-   * from it earlier than from this master, and has to know that its copy is incomplete. While a live learner lacks data, the next check follows soon.
+   * Learners that do not have all data yet: their logs do not reach the last change of the group's replicas, or they have no state. An absent learner
+   * only counts if its node has never joined, or if it lacked data when it went away. The coordinator has to know about these copies in advance: when
+   * the node joins or returns, the coordinator may hear from it before this master reports again. While a live learner lacks data, the next check
+   * follows soon.
    * @param known the members that this master has last reported as incomplete
    */
   #incomplete ({ group: { configuration, followers } }: Replica, map: ClusterMap, known: readonly MemberId[], nowMs: number): readonly MemberId[] {
@@ -254,7 +259,7 @@ export class Reconciler {
 
   /**
    * Slaves that this master reaches, but whose copies have been of no use for `replaceAfterMs`. Such a copy cannot be read, contradicts this master's
-   * log, does not fit on the disk, or cannot be created because another partition's replica still has its buckets there.
+   * log, does not fit on the disk, or cannot be created because another partition's replica on that node still holds the same buckets.
    */
   #unusable ({ partition, group: { followers, fullMembers } }: Replica, nowMs: number): readonly MemberId[] {
     const useless = followers.filter(({ member, hasState, mode, hasOldCopy, isBeingFilled, silentSinceMs }) => {
@@ -289,9 +294,9 @@ export class Reconciler {
   }
 
   /**
-   * Deletes a replica that is not desired on this node, or that has lost its log, once its group has removed it. A replica that is not desired and
-   * has no contact with a leader asks its group whether it was removed. A desired replica need not ask: it is still a member, and the leader will
-   * contact it.
+   * Deletes a replica once its group has removed it. Called for replicas that are not desired on this node or have lost their log. A replica that is
+   * not desired and has no contact with a leader asks its group whether it was removed. A desired replica need not ask: it is still a member, and the
+   * leader will contact it.
    */
   #retireIfRemoved (replica: Replica, desired: readonly MemberId[], isDesired: boolean, nowMs: number): void {
     const { retiredIndex } = replica
@@ -310,7 +315,7 @@ export class Reconciler {
     replica.askIfRemoved([...new Set([...desired, ...configuration.voters])], nowMs)
   }
 
-  /** The group's present roles, without spare copies, to compare them with the desired roles. */
+  /** The group's current roles, for comparison with the desired roles. Learners that only keep spare copies are left out. */
   #currentRoles ({ partition, group: { configuration, followers } }: Replica, map: ClusterMap, desired: readonly MemberId[], nowMs: number): GroupRoles {
     const lostCount = followers.filter(({ member, hasState, answeredMs }) => !hasState && nowMs - answeredMs > this.#silenceMsMax && desired.includes(member)).length
     return withoutSpares(configuration, desired, spareCopiesOf(map, partition), lostCount)
@@ -318,8 +323,8 @@ export class Reconciler {
 
   /**
    * Takes the next step of a partition towards its desired buckets and replicas. A partition splits before its replicas move, so that new replicas
-   * get only the buckets that the map assigns to the partition. It is sealed for a merge only after its replicas have moved. From then on, they do
-   * not change until the merge is complete, so that all of them reach the seal.
+   * get only the buckets that the map assigns to the partition. It is sealed for a merge only after its replicas have moved. From then on, the set of
+   * replicas does not change until the merge is complete, so that all of them reach the seal in the log.
    * @returns whether there is nothing left to do
    */
   #step (replica: Replica, map: ClusterMap, desired: readonly MemberId[], self: MemberId, nowMs: number): boolean {
@@ -342,8 +347,8 @@ export class Reconciler {
   }
 
   /**
-   * Whether a partition may split now. Neighbours split one after another, because all masters get the map at the same moment, and each split keeps
-   * all nodes with a replica busy.
+   * Whether a partition may split now. All masters get the new map at the same moment, and each split keeps all nodes with a replica busy. So
+   * neighbours split one after another.
    */
   #isSplitDue (partition: PartitionId, map: ClusterMap, nowMs: number): boolean {
     const position = partitionById(map, partition)?.position ?? 0
@@ -369,7 +374,7 @@ export class Reconciler {
     const followers = replica.group.followers.map(({ member, matchIndex, isCaughtUp, isUnfit, hasLostLog, hasState, answeredMs, silentSinceMs }) => ({
       member, isUnfit, hasLostLog, hasState, isPresent: nowMs - answeredMs <= this.#silenceMsMax, isSilent: nowMs - silentSinceMs >= UNHEARD_TIMEOUTS * this.#silenceMsMax,
       hasJustAnswered: nowMs - answeredMs <= this.#silenceMsMax * JUST_ANSWERED_SHARE,
-      isCaughtUp: isCaughtUp && matchIndex >= configuration.index // until its first heartbeat, a new master takes every slave that answers for caught up
+      isCaughtUp: isCaughtUp && matchIndex >= configuration.index // until its first heartbeat, a new master assumes that every slave that answers has caught up
     }))
     const step = nextStep({ self, configuration, followers, desired: rolesOf(desired), spares: spareCopiesOf(map, replica.partition) })
     if (step === undefined) return
@@ -384,8 +389,8 @@ export class Reconciler {
   }
 
   /**
-   * Reports how far a group has made its seal durable: a log position after the seal, and the replicas that have not stored the log up to there.
-   * Undefined until this node and a majority of the voters have the partition's state and have stored the log up to there.
+   * Reports how durable a group's seal is: a log position after the seal, and the replicas that have not stored the log up to that position. Returns
+   * undefined until this node and a majority of the voters have the partition's state and have stored the log that far.
    */
   #sealed ({ group, voterCount }: Replica, epoch: Epoch, nowMs: number): SealReport | undefined {
     const { appliedIndex: index, followers, durableIndex } = group

@@ -11,16 +11,16 @@ import { RemainingCopies } from './remaining-copies.js'
 
 /** ms between two requests to members that have not reported their copies yet. */
 const ASK_EVERY_MS = 300
-/** ms for which an answer is valid: a group without a quorum does not change, but the member that answered may restart or lose its disk. */
+/** ms for which an answer is valid. A group without a quorum does not change, but the member that answered may restart or lose its disk. */
 const ANSWER_MS = 5000
 /**
- * ms for which a requested recovery waits while it is impossible, or while a group may still elect a master. Membership needs this time to tell lost
- * members from running ones.
+ * The longest time in ms that a requested recovery waits if it seems impossible, or if a group may still elect a master. Membership needs this time
+ * to tell lost members from running ones.
  */
 const SETTLE_MS = 5000
 /**
- * ms after which a member that the operator has declared lost counts as gone, unless it is certainly running. Membership may take longer: in a
- * large cluster, a node that cannot reach any other member suspects each of them for half a minute, because no other node confirms their death.
+ * ms after which a member that the operator has declared lost counts as gone, unless it is certainly running. Membership alone may take longer to
+ * decide. In a large cluster, a node that has lost all other members suspects each of them for half a minute, because nobody confirms their death.
  */
 const SUSPECT_MS_MAX = 10_000
 /** ms for which an answer is valid while a group without a master may be electing one. */
@@ -44,7 +44,7 @@ interface Answer {
 }
 
 /**
- * Recovery of quorums that are lost for good: the operator names the members that will never return, and every group that has no quorum without them
+ * Recovers quorums that are lost permanently. The operator names the members that will never return, and every group that has no quorum without them
  * continues from the newest remaining copy. Nothing is decided before all members that are present have reported their copies. The map then names the
  * one member on which each group continues (`../DESIGN.md`, "When quorums are lost for good"). Every node has a `Recovery`, whether it coordinates or
  * not.
@@ -117,7 +117,7 @@ export class Recovery {
     return sinceMs
   }
 
-  /** Asks the members that are present, except those that count as gone, for their copies. @returns whether all of them have answered lately */
+  /** Asks all present members, except those in `gone`, which copies they have. Returns whether all of them have answered recently. */
   #haveAllAnswered (map: ClusterMap, gone: readonly MemberId[], nowMs: number): boolean {
     const { cluster, relay, health } = this.#parts
     if (map.members !== this.#members) {
@@ -136,8 +136,8 @@ export class Recovery {
   }
 
   /**
-   * Why the groups cannot be recovered with these members declared lost; undefined: a recovery is possible. One reason is an absent member that is
-   * not declared lost: it may have the only copy of some keys.
+   * Why the groups cannot be recovered with these members declared lost, or undefined if they can. One reason is an absent member that is not
+   * declared lost: it may have the only copy of some keys.
    */
   problem (map: ClusterMap, { lost }: Pick<Recover, 'lost'>): string | undefined {
     const { cluster, health } = this.#parts
@@ -160,7 +160,7 @@ export class Recovery {
    * node that is asked for a recovery and does not coordinate. The member with the newest copy of the system partition's log continues from that
    * copy. If no copy is left, the first remaining member continues from its own cluster map, as soon as no other member has a newer map. All nodes
    * choose the same member, so that there are never two coordinators.
-   * @returns why a recovery is impossible; undefined: it has begun here, is up to another member, or is not decided yet
+   * @returns why a recovery is impossible, or undefined if it has begun here, is up to another member, or is not decided yet
    */
   recoverMap (command: Recover, nowMs: number): string | undefined {
     const { cluster: { map, selfMember }, replicas } = this.#parts

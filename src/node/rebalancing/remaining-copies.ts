@@ -28,7 +28,7 @@ export class RemainingCopies {
     }
   }
 
-  /** The copy with the newest log, among those with a complete state; undefined: there is none. */
+  /** The copy with the newest log, among those with a complete state, or undefined if there is none. */
   newest (partition: PartitionId): Found | undefined {
     return this.#newest.get(partition)
   }
@@ -39,7 +39,7 @@ export class RemainingCopies {
     return newest !== undefined && this.#hasQuorum(newest) && !this.#isDeadlocked(newest)
   }
 
-  /** Whether a group has a quorum but no master, which it may be electing. */
+  /** Whether a group has a quorum but no master, and so may be in the middle of an election. */
   mayBeElecting (partition: PartitionId): boolean {
     const newest = this.#newest.get(partition)
     return newest !== undefined && this.#hasQuorum(newest) && this.#isDeadlocked(newest)
@@ -51,24 +51,24 @@ export class RemainingCopies {
   }
 
   /**
-   * The term in which the system partition continues after a recovery. It has to be above the terms of earlier recoveries even if no copy is left,
-   * or the new master's reports would be taken for outdated ones. The map does not record these terms. But each recovery raises the map's epoch as
-   * much as the term, so the epoch stands in for them.
+   * The term in which the system partition continues after a recovery. It has to be above the terms of earlier recoveries even if no copy is left, or
+   * the new master's reports would be taken for outdated ones. The map does not record these terms, but its epoch (version) can stand in for them:
+   * each recovery raises the epoch as much as the term.
    */
   nextSystemTerm ({ epoch }: ClusterMap): Term {
     return recoveryTerm(this.#byPartition.get(SYSTEM_PARTITION) ?? [], toTerm(epoch))
   }
 
   /**
-   * The partitions that cannot continue by themselves, and the member that continues each of them: the one with the newest copy. If no copy of a
+   * The partitions that cannot continue without a recovery, and the member that continues each of them: the one with the newest copy. If no copy of a
    * partition is left, its keys may be in copies of other partitions, from before a split or a merge. If these copies are on several members, the
-   * partition is divided: it keeps its first buckets, and new partitions get the others. The new partitions have the next free ids, and follow the
-   * divided one in the result.
+   * partition is divided: it keeps its first buckets (parts of the key space), and new partitions get the others. The new partitions have the next
+   * free ids, and follow the divided one in the result.
    * @param remaining the members that can be given a partition of which nothing is left
    */
   recoveries ({ partitions, partitionIdMax }: ClusterMap, remaining: readonly MapMember[]): RecoveredGroup[] {
     const continuing = new Set(partitions.flatMap(({ id }) => this.canContinue(id) ? [id] : []))
-    // No keys are taken from a group that continues, except from copies that are older than a split, and so have more buckets than the group.
+    // No keys are taken from a group that continues. The exception is a copy from before a split, which has more buckets than the group has now.
     const isOlder = ({ partition, range }: Found): boolean => (range?.last ?? 0) > (this.#newest.get(partition)?.range?.last ?? 0)
     const sources = [...this.#byPartition.values()].flatMap((copies) => copies.filter((copy) => copy.hasState && (!continuing.has(copy.partition) || isOlder(copy))))
     let idMax = partitionIdMax
@@ -99,8 +99,8 @@ export class RemainingCopies {
   }
 
   /**
-   * Whether a group has no master, and needs every remaining voter for a quorum. If this lasts, these voters do not reach each other. The group can
-   * then continue from the newest of their logs. That log has all committed entries, and the other voters are too few to commit more.
+   * Whether a group has no master, and needs every remaining voter for a quorum. If this state lasts, the voters cannot reach each other. It is then
+   * safe to continue from the newest of their logs: that log has all committed entries, and the other voters are too few to commit more.
    */
   #isDeadlocked ({ partition, voters }: GroupCopy): boolean {
     const remaining = this.#votersOf(partition, voters)
@@ -127,8 +127,8 @@ export class RemainingCopies {
 }
 
 /**
- * The copy that has most of these buckets. If several copies have equally many of them, the one with the fewest buckets in all is chosen: splits make
- * partitions smaller, so it is the newest, unless partitions were merged since.
+ * The copy that has most of these buckets. If several copies have equally many of them, the one with the fewest buckets in all is chosen. Splits make
+ * partitions smaller, so the smallest copy is the newest unless there has been a merge.
  */
 function bestSource (copies: readonly Found[], range: BucketRange): Found | undefined {
   const sharedWith = (copy: Found): number => copy.range === undefined ? 0 : sharedCount(copy.range, range)

@@ -20,7 +20,10 @@ export class ReplicaDirectory implements ReplicaLocations {
     this.#peers = peers
   }
 
-  /** The nodes of the partition's desired replicas and of its current voters, because the master may be a voter that is about to be replaced. */
+  /**
+   * The nodes of the partition's desired replicas and of its current voters. The voters are included because the master may be a voter that is about
+   * to be replaced.
+   */
   peersOf (partition: PartitionId): readonly PeerId[] {
     const members = new Set([...this.#desired(partition), ...this.#reports.of(partition)?.voters ?? []])
     return [...members].flatMap((member) => this.#cluster.peerOf(member) ?? []).filter((peer) => peer !== this.#self)

@@ -42,26 +42,27 @@ export type Step =
 
 /**
  * The next safe step from a group's replicas to the desired ones (`../DESIGN.md`, "How copies move"). New members first become learners, then voters.
- * The other members are removed when all desired ones have their roles (as voter or learner), and a quorum of the remaining voters answers.
- * Undefined: there is nothing to do, or the group has to wait for a member.
+ * The other members are removed when all desired ones have their roles (as voter or learner), and a quorum of the remaining voters answers. Returns
+ * undefined if there is nothing to do, or if the group has to wait for a member.
  *
  * - A member that has lost its log is removed first, desired or not, as soon as a quorum of the other voters answers. It can then return as a new
  *   member.
  * - A member that is not desired keeps its copy until the partition has enough other copies. It loses its vote, but stays as a learner, which no
- *   write waits for. Even if it does not answer now, it may return, and its copy is needed if the others are lost. If it leaves the cluster, it keeps
- *   its copy only until it is silent, or until the desired copies are complete.
- * - A learner that is neither desired nor needed for its copy is removed at once if it does not answer or has not caught up. If a new member needs
- *   the place of a learner that is not desired, the learner is removed in any case.
+ *   write waits for. Even if it does not answer now, it may return, and its copy is needed if the others are lost. A member that is leaving the
+ *   cluster keeps its copy only until it falls silent, or until the desired copies are complete.
+ * - A learner that is neither desired nor needed for its copy is removed at once if it does not answer or has not caught up. If the group has reached
+ *   its limit of learners and a new member has to be added, a learner that is not desired is removed in any case.
  * - A voter that has to be removed and does not answer is removed before a new member votes. Otherwise a group of three would have four voters, one
- *   of them unreachable, and could not tolerate another failure. The new member may never catch up. So if the group tolerates more failures without
- *   the unreachable voter, that voter is removed even before the new member has caught up.
+ *   of them unreachable, and could not tolerate another failure. If the group tolerates more failures without the unreachable voter, that voter is
+ *   removed without waiting for the new member, which may never catch up.
  * - A voter is removed only if a quorum of the others answered a moment ago. Otherwise this master might restart while only its own log contains the
- *   removal. The group could then not elect a master any more: this member would no longer count the vote of the removed voter, and would not vote
- *   for that voter, whose log is shorter. That quorum must also have caught up: a member with a full disk answers, but may need a snapshot that does
- *   not fit. The group could then commit nothing any more, not even the removal.
- * - An odd number of voters becomes even only if the next step can follow at once. Between the two steps the group may tolerate one failure less, and
- *   with two voters it tolerates none. So if the group has a single voter, the successor of that voter gets its vote last, when all desired copies
- *   are complete.
+ *   removal. The group could then never elect a master: this member would no longer count the vote of the removed voter, and would refuse to vote for
+ *   that voter because its log is shorter.
+ * - The quorum that answered must also have caught up. A member with a full disk answers, but may need a snapshot that does not fit. The group could
+ *   then commit nothing more, not even the removal.
+ * - An odd number of voters becomes even only if the next step can follow at once. Between the two steps the group may tolerate one failure fewer,
+ *   and with two voters it tolerates none. So if the group has a single voter, the member that replaces that voter gets its vote last, when all
+ *   desired copies are complete.
  */
 export function nextStep (view: StepView): Step | undefined {
   const { self, configuration: { voters, learners }, followers, desired, spares: { copyCount, mayKeep } } = view

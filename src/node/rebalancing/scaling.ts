@@ -11,9 +11,9 @@ import type { MasterReports } from './master-reports.js'
 import { groupAt, planSteps } from './plan-steps.js'
 import type { PlannedPartition } from './plan-steps.js'
 
-/** ms that a partition may be sealed before the attempt to merge it is abandoned: a sealed partition serves no requests. */
+/** ms that a partition may stay sealed (closed to all requests, in preparation for a merge) before the attempt to merge it is abandoned. */
 const SEALED_MS_MAX = 2000
-/** ms until the second attempt to merge a partition. Each further one is made after twice as long, because clients have to wait during an attempt. */
+/** ms until the second attempt to merge a partition. The delay doubles with each further attempt, because clients have to wait during an attempt. */
 const MERGE_RETRY_MS = 3000
 const MERGE_RETRY_MS_MAX = 300_000
 /** The most partitions that may be sealed at once. */
@@ -24,17 +24,17 @@ const REPORT_AFTER_MS = 3000
 /** ms between two counts of the remaining steps. */
 const COUNT_EVERY_MS = 500
 
-/** The placement of replicas by the coordinator, the master of the system partition. `Coordinator` implements it. */
+/** The placement of replicas by the coordinator, the master of the system partition. `CopyPlacer` implements it. */
 export interface CopyPlacement {
   /** Members that may be given replicas. */
   candidates (map: ClusterMap, nowMs: number): readonly MemberId[]
   /** Changes of the desired placement that put replicas on some of these members: only to replace missing copies, or also to balance. */
   placeCopies (map: ClusterMap, members: readonly MemberId[], how: 'repair' | 'balance', nowMs: number): readonly MapCommand[]
-  /** A new placement for a partition, filled up with its present voters if it would shrink. */
+  /** Returns the `chosen` placement. If that is smaller than the old one, it is filled up with the partition's current voters. */
   keepingVotes (map: ClusterMap, partition: MapPartition, chosen: readonly MemberId[], nowMs: number): readonly MemberId[]
   /**
    * Returns a function that finds a member among `to` on which a new copy of the partition would probably never be complete. The coordinator would
-   * take back such a copy at once.
+   * withdraw such a copy immediately.
    */
   takeBackCheck (map: ClusterMap, nowMs: number): (partition: MapPartition, to: readonly MemberId[]) => MemberId | undefined
   /**
@@ -69,7 +69,7 @@ interface PlanProgress {
   countAtMs: number
   /** The time at which the plan last made progress. */
   advancedMs: number
-  /** What the plan waits for, as text for operators; empty: this was not determined yet. */
+  /** What the plan waits for, as text for operators. Empty if this has not been determined yet. */
   waitingFor: string
   readonly retries: Map<PlanStepKind, number>
 }
@@ -132,8 +132,8 @@ export class Scaling {
   }
 
   /**
-   * The coordinator's usual changes of the placement. A plan that is being cancelled leaves out those that it would take back at once, because they
-   * need a member that it does not wait for any more.
+   * The coordinator's usual changes of the placement. While the plan is being cancelled, changes that need a member that the plan no longer waits for
+   * are left out. The plan would only undo them immediately.
    */
   #placeCopies (map: ClusterMap, plan: ScalePlan, how: 'repair' | 'balance', nowMs: number): readonly MapCommand[] {
     const { placement } = this.#parts
@@ -146,9 +146,9 @@ export class Scaling {
 
   /**
    * Whether a partition is being copied: one of its desired members is a learner that lacks data, is present, and stores what it is sent. This counts
-   * as progress, because a large copy takes longer than any other step. The partition may be settled, because a learner has its role before it has all
-   * data. Returns false if this copy alone cannot complete the step: the partition has lost its quorum, or another desired member is absent and not a
-   * voter yet.
+   * as progress, because a large copy takes longer than any other step. Even a settled partition (one with its desired roles and buckets) may be in
+   * this state, because a learner gets its role before it has all data. Returns false if this copy alone cannot complete the step: the partition has
+   * lost its quorum, or another desired member is absent and not a voter yet.
    */
   #isBeingCopied (map: ClusterMap, partition: MapPartition): boolean {
     const { id, replicas } = partition
@@ -176,7 +176,8 @@ export class Scaling {
       const reachableOf = (members: readonly MemberId[]): readonly MemberId[] => this.#reachable(map, plan, members, [partition], nowMs)
       const refusedBy = (members: readonly MemberId[]): MemberId | undefined => findRefusing(partition, members) ?? members.find((member) => !reachableOf(members).includes(member))
       const kept = placement.keepingVotes(map, partition, reachableOf(partition.replicas), nowMs)
-      // The voter that was to be replaced may be leaving, or removed already. The move then continues to another member, which needs no new turn.
+      // The voter that was to be replaced may be leaving, or removed already. The move is then redirected to another member. It is already under way,
+      // so it is not throttled again.
       const to = repairs === undefined || kept.length === partition.replicas.length ? kept : placement.keepingVotes(map, partition, reachableOf(this.#common([partition, partition], candidates, refusedBy)), nowMs)
       return hasSameReplicas(to, partition.replicas) ? [] : [{ kind: 'place', partition: partition.id, from: partition.replicas, to }]
     })
@@ -202,7 +203,7 @@ export class Scaling {
       }
       if (bucketCountOf(right) !== smallest || bucketCountOf(right) >= BUCKET_COUNT / goal.partitionCount || repaired.has(left.id) || repaired.has(id)) continue
       const stuck = [left, right].find((partition) => this.#parts.problems.isWithoutQuorum(partition))
-      if (stuck !== undefined) { // it cannot move, and placing its neighbour on the same members could cost the neighbour a copy
+      if (stuck !== undefined) { // `stuck` cannot move, and placing its neighbour on the same members could cost the neighbour a copy
         progress.waitingFor = this.#parts.problems.ofQuorum(map, stuck)
         continue
       }
@@ -210,14 +211,16 @@ export class Scaling {
       const leftOutOf = (to: readonly MemberId[]): MemberId | undefined => to.find((member) => !this.#reachable(map, plan, to, [left, right], nowMs).includes(member))
       const placed = goal.replicaCount !== PLACED_BY_FILE ? this.#common([left, right], candidates, (to) => refusedBy(to) ?? leftOutOf(to)) : groupAt(goal, left.range.first) ?? left.replicas
       const target = this.#reachable(map, plan, placed, [left, right], nowMs)
-      // The merge waits for a third member only if one may return. A cancellation does not wait: it has to end, even with one voter.
+      // With too few members for three voters, the merge waits, but only if a missing member may return. A cancellation never waits here: it has to
+      // finish, even if that leaves one voter.
       const isThirdAwaited = candidates.some((member) => !target.includes(member) && this.#isAwaited(map, plan, member, nowMs))
       if (plan.state === 'running' && isThirdAwaited && target.length < Math.min(placed.length, SAFE_VOTER_COUNT)) {
         progress.waitingFor = `${placed.filter((member) => !target.includes(member)).map((member) => nameOf(map, member)).join(', ')} cannot be reached, and no other member can take over`
         continue
       }
       const misplaced = [left, right].filter(({ replicas }) => !hasSameRoles(rolesOf(replicas), rolesOf(target)))
-      // A copy that the repair above would take back is not placed: the map would change hundreds of times a second (simulator, --scaling 4).
+      // Do not place a copy that the repair above would withdraw again. Otherwise the map would change hundreds of times a second (simulator,
+      // --scaling 4).
       const refusing = refusedBy(target)
       if (refusing !== undefined) {
         progress.waitingFor = `${nameOf(map, refusing)} can take no copy: its disk is nearly full or cannot be read, or a master does not hear from it`
@@ -242,8 +245,9 @@ export class Scaling {
 
   /**
    * The members that should hold two partitions before they are merged: those of the left one or, if it has fewer copies, those of the right one. A
-   * member on which a new copy would be taken back at once, or that the plan does not wait for, is replaced, preferably by one that has a copy of the
-   * other partition. Only leaving it out would cost both partitions a copy, and with three copies two of their votes.
+   * member is replaced if its new copy would be withdrawn immediately, or if the plan does not wait for it. The replacement is preferably a member
+   * that has a copy of the other partition. Dropping the member without a replacement would cost both partitions a copy, and a partition with three
+   * copies would lose two of its three votes.
    */
   #common ([left, right]: readonly [MapPartition, MapPartition], candidates: readonly MemberId[], refusedBy: (to: readonly MemberId[]) => MemberId | undefined): readonly MemberId[] {
     const [{ replicas: first }, { replicas: second }] = right.replicas.length > left.replicas.length ? [right, left] : [left, right]
@@ -258,7 +262,7 @@ export class Scaling {
     }
   }
 
-  /** The next decision on an attempt to merge a partition into its left neighbour; undefined: their masters have to act first. */
+  /** The next decision on an attempt to merge a partition into its left neighbour, or undefined if their masters have to act first. */
   #decide (map: ClusterMap, plan: ScalePlan, { right, left, progress, nowMs }: Merging): MapCommand | undefined {
     const { id: partition, merge, range } = right
     if (merge === undefined) return undefined
@@ -300,14 +304,14 @@ export class Scaling {
   }
 
   /**
-   * Why one of the members that the plan waits for would not store the seal of a partition that is to be merged, as text for operators; undefined:
-   * all of them probably would.
+   * Why one of the members that the plan waits for would not store the seal of a partition that is to be merged, as text for operators. Returns
+   * undefined if all of them would probably store it.
    */
   #findObstacle (map: ClusterMap, plan: ScalePlan, partition: MapPartition, members: readonly MemberId[], nowMs: number): string | undefined {
     for (const member of members) {
       if (!this.#isAwaited(map, plan, member, nowMs)) continue
       if (!this.#parts.attendance.isPresent(member)) return `${nameOf(map, member)} cannot be reached`
-      // A plan that is being cancelled waits for no copy that may never be complete.
+      // A plan that is being cancelled does not wait for an incomplete copy, which may never be completed.
       if (plan.state === 'running' && this.#parts.reports.of(partition.id)?.incomplete?.includes(member) === true) return `${nameOf(map, member)} does not have all data of partition ${map.partitions.findIndex(({ id }) => id === partition.id)} yet`
       const problem = this.#laggards.sealProblemOf(map, partition, member)
       if (problem !== undefined) return problem
@@ -316,16 +320,16 @@ export class Scaling {
   }
 
   /**
-   * The target members that no move of these partitions waits for, or that are present or expected back; if there are none, the members on
-   * which the first of these partitions is now. If the configuration places the copies, a running plan leaves no member out: it waits for all of them
-   * until it is cancelled.
+   * Filters `target`: keeps members that are present or expected back, and members whose part in moving these partitions is already done. If none are
+   * left, returns the current members of the first partition. If the configuration places the copies, a running plan leaves no member out: it waits
+   * for all of them until it is cancelled.
    */
   #reachable (map: ClusterMap, plan: ScalePlan, target: readonly MemberId[], partitions: readonly MapPartition[], nowMs: number): readonly MemberId[] {
     if (plan.state === 'running' && goalOf(plan).replicaCount === PLACED_BY_FILE) return target
     const isDone = (member: MemberId): boolean => partitions.every(({ id, replicas }) => {
       const desired = rolesOf(replicas)
       const roles = this.#parts.reports.of(id) ?? desired
-      // A master removes no member before the desired learners have all data, so a move also waits for a learner that has its role.
+      // A master removes no member before the desired learners have all data, so a move also waits for a learner that already has its role.
       return hasDesiredRole(roles, desired, member) && (roles.voters.includes(member) || hasSameRoles(roles, desired))
     })
     const reachable = target.filter((member) => isDone(member) || this.#isAwaited(map, plan, member, nowMs))
@@ -343,8 +347,9 @@ export class Scaling {
   }
 
   /**
-   * Whether a plan that is being cancelled may end although a partition is not settled: the partition has its buckets, and a member that the plan does
-   * not wait for any more is among its desired ones. The coordinator continues the move afterwards, unless the configuration places the copies.
+   * Whether a plan that is being cancelled may end although a partition is not settled. It may if the partition has the right buckets, and the plan
+   * no longer waits for one of the partition's desired members. The coordinator continues the move afterwards, unless the configuration places the
+   * copies.
    */
   #mayStayUnsettled (map: ClusterMap, plan: ScalePlan, { id, range, replicas }: MapPartition, nowMs: number): boolean {
     const slice = this.#parts.reports.of(id)?.slice
@@ -392,7 +397,7 @@ export class Scaling {
     return 'the next change of the cluster map'
   }
 
-  /** The reason why partitions are unsettled, as text for operators; empty: no problem is known. */
+  /** The reason why partitions are unsettled, as text for operators. Empty if no problem is known. */
   #whyUnsettled (map: ClusterMap, unsettled: readonly MapPartition[]): string {
     const stuck = unsettled.find((partition) => this.#parts.problems.isWithoutQuorum(partition))
     if (stuck !== undefined) return this.#parts.problems.ofQuorum(map, stuck)

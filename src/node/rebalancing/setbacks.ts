@@ -3,7 +3,10 @@
  * ended.
  */
 const COUNTS_MS = 60_000
-/** A problem counts for twice as long, up to this maximum, each time it is found again, because each trial starts a copy that cannot be completed. */
+/**
+ * Each time a problem is found again, it counts for twice as long, up to this maximum. Retries are costly: each starts a copy that cannot be
+ * completed.
+ */
 const COUNTS_MS_MAX = 3_600_000
 
 interface Setback<Subject> {
@@ -20,7 +23,7 @@ export class Setbacks<Subject> {
   #known: ReadonlyArray<Setback<Subject>> = []
   #nowMs = -Infinity
 
-  /** @param noticedAfterMs ms that a problem has to last until a master reports it */
+  /** @param noticedAfterMs ms that a problem has to last before a master reports it */
   constructor (isSame: (one: Subject, other: Subject) => boolean, noticedAfterMs: number) {
     this.#isSame = isSame
     this.#noticedAfterMs = noticedAfterMs

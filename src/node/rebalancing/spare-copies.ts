@@ -10,13 +10,13 @@ import { groupAt } from './plan-steps.js'
 export interface SpareCopies {
   /** How many copies the partition should have. The desired placement has fewer if too few members are present or expected back. */
   readonly copyCount: number
-  /** Whether a member may keep a copy: it is in the map, and does not leave. */
+  /** Whether a member may keep a copy: it is in the map, and is not leaving. */
   mayKeep (member: MemberId): boolean
 }
 
 /**
- * The spare copies of a partition, according to the map. The system partition has none, because every member has the map, from which a recovery can
- * continue.
+ * The spare copies of a partition, according to the map. The system partition needs none: its only content is the map, and a recovery can take that
+ * from any member.
  */
 export function spareCopiesOf (map: ClusterMap, partition: PartitionId): SpareCopies {
   const placed = partition === SYSTEM_PARTITION ? undefined : partitionById(map, partition)
@@ -28,8 +28,8 @@ export function spareCopiesOf (map: ClusterMap, partition: PartitionId): SpareCo
 }
 
 /**
- * A group's roles without the learners that only keep spare copies, to compare them with the desired roles. Such learners stay as long as the desired
- * placement has too few copies, so the group counts as complete although it still has them.
+ * A group's roles for comparison with the desired roles. Learners that only keep spare copies are left out. They stay for as long as the desired
+ * placement has too few copies, and must not keep the group from counting as complete.
  * @param lostCount the number of desired members that are absent and had no copy when they last answered
  */
 export function withoutSpares ({ voters, learners }: GroupRoles, desired: readonly MemberId[], { copyCount, mayKeep }: SpareCopies, lostCount: number): GroupRoles {

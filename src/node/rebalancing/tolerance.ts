@@ -15,7 +15,7 @@ export interface ToleranceView {
   readonly nowMs: number
   readonly map: ClusterMap | undefined
   readonly replicas: readonly Replica[]
-  /** The last report of a partition's master; undefined: there was none yet. */
+  /** The last report of a partition's master, or undefined if none has arrived yet. */
   reportOf (partition: PartitionId): Pick<GroupPlacement, 'voters' | 'full' | 'silent' | 'unavailable'> | undefined
   /** Whether a member's process is certainly running, and its disk does not hang. */
   isRunning (member: MemberId): boolean
@@ -26,14 +26,14 @@ export interface ToleranceView {
   isPresent (member: MemberId): boolean
   /**
    * The tolerance to assume for a partition without a report. If this node is one that masters report to, a missing report counts as 0. Other nodes
-   * use the figure that the coordinator has computed from all reports; undefined: that figure has not arrived yet.
+   * use the figure that the coordinator has computed from all reports. Undefined if that figure has not arrived yet.
    */
   reported (): number | undefined
 }
 
 /**
- * How many nodes may fail, whichever they are, while everything can still be read and written: the lowest number that any partition tolerates,
- * including the system partition, which holds the cluster map. Undefined: not known yet.
+ * The failure tolerance: how many arbitrary nodes may fail while everything can still be read and written. This is the lowest number that any
+ * partition tolerates, including the system partition, which holds the cluster map. Returns undefined if it is not known yet.
  *
  * - If this node has a usable replica of a partition, the tolerance is computed for its committed and its current configuration, and the lower
  *   number is used. So an uncommitted change cannot raise the tolerance. Without such a replica, the voters are taken from the master's last report.
@@ -53,7 +53,7 @@ export function failureTolerance ({ nowMs, map, replicas, reportOf, isRunning, i
   let lowest = Infinity
   for (const { group, partition, failure, master } of replicas) {
     if (failure !== undefined) lostHere.add(partition)
-    if (failure !== undefined || !group.isMember || group.isContradicted) continue // a contradicted replica does not follow its group any more
+    if (failure !== undefined || !group.isMember || group.isContradicted) continue // a replica whose log contradicts the master's no longer follows its group
     local.add(partition)
     if (master === 0 && nowMs - group.lastLeaderContactMs >= ELECTION_MS_MAX) lowest = 0
     lowest = Math.min(lowest, spare(partition, group.configuration.voters), spare(partition, group.configurationAt(group.commitIndex).voters))
@@ -71,12 +71,12 @@ export function failureTolerance ({ nowMs, map, replicas, reportOf, isRunning, i
   return Math.max(0, lowest)
 }
 
-/** How many more voters may fail before the quorum is lost; below 0: it is lost already. */
+/** How many more voters may fail before the quorum is lost. Negative if it is lost already. */
 const spareOf = (voters: readonly MemberId[], isPresent: (member: MemberId) => boolean): number => voters.filter(isPresent).length - quorumOf(voters.length)
 
 export interface MastersView extends Pick<ToleranceView, 'nowMs' | 'map' | 'replicas' | 'isRunning' | 'isPresent'> {
   readonly self: MemberId | undefined
-  /** The last report of a partition's master; undefined: there was none yet. */
+  /** The last report of a partition's master, or undefined if none has arrived yet. */
   reportOf (partition: PartitionId): Pick<ReportedPlacement, 'voters' | 'learners' | 'unavailable' | 'master' | 'receivedMs'> | undefined
 }
 
@@ -96,8 +96,8 @@ export function masterlessCount (view: MastersView): number {
 }
 
 /**
- * Whether another node is the master of a partition although this node's replica does not hear from it. A firewall may separate the two, or the group
- * has removed this replica.
+ * Whether another node is the master of a partition although this node's replica does not hear from it. A firewall may separate the two nodes, or the
+ * group may have removed this replica.
  */
 function isLedElsewhere ({ nowMs, self, reportOf, isRunning }: MastersView, { partition, group: { lastLeaderContactMs } }: Replica): boolean {
   const report = reportOf(partition)

@@ -7,8 +7,8 @@ export interface UselessCopies {
 }
 
 /**
- * For each copy that is useless now, adds the time that has passed since the last call. For each other copy, subtracts this time. So a copy that
- * fails again soon after each repair is noticed too.
+ * For each copy that is useless now, adds the time that has passed since the last call. For each other copy, subtracts this time. The time is not
+ * simply reset, so that a copy that fails again soon after each repair is noticed too.
  * @param msMax the most ms that are counted for a copy
  */
 export function addUseless (known: UselessCopies | undefined, useless: readonly MemberId[], { nowMs, msMax }: { readonly nowMs: number, readonly msMax: number }): UselessCopies {
