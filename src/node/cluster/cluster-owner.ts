@@ -8,7 +8,8 @@ export interface ClusterOwner {
   /** A peer of the same cluster has connected. */
   peerAccepted (peer: PeerId, hello: Hello): void
   /**
-   * A member's disk has a newer mark (a random number that distinguishes it from its copies), which should be stored with the member's other data.
+   * A member's disk has a newer mark, which should be stored with the member's other data. A mark is a random number that distinguishes a disk from
+   * copies of it.
    */
   memberMarked (peer: PeerId): void
   /** This map is durable here. There may be a newer one that is not durable yet. */

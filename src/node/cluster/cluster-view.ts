@@ -5,9 +5,9 @@ import type { ClusterMap } from '../../../protocols/cluster/index.js'
 export interface ClusterView {
   /** Undefined until this node belongs to a cluster. */
   readonly clusterId: ClusterId | undefined
-  /** The newest map that this node knows, which may not be durable yet; undefined: none. */
+  /** The newest map that this node knows, which may not be durable yet. Undefined if it knows none. */
   readonly map: ClusterMap | undefined
-  /** The map's version number; 0: there is no map. */
+  /** The map's version number, or 0 if there is no map. */
   readonly epoch: Epoch
   /** This node's number in the map; undefined until it is admitted. */
   readonly selfMember: MemberId | undefined

@@ -117,7 +117,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     return this.#copy.history
   }
 
-  /** The map's epoch; 0: there is no map. */
+  /** The map's epoch, or 0 if there is no map. */
   get epoch (): Epoch {
     return this.map?.epoch ?? toEpoch(0)
   }
@@ -193,7 +193,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     return this.#handshakes.names()
   }
 
-  /** The number of the newest durable storage batch that a peer ever announced; 0: none. */
+  /** The number of the newest durable storage batch that a peer ever announced, or 0 if it announced none. */
   heardBatch (peer: PeerId): BatchNumber {
     return this.#handshakes.heardBatch(peer)
   }
@@ -203,7 +203,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     return this.#identity.announcedBatch
   }
 
-  /** The newest known mark of a member's disk, a random number that distinguishes it from its copies; undefined: none. */
+  /** The newest known mark of a member's disk, if any. A mark is a random number that distinguishes a disk from copies of it. */
   markOf (peer: PeerId): LineageMark | undefined {
     return this.#handshakes.markOf(peer)
   }
@@ -265,7 +265,10 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     this.#identity.copied(this.#nowMs)
   }
 
-  /** A copy of this node has announced this generation (number of starts), which members believe. The original continues with a higher generation. */
+  /**
+   * A process on a copy of this node's disk has announced this generation (number of starts), and members take it for the newest process. The
+   * original continues with a higher generation.
+   */
   supersedeCopy (announced: Generation, begin: (generation: Generation) => void): void {
     this.#identity.supersedeCopy(announced, begin, this.#nowMs)
   }
@@ -434,7 +437,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   }
 
   /**
-   * Implements `FounderOwner.belong`: this node joins a cluster for good. The cluster's id and map become durable together, and take effect only
+   * Implements `FounderOwner.belong`: this node joins a cluster permanently. The cluster's id and map become durable together, and take effect only
    * then.
    */
   belong (map: ClusterMap): void {
@@ -455,7 +458,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
 
   /**
    * Makes a map the current one if it is newer. `ClusterOwner.mapStored` is called once it is durable.
-   * @param command the change that leads from the current map to this one; undefined: it is not known, or there are several
+   * @param command the change that leads from the current map to this one, or undefined if it is not known or there are several
    */
   takeMap (map: ClusterMap, command: MapCommand | undefined): void {
     const { commit } = this.#parts

@@ -26,7 +26,7 @@ export interface FounderParts {
 
 /**
  * Founds a cluster, or joins one. Functions without I/O (`../../cluster-map/founding.ts`) make the decisions and return effects, which this class
- * carries out. A message may contain a promise that an earlier effect stores. So it is sent only when all earlier records are durable.
+ * carries out. A message may make a promise that an earlier effect records on disk. So messages are sent only when all earlier records are durable.
  */
 export class Founder {
   readonly #parts: FounderParts

@@ -5,14 +5,14 @@ import type { MemberContacts } from './member-contacts.js'
 import type { OwnRecord } from './own-record.js'
 
 /**
- * A process that is connected to no member this many ms after its start counts as the original node, although it may run on a copy of that node's
- * disk: there is no member that could refuse it. With a higher value, the first node of a restarted cluster is ready later. With a lower value, a
- * copy on a slow network seems ready before it is refused.
+ * If no member is connected this many ms after the start, the process counts as the original node. It could be running on a copy of that node's disk,
+ * but no member is there to tell. With a higher value, the first node of a restarted cluster is ready later. With a lower value, a copy on a slow
+ * network seems ready before it is refused.
  */
 const UNCONTRADICTED_MS = 10_000
 /**
- * If a member takes this process for a copy, the process normally ends. The process ignores the refusal if members first accepted it at least this
- * many ms ago and other members are connected: those would have refused a copy at once.
+ * If a member refuses this process as a copy, the process normally exits. It ignores the refusal if it was first accepted at least this many ms ago
+ * and other members are connected. Those members would have refused a real copy immediately.
  */
 const ESTABLISHED_MS = 10_000
 /** If copies of a node's disk are seen, the node adds a mark to its own disk at most once in this many ms. */
@@ -38,11 +38,11 @@ export class Identity {
   #lineage: Lineage
   /** Whether an earlier process of this node announced the same lineage. A copy of the disk that was made after that may announce it too. */
   readonly #isLineageInherited: boolean
-  /** Until a member accepts this process, the node announces this number as its newest durable batch; undefined: a member has accepted it. */
+  /** Until a member accepts this process, the node announces this number as its newest durable batch. Undefined after that. */
   #unrecognisedSince: BatchNumber | undefined
   /** The time at which this process last added a mark because a copy was seen. */
   #markedMs = -Infinity
-  /** The time at which a member first accepted this process as the node that it claims to be; Infinity: none has done so. */
+  /** The time at which a member first accepted this process as the node that it claims to be, or Infinity if none has yet. */
   #welcomeMs = Infinity
 
   /** @param seed of the random marks */
@@ -116,8 +116,8 @@ export class Identity {
   }
 
   /**
-   * A process on a copy has announced this generation, and other members believe that the copy is the newest process of this node. If this process is
-   * established, it continues with the next generation, so that the members accept it again.
+   * A process on a copy of this disk has announced this generation (number of starts), and other members believe that the copy is the newest process
+   * of this node. If this process is established, it continues with the next generation, so that the members accept it again.
    */
   supersedeCopy (announced: Generation, begin: (generation: Generation) => void, nowMs: number): void {
     if (announced < this.#record.now.generation || !this.isEstablished(nowMs)) return

@@ -40,7 +40,7 @@ export class MapCopy {
   /**
    * Makes a newer map the current one, and stores it with the next storage batch. If more maps arrive before that batch is written, only the last one
    * is stored.
-   * @param command the change that leads from the current map to this one; undefined: it is not known, or there are several
+   * @param command the change that leads from the current map to this one, or undefined if it is not known or there are several
    */
   take (map: ClusterMap, command: MapCommand | undefined): void {
     const before = this.#map
@@ -61,8 +61,8 @@ export class MapCopy {
   /**
    * Computes the maps that a peer's changes lead to, and leaves the current map as it is. Changes that the current map contains already are skipped.
    * @param after the epoch before the first of these changes
-   * @returns the new maps. Undefined: earlier changes are missing, the peer has sent none, or one of the changes cannot be applied. The last case
-   * means that the peer has a different map or another version of the program, because the same changes lead to the same map on every node.
+   * @returns the new maps, or undefined if earlier changes are missing, the peer has sent none, or one of the changes cannot be applied. The last
+   * case means that the peer has a different map or another version of the program, because the same changes lead to the same map on every node.
    */
   follow (after: Epoch, commands: readonly MapCommand[]): readonly MapEpoch[] | undefined {
     let map = this.#map

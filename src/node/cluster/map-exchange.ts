@@ -10,8 +10,8 @@ const ASK_AGAIN_MS = 100
 const OLD_CHANGES_PEERS_MAX = 5
 
 /**
- * Sends the cluster map to other nodes, and requests it from them. If the sender still knows all changes that the receiver lacks, it sends these,
- * otherwise the whole map (`../../cluster-map/DESIGN.md`, "How it spreads").
+ * Sends the cluster map to other nodes, and requests it from them. If the sender still knows all changes that the receiver lacks, it sends those.
+ * Otherwise it sends the whole map (`../../cluster-map/DESIGN.md`, "How it spreads").
  */
 export class MapExchange {
   readonly #copy: MapCopy
@@ -46,7 +46,7 @@ export class MapExchange {
     }
   }
 
-  /** @returns the maps that a peer's changes lead to. If the changes cannot be applied, asks the peer for the missing ones or the whole map. */
+  /** Returns the maps that a peer's changes lead to. If the changes cannot be applied, asks the peer for the missing ones or the whole map. */
   follow (from: PeerId, { after, commands }: ClusterMessage & { readonly kind: 'map-changes' }, nowMs: number): readonly MapEpoch[] {
     const epochs = this.#copy.follow(after, commands)
     if (epochs !== undefined) return epochs
@@ -57,15 +57,15 @@ export class MapExchange {
     return []
   }
 
-  /** Requests the changes after an epoch; undefined: the whole map. */
+  /** Requests the changes after an epoch, or the whole map if `epoch` is undefined. */
   ask (peer: PeerId, epoch: Epoch | undefined): void {
     this.#outbox.cluster(peer, { kind: 'map-request', epoch, changesOnly: false })
   }
 
   /**
    * Sends a peer the changes after the epoch of its map. If this node no longer knows these changes, it sends the whole map.
-   * @param after the epoch of the peer's map; undefined: it needs the whole map
-   * @param changesOnly the peer does not need the whole map: if the changes are no longer known, nothing is sent
+   * @param after the epoch of the peer's map, or undefined if the peer needs the whole map
+   * @param changesOnly if true, the whole map is never sent, even if the changes are no longer known
    */
   offer (peer: PeerId, after: Epoch | undefined, changesOnly = false): void {
     const { history, map } = this.#copy

@@ -27,7 +27,7 @@ export function mapReport (map: ClusterMap): MapReport {
   }
 }
 
-/** How many replicas of each partition the coordinator places; undefined: the configuration file places them. */
+/** How many replicas of each partition the coordinator places, or undefined if the configuration file places them. */
 const placedCount = ({ replicaCount }: { readonly replicaCount: number }): number | undefined => replicaCount === PLACED_BY_FILE ? undefined : replicaCount
 
 /** The text for a member whose name this node no longer knows. */

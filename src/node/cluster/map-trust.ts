@@ -25,18 +25,18 @@ const CONTRADICTED_MS = 10_000
 
 /**
  * Decides from which peers this node accepts a newer map: normally only from the members that its own map lists. Knowing the cluster's id does not
- * prove membership, because every handshake contains the id, so anyone who can connect to a node learns it.
+ * prove membership, because the id is in every handshake: anyone who can connect to a node learns it.
  */
 export class MapTrust {
   readonly #cluster: MemberContacts & Pick<ClusterView, 'map' | 'memberOf'>
   readonly #owner: Pick<ClusterOwner, 'isMajorityPresent'>
   readonly #system: SystemPartition
-  /** The last time at which this node's map had a quorum, or the node had no map; until then, the start of this process. */
+  /** The last time at which this node's map had a quorum, or the node had no map. Initially the start time of this process. */
   #quorumSeenMs: number
   #checkAtMs: number
-  /** The last time at which a peer claimed to have a newer map, but was not believed, and this node's map had no quorum. */
+  /** The last time at which this node, while its map had no quorum, rejected a peer's claim to have a newer map. */
   #doubtedMs = -Infinity
-  /** The time since which peers that are not believed have claimed to have a newer map, without any other member being connected. */
+  /** The time since which this node has been rejecting claims of a newer map while no other member is connected. */
   #contradictedSinceMs = Infinity
 
   constructor (cluster: MemberContacts & Pick<ClusterView, 'map' | 'memberOf'>, owner: Pick<ClusterOwner, 'isMajorityPresent'>, system: SystemPartition, nowMs: number) {
@@ -57,7 +57,7 @@ export class MapTrust {
   /** Whether to believe a peer that claims to have a newer map. */
   believes (peer: PeerId, nowMs: number): boolean {
     const isBelieved = this.#cluster.memberOf(peer) !== undefined || this.#isOutdated(nowMs)
-    if (!isBelieved && !this.#hasQuorum) this.#doubtedMs = nowMs // a quorum would have told this node of a newer map
+    if (!isBelieved && !this.#hasQuorum) this.#doubtedMs = nowMs // with a quorum, this node would already know of a newer map
     if (!isBelieved && this.#isAlone) this.#contradictedSinceMs = Math.min(this.#contradictedSinceMs, nowMs)
     return isBelieved
   }
@@ -70,7 +70,7 @@ export class MapTrust {
     return nowMs - this.#doubtedMs < DOUBT_MS
   }
 
-  /** Whether peers that are not believed have claimed for long to have a newer map, and no other member can tell whether that is true. */
+  /** Whether peers that are not believed have kept claiming to have a newer map, while no other member is connected that could confirm it. */
   isContradicted (nowMs: number): boolean {
     return this.#isAlone && nowMs - this.#contradictedSinceMs >= CONTRADICTED_MS
   }

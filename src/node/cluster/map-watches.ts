@@ -22,7 +22,7 @@ const REQUEST_EVERY_MS = 100
 interface Watcher {
   readonly after: Epoch
   readonly deadlineMs: number
-  /** The time until which this watcher waits for changes that only other nodes know; undefined: it needs no such changes. */
+  /** The time until which this watcher waits for changes that only other nodes know, or undefined if it needs no such changes. */
   requestUntilMs: number | undefined
   readonly answer: MapCallback
 }
@@ -36,7 +36,7 @@ export class MapWatches {
   readonly #watchers = new Set<Watcher>()
   /** The newest map that is durable here. */
   #map: ClusterMap | undefined
-  /** The time at which `tick` next checks the watchers; Infinity: there are none. */
+  /** The time at which `tick` next checks the watchers, or Infinity if there are none. */
   #nextAtMs = Infinity
   /** The time from which other nodes may be asked again for changes. */
   #requestAtMs = -Infinity
@@ -54,7 +54,7 @@ export class MapWatches {
     return this.#nextAtMs
   }
 
-  /** The newest durable map as a report; undefined: this node belongs to no cluster yet. */
+  /** The newest durable map as a report, or undefined if this node belongs to no cluster yet. */
   report (): MapReport | undefined {
     return this.#map && mapReport(this.#map)
   }
@@ -122,7 +122,7 @@ export class MapWatches {
 
   /**
    * @param answers the answers already made in this call of `tick`, by the epoch that the watcher has
-   * @returns undefined: the watcher continues to wait
+   * @returns the answer, or undefined if the watcher has to keep waiting
    */
   #answer (watcher: Watcher, map: ClusterMap, nowMs: number, answers: Map<Epoch, MapAnswer>): MapAnswer | undefined {
     const { after, deadlineMs } = watcher

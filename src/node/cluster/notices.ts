@@ -21,12 +21,12 @@ export class Notices {
     this.#startedMs = nowMs
   }
 
-  /** The last known reason why this node is not a member; undefined: there is none. */
+  /** The last known reason why this node is not a member, if any. */
   get obstacle (): string | undefined {
     return this.#obstacle
   }
 
-  /** To be called when no reason prevents this node from being a member any more. */
+  /** To be called once nothing keeps this node from being a member. */
   clearObstacle (): void {
     this.#obstacle = undefined
   }
@@ -34,7 +34,7 @@ export class Notices {
   /** @param hasNoCluster this node belongs to no cluster yet */
   dialFailed (target: string, reason: string, hasNoCluster: boolean, nowMs: number): void {
     if (hasNoCluster) this.#obstacle = `${target} cannot be reached: ${reason}`
-    // Nodes are started one after another, so some may not run yet.
+    // Nodes are started one after another, so some may not be running yet.
     const level = nowMs - this.#startedMs < START_MS ? 'info' : 'warn'
     this.#once(`${target} ${reason} ${level}`, () => { this.#log[level]('a node cannot be reached', { target, reason }) })
   }

@@ -45,7 +45,7 @@ export class OwnAdmission {
     this.#askAtMs = nowMs
   }
 
-  /** A peer has connected that may be the coordinator. */
+  /** A peer that may be the coordinator has connected. */
   askSoon (nowMs: number): void {
     this.#askAtMs = Math.min(this.#askAtMs, nowMs + ASK_SOON_MS)
   }

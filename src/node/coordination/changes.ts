@@ -16,8 +16,8 @@ const WAITING_MAX = 64
 /** If a change is not committed within this many ms, the coordinator forgets the request. The node that sent the request repeats it. */
 const FORGET_MS = 10_000
 /**
- * ms after which a change fails if too few voters of the map's Raft group can be reached. A voter that only restarts, or has lost its connections for
- * a moment, is back by then.
+ * ms after which a change fails if too few voters of the map's Raft group can be reached. A voter that is only restarting, or has lost its
+ * connections for a moment, is back by then.
  */
 const UNDECIDABLE_MS = 3000
 
@@ -43,10 +43,10 @@ export interface ChangeReview {
   /**
    * Called if a recovery (groups without a quorum continue from the remaining copies) is requested on a node that is not the coordinator. This node
    * may have to begin the recovery, because there may be no coordinator.
-   * @returns why the recovery is impossible; undefined: no reason is known here
+   * @returns why the recovery is impossible, or undefined if this node knows of no reason
    */
   recoverMap (command: MapCommand & { readonly kind: 'recover' }, nowMs: number): string | undefined
-  /** Why the coordinator refuses a change that the map would allow; undefined: there is no objection. */
+  /** Why the coordinator refuses a change that the map would allow, or undefined if there is no objection. */
   objection (map: ClusterMap, command: MapCommand): string | undefined
   /** Completes a command with details that only the coordinator knows. Returns the complete command, or why the coordinator refuses it. */
   complete (map: ClusterMap, command: MapCommand, nowMs: number): MapCommand | Refused
@@ -72,7 +72,7 @@ interface Asked {
 }
 
 interface Proposed {
-  /** The node that passed the request on; undefined: a client of this node made it. */
+  /** The node that passed the request on, or undefined if a client of this node made it. */
   readonly peer: PeerId | undefined
   readonly id: number
   readonly command: MapCommand
@@ -156,7 +156,7 @@ export class Changes {
     if (isSent) asked.isSent = true
   }
 
-  /** If this node is the coordinator, proposes or refuses a requested change. @returns the outcome; undefined: it is not known yet */
+  /** If this node is the coordinator, proposes or refuses a requested change. Returns the outcome, or undefined if it is not known yet. */
   #consider (peer: PeerId | undefined, id: number, command: MapCommand, nowMs: number): ChangeOutcome | undefined {
     const map = this.#parts.system.coordinatorMap
     if (map === undefined) {

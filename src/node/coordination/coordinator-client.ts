@@ -37,7 +37,7 @@ export class CoordinatorClient {
   readonly #parts: CoordinatorClientParts
   readonly #generation: Generation
 
-  /** @param generation the generation of this process */
+  /** @param generation the number of times that this node has been started */
   constructor (parts: CoordinatorClientParts, generation: Generation) {
     this.#parts = parts
     this.#generation = generation
@@ -59,7 +59,7 @@ export class CoordinatorClient {
     this.#parts.changes.ask(command, timeoutMs, nowMs, (given) => { answer(this.#failureOf(given, member)) })
   }
 
-  /** Declares members lost for good: groups that have no quorum without them continue from the remaining copies (`NodeApi.recover`). */
+  /** Declares members permanently lost. Groups that have no quorum without them continue from the remaining copies (`NodeApi.recover`). */
   recover (names: readonly string[], timeoutMs: number, nowMs: number, answer: ChangeCallback): void {
     const { map } = this.#parts.cluster
     const lost = map === undefined ? [] : names.map((name) => map.members.find((each) => each.name === name)?.id)
@@ -114,7 +114,7 @@ export class CoordinatorClient {
     }
   }
 
-  /** The error for the client; undefined: the change was made. @param member the member that the change is about */
+  /** The error for the client, or undefined if the change was made. @param member the member that the change is about */
   #failureOf (answer: ChangeAnswer, member?: MapMember): KvErrorDetail | undefined {
     switch (answer.kind) {
       case 'done': return undefined

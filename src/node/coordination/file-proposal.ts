@@ -25,13 +25,14 @@ export interface FileProposalParts {
 
 /**
  * Proposes a changed `cluster` section of this node's configuration to the coordinator, which decides on changes of the cluster. Other nodes that are
- * started with the same file make the same proposal. A refused change is proposed again at the next start and, if it was refused because members are
- * missing, every minute. A change that the cluster began and then cancelled because members were missing is proposed again once no member is missing.
+ * started with the same file make the same proposal. A refused change is proposed again at the next start. If it was refused because members are
+ * missing, it is also retried every minute. A change that the cluster began and then cancelled because members were missing is proposed again once no
+ * member is missing.
  */
 export class FileProposal {
   readonly #parts: FileProposalParts
   readonly #origin: NodeOptions['origin']
-  /** The change that this node's configuration asks for; undefined: none. */
+  /** The change that this node's configuration asks for, if any. */
   readonly #change: ConfiguredChange | undefined
   #askAtMs: number
   #refusal: string | undefined
@@ -56,7 +57,7 @@ export class FileProposal {
     return this.#askAtMs
   }
 
-  /** Why the cluster has not adopted the configuration, as text for operators; undefined: it has, or has not answered yet. */
+  /** Why the cluster has not adopted the configuration, as text for operators. Undefined if the cluster has adopted it, or has not answered yet. */
   get refusal (): string | undefined {
     return this.#refusal
   }
@@ -106,7 +107,7 @@ export class FileProposal {
     return map !== undefined && applyMapCommand(map, command).outcome === 'unchanged'
   }
 
-  /** Why the cluster cancelled the change after it had begun, and whether members are missing now; undefined: it did not cancel the change. */
+  /** Why the cluster cancelled the change after it had begun, and whether members are missing now. Undefined if it was not cancelled. */
   #cancelled (command: ConfiguredChange['command']): { readonly reason: string, readonly isAnyMissing: boolean } | undefined {
     const { cluster: { map }, health } = this.#parts
     if (map?.plan === undefined || !wasGivenUp(map, command)) return undefined

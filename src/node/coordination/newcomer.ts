@@ -8,9 +8,9 @@ const ASK_EVERY_MS = 300
 const ANSWER_MS = 2000
 
 /**
- * Keeps a new node unready until the coordinator has reported once that no partition lacks copies. Machines may be replaced one after another,
- * together with their disks. The next old machine is then stopped as soon as the new node is ready. That old machine must not have the last copy of
- * any data.
+ * Keeps a new node unready until the coordinator has reported once that no partition lacks copies. This protects against data loss when machines are
+ * replaced one after another, together with their disks. The next old machine is stopped as soon as the new node is ready, and by then it must not
+ * hold the last copy of any data.
  */
 export class Newcomer {
   readonly #cluster: Cluster
@@ -26,7 +26,7 @@ export class Newcomer {
     this.#questions = questions
   }
 
-  /** Number of partitions that lacked copies, according to the coordinator's last answer; undefined: there was no answer yet. */
+  /** Number of partitions that lacked copies, according to the coordinator's last answer. Undefined if there is no answer yet. */
   get missing (): number | undefined {
     return this.#missing
   }

@@ -10,18 +10,18 @@ const WAITING_MAX = 64
 
 /** Answers questions about a plan (a change of the number of partitions), if this node is the coordinator. `CoordinatorService` implements it. */
 export interface PlanSource {
-  /** The answer to `PlanQuestions.ask`; undefined: this node is not the coordinator. */
+  /** The answer to `PlanQuestions.ask`, or undefined if this node is not the coordinator. */
   planAnswer (partitionCount: number | undefined, nowMs: number): PlanAnswer
 }
 
-/** The coordinator's answer; undefined: there was no answer in time. */
+/** The coordinator's answer, or undefined if none arrived in time. */
 export type PlanAnswer = {
   readonly plan: PlanView
   /** The map whose member numbers the plan uses. */
   readonly map: ClusterMap
   /** How many partitions lack copies (`missingCopies`). */
   readonly missing: number
-  /** How many nodes may fail (`failureTolerance`); undefined: the coordinator runs a version that does not report this. */
+  /** How many nodes may fail (`failureTolerance`). Undefined if the coordinator runs a version that does not report this. */
   readonly tolerance: number | undefined
 } | undefined
 
@@ -59,7 +59,7 @@ export class PlanQuestions {
 
   /**
    * Asks the coordinator.
-   * @param partitionCount asks what a plan for that many partitions would do; undefined: asks about the current or last plan
+   * @param partitionCount asks what a plan for that many partitions would do. If undefined, the question is about the current or last plan.
    * @param answer called once
    */
   ask (partitionCount: number | undefined, timeoutMs: number, nowMs: number, answer: (found: PlanAnswer) => void): void {

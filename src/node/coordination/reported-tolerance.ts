@@ -1,8 +1,8 @@
 import type { PlanQuestions } from './plan-questions.js'
 
 /**
- * The least ms between two requests, however often the tolerance is read. With a longer interval, this node shows changes later; with a shorter
- * one, the coordinator of hundreds of nodes has more work.
+ * The minimum time in ms between two requests, however often the tolerance is read. With a longer interval, this node shows changes later; with a
+ * shorter one, the coordinator of hundreds of nodes has more work.
  */
 const ASK_EVERY_MS = 10_000
 /** ms to wait for the coordinator's answer. */
@@ -12,8 +12,8 @@ const TRUSTED_MS = 70_000
 
 /**
  * How many nodes may fail while all data stays available, as reported by the coordinator, the master of the system partition. A node can compute this
- * itself if all masters report to it, but in large clusters they report to a few members only. The other members ask the coordinator, and only when
- * the value is read, because each request may keep a connection open that is used for nothing else.
+ * itself if all masters report to it, but in large clusters they report to a few members only. The other members ask the coordinator. They ask only
+ * when the value is read, because each request may keep a connection open that is used for nothing else.
  */
 export class ReportedTolerance {
   readonly #questions: Pick<PlanQuestions, 'ask'>
@@ -25,7 +25,7 @@ export class ReportedTolerance {
     this.#questions = questions
   }
 
-  /** The last value. Reading it also requests a newer one if that is due. Undefined: there is no valid value, but one was requested. */
+  /** Returns the last reported value, or undefined if there is no valid one. Also requests a newer value if that is due. */
   at (nowMs: number): number | undefined {
     if (nowMs >= this.#askAtMs) this.#isWanted = true
     return this.#reported !== undefined && nowMs < this.#reported.untilMs ? this.#reported.tolerance : undefined

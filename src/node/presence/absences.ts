@@ -10,12 +10,12 @@ const FLAPPING_COUNT = 3
 /**
  * A member counts as absent for this many ms after each start of its process, because the failure detector does not notice absences of a few seconds.
  * With a higher value, members that crash less often are replaced too. With a lower value, only members that crash all the time are replaced. The
- * time used is at most half of `owedMsMax`.
+ * value is capped at half of `owedMsMax`.
  */
 const STEADY_MS = 10_000
 
 interface Known {
-  /** The generation of the newest process that was seen. */
+  /** The generation (start count) of the member's newest process that was seen. */
   readonly generation: Generation | undefined
   readonly isAbsent: boolean
   /** The time from which the newest process has run for long enough to count as present. */
@@ -70,7 +70,7 @@ export class Absences {
     this.#updatedMs = undefined
   }
 
-  /** ms of absence that a member has not made up for by presence; 0: none, or it was absent fewer than `FLAPPING_COUNT` times. */
+  /** ms of absence that a member has not made up for by presence. Always 0 if it has been absent fewer than `FLAPPING_COUNT` times. */
   owedMs (member: MemberId): number {
     const known = this.#known.get(member)
     return known === undefined || known.count < FLAPPING_COUNT ? 0 : known.owedMs

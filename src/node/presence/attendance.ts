@@ -7,14 +7,14 @@ import type { MemberHealth } from './member-health.js'
 /**
  * Tells which members are *awaited*: present, or absent and expected back. The coordinator, which decides where replicas are placed, waits for
  * awaited members only. So a member that never returns blocks nothing. A member is no longer awaited if it has been gone for `replaceAfterMs`, has
- * not joined within that time, is absent while it leaves, or has been absent too often (even if it is present now). Such a member may still be
+ * not joined within that time, is absent while it is leaving, or has been absent too often (even if it is present now). Such a member may still be
  * running, so its data and votes are moved in steps that are safe even then.
  */
 export class Attendance {
   readonly #health: Pick<MemberHealth, 'goneSinceMs' | 'generationOf' | 'isSuspect'>
   readonly #replaceAfterMs: number
   readonly #absences: Absences
-  /** The time since which this node can tell which members are gone; undefined: it cannot, because it is cut off or its disk hangs. */
+  /** The time since which this node can tell which members are gone. Undefined while it is cut off or its disk hangs. */
   #watchingSinceMs: number | undefined
 
   /** @param replaceAfterMs ms of absence after which a member is no longer awaited */
@@ -53,8 +53,8 @@ export class Attendance {
   }
 
   /**
-   * ms for which a member has been gone, as far as this node knows. If it is absent again and again, its earlier absences count too. 0: it is
-   * present, and still awaited.
+   * ms for which a member has been gone, as far as this node knows. If it is absent again and again, its earlier absences count too. Returns 0 if it
+   * is present and still awaited.
    */
   goneMs (member: MemberId, nowMs: number): number {
     const owedMs = this.#absences.owedMs(member)

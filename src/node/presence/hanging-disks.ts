@@ -43,7 +43,7 @@ export class HangingDisks {
     this.#known.set(member, { sinceMs: nowMs - lateMs, heardMs: nowMs })
   }
 
-  /** The time (ms) at which a member's disk began to hang; undefined: the disk works, as far as this node knows. */
+  /** The time (ms) at which a member's disk began to hang, or undefined if the disk works, as far as this node knows. */
   sinceMs (member: MemberId): number | undefined {
     const known = this.#known.get(member)
     return known === undefined || this.#nowMs - known.heardMs >= FORGET_MS ? undefined : known.sinceMs

@@ -5,7 +5,7 @@ import type { ClusterView } from '../cluster/cluster-view.js'
 import type { HangingDisks } from './hanging-disks.js'
 import type { PeerHealth } from './peer-health.js'
 
-/** Which members run and which are gone, as this node sees it: by the failure detector, and by the members' reports about their disks. */
+/** Tells which members are running and which are gone, based on this node's failure detector and on the members' reports about their disks. */
 export class MemberHealth {
   readonly #self: PeerId
   readonly #cluster: ClusterView
@@ -19,7 +19,7 @@ export class MemberHealth {
     this.#disks = disks
   }
 
-  /** The time (ms) at which a member was lost or its disk began to hang; -Infinity: it was never present; undefined: it is present. */
+  /** The time (ms) at which a member was lost or its disk began to hang. Undefined if it is present, and -Infinity if it never was. */
   goneSinceMs (member: MemberId): number | undefined {
     const peer = this.#cluster.peerOf(member)
     if (peer === this.#self) return undefined
@@ -30,12 +30,12 @@ export class MemberHealth {
     return this.goneSinceMs(member) === undefined
   }
 
-  /** Whether a member's process certainly runs (`PeerHealth.isRunning`). */
+  /** Whether a member's process is certainly running (`PeerHealth.isRunning`). */
   isRunning (member: MemberId): boolean {
     return this.#peers.isRunning(member)
   }
 
-  /** Whether this node is connected to a member; undefined in a large cluster (`PeerHealth.isConnected`). */
+  /** Whether this node is connected to a member. Undefined in a large cluster (`PeerHealth.isConnected`). */
   isConnected (member: MemberId): boolean | undefined {
     return this.#peers.isConnected(member)
   }
@@ -51,8 +51,8 @@ export class MemberHealth {
   }
 
   /**
-   * Whether this node's own disk hangs. Other members' disks may then hang for the same reason, and `goneSinceMs` reports such members as gone. So
-   * the time until this node's disk works again does not count as their absence.
+   * Whether this node's own disk hangs. Other members' disks may hang for the same reason, in which case `goneSinceMs` reports those members as gone.
+   * So while this node's disk hangs, the time does not count towards any member's absence.
    */
   get isOwnDiskHanging (): boolean {
     return this.#disks.isOwn
@@ -64,20 +64,20 @@ export class MemberHealth {
     return peer !== undefined && this.#peers.isSuspect(peer)
   }
 
-  /** The generation of a member's newest process that this node heard of; undefined: none. */
+  /** The generation (start count) of a member's newest process, or undefined if this node has heard of none. */
   generationOf (member: MemberId): Generation | undefined {
     const peer = this.#cluster.peerOf(member)
     return peer === undefined ? undefined : this.#peers.generationOf(peer)
   }
 
-  /** Whether a member's process with this generation has ended: this node has heard of a newer one. */
+  /** Whether a member's process with this generation has exited. This is known once this node has heard of a newer process. */
   hasEnded (member: MemberId, generation: Generation): boolean {
     return (this.generationOf(member) ?? generation) > generation
   }
 
   /**
    * Whether this node reaches most of the members that hold replicas. Only then can it tell which members are gone. Members without replicas do not
-   * count, since they may be gone for good.
+   * count, since they may be gone permanently.
    */
   get reachesMost (): boolean {
     const { map } = this.#cluster
@@ -85,7 +85,7 @@ export class MemberHealth {
     return 2 * holders.filter((member) => this.isPresent(member)).length > holders.length
   }
 
-  /** If the group that replicates the cluster map has no quorum, the names of its voters that cannot be reached; empty: there is a quorum. */
+  /** The names of the unreachable voters of the group that replicates the cluster map. Empty as long as that group has a quorum. */
   get absentMapVoters (): readonly string[] {
     const { map } = this.#cluster
     if (map === undefined) return []

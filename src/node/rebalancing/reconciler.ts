@@ -374,7 +374,7 @@ export class Reconciler {
     const followers = replica.group.followers.map(({ member, matchIndex, isCaughtUp, isUnfit, hasLostLog, hasState, answeredMs, silentSinceMs }) => ({
       member, isUnfit, hasLostLog, hasState, isPresent: nowMs - answeredMs <= this.#silenceMsMax, isSilent: nowMs - silentSinceMs >= UNHEARD_TIMEOUTS * this.#silenceMsMax,
       hasJustAnswered: nowMs - answeredMs <= this.#silenceMsMax * JUST_ANSWERED_SHARE,
-      isCaughtUp: isCaughtUp && matchIndex >= configuration.index // until its first heartbeat, a new master assumes that every slave that answers has caught up
+      isCaughtUp: isCaughtUp && matchIndex >= configuration.index // before a new master's first heartbeat, any answer counts as caught up
     }))
     const step = nextStep({ self, configuration, followers, desired: rolesOf(desired), spares: spareCopiesOf(map, replica.partition) })
     if (step === undefined) return

@@ -53,7 +53,7 @@ export function failureTolerance ({ nowMs, map, replicas, reportOf, isRunning, i
   let lowest = Infinity
   for (const { group, partition, failure, master } of replicas) {
     if (failure !== undefined) lostHere.add(partition)
-    if (failure !== undefined || !group.isMember || group.isContradicted) continue // a replica whose log contradicts the master's no longer follows its group
+    if (failure !== undefined || !group.isMember || group.isContradicted) continue // contradicted: its log conflicts with the master's log
     local.add(partition)
     if (master === 0 && nowMs - group.lastLeaderContactMs >= ELECTION_MS_MAX) lowest = 0
     lowest = Math.min(lowest, spare(partition, group.configuration.voters), spare(partition, group.configurationAt(group.commitIndex).voters))

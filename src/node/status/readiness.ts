@@ -39,7 +39,8 @@ export function readinessReport (view: NodeView): ReadinessReport {
   const withoutMaster = reports.filter((report) => report.role !== 'none' && report.master === undefined).map((report) => report.partition)
   const missed = map === undefined ? [] : absentNames(map, [...new Set(withoutMaster.flatMap((index) => map.partitions[index]?.replicas ?? []))], (member) => view.peerManager.isPresent(member))
   const isMasterless = map !== undefined && view.masterlessMs(masterless(view) === map.partitions.length) > ELECTION_MS_MAX
-  // These replicas stay even if their partitions are merged into others. So each is reported under the partition that has its first bucket now.
+  // A contradicted replica has acknowledged writes that its master lacks. It is kept even if its partition is merged into another one, so it is
+  // reported under the partition that now has its first bucket (part of the key space).
   const contradicted = map === undefined ? [] : [...new Set(replicas.all.flatMap(({ group, machine: { slice } }) => group.isContradicted && slice !== undefined ? partitionAt(map, slice.range.first).position : []))]
   const informative = [
     ...cluster.isNewcomer && cluster.selfMember !== undefined ? [{ name: 'copies', ok: false, detail: newcomerText(view.rebalancer.missingCopies) }] : [],

@@ -33,7 +33,7 @@ export interface NodeView {
   /**
    * Measures for how long no partition has had a master.
    * @param isMasterless whether no partition has a master now
-   * @returns ms since `isMasterless` changed to true; Infinity: it has been true since the start; 0: it is false
+   * @returns ms since `isMasterless` changed to true, Infinity if it has been true since the start, or 0 if it is false
    */
   masterlessMs (isMasterless: boolean): number
   counts (): NodeCounts
