@@ -57,7 +57,7 @@ function writeSliceReport (writer: Writer, field: number, { range, keyCount, siz
 }
 
 const SLICE_REQUIRED = fieldSet(1, 2, 3, 4)
-/** The epoch and the position of a seal. Either both fields are present, or neither is. */
+/** The epoch and the position of a seal (the log entry that closes a partition for a merge). Either both fields are present, or neither is. */
 const SLICE_SEALED = fieldSet(5, 6)
 
 function readSliceReport (reader: Reader): SliceReport {

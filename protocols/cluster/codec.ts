@@ -90,7 +90,7 @@ function readHello (reader: Reader): Hello {
   }
 }
 
-/** Reads the marks of a lineage, a packed list. */
+/** Reads a disk's lineage: a packed list of marks, the random numbers that distinguish the disk from copies of it. */
 function readMarks (list: Reader): readonly number[] {
   const marks: number[] = []
   while (list.remaining > 0) {
@@ -202,7 +202,10 @@ function writeForward (writer: Writer, { to, from, message }: Forward): void {
 
 const FORWARD_REQUIRED = fieldSet(1, 2, 3)
 
-/** Returns undefined if this version does not know the contained message, or does not allow it to be forwarded. A newer version may. */
+/**
+ * Returns undefined if this version does not know the contained message, or does not allow it to be forwarded. Both can happen if the sender runs a
+ * newer version.
+ */
 function readForward (reader: Reader): ClusterMessage | undefined {
   let seen = 0
   let to: readonly MemberId[] = []

@@ -27,13 +27,16 @@ export const FORWARD_MEMBER_COUNT_MAX = 32
 
 /** Groups of a configuration file that place replicas (`master_slaves`). With more groups than partitions, some would have no partition. */
 export const MAP_GROUP_COUNT_MAX = MAP_PARTITION_COUNT_MAX
-/** Steps of a plan in one reply. This is twice the number of steps if each partition is split or merged once, and moved once. */
+/**
+ * Steps of a plan (a change of the number of partitions) in one reply. This is twice the number of steps if each partition is split or merged once,
+ * and moved once.
+ */
 export const PLAN_STEP_COUNT_MAX = 4 * MAP_PARTITION_COUNT_MAX
 /** Stages of a plan: one for each of the three kinds of step, and some for kinds of newer versions. */
 export const PLAN_STAGE_COUNT_MAX = 8
 
 /**
- * Changes of the map that a node keeps, and sends in one reply. Doubling the partitions of a cluster takes some hundred changes. A node that missed
+ * Changes of the map that a node keeps, and sends in one reply. Doubling the partitions of a cluster takes a few hundred changes. A node that missed
  * more changes than this gets the whole map instead. Applying a long list of changes takes longer than reading the whole map.
  */
 export const MAP_CHANGE_COUNT_MAX = 1024

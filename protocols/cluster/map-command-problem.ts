@@ -3,7 +3,7 @@ import { MAP_GROUP_COUNT_MAX, MAP_MEMBER_COUNT_MAX, PARTITION_REPLICA_COUNT_MAX,
 import type { ConfiguredPlacement, MapCommand } from './messages.js'
 
 /**
- * Returns why a command is invalid for every possible map; undefined if it is valid. Every replica of the system partition applies the commands in
+ * Returns why a command is invalid for every possible map, or undefined if it is valid. Every replica of the system partition applies the commands in
  * its log. So an invalid command, such as one that splits partitions without end, would stop all of these nodes.
  */
 export function mapCommandProblem (command: MapCommand): string | undefined {
@@ -31,7 +31,7 @@ function placementProblem ({ replicaCount, names, groups }: ConfiguredPlacement)
 }
 
 /**
- * Returns why a placement is invalid; undefined if it is valid. Either the coordinator places `replicaCount` replicas of each partition, or
+ * Returns why a placement is invalid, or undefined if it is valid. Either the coordinator places `replicaCount` replicas of each partition, or
  * `replicaCount` is `PLACED_BY_FILE` and `groups` place the replicas. No group may list a node twice.
  * @param subject the subject of the returned sentence
  */

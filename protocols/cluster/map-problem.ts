@@ -8,10 +8,10 @@ import { groupsProblem } from './map-command-problem.js'
 import type { ClusterMap, ClusterShape, MapMember, MapPartition } from './messages.js'
 
 /**
- * Returns the first rule that a cluster map breaks, as a sentence; undefined if the map is valid. The rules:
+ * Returns the first rule that a cluster map breaks, as a sentence, or undefined if the map is valid. The rules:
  * - The epoch is at least 1.
  * - There are at most 512 members, with different ids, names and peers, and 1 to 5 voters of the system partition.
- * - The partitions cover all buckets, and have 1 to 7 replicas each.
+ * - The partitions cover all buckets (the fixed parts of the key space), and have 1 to 7 replicas each.
  * - All partitions have the same size, except while a plan (a change of the number of partitions) runs or is being cancelled.
  * - No member is listed twice in a group. Initial voters may have left the cluster, but their ids were assigned to members at some time.
  * - The desired number of replicas per partition is 0 to 7.

@@ -163,9 +163,9 @@ function readMember (reader: Reader): MapMember {
 
 /** A partition as it is encoded. Its first bucket is left out, because it follows from the partitions before it. */
 interface FoundPartition extends Pick<MapPartition, 'replicas' | 'initialVoters' | 'merge' | 'recovery'> {
-  /** Undefined: the id equals the partition's position in the list. */
+  /** Undefined if the id equals the partition's position in the list. */
   readonly id: number | undefined
-  /** Undefined: all partitions have the same number of buckets. */
+  /** Undefined if the partition has an equal share of the buckets (the parts of the key space). */
   readonly bucketCount: number | undefined
 }
 

@@ -7,13 +7,13 @@ export type * from './plan-messages.js'
 export interface MapMember {
   readonly id: MemberId
   readonly name: NodeName
-  /** Undefined: the configuration lists the name, but no process has joined with it yet. */
+  /** Undefined if the configuration lists the name, but no process has joined with it yet. */
   readonly peer: PeerId | undefined
   /** The member is leaving: it gets no new replicas, and is removed from the map once it holds none. */
   readonly leaving: boolean
   /**
-   * The process that asked to leave the cluster while it shuts down. If this process ends before the member has left, the member stays. Absent: the
-   * member is not leaving, or leaves at an operator's request.
+   * The generation (start count) of the process that asked to leave the cluster while shutting down. If this process exits before the member has
+   * left, the member stays. Absent if the member is not leaving, or is leaving at an operator's request.
    */
   readonly leavingProcess?: Generation
 }
@@ -32,11 +32,11 @@ export interface MapPartition {
   readonly initialVoters: readonly MemberId[]
   /** Present while the partition is being merged into its left neighbour, which has the same replicas. */
   readonly merge: PartitionMerge | undefined
-  /** How the group continued after it had lost its quorum for good; absent: this has never happened. */
+  /** How the group continued after it had lost its quorum permanently. Absent if this has never happened. */
   readonly recovery?: GroupRecovery
 }
 
-/** How a group continues after its quorum is lost for good: with one member as its only voter, until others are added. */
+/** How a group continues after its quorum is lost permanently: with one member as its only voter, until others are added. */
 export interface GroupRecovery {
   readonly member: MemberId
   /**
@@ -44,11 +44,11 @@ export interface GroupRecovery {
    * this term or a later one.
    */
   readonly term: Term
-  /** No copy was left: the partition starts again without keys. */
+  /** True if no copy was left, so that the partition starts again without keys. */
   readonly isEmpty: boolean
   /**
    * The last bucket that the partition has after the recovery. The copy on `member` may have had another last bucket before, if that copy was older
-   * than a split or a merge. Absent: the last bucket of `MapPartition.range`.
+   * than a split or a merge. If absent, it is the last bucket of `MapPartition.range`.
    */
   readonly lastBucket?: Bucket
 }
@@ -58,8 +58,9 @@ export interface PartitionMerge {
   /** The epoch of the map that began the attempt. It identifies the attempt. */
   readonly epoch: Epoch
   /**
-   * A partition is sealed by a log entry, after which it accepts no reads or writes. Undefined until that entry is on the disks of all replicas that
-   * are expected to return. After that, the merge cannot be revoked, and the neighbour takes over the partition's state as of this log position.
+   * A partition is sealed by a log entry, after which it accepts no reads or writes. This field is undefined until that entry is on the disks of all
+   * replicas that are expected to return. After that, the merge cannot be revoked, and the neighbour takes over the partition's state as of this log
+   * position.
    */
   readonly sealedAt: SealPosition | undefined
 }
@@ -83,8 +84,8 @@ export interface ClusterMap {
   /** The initial voters of the system partition's group. */
   readonly systemInitialVoters: readonly MemberId[]
   /**
-   * How many replicas of each partition the coordinator should place. `PLACED_BY_FILE`: the configuration file places them, and the coordinator does
-   * not move them.
+   * How many replicas of each partition the coordinator should place. With the value `PLACED_BY_FILE`, the configuration file places them, and the
+   * coordinator does not move them.
    */
   readonly replicaCount: number
   /**
@@ -96,7 +97,7 @@ export interface ClusterMap {
   readonly partitionIdMax: PartitionId
   /** How many partitions the cluster was founded with. These have the lowest ids, and started without keys. All others were created by splits. */
   readonly foundingPartitionCount: number
-  /** The current or the last change of the number of partitions; undefined: there never was one. */
+  /** The current or the last change of the number of partitions, or undefined if there has never been one. */
   readonly plan: ScalePlan | undefined
 }
 
@@ -112,13 +113,13 @@ export type MapCommand =
    */
   | { readonly kind: 'place', readonly partition: PartitionId, readonly from: readonly MemberId[], readonly to: readonly MemberId[] }
   /**
-   * The member is lost for good, so it cannot hand over its data. If the configuration file places replicas on this member's name, the next node that
-   * joins with the name gets them.
+   * The member is lost permanently, so it cannot hand over its data. If the configuration file places replicas on this member's name, the next node
+   * that joins with the name gets them.
    */
   | { readonly kind: 'lose', readonly member: MemberId }
   /** The member starts to leave. `generation` becomes its `MapMember.leavingProcess`. */
   | { readonly kind: 'leave', readonly member: MemberId, readonly generation?: Generation }
-  /** Cancels the leaving of a member. */
+  /** Cancels a member's request to leave. */
   | { readonly kind: 'stay', readonly member: MemberId }
   /** Removes a member that has finished leaving: the map places no replicas on it any more. */
   | { readonly kind: 'remove', readonly member: MemberId }
@@ -132,7 +133,10 @@ export type MapCommand =
     readonly stepCount: number
     readonly sizeBytes: number
   }
-  /** Cancels the plan that began with `epoch` and reverts it; undefined: the current plan. Without `byOperator`, the coordinator gives it up. */
+  /**
+   * Cancels and reverts the plan that began with `epoch`, or the current plan if `epoch` is undefined. Without `byOperator`, it is the coordinator
+   * that abandons the plan.
+   */
   | { readonly kind: 'cancel', readonly epoch: Epoch | undefined, readonly reason: string, readonly byOperator?: true }
   /** The plan that began with `epoch` has been carried out, or reverted. */
   | { readonly kind: 'finish', readonly epoch: Epoch }
@@ -150,8 +154,8 @@ export type MapCommand =
   /** Completes the merge: the left neighbour has absorbed the partition. */
   | { readonly kind: 'merged', readonly partition: PartitionId, readonly epoch: Epoch }
   /**
-   * Removes members that are lost for good from the map. `groups` are the groups that have lost their quorum with these members, and continue from
-   * remaining copies. In a request, `groups` is empty: only the coordinator can fill it in.
+   * Removes permanently lost members from the map. `groups` are the groups that have no quorum without these members, and continue from remaining
+   * copies. In a request, `groups` is empty: only the coordinator can fill it in.
    */
   | {
     readonly kind: 'recover'
@@ -161,7 +165,7 @@ export type MapCommand =
 
 /** How a configuration file places replicas. */
 export interface ConfiguredPlacement {
-  /** How many replicas of each partition the coordinator should place; `PLACED_BY_FILE`: `groups` place them. */
+  /** How many replicas of each partition the coordinator should place, or `PLACED_BY_FILE` if `groups` place them. */
   readonly replicaCount: number
   /** All nodes of the configuration file, in its order. Names that are missing in the map are added to it. */
   readonly names: readonly NodeName[]
@@ -180,25 +184,25 @@ export interface GroupPlacement {
   readonly learners: readonly MemberId[]
   /** Undefined for the system partition, which replicates the cluster map and holds no buckets. */
   readonly slice: SliceReport | undefined
-  /** The epoch of the map whose desired placement the master follows; 0: the master's version does not report it. */
+  /** The epoch of the map whose desired placement the master follows, or 0 if the master's version does not report it. */
   readonly mapEpoch: Epoch
-  /** Replicas that report a nearly full disk; absent: none. */
+  /** Replicas that report a nearly full disk. Absent if there are none. */
   readonly full?: readonly MemberId[]
-  /** Replicas that have not answered their master for `replace_after_ms`; absent: none. */
+  /** Replicas that have not answered their master for `replace_after_ms`. Absent if there are none. */
   readonly silent?: readonly MemberId[]
   /**
    * Replicas on live nodes that have not answered their master for some seconds, or that vote although their data is incomplete. If another replica
-   * is lost, these cannot replace it in a quorum. Absent: none.
+   * is lost, these cannot replace it in a quorum. Absent if there are none.
    */
   readonly unavailable?: readonly MemberId[]
   /**
    * Replicas on nodes that the master reaches, but whose data has been of no use for `replace_after_ms`: it cannot be read, contradicts the master's
-   * log, or has not arrived, for example because it does not fit on the disk. Absent: none.
+   * log, or has not arrived, for example because it does not fit on the disk. Absent if there are none.
    */
   readonly unusable?: readonly MemberId[]
   /**
    * Learners that do not have all of the partition's data yet. They may be on nodes that were lost meanwhile, or have not joined the cluster yet.
-   * Absent: none, or the master's version does not report them.
+   * Absent if there are none, or if the master's version does not report them.
    */
   readonly incomplete?: readonly MemberId[]
 }
@@ -218,16 +222,17 @@ export interface GroupCopy {
   /** Whether the copy is the group's master, and none of its voters waits for a snapshot on a full disk. If so, the group still has a quorum. */
   readonly isMaster: boolean
   /**
-   * Whether the group cannot count on this copy to elect a master, for one of two reasons. The group has removed an earlier replica from this member,
-   * and the copy's log does not reach the position of that removal yet. Or the copy could not carry out a merge, because this member does not have
-   * the state of the other partition. In that case it cannot become the master, but a recovery can continue from its state before the merge.
+   * Whether the group cannot count on this copy to elect a master, for one of two reasons:
+   * - The group has removed an earlier replica from this member, and the copy's log has not reached the position of that removal yet.
+   * - The copy could not carry out a merge, because this member does not have the state of the other partition. Such a copy cannot become the master,
+   *   but a recovery can continue from its state before the merge.
    */
   readonly isBarred: boolean
   /** The group's voters according to the newest configuration in the copy's log. */
   readonly voters: readonly MemberId[]
   /** The buckets that the copy holds; undefined for the system partition, which holds none. */
   readonly range: BucketRange | undefined
-  /** The epoch of the map on which the copy's last split or merge was based; 0: there was none. */
+  /** The epoch of the map on which the copy's last split or merge was based, or 0 if there was none. */
   readonly mapEpoch: Epoch | 0
 }
 
@@ -237,7 +242,7 @@ export interface SliceReport {
   readonly keyCount: number
   /** Approximate bytes of keys and values. */
   readonly sizeBytes: number
-  /** Undefined: the partition is not sealed for a merge, or the seal is not on the disks of a majority yet. */
+  /** Undefined if the partition is not sealed for a merge, or if the seal is not on the disks of a majority yet. */
   readonly seal: SealReport | undefined
 }
 
@@ -287,7 +292,7 @@ export type ClusterMessage =
     readonly kind: 'hello'
     readonly version: number
     readonly clusterName: string
-    /** Undefined: this node belongs to no cluster yet. */
+    /** Undefined if the sender belongs to no cluster yet. */
     readonly clusterId: ClusterId | undefined
     readonly name: NodeName
     readonly generation: Generation
@@ -298,8 +303,8 @@ export type ClusterMessage =
     /** The highest `durableBatch` that the receiver has ever sent to the sender. If the receiver's own number is lower, its disk was rolled back. */
     readonly heardBatch: BatchNumber
     /**
-     * The marks of the sender's disk: random numbers that its processes wrote when they started. They distinguish the disk from copies of it. Absent:
-     * the sender's version has no marks.
+     * The marks of the sender's disk: random numbers that its processes wrote when they started. They distinguish the disk from copies of it. Absent
+     * if the sender's version has no marks.
      */
     readonly lineage?: Lineage
   }
@@ -325,16 +330,20 @@ export type ClusterMessage =
   }
   /**
    * When a cluster is founded, the first-listed node of the configuration file asks the other nodes of the file to accept its new cluster id.
-   * `supersedes`: an earlier cluster id that the receiver accepted, and should now give up. Some nodes may already belong to a cluster with that id.
-   * So all other nodes have to accept the new id before the sender founds its cluster. Without an earlier id, a majority of the other nodes suffices.
+   * `supersedes` is an earlier cluster id that the receiver accepted, and should now give up. Some nodes may already belong to a cluster with that
+   * id. So all other nodes have to accept the new id before the sender founds its cluster. Without an earlier id, a majority of the other nodes
+   * suffices.
    */
   | { readonly kind: 'found-propose', readonly clusterId: ClusterId, readonly configuration: string, readonly supersedes: ClusterId | undefined }
   | { readonly kind: 'found-accept', readonly clusterId: ClusterId }
-  /** Requests the changes of the cluster map after an epoch; undefined: the whole map. There is no answer if the receiver's map is not newer. */
+  /**
+   * Requests the changes of the cluster map after an epoch, or the whole map if `epoch` is undefined. There is no answer if the receiver's map is not
+   * newer.
+   */
   | {
     readonly kind: 'map-request'
     readonly epoch: Epoch | undefined
-    /** What to do if the receiver no longer has all of these changes. True: it does not answer. False: it sends the whole map. */
+    /** Applies if the receiver no longer has all of these changes. If true, it then does not answer. If false, it sends the whole map. */
     readonly changesOnly: boolean
   }
   | { readonly kind: 'map', readonly map: ClusterMap }
@@ -348,24 +357,25 @@ export type ClusterMessage =
   | {
     readonly kind: 'placement-report'
     readonly placements: readonly GroupPlacement[]
-    /** For how many ms the sender's disk write in progress has been overdue; absent: the disk works. */
+    /** For how many ms the sender's disk write in progress has been overdue. Absent if the disk works. */
     readonly diskHangsMs?: number
   }
   /** Asks the coordinator to make a change that was requested at the sender. */
   | { readonly kind: 'change-request', readonly id: number, readonly command: MapCommand }
-  /** The answer to the change request with this `id`. `done`: the change is in effect, and on the disks of a majority. */
+  /** The answer to the change request with this `id`. `done` means that the change is in effect, and on the disks of a majority. */
   | { readonly kind: 'change-reply', readonly id: number, readonly outcome: ChangeOutcome }
-  /** Asks the coordinator for a preview of a plan for `partitionCount` partitions; undefined: for the progress of the current plan. */
+  /** Asks the coordinator for a preview of a plan for `partitionCount` partitions or, if that is undefined, for the progress of the current plan. */
   | { readonly kind: 'plan-request', readonly id: number, readonly partitionCount: number | undefined }
   /** The coordinator's answer to a plan request. */
   | {
     readonly kind: 'plan-reply'
     readonly id: number
     readonly plan: PlanView
-    /** How many partitions have fewer copies than desired although more could be made. Includes the system partition. Absent: none. */
+    /** How many partitions have fewer copies than desired although more could be made. Includes the system partition. Absent if there are none. */
     readonly underReplicatedCount?: number
     /**
-     * How many nodes may fail, no matter which ones, while everything can still be read and written; absent: the sender's version does not report it.
+     * How many nodes may fail, no matter which ones, while everything can still be read and written. Absent if the sender's version does not report
+     * it.
      */
     readonly tolerance?: number
   }

@@ -4,7 +4,7 @@ import type { Epoch, MemberId } from '../types/index.js'
 export interface ClusterShape {
   /** A power of two. */
   readonly partitionCount: number
-  /** How many replicas of each partition the coordinator places; `PLACED_BY_FILE`: `groups` place them. */
+  /** How many replicas of each partition the coordinator places, or `PLACED_BY_FILE` if `groups` place them. */
   readonly replicaCount: number
   /**
    * Each group lists the members that hold the same partitions, the preferred master first. Partition i belongs to group i modulo the number of
@@ -25,11 +25,14 @@ export interface ScalePlan {
   readonly sizeBytes: number
   /** Why the plan was cancelled; empty if it was not. */
   readonly reason: string
-  /** An operator has cancelled the plan, so it must not begin again by itself. Absent: the coordinator cancelled it, or it was not cancelled. */
+  /**
+   * Set if an operator has cancelled the plan, which then must not be restarted automatically. Absent if the coordinator cancelled it, or if it was
+   * not cancelled.
+   */
   readonly cancelledByOperator?: true
 }
 
-/** `none`: there never was a plan. `proposed`: a preview that changes nothing. */
+/** `none` means that there has never been a plan. `proposed` is a preview, which changes nothing. */
 export type PlanState = 'none' | 'proposed' | 'running' | 'cancelling' | 'done' | 'cancelled'
 
 export type PlanStepKind = 'split' | 'move' | 'merge'
@@ -50,7 +53,8 @@ export interface PlanStage {
   readonly kind: PlanStepKind
   readonly state: 'waiting' | 'running' | 'done'
   /**
-   * ms left, from now, until the plan is cancelled for lack of progress. Undefined: the stage is not running, or the plan is already being cancelled.
+   * ms left, from now, until the plan is cancelled for lack of progress. Undefined if the stage is not running, or if the plan is already being
+   * cancelled.
    */
   readonly deadlineMs: number | undefined
   /** How often a part of the stage had to be restarted. */

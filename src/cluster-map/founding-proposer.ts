@@ -22,9 +22,9 @@ export function beginProposing (record: FoundingRecord, clusterId: ClusterId, no
 }
 
 /**
- * How many of the other nodes in the configuration have to accept the new cluster: a majority, or all of them if another cluster was begun before.
- * The other cluster may have been founded with some of these nodes. But a node that accepts the new cluster does not belong to the other one, and
- * never will. So once all have accepted, there is no second cluster.
+ * How many of the other nodes in the configuration have to accept the new cluster. Normally a majority is enough. If another cluster was begun
+ * before, all of them have to accept, because that cluster may have been founded with some of them. A node that accepts the new cluster does not
+ * belong to the other one, and never will. So once all have accepted, there is no second cluster.
  */
 export function acceptancesNeeded (setup: FoundingSetup, { accepted, contender }: FoundingRecord): number {
   const others = setup.names.length - 1
@@ -34,7 +34,7 @@ export function acceptancesNeeded (setup: FoundingSetup, { accepted, contender }
 /**
  * The proposer's part in founding a cluster: handles an input on the first-listed node of the configuration, as long as that node may still found a
  * cluster.
- * @returns undefined: the input has to be handled as on any other node
+ * @returns the next step, or undefined if the input has to be handled as on any other node
  */
 export function stepProposing (setup: FoundingSetup, state: FoundingState, input: FoundingInput, nowMs: number): FoundingStep | undefined {
   const { phase } = state

@@ -10,7 +10,7 @@ function describeElectorate (setup: FoundingSetup, record: FoundingRecord): stri
   return others === 1 ? 'the other node' : others === 2 ? 'both other nodes' : `all ${others} other nodes`
 }
 
-/** The reason why a node without a map waits, as text for operators; empty: it has a map. */
+/** The reason why a node without a map waits, as text for operators. Empty if the node has a map. */
 export function describeFounding (setup: FoundingSetup, { phase, record }: FoundingState): string {
   const [first] = setup.names
   switch (phase.kind) {

@@ -2,9 +2,11 @@ import type { ClusterId, NodeName, PeerId } from '../base/index.js'
 import type { ClusterMap, ClusterMessage, RefusalCode } from '../../protocols/cluster/index.js'
 
 /**
- * How a node takes part in founding a cluster (`DESIGN.md`, "Founding"): the `first-listed` node of the configuration proposes; the other `named`
- * ones accept; a `lone` node, which has no configuration, no `join` option and no data, founds at once; a `joiner`, started with `join`, never
- * founds.
+ * How a node takes part in founding a cluster (`DESIGN.md`, "Founding"):
+ * - The `first-listed` node of the configuration proposes the cluster.
+ * - The other nodes of the configuration are `named`, and accept the proposal.
+ * - A `lone` node has no configuration, no `join` option and no data. It founds a cluster immediately.
+ * - A `joiner` was started with `join`, and never founds a cluster.
  */
 export type FoundingRole = 'first-listed' | 'named' | 'lone' | 'joiner'
 
@@ -14,12 +16,12 @@ export interface FoundingSetup {
   readonly ownName: NodeName
   readonly ownPeer: PeerId
   readonly clusterName: string
-  /** Every named node in the order of the configuration; a lone node's own name; empty for a joiner without a configuration file. */
+  /** All nodes that the configuration names, in its order. For a lone node, only its own name. Empty for a joiner without a configuration file. */
   readonly names: readonly NodeName[]
   /** The configuration's `cluster` section in a normalised form: it is equal on two nodes if their sections have the same meaning. */
   readonly configuration: string
   readonly partitionCount: number
-  /** For each partition, positions in `names`, the preferred master first. Undefined: the configuration does not place the replicas. */
+  /** For each partition, positions in `names`, the preferred master first. Undefined if the configuration does not place the replicas. */
   readonly replicaSets: ReadonlyArray<readonly number[]> | undefined
   /** The number of replicas that each partition should have. The coordinator places them. Ignored if the configuration places the replicas. */
   readonly replicaCount: number
@@ -62,7 +64,7 @@ export type FoundingPhase =
     readonly acceptances: ReadonlyMap<NodeName, PeerId>
     /** For each peer that has accepted another cluster before, the id of that cluster. */
     readonly promised: ReadonlyMap<PeerId, ClusterId>
-    /** The time when enough nodes had accepted; undefined: not enough have accepted yet. */
+    /** The time when enough nodes had accepted, or undefined if that has not happened yet. */
     readonly majorityAtMs: number | undefined
     readonly askAgainAtMs: number
   }

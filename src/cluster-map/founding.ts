@@ -58,7 +58,7 @@ function refuseForeign (peer: PeerId, own: ClusterId, other: ClusterId): Foundin
   return refuse(peer, 'foreign_cluster', `the two nodes belong to different clusters, ${own} and ${other}: if one of them was started on an empty disk by mistake, stop it, move its data directory away, and start it with --join`, own)
 }
 
-/** The cluster that this node belongs to or has accepted; undefined: none. This node accepts no map of another cluster. */
+/** The cluster that this node belongs to or has accepted, if any. This node accepts no map of another cluster. */
 function settledClusterId ({ phase }: FoundingState): ClusterId | undefined {
   return phase.kind === 'member' || phase.kind === 'promised' ? phase.clusterId : undefined
 }

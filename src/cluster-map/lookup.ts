@@ -41,16 +41,16 @@ const partitionsOf = indexed((partitions: readonly MapPartition[]): ReadonlyMap<
 const bucketsOf = indexed((partitions: readonly MapPartition[]): readonly PlacedPartition[] =>
   [...partitionsOf(partitions).values()].flatMap((partition) => new Array<PlacedPartition>(partition.range.last - partition.range.first + 1).fill(partition)))
 
-/** The member with this id; undefined: the map has no such member. */
+/** The member with this id, or undefined if the map has no such member. */
 export const memberById = (map: ClusterMap, id: MemberId): MapMember | undefined => membersOf(map.members).byId.get(id)
 
-/** The member with this name; undefined: the map has no such member. */
+/** The member with this name, or undefined if the map has no such member. */
 export const memberByName = (map: ClusterMap, name: NodeName): MapMember | undefined => membersOf(map.members).byName.get(name)
 
-/** The member whose node is this peer; undefined: the peer is not a member in this epoch of the map. */
+/** The member whose node is this peer, or undefined if the peer is not a member in this epoch of the map. */
 export const memberByPeer = (map: ClusterMap, peer: PeerId): MapMember | undefined => membersOf(map.members).byPeer.get(peer)
 
-/** The partition with this id; undefined: it was merged into another, or does not exist yet. */
+/** The partition with this id, or undefined if it was merged into another, or does not exist yet. */
 export const partitionById = (map: ClusterMap, id: PartitionId): PlacedPartition | undefined => partitionsOf(map.partitions).get(id)
 
 /** Like `partitionById`, but builds no index. For maps that are only used to compute the next epoch. */

@@ -8,10 +8,10 @@ import { leavingMember, MEMBER_ID_MAX, stayingMember, stayingMembers, withMember
 import { desiredShapeOf, goalOf, runningPlan } from './plan-commands.js'
 
 /**
- * A recovery, which removes members that are lost for good, raises the map's epoch (its version) by this number. Perhaps the removed members are only
- * cut off. They may then still have a quorum, and change their own copy of the map, but would not make this many changes in years. So when they reach
- * a remaining member again, that member's map is newer than theirs, and no longer lists them. The number must not be lower than that of the terms
- * which a recovery skips (`RemainingCopies.nextSystemTerm`).
+ * A recovery removes permanently lost members, and raises the map's epoch (its version) by this number. The removed members may in fact only be cut
+ * off. They may then still have a quorum and keep changing their own copy of the map, but they would not make this many changes in years. So when
+ * they reach a remaining member again, that member's map is newer than theirs, and no longer lists them. This number must be at least the number of
+ * terms that a recovery skips (`RemainingCopies.nextSystemTerm`).
  */
 const EPOCHS_AHEAD = 2 ** 20
 
@@ -42,10 +42,10 @@ export function applyLose (map: ClusterMap, id: MemberId): MapStep {
   })
 }
 
-/** Replaces lost members in a list by their successors, or drops those without a successor. */
+/** Replaces each lost member in a list by its successor (the new member that gets its name), or drops it if it has none. */
 type Replacer = (ids: readonly MemberId[]) => MemberId[]
 
-/** @param successors the successor of each lost member; undefined: it has none */
+/** @param successors the successor of each lost member, or undefined for one that has none */
 const replacer = (successors: ReadonlyMap<MemberId, MemberId | undefined>): Replacer =>
   (ids) => ids.flatMap((id) => successors.has(id) ? successors.get(id) ?? [] : [id])
 
@@ -83,9 +83,9 @@ export function remainingMembers (map: ClusterMap, lost: readonly MemberId[]): r
 }
 
 /**
- * Removes members that are lost for good. Each group that has lost its quorum with them continues from the given copy, or starts empty. The lost
- * members are ignored if they return, because their copies contradict what is written from now on. If a partition's keys are left on several members,
- * the partition is divided between them, and a plan later merges the parts.
+ * Removes permanently lost members. Each group that has no quorum without them continues from the given copy, or starts empty. The lost members are
+ * ignored if they return, because their copies contradict what is written from now on. If a partition's keys are left on several members, the
+ * partition is divided between them, and a plan (a change of the number of partitions) later merges the parts.
  */
 export function applyRecover (map: ClusterMap, { lost, groups }: Recover): MapStep {
   const { members, successors, memberIdMax } = succeed(map, lost)
@@ -104,8 +104,8 @@ export function applyRecover (map: ClusterMap, { lost, groups }: Recover): MapSt
     const recovery = recoveries.get(partition.id)
     const desired = replaced(partition.replicas)
     const ofLeft = recoveries.get(divided[index - 1]?.id ?? partition.id)
-    // The merge is dropped if the partition continues from a copy, because the log of that copy may lack the seal. It is also dropped if the left
-    // neighbour continues from a copy that has not taken over this partition's buckets.
+    // The merge is dropped if the partition continues from a copy, because the log of that copy may lack the seal (the entry that closes it for the
+    // merge). It is also dropped if the left neighbour continues from a copy that has not taken over this partition's buckets.
     const merge = recovery !== undefined || (ofLeft !== undefined && (ofLeft.lastBucket ?? 0) < partition.range.last) ? undefined : partition.merge
     if (recovery === undefined) return { ...partition, replicas: desired.length === 0 ? [first.id] : desired, merge }
     const replicas = desired.includes(recovery.member) || map.replicaCount === PLACED_BY_FILE ? desired : [recovery.member, ...desired].slice(0, PARTITION_REPLICA_COUNT_MAX)

@@ -55,8 +55,9 @@ function applyAdmit (map: ClusterMap, name: NodeName, peer: PeerId): MapStep {
   if (map.members.length >= MAP_MEMBER_COUNT_MAX) return refuse(map, 'cluster_full', `the cluster has ${MAP_MEMBER_COUNT_MAX} members, the most it can have`)
   const id = map.memberIdMax + 1
   if (id > MEMBER_ID_MAX) return refuse(map, 'cluster_full', 'the cluster has given every member id there is')
-  // The new member gets the name at once. It also replaces the leaving member in the groups that the plan stores, because the cluster returns to
-  // these groups if the plan is cancelled. The leaving member keeps its replicas under another name until its Raft groups have removed it.
+  // The new member gets the name at once. It also replaces the leaving member in the groups that are stored in the plan (the latest change of the
+  // number of partitions), because the cluster returns to these groups if the plan is cancelled. The leaving member keeps its replicas under another
+  // name until its Raft groups have removed it.
   const others = map.members.map((each) => each === former ? { ...former, name: formerName(map, former) } : each)
   return changed(map, { members: [...others, { id: toMemberId(id), name, peer, leaving: false }], memberIdMax: toMemberId(id), plan: former === undefined ? map.plan : replacedPlan(map.plan, new Map([[former.id, toMemberId(id)]])) })
 }

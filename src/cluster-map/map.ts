@@ -13,7 +13,7 @@ export interface FoundingPlan {
   /** A power of two. */
   readonly partitionCount: number
   /**
-   * For each partition, the positions of its members in `names`, the preferred master first (`placeGroups` computes them). Undefined: the
+   * For each partition, the positions of its members in `names`, the preferred master first (`placeGroups` computes them). Undefined if the
    * configuration does not place the replicas. The founder then has the only replica of each partition until others join.
    */
   readonly replicaSets: ReadonlyArray<readonly number[]> | undefined
@@ -23,7 +23,7 @@ export interface FoundingPlan {
 
 /**
  * Creates a cluster's first map, with epoch (version) 1. Members are numbered from 1 in the order of the configuration. The configuration was checked
- * before, so a founding plan beyond the limits of protocols/cluster is a bug.
+ * before, so an input that exceeds the limits of protocols/cluster is a bug.
  */
 export function foundMap (plan: FoundingPlan): ClusterMap {
   const { names, bound, replicaSets, replicaCount, partitionCount } = plan

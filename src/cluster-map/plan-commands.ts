@@ -7,7 +7,7 @@ import { memberByName } from './lookup.js'
 import { changed, refuse, unchanged } from './map-step.js'
 import type { MapStep } from './map-step.js'
 
-/** The plan (a change of the number of partitions) that is in progress; undefined: there is none. */
+/** The plan (a change of the number of partitions) that is in progress, if any. */
 export const runningPlan = ({ plan }: ClusterMap): ScalePlan | undefined => plan?.state === 'running' || plan?.state === 'cancelling' ? plan : undefined
 
 /** The shape (number of partitions and placement) that a plan leads to: its goal or, if it is cancelled, the shape before it. */
@@ -37,7 +37,8 @@ export function applyScale (map: ClusterMap, command: MapCommand & { readonly ki
   const { partitionCount, placement } = command
   const running = runningPlan(map)
   const { members, memberIdMax } = withNames(map, placement?.names ?? [])
-  // The desired placement, not the present one: after a cancelled plan, absent members may lack copies that the configuration places on them.
+  // Start from the desired placement, not from the current one. After a cancelled plan, absent members may lack copies that the configuration places
+  // on them.
   const from = desiredShapeOf(map)
   const shape = placement === undefined ? { ...from, partitionCount } : configuredShape(members, partitionCount, placement)
   if (running !== undefined) {
@@ -73,8 +74,8 @@ function configuredShape (members: readonly MapMember[], partitionCount: number,
 export const desiredShapeOf = (map: ClusterMap): ClusterShape => map.plan === undefined ? shapeOf(map) : goalOf(map.plan)
 
 /**
- * Whether the configuration places replicas on a member, now or at the end of the plan in progress. Such a member cannot leave: only what the
- * coordinator places can be moved.
+ * Whether the configuration places replicas on a member, now or at the end of the plan in progress. Such a member cannot leave: only replicas that
+ * the coordinator has placed can be moved.
  */
 export const isInConfiguredGroup = (map: ClusterMap, member: MemberId): boolean =>
   desiredShapeOf(map).groups.some((group) => group.includes(member))

@@ -66,7 +66,7 @@ export function applySeal (map: ClusterMap, id: PartitionId): MapStep {
 
 /**
  * Decides whether an attempted merge takes place. This decision is final.
- * @param sealedAt the log position at which the partition was sealed, that is, closed for the merge; undefined: the partition is not merged
+ * @param sealedAt the log position at which the partition was sealed, that is, closed for the merge. If undefined, the merge is abandoned.
  */
 export function applyDecision (map: ClusterMap, id: PartitionId, epoch: Epoch, sealedAt: SealPosition | undefined): MapStep {
   const partition = findPartition(map, id)

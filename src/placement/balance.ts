@@ -9,8 +9,8 @@ export interface BalanceInput<Member> {
   /** The members that may hold replicas, at least one, in a fixed order: equal inputs give equal results. Any other member loses its replicas. */
   readonly members: readonly Member[]
   /**
-   * The members that may be given more replicas (default: all). If some members are not among them, replicas are not balanced. Then only missing
-   * copies are created, and replicas on removed members are replaced.
+   * The members that may be given more replicas (default: all). If this leaves out any member, replicas are not balanced: only missing copies are
+   * created, and replicas on removed members are replaced.
    */
   readonly receivers?: readonly Member[]
   /** Copies of each partition, at least 1. */

@@ -6,8 +6,9 @@ const OPEN = 0x7b // {
 const CLOSE = 0x7d // }
 
 /**
- * The bucket of a key, which never changes: the top 10 bits of the hash of the key's first non-empty `{tag}`, or of the whole key if it has no tag.
- * Keys with the same tag share a bucket, and so a partition, whatever the number of partitions.
+ * The bucket of a key: the one of 1,024 fixed parts of the key space that the key belongs to. It is the top 10 bits of the hash of the key's first
+ * non-empty `{tag}`, or of the whole key if it has no tag. Keys with the same tag share a bucket, and so a partition, whatever the number of
+ * partitions.
  *
  * A tag is the text between a `{` and the next `}`, as in Redis Cluster's hash tags. Unlike in Redis Cluster, an empty `{}` does not end the search:
  * `{}{a}` has the tag `a`.

@@ -10,8 +10,8 @@ export interface AssignmentInput {
   /** For each partition, the allowed members that it has now. Keeping one of them has cost 0, and any other member has cost 1. */
   readonly present: ReadonlyArray<readonly number[]>
   /**
-   * For each partition, the member that it should get if that does not raise the total cost; -1: no preference. No member may be preferred by more
-   * partitions than its equal share.
+   * For each partition, the member that it should get if that does not raise the total cost, or -1 for no preference. No member may be preferred by
+   * more partitions than its equal share.
    */
   readonly preferred: readonly number[]
   /** The order in which partitions get members. If a member has too little room, the last partitions in this order have to take another member. */
@@ -123,7 +123,7 @@ class Assignment {
     return size < this.#share || (size === this.#share && this.#extraCount < this.#extraMax)
   }
 
-  /** Gives a partition the allowed member that has the fewest partitions. @returns whether one had room */
+  /** Gives a partition the allowed member that has the fewest partitions. Returns false if no allowed member has room. */
   #giveRoomiest (partition: number, edges: ReadonlyArray<readonly number[]>): boolean {
     const given = at(this.given, partition)
     let roomiest: number | undefined
@@ -141,9 +141,9 @@ class Assignment {
 
   /**
    * Finds the cheapest path from a partition to a member with room, that is, a chain of exchanges. In each exchange, a partition gets a full member,
-   * which gives up another partition in return. If the full member has exactly its share, it may instead exceed its share by one, and a member that
-   * has exceeded its own share gives up a partition. The search ends early if it finds a path with cost `costMin`, the lowest possible.
-   * @returns the path's last node; undefined: there is no path
+   * and that member gives up another partition in return. Alternatively, a full member with exactly its share may go one over, if another member that
+   * is one over gives up a partition. The search ends early if it finds a path with cost `costMin`, the lowest possible.
+   * @returns the path's last node, or undefined if there is no path
    */
   #search (start: number, { edges, costMin, keepsPreferred, dead }: SearchOptions): number | undefined {
     const costs = this.#costs
@@ -205,7 +205,7 @@ interface SearchOptions {
   readonly edges: ReadonlyArray<readonly number[]>
   readonly costMin: number
   readonly keepsPreferred: boolean
-  /** 1 for every node that a failed search has reached: later searches would fail from there too. Undefined: failed searches are not remembered. */
+  /** 1 for every node that a failed search has reached: later searches would fail from there too. Undefined if failed searches are not remembered. */
   readonly dead: Uint8Array | undefined
 }
 

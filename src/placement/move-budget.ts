@@ -7,7 +7,7 @@ export interface MoveLimits {
   readonly perMemberMax: number
   /**
    * Maximum size of the partitions that move at the same time: in all, and to one member. A partition larger than `bytesPerMemberMax` counts as that
-   * size, so that it can still move. Undefined: no limit.
+   * size, so that it can still move. By default there is no limit.
    */
   readonly bytesMax?: number
   readonly bytesPerMemberMax?: number
@@ -33,7 +33,7 @@ export class MoveBudget<Member> {
     this.#limits = { movesMax, perMemberMax, bytesMax, bytesPerMemberMax }
   }
 
-  /** Counts a partition that moves. @param sizeBytes 0: so small that only the number of partitions counts */
+  /** Counts a partition that moves. @param sizeBytes 0 for a partition so small that it counts only towards the number of moves */
   begin (sizeBytes: number): void {
     this.#all.count++
     this.#all.bytes += this.#bytesOf(sizeBytes)

@@ -7,13 +7,16 @@ import type { MoveLimits } from './move-budget.js'
 export interface MovesInput<Member> extends BalanceInput<Member>, MoveLimits {
   /** Partitions that are moving: not all of their replicas are where `partitions` places them. */
   readonly busy: ReadonlySet<number>
-  /** Moving partitions that send no data at the moment. They count for the members that will get them, but not towards the limits on all moves. */
+  /**
+   * Moving partitions that send no data at the moment. They count towards the limits of the members that will get them, but not towards the
+   * cluster-wide limits.
+   */
   readonly stalled?: ReadonlySet<number>
-  /** The size of each partition in bytes, for the limits in bytes. Small partitions may be given as 0. Undefined: all are 0. */
+  /** The size of each partition in bytes, for the limits in bytes. Small partitions may be given as 0. By default all are 0. */
   readonly sizesBytes?: readonly number[]
   /**
-   * For each member, the moving partitions that it will get a replica of. Undefined: not known. Each moving partition then counts for every member of
-   * its replica set. This keeps the limits, but fewer partitions move at once than the limits allow.
+   * For each member, the moving partitions that it will get a replica of. If this is not given, each moving partition counts for every member of its
+   * replica set. That never exceeds the limits, but fewer partitions move at once than the limits allow.
    */
   readonly arriving?: ReadonlyMap<Member, readonly number[]>
 }
@@ -45,7 +48,8 @@ export function nextMoves<Member> (input: MovesInput<Member>): Array<Move<Member
   const moves: Array<Move<Member>> = []
   for (const { move, newcomers } of candidates) {
     const sizeBytes = input.sizesBytes?.[move.partition] ?? 0
-    // A partition that only loses a member, because no receiver can take the copy, must not use up the limits: the caller may keep it as it is.
+    // A partition may lose a member without gaining one, because no receiver can take the copy. Such a change must not use up the limits, since the
+    // caller may leave the partition as it is.
     const isFree = (newcomers.length === 0 && move.to.length < Math.min(input.replicaCount, members.size)) || (busy.has(move.partition) && input.stalled?.has(move.partition) !== true)
     if (!isFree && !budget.mayBegin(sizeBytes)) continue
     if (newcomers.some((member) => !budget.mayArrive(sizeBytes, member))) continue

@@ -11,7 +11,7 @@ export interface VotersInput<Member> {
   isPresent (member: Member): boolean
   /** Whether the member can be reached now or is expected to come back. */
   isAwaited (member: Member): boolean
-  /** Whether the member runs, although the group's master cannot reach it. */
+  /** Whether the member is running, but the group's master cannot reach it. */
   isCutOff (member: Member): boolean
 }
 
@@ -20,10 +20,11 @@ const SAFE_COUNT = 3
 
 /**
  * Chooses the largest odd number of voters, up to `countMax`, among the members that are reachable or expected back. An even number would need a
- * larger quorum and tolerate no more failures. A member that votes now keeps its vote as long as it is expected back; a new voter has to be
- * reachable. Three voters are not reduced to one while two of them are alive, because keeping the third voter costs nothing, and every entry is then
- * on two disks. One voter that runs, but cannot be reached by the master, keeps its vote if that makes the number odd. This costs no fault tolerance,
- * and if the master is lost, the remaining voters may still reach that voter.
+ * larger quorum and tolerate no more failures.
+ * - A current voter keeps its vote as long as it is expected back. A new voter has to be reachable.
+ * - Three voters are not reduced to one while two of them are alive. Keeping the third voter costs nothing, and every entry is then on two disks.
+ * - One voter that is running but cut off from the master keeps its vote if that makes the number odd. This costs no fault tolerance, and if the
+ *   master is lost, the remaining voters may still reach that voter.
  */
 export function chooseVoters<Member> ({ seated, desired, members, countMax, isPresent, isAwaited, isCutOff }: VotersInput<Member>): Member[] {
   const desiredFirst = (found: readonly Member[]): Member[] =>

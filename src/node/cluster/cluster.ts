@@ -265,10 +265,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     this.#identity.copied(this.#nowMs)
   }
 
-  /**
-   * A process on a copy of this node's disk has announced this generation (number of starts), and members take it for the newest process. The
-   * original continues with a higher generation.
-   */
+  /** Members have accepted this generation (start count) from a copy of this node. The original now continues with a higher generation. */
   supersedeCopy (announced: Generation, begin: (generation: Generation) => void): void {
     this.#identity.supersedeCopy(announced, begin, this.#nowMs)
   }

@@ -383,7 +383,7 @@ export class Coordinator {
     const repairs = map.replicaCount !== PLACED_BY_FILE ? this.#placer.placeCopies(map, this.#placer.candidates(map, nowMs), 'repair-all', nowMs) : this.#placer.completeGroups(map)
     const toRepair = new Set(repairs.flatMap((command) => command.kind === 'place' ? [command.partition] : []))
     if (this.#systemVoters(map, nowMs) !== undefined) toRepair.add(SYSTEM_PARTITION)
-    const partitions = map.partitions.filter((partition) => !this.problems.isBeyondRepair(map, partition, nowMs)) // a partition that has lost its quorum for good cannot be copied
+    const partitions = map.partitions.filter((partition) => !this.problems.isBeyondRepair(map, partition, nowMs)) // a partition whose quorum is permanently lost cannot be copied
     return missingCopies({ map: { ...map, partitions }, toRepair, reportOf: (partition) => this.reportOf(partition), isAwaited: (member) => this.#attendance.isAwaited(map, member, nowMs) })
   }
 
