@@ -8,7 +8,7 @@ export class BinaryHeap<Item> {
     this.#isBefore = isBefore
   }
 
-  /** The first item, which stays in the heap; undefined: the heap is empty. */
+  /** The first item, or undefined if the heap is empty. The item stays in the heap. */
   get first (): Item | undefined {
     return this.#items[0]
   }
@@ -28,7 +28,7 @@ export class BinaryHeap<Item> {
     items[at] = item
   }
 
-  /** Removes and returns the first item; undefined: the heap is empty. */
+  /** Removes and returns the first item. Returns undefined if the heap is empty. */
   pop (): Item | undefined {
     const items = this.#items
     const isBefore = this.#isBefore

@@ -19,7 +19,7 @@ export function closest (word: string, candidates: Iterable<string>): string | u
   return best
 }
 
-/** Returns `; did you mean "x"?`, where x is `prefix` and the most similar candidate; an empty string if no candidate is similar enough. */
+/** Returns `; did you mean "x"?`, where x is `prefix` followed by the most similar candidate, or an empty string if none is similar enough. */
 export function didYouMean (word: string, candidates: Iterable<string>, prefix = ''): string {
   const meant = closest(word, candidates)
   return meant === undefined ? '' : `; did you mean "${prefix}${meant}"?`

@@ -1,6 +1,6 @@
 /**
  * The reasons for which a request can fail. Two reasons have different codes if a client should react to them differently. `KvError.outcome` says
- * whether the request had an effect: `unchanged` means none, `unknown` means that a change may or may not take effect.
+ * whether the request had an effect: `unchanged` means that it had none, and `unknown` means that a change may or may not take effect.
  */
 export type KvErrorDetail =
   | { readonly code: 'bad_request', readonly field: string, readonly reason: string }
@@ -73,7 +73,7 @@ export class KvError extends Error {
   }
 }
 
-/** One sentence for people: what went wrong, where, and what to do. */
+/** Returns a human-readable sentence that says what went wrong, where, and what to do. */
 export function describeKvError (detail: KvErrorDetail): string {
   switch (detail.code) {
     case 'bad_request': return `${detail.field}: ${detail.reason}`

@@ -3,18 +3,18 @@ import type { BucketRange, Epoch } from '../../protocols/types/index.js'
 /** The hash buckets that a partition holds, and how much data is in them. This is a part of the partition's replicated state. */
 export interface Slice {
   readonly range: BucketRange
-  /** Number of keys in each bucket of `range`, in order. Because of these numbers, a split need not count the keys. */
+  /** Number of keys in each bucket of `range`, in order. These numbers save a split from having to count the keys. */
   readonly keyCounts: readonly number[]
   /** Bytes of keys and values. Exact until the first split, which divides the bytes in proportion to the numbers of keys in the two parts. */
   readonly sizeBytes: number
   /**
-   * Not 0: the partition is sealed. It accepts no reads or writes until it has been merged into its left neighbour, or until the merge is revoked.
-   * The number is the epoch (version) of the cluster map with which the merge began.
+   * 0 unless the partition is sealed for a merge. In that case, this is the epoch (version) of the cluster map with which the merge began. A sealed
+   * partition accepts no reads or writes until it has been merged into its left neighbour, or until the merge is revoked.
    */
   readonly sealed: Epoch | 0
   /**
    * The epoch of the cluster map on which the last change of `range` or `sealed` was based. A log entry that is based on an older map must not change
-   * them. 0: neither has changed since the cluster was founded.
+   * these two fields. The epoch is 0 if neither has changed since the cluster was founded.
    */
   readonly mapEpoch: Epoch | 0
 }

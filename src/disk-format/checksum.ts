@@ -9,8 +9,8 @@ export const CHECKSUM_BYTES = 4
 const DATA_PREFIX_CRC = crc32(Buffer.of(KEY_PREFIX.data))
 
 /**
- * The CRC of a key. A data key has one of two prefixes, because each bucket has two sides (`Sides`). Both prefixes give the same CRC, so that a
- * snapshot's records fit on either side.
+ * The CRC of a key. A data key has one of two prefixes, because each hash bucket has two alternative storage areas, called sides (`Sides`). The CRC
+ * is the same for both prefixes, so a snapshot's records are valid on either side.
  */
 const keyCrc = (key: Uint8Array): number => key[0] === KEY_PREFIX.backData ? crc32(key, DATA_PREFIX_CRC, 1) : crc32(key)
 
@@ -31,13 +31,13 @@ export function fillInChecksum (key: Uint8Array, record: Buffer): Buffer {
   return record
 }
 
-/** Returns the payload of a record as a view. @throws {DecodeError} that names the key, if the checksum is wrong */
+/** Returns a view of a record's payload. @throws {DecodeError} if the checksum is wrong; the error names the key */
 export function verifiedPayload (key: Uint8Array, record: Uint8Array): Uint8Array {
   verifyChecksum(key, record)
   return record.subarray(CHECKSUM_BYTES)
 }
 
-/** @throws {DecodeError} that names the key, if the checksum is wrong */
+/** @throws {DecodeError} if the checksum is wrong; the error names the key */
 export function verifyChecksum (key: Uint8Array, record: Uint8Array): void {
   if (record.length < CHECKSUM_BYTES) throw new DecodeError(`${describeKey(key)}: a record cannot have only ${record.length} bytes`)
   const stored = ((record[0] as number) << 24 | (record[1] as number) << 16 | (record[2] as number) << 8 | (record[3] as number)) >>> 0

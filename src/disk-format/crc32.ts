@@ -1,6 +1,6 @@
 import { crc32 as nativeCrc32 } from 'node:zlib'
 
-/** From this many bytes on, calling zlib's CRC is faster than using the table below (Node 20, 64 bytes: 80 ns instead of 81). */
+/** For inputs of at least this many bytes, calling zlib's CRC is faster than using the table below (Node 20, 64 bytes: 80 ns instead of 81). */
 const NATIVE_SIZE_MIN = 64
 
 const TABLE = new Int32Array(256).map((_, byte) => {

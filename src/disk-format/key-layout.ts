@@ -1,8 +1,9 @@
 import { BUCKET_COUNT, PARTITION_ID_MAX, assert, toBucket, type Bucket, type BucketRange, type LogIndex, type PartitionId, type PeerId } from '../base/index.js'
 
 /**
- * For each bucket, whether its data are on the back side (`KEY_PREFIX.backData`). A bucket has two sides: one has its data, and the other is empty,
- * except while a snapshot replaces the data (`BucketSides`).
+ * Each hash bucket has two storage areas in the database, called its front and back side. One side holds the bucket's data. The other is empty,
+ * except while a snapshot replaces the data (`BucketSides`). This array says for each bucket whether its data is on the back side
+ * (`KEY_PREFIX.backData`).
  */
 export type Sides = readonly boolean[]
 
@@ -20,13 +21,13 @@ export const KEY_PREFIX = {
   node: 0x01,
   /** The number of the newest batch (atomic, synced write). Every batch contains this record. */
   batch: 0x02,
-  /** The cluster ids that this node has proposed or accepted while a cluster was founded. */
+  /** The cluster ids that this node has proposed or accepted while a cluster was being founded. */
   founding: 0x03,
   /** This node's copy of the cluster map. */
   map: 0x04,
-  /** The state of this node's replica of the system partition, which replicates the cluster map: the map as of the replica's applied index. */
+  /** The cluster map as of the applied index of this node's replica of the system partition (the Raft group that replicates the map). */
   systemMap: 0x06,
-  /** The buckets whose data are on the back side. Missing if there are none. */
+  /** The buckets whose data is on the back side. Missing if there are none. */
   sides: 0x07,
   /** `‖ peer id`: another node's last known addresses, generation (number of starts) and newest batch. */
   peer: 0x10,
@@ -40,12 +41,12 @@ export const KEY_PREFIX = {
   installing: 0x24,
   /** `‖ partition(4)`: the partition's Raft group has removed this node's replica, so the replica's data is no longer valid. */
   retired: 0x25,
-  /** `‖ partition(4)`: a snapshot of the partition is replacing its data, so that both sides of some buckets are in use. */
+  /** `‖ partition(4)`: a snapshot of the partition is replacing its data, so both sides of some buckets are in use. */
   draft: 0x26,
   /** `‖ partition(4) ‖ first index(8)`: log entries that were appended together. */
   log: 0x30,
   /**
-   * `‖ partition(4) ‖ peer id`: a session, by which each write that came from the peer is applied at most once. Earlier versions used the prefix 0x40
+   * `‖ partition(4) ‖ peer id`: a session, which ensures that each write from the peer is applied at most once. Earlier versions used the prefix 0x40
    * and two bytes for the partition. The prefix had to change too, because old and new keys cannot be told apart by their length.
    */
   session: 0x41,
@@ -140,13 +141,13 @@ export const systemMapRange = (): KeyRange => ({ from: SYSTEM_MAP_KEY, to: singl
 /** Everything except client data. */
 export const metaRange = (): KeyRange => ({ from: single(0), to: single(KEY_PREFIX.data) })
 
-/** Everything except client data and logs: records of limited size that are overwritten again and again. */
+/** Everything except client data and logs: records of limited size that are overwritten repeatedly. */
 export const recordRanges = (): readonly KeyRange[] => [
   { from: single(0), to: single(KEY_PREFIX.log) },
   { from: single(KEY_PREFIX.log + 1), to: single(KEY_PREFIX.data) }
 ]
 
-/** The keys of a partition's log records whose first index is at least `from`; without `from`, of all its log records. */
+/** The keys of a partition's log records whose first index is at least `from`. Without `from`, the range covers the whole log. */
 export function logRange (partition: PartitionId, from?: LogIndex): KeyRange {
   return {
     from: from === undefined ? numbered(KEY_PREFIX.log, partition) : logKey(partition, from),

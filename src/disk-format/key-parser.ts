@@ -15,7 +15,7 @@ export type MetaKey =
   | { readonly kind: 'log', readonly partition: PartitionId, readonly firstIndex: LogIndex }
   | { readonly kind: 'session', readonly partition: PartitionId, readonly peer: PeerId }
 
-/** A client's key and its bucket. `key` is a view of the storage key. */
+/** A client's key and its hash bucket. `key` is a view of the storage key. */
 export interface DataKey {
   readonly bucket: Bucket
   readonly key: Uint8Array
@@ -52,7 +52,7 @@ export function parseMetaKey (key: Uint8Array): MetaKey {
   throw malformed(key)
 }
 
-/** Checks and parses a data key from the disk or a snapshot. @throws {DecodeError} if it is no data key */
+/** Checks and parses a data key from the disk or a snapshot. @throws {DecodeError} if it is not a data key */
 export function parseDataKey (key: Uint8Array): DataKey {
   if (!isDataKey(key) || key.length <= DATA_KEY_OVERHEAD_BYTES) throw malformed(key)
   return { bucket: bucketAt(key), key: key.subarray(DATA_KEY_OVERHEAD_BYTES) }

@@ -14,36 +14,36 @@ const ADDRESS_BYTES_MAX = 1024
 /** The size limit of a peer's cryptographic signature, in bytes. An Ed25519 signature has only 64. */
 const SIGNATURE_BYTES_MAX = 256
 
-/** This node's identity. Written at start, when the node is admitted, and when it adopts a cluster's map. */
+/** This node's identity. Written at startup, when the node is admitted, and when it adopts a cluster's map. */
 export interface NodeRecord {
   readonly name: NodeName
   /** The peer id of the node to which this disk belongs. A process with another peer id must not use the disk. */
   readonly peer: PeerId
   /** The generation (number of starts) of the process that last wrote this record. */
   readonly generation: Generation
-  /** Undefined: the node does not belong to a founded cluster yet. */
+  /** Undefined if the node does not belong to a founded cluster yet. */
   readonly clusterId: ClusterId | undefined
-  /** Undefined: the node has not been admitted yet. */
+  /** Undefined if the node has not been admitted yet. */
   readonly memberId: MemberId | undefined
   /**
-   * The `cluster` section of this node's configuration file, as the cluster last adopted it; empty if the file had no such section. If the section
+   * The `cluster` section of this node's configuration file, as the cluster last adopted it. Empty if the file had no such section. If the section
    * has changed when the node starts, the node proposes the new one to the cluster.
    */
   readonly configuration: string
   /**
    * A replica promises its master not to help elect another master for some time (a lease). After a restart, such promises by earlier processes may
-   * still be valid for up to this many ms; 0: there are none.
+   * still be valid for up to this many ms (0 if there are none).
    */
   readonly promiseMs: number
   /** The random numbers (marks) that processes added to this disk when they started. They distinguish the disk from its copies. */
   readonly lineage: Lineage
   /**
-   * The newest batch on this disk when its process started; undefined: a member of the cluster has accepted the process. Until then, the node
-   * announces this batch as its newest one. If no member accepts the process, the next process announces the same batch: otherwise a refused copy of
-   * a disk would look newer with every start.
+   * The number of the newest batch (atomic disk write) at the time when the process started, or undefined once a cluster member has accepted the
+   * process. Until then, the node announces this batch as its newest. If no member accepts the process, the next process announces the same batch.
+   * Otherwise, a refused copy of a disk would look newer with every start.
    */
   readonly unrecognisedSince: BatchNumber | undefined
-  /** Whether the node was admitted to an existing cluster, and has not yet heard from the coordinator that no partition lacks copies. */
+  /** True from the node's admission to an existing cluster until the coordinator tells it that every partition has all its replicas. */
   readonly isNewcomer: boolean
 }
 
@@ -116,7 +116,7 @@ export function decodeBatchNumber (record: Uint8Array): BatchNumber {
   return decodeWithChecksum(batchKey(), record, (reader) => toBatchNumber(readOneNumber(reader)))
 }
 
-/** The promises that this node has made to other nodes while a cluster was founded (src/cluster-map). */
+/** The promises that this node has made to other nodes while a cluster was being founded (src/cluster-map). */
 export interface FoundingRecord {
   /** The cluster id that this node has proposed. */
   readonly proposed: ClusterId | undefined
@@ -152,7 +152,7 @@ export function decodeFoundingRecord (record: Uint8Array): FoundingRecord {
   })
 }
 
-/** What is stored about another node, in order to find that node after a restart, and to notice if its disk is rolled back. */
+/** What is stored about another node, so that this node can find it after a restart, and can notice if that node's disk is rolled back. */
 export interface KnownPeerRecord {
   readonly name: NodeName
   readonly generation: Generation
@@ -162,11 +162,11 @@ export interface KnownPeerRecord {
   readonly heardBatch: BatchNumber
   /** The incarnation in the peer's last membership announcement; 0 in records of earlier versions. */
   readonly incarnation: Incarnation
-  /** Whether the peer has left the cluster gracefully. */
+  /** Whether the membership protocol lists the peer as `left`, that is, the peer announced that it was stopping. */
   readonly left: boolean
   /** The peer's signature of its last membership announcement; empty in records of earlier versions. */
   readonly signature: Uint8Array
-  /** The newest mark of the peer's disk, by which the disk can be told from a copy (`Lineage`); undefined: the peer has announced none. */
+  /** The newest mark of the peer's disk, or undefined if the peer has announced none. Marks distinguish a disk from its copies (`Lineage`). */
   readonly mark: LineageMark | undefined
   /** If the peer's disk was found to be rolled back, the newest mark of that disk; otherwise undefined. */
   readonly rolledBack: LineageMark | undefined

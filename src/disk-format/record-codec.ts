@@ -14,7 +14,7 @@ export function encodeWithChecksum (key: Uint8Array, write: (writer: Writer) => 
   return fillInChecksum(key, writer.finish())
 }
 
-/** Checks a record's checksum and reads its fields. @throws {DecodeError} that names the key */
+/** Checks a record's checksum and reads its fields. @throws {DecodeError} with the key in its message */
 export function decodeWithChecksum<Value> (key: Uint8Array, record: Uint8Array, read: (reader: Reader) => Value): Value {
   const payload = verifiedPayload(key, record)
   try {

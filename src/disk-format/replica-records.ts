@@ -14,8 +14,8 @@ export interface LogPosition {
 /** The last log entry that was removed or replaced by a snapshot, and the configuration of the group at that entry. */
 export interface LogStartRecord extends LogPosition {
   /**
-   * The group's members. `index` is the index of the log entry that contains this configuration, or 0 if the group started with it. Undefined: the
-   * record was written by an earlier version.
+   * The group's members. `index` is the index of the log entry that contains this configuration, or 0 if the group started with it. The whole field
+   * is undefined if the record was written by an earlier version.
    */
   readonly configuration: { readonly index: LogIndex, readonly voters: readonly MemberId[], readonly learners: readonly MemberId[] } | undefined
 }
@@ -57,7 +57,8 @@ export function decodeLogStart (partition: PartitionId, record: Uint8Array): Log
 /** Written when a snapshot as of this log position begins to be installed. The replica's state is invalid until the snapshot is complete. */
 export interface InstallingRecord extends LogPosition {
   /**
-   * The buckets of both the old and the new state. No other replica on this node may use them until the snapshot is installed. Undefined: no buckets.
+   * The hash buckets of both the old and the new state, or undefined if there are none. No other replica on this node may use them until the snapshot
+   * is installed.
    */
   readonly range: BucketRange | undefined
 }
@@ -81,14 +82,14 @@ export function decodeInstalling (partition: PartitionId, record: Uint8Array): I
 export interface RetiredRecord {
   /** The log index of the committed configuration that no longer contains the replica. */
   readonly index: LogIndex
-  /** The buckets that the replica held, whose data has to be deleted. Undefined: no buckets. */
+  /** The buckets that the replica held, or undefined if it held none. Their data has to be deleted. */
   readonly range: BucketRange | undefined
 }
 
 /**
- * Written when a replica is retired, that is, when its group has removed it. The replica's log, state and data are deleted, but its term and vote and
- * this record are kept. If another replica of the partition is placed here later, that replica must not vote before its log reaches `index`, because
- * the retired one may have acknowledged entries up to `index`.
+ * Written when a replica is retired, that is, when its group has removed it. The replica's log, state and data are deleted, but its term, its vote
+ * and this record are kept. If another replica of the partition is placed here later, that replica must not vote before its log reaches `index`,
+ * because the retired one may have acknowledged entries up to `index`.
  */
 export function encodeRetired (partition: PartitionId, record: RetiredRecord): Buffer {
   return encodeWithChecksum(retiredKey(partition), (writer) => {
@@ -132,7 +133,7 @@ export interface ReplicaStateRecord {
   readonly revision: Revision
   /** The number of keys in all buckets of the partition. */
   readonly keyCount: number
-  /** The partition's buckets; undefined for the system partition, which replicates the cluster map and holds no buckets. */
+  /** The partition's buckets and their key counts. Undefined for the system partition, which replicates the cluster map and holds no buckets. */
   readonly slice: Slice | undefined
 }
 

@@ -3,8 +3,8 @@ import { ALL_BUCKETS, draftKey, sidesKey, type Sides } from './key-layout.js'
 import { decodeWithChecksum, encodeWithChecksum } from './record-codec.js'
 
 /**
- * Consecutive buckets whose data are on the same side. Each bucket has two sides in the database: one has its data, and the other is empty, except
- * while a snapshot replaces the data.
+ * Consecutive hash buckets whose data is on the same side. Each bucket has two storage areas in the database, called sides. One holds its data, and
+ * the other is empty, except while a snapshot replaces the data.
  */
 export interface SideRun extends BucketRange {
   readonly isBack: boolean
@@ -22,7 +22,7 @@ export function sideRuns ({ first, last }: BucketRange, sides: Sides): readonly 
   return runs
 }
 
-/** Written when a snapshot has replaced the data of some buckets. The new data are on the side that was empty before. */
+/** Written when a snapshot has replaced the data of some buckets. The new data is on the side that was empty before. */
 export function encodeSides (sides: Sides): Buffer {
   return encodeWithChecksum(sidesKey(), (writer) => {
     for (const { first, last, isBack } of sideRuns(ALL_BUCKETS, sides)) if (isBack) writer.uint(1, first).uint(2, last)
@@ -43,15 +43,15 @@ export function decodeSides (record: Uint8Array): Sides {
   })
 }
 
-/** Why both sides of some buckets are in use. */
+/** Records that both sides of some buckets are in use, because a snapshot (the draft) is replacing their data. */
 export interface DraftRecord {
   readonly range: BucketRange
-  /** False: a snapshot is being written to the other side. True: it was complete, and the old data are on the other side now. */
+  /** False while the snapshot is being written to the spare side. True once the snapshot is complete and the spare side holds the old data. */
   readonly isReplaced: boolean
 }
 
 /**
- * Written when a snapshot begins to replace a partition's data, and when it has replaced them. If this process ends before the other side is empty
+ * Written when a snapshot begins to replace a partition's data, and again when it has done so. If this process exits before the spare side is empty
  * again, the next process empties it.
  */
 export function encodeDraft (partition: PartitionId, { range, isReplaced }: DraftRecord): Buffer {

@@ -25,7 +25,7 @@ export function encodeValueRecord (key: Uint8Array, revision: Revision, value: U
   return fillInChecksum(key, record)
 }
 
-/** Decodes a record. The returned value is a view of `record`. @throws {DecodeError} that names the key */
+/** Decodes a record. The returned value is a view of `record`. @throws {DecodeError} with the key in its message */
 export function decodeValueRecord (key: Uint8Array, record: Uint8Array): ValueRecord {
   verifyChecksum(key, record)
   if (record[CHECKSUM_BYTES] !== FORMAT_PLAIN) throw new DecodeError(`${describeKey(key)}: unknown value format ${record[CHECKSUM_BYTES]}`)

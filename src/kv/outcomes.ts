@@ -1,7 +1,7 @@
 import { assert, type Revision } from '../base/index.js'
 import type { CommandResult } from '../../protocols/kv/index.js'
 
-/** The effect of a command: 0: it set the key; 1: it deleted the key; 2: it found no key to delete. */
+/** The effect of a command: 0 if it set the key, 1 if it deleted the key, 2 if it found no key to delete. */
 export type OutcomeKind = 0 | 1 | 2
 
 /** A result that can be stored. `expired` is never stored: it means that the result was dropped. */
@@ -29,7 +29,7 @@ export class Outcomes {
     return this.#sequences.length
   }
 
-  /** Reads one of the arrays at a position, 0 to count - 1, to encode the session. */
+  /** This method and the next two read the result at a position from 0 to count - 1. They are used to encode the session. */
   sequenceAt (position: number): number {
     return this.#sequences[position] as number
   }

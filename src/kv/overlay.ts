@@ -6,14 +6,14 @@ import { type CachedValue, ValueCache } from './value-cache.js'
 /** The newest write of a key, if it is not in the database yet. */
 export interface UnflushedWrite extends KvWrite {
   value: StoredValue | undefined
-  /** The storage batch that contains the write; undefined: it is in no batch yet. */
+  /** The storage batch that contains the write, or undefined if it is not in a batch yet. */
   batch: BatchNumber | undefined
 }
 
 /**
  * Values that are applied but not in the database yet (`../node/DESIGN.md`, "Applied means readable"), and a cache of values that are in the
- * database. The state machines look here before they read the database. Only the cache has a limit here. The state machines write the other values to
- * the database before their size (`sizeBytes`) grows too large.
+ * database. The state machines look here before they read the database. This class limits only the size of the cache. The state machines must write
+ * the other values to the database before `sizeBytes` grows too large.
  */
 export class Overlay {
   readonly #writes = new Map<string, UnflushedWrite>()
@@ -22,7 +22,7 @@ export class Overlay {
   readonly #cache: ValueCache
   #sizeBytes = 0
 
-  /** @param cacheBytesMax memory for the cache of values that are in the database; 0: no cache */
+  /** @param cacheBytesMax memory for the cache of values that are in the database (0 disables the cache) */
   constructor (cacheBytesMax = 0) {
     this.#cache = new ValueCache(cacheBytesMax)
   }
@@ -38,7 +38,7 @@ export class Overlay {
 
   /**
    * Adds a write.
-   * @returns the write if the caller has to put it into a batch; undefined: it has replaced an earlier write that still waits for a batch
+   * @returns the write if the caller has to put it into a batch, or undefined if it replaced an earlier write that is still waiting for a batch
    */
   put ({ bucket, key, text, value }: KvWrite): UnflushedWrite | undefined {
     const before = this.#writes.get(text)
@@ -71,7 +71,7 @@ export class Overlay {
     for (const write of writes) this.#remove(write)
   }
 
-  /** Removes all values of these buckets, even if a batch contains them, because other data have taken their place in the database. */
+  /** Removes all values of these hash buckets, even those that are in a batch. Called when other data has taken their place in the database. */
   replaceBuckets ({ first, last }: BucketRange): void {
     for (const write of this.#writes.values()) if (write.bucket >= first && write.bucket <= last) this.#remove(write)
     this.forget()
@@ -82,7 +82,7 @@ export class Overlay {
     return this.#writes.get(text) ?? this.#cache.get(text)
   }
 
-  /** Caches a value that was read from the database (undefined: no such key), for a key without a newer write. */
+  /** Caches a value that was read from the database, or undefined for a missing key. The key must not have a newer write. */
   found (key: Uint8Array, value: StoredValue | undefined): void {
     this.#cache.put(keyText(key), value)
   }

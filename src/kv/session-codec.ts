@@ -6,9 +6,12 @@ const FIELD = { generation: 1, floor: 2, stamp: 3, runs: 4, sequences: 5, revisi
 
 /**
  * Encodes a session (the results of the commands that came from one node) as a record's payload. The node's peer id is in the record's key. Under
- * load, sessions are written all the time, so the format is compact: each result takes about two bytes. There are three columns: the differences
- * between successive sequence numbers, the differences between successive revisions (each change gets the next revision), and the kinds of results.
- * The third column also contains the signs of the revisions' differences, and is run-length encoded. Equal sessions give equal bytes.
+ * load, sessions are written all the time, so the format is compact: each result takes about two bytes. The results are stored in three columns:
+ * - the differences between successive sequence numbers;
+ * - the absolute differences between successive revisions (each change gets the next revision);
+ * - the kind of each result and the sign of its revision difference, run-length encoded.
+ *
+ * Equal sessions give equal bytes.
  */
 export function encodeSession (session: Session): Buffer {
   const { outcomes } = session

@@ -2,11 +2,11 @@ import { DecodeError, assert, type Generation, type PeerId } from '../base/index
 import { Session } from './session.js'
 import type { SessionLimits } from './types.js'
 
-/** If too many sessions have results, one in this many loses its results. Dropping many results at once makes this rarely necessary. */
+/** If too many sessions have results, one session in this many loses its results. Evicting many sessions at a time keeps evictions rare. */
 const EVICTED_FRACTION = 8
 
 /**
- * All sessions of a partition. A session has the results of the commands that came from one node. Which results are dropped depends only on the
+ * All sessions of a partition. A session holds the results of the commands that came from one node. Which results are dropped depends only on the
  * sessions and the order of the commands in the log. So all replicas drop the same results.
  */
 export class SessionTable {
@@ -37,8 +37,8 @@ export class SessionTable {
   }
 
   /**
-   * Calls `run` with the session of a node whose commands are to be applied. `run` may add their results to the session. `run` gets undefined if the
-   * commands come from an earlier process (generation) of the node, or if the table is full. Then none of the commands may take effect.
+   * Calls `run` with the session of the node whose commands are to be applied, so that `run` can add their results. `run` gets undefined instead if
+   * the commands come from an earlier process (generation) of the node, or if the table is full. In that case, none of the commands may take effect.
    * @param changedSessions the peers of changed sessions are added to this set
    */
   enter (
@@ -86,8 +86,8 @@ export class SessionTable {
       this.#sessions.get(session.peer)?.keepHighest(this.#limits.resultsPerSessionMax)
       changedSessions.add(session.peer)
     }
-    // Computed again, because the session with the highest stamp may have been replaced. A replica that reads the sessions from a snapshot does the
-    // same.
+    // The stamp counter is recomputed, because the session with the highest stamp may have been replaced. A replica that loads the sessions from a
+    // snapshot computes the same value.
     this.#stamp = this.#activeCount = 0
     for (const session of this.#sessions.values()) {
       this.#stamp = Math.max(this.#stamp, session.stamp)

@@ -8,9 +8,9 @@ export const SEQUENCE_MAX = Number.MAX_SAFE_INTEGER - 1
 export const STAMP_MAX = 2 ** 52
 
 /**
- * A partition's record of the commands that came from one node, called their origin. It ensures that each command is applied at most once, however
- * often it is in the log. A session is never removed. Even without results, it prevents old commands from being applied again: those of earlier
- * processes (generations) of the origin, and those with sequence numbers below the floor.
+ * A partition's record of the commands that came from one node, called their origin. It ensures that each command is applied at most once, no matter
+ * how often it appears in the log. A session is never removed. Even without results, it prevents old commands from being applied again: those of
+ * earlier processes (generations) of the origin, and those with sequence numbers below the floor.
  */
 export class Session {
   readonly peer: PeerId
@@ -33,12 +33,12 @@ export class Session {
     return this.#generation
   }
 
-  /** From this sequence number on, the session knows which commands were applied. Never decreases within a generation. */
+  /** The lowest sequence number for which the session knows whether the command was applied. Never decreases within a generation. */
   get floor (): number {
     return this.#floor
   }
 
-  /** The results of all applied commands from the floor on. */
+  /** The results of all applied commands at or above the floor. */
   get outcomes (): Outcomes {
     return this.#outcomes
   }
@@ -58,8 +58,8 @@ export class Session {
   }
 
   /**
-   * Merges another partition's session of the same process into this one. After the merge, a command is not applied if one of the two sessions would
-   * not have applied it. If both have a result for a command, it is the same result, from before the partitions were split.
+   * Merges another partition's session of the same process into this one. The merged session applies a command only if both sessions would have
+   * applied it. If both have a result for a command, it is the same result, from before the partitions were split.
    */
   unite (other: Session): void {
     assert(other.peer === this.peer && other.#generation === this.#generation, 'only sessions of one process can be merged')

@@ -27,10 +27,10 @@ type SplitState = Pick<KvBoot, 'revision' | 'slice'> & { readonly sessions: read
 
 /**
  * The state machine of one partition, without the values themselves. In memory, it keeps the revision counter, the slice (the partition's buckets and
- * their key counts), and a session for each node that has sent commands (with their results). Equal log entries give equal states, results and
- * session records on every replica. It does not matter how the entries are grouped into calls, or whether a replica has restarted in between.
+ * their key counts), and a session for each node that has sent commands (with their results). The same log entries produce the same states, results
+ * and session records on every replica. It does not matter how the entries are grouped into calls, or whether a replica has restarted in between.
  *
- * The operations and their fields are defined in `protocols/kv/commands.ts`: a new kind of operation begins there.
+ * The operations and their fields are defined in `protocols/kv/commands.ts`: start there to add a new kind of operation.
  */
 export class KvState {
   readonly #bucketOf: (key: Uint8Array) => Bucket
@@ -75,7 +75,7 @@ export class KvState {
     }
   }
 
-  /** The epoch (version) of the cluster map that sealed the partition, that is, closed it for a merge; 0: the partition is not sealed. */
+  /** The epoch (version) of the cluster map that sealed the partition, that is, closed it for a merge. It is 0 if the partition is not sealed. */
   get sealed (): Epoch | 0 {
     return this.#sealed
   }
@@ -114,8 +114,9 @@ export class KvState {
     for (const origin of origins) {
       const { peer, generation } = origin
       if (this.#sealed !== 0) {
-        // The left neighbour will take over the state that this partition had when it was sealed. By then, some replicas have applied later entries
-        // too, and others have not. So these entries must not change anything, not even a session's floor (its lowest known sequence number).
+        // The left neighbour will take over the state that this partition had when it was sealed. At the time of the merge, some replicas will have
+        // applied entries after the seal, and others will not. So those entries must not change anything, not even a session's floor (its lowest
+        // known sequence number).
         for (const { sequence } of origin.commands) results.push({ peer, generation, sequence, result: this.lookup(peer, generation, sequence) ?? MISROUTED })
         continue
       }
@@ -129,10 +130,7 @@ export class KvState {
     return { writes, results, changedSessions: [...changedSessions], revision: this.#revision, keyCount: this.#keyCount }
   }
 
-  /**
-   * The answer to a command that was sent again, if it does not have to be applied: its earlier result, or `expired`. Undefined: it has not been
-   * applied yet.
-   */
+  /** The answer to a repeated command: its earlier result, or `expired`. Returns undefined if the command has not been applied yet. */
   lookup (peer: PeerId, generation: Generation, sequence: number): CommandResult | undefined {
     const session = this.#sessions.get(peer)
     if (session === undefined) return undefined
@@ -182,14 +180,14 @@ export class KvState {
     this.#keyCount += change
   }
 
-  /** The size never gets below 0: a split only estimates the bytes of each half, so more bytes may be deleted later than were counted. */
+  /** The size is clamped at 0. A split only estimates the bytes of each half, so more bytes may be deleted later than were counted. */
   #resize (byBytes: number): void {
     this.#sizeBytes = Math.max(0, this.#sizeBytes + byBytes)
   }
 
   /**
    * To be called before the partition is split, sealed or merged according to a map of this epoch.
-   * @returns false if it was already changed according to a newer map, so that this change must not take place
+   * @returns false if the partition has already been changed according to a newer map. The caller must then skip its change
    */
   follow (mapEpoch: Epoch): boolean {
     if (mapEpoch < this.#mapEpoch) return false
@@ -197,7 +195,7 @@ export class KvState {
     return true
   }
 
-  /** Moves the buckets from `at` on to a new partition, which starts with the same sessions and revision. */
+  /** Moves bucket `at` and all higher buckets to a new partition, which starts with the same sessions and revision. */
   split (at: Bucket): SplitState {
     const { range, sealed } = this.slice
     assert(at > range.first && at <= range.last && sealed === 0, 'a partition splits between two of its buckets')
@@ -212,7 +210,7 @@ export class KvState {
     }
   }
 
-  /** Seals the partition, which then accepts no reads or writes; 0: unseals it. */
+  /** Seals the partition, which then accepts no reads or writes. An epoch of 0 unseals it. */
   seal (epoch: Epoch | 0): void {
     this.#sealed = epoch
   }

@@ -9,8 +9,8 @@ export interface StoredValue {
 }
 
 /**
- * Reads a key's newest applied value, even if it is not on disk yet; undefined: there is no such key. Throws if the value cannot be read, and the
- * replica then stops: a failed read never means "missing".
+ * Reads a key's newest applied value, even if it is not on disk yet. Returns undefined if there is no such key. Throws if the value cannot be read,
+ * and the replica then stops: a failed read never means "missing".
  */
 export interface ValueReader {
   /** @param text `keyText(key)` */
@@ -26,7 +26,7 @@ export interface KvWrite {
   readonly value: StoredValue | undefined
 }
 
-/** `misrouted`: another partition has the key's bucket (part of the keys). Nothing was changed, and the request can be sent to that partition. */
+/** `misrouted` means that another partition owns the key's hash bucket. Nothing was changed, and the request can be sent to that partition. */
 export type AppliedResult = CommandResult | { readonly kind: 'misrouted' }
 
 export interface AppliedCommand {
@@ -50,22 +50,22 @@ export interface AppliedCommands {
 }
 
 /**
- * Limits of the session table. They decide which results are dropped, so all replicas of a cluster must have the same limits. That is why only tests
- * and the simulator can change them.
+ * Limits of the session table, which records the results of each node's commands so that none is applied twice. The limits decide which results are
+ * dropped, so all replicas of a cluster must have the same limits. That is why only tests and the simulator can change them.
  */
 export interface SessionLimits {
   /**
-   * The most results in one session, which belongs to one node. With a higher value, the node may send more commands while its oldest one is
-   * unfinished. With a lower value, the session records are smaller, which matters because they are written all the time. 16,384 results of 2 to 4
-   * bytes take at most 64 KiB. With this value, and 10,000 writes per second to one partition, the outcome of a command becomes unknown if it is
-   * delayed for more than 1.6 s.
+   * The maximum number of results in one session. With a higher value, the node may send more commands while its oldest one is unfinished. With a
+   * lower value, the session records are smaller, which matters because they are written all the time. 16,384 results of 2 to 4 bytes take at most 64
+   * KiB. With this value, and 10,000 writes per second to one partition, the outcome of a command becomes unknown if it is delayed for more than 1.6
+   * s.
    */
   readonly resultsPerSessionMax: number
-  /** The most sessions with results. Far above the 512 members that a cluster can have, each of which has one session. */
+  /** The maximum number of sessions with results. It is far above the 512 members that a cluster can have, each of which has one session. */
   readonly activeSessionsMax: number
   /**
-   * The most sessions, including those without results, which are never removed. Commands from further nodes are refused. Otherwise a faulty member
-   * could exhaust the memory by sending commands in the name of nodes that do not exist.
+   * The maximum number of sessions, including those without results, which are never removed. Commands from further nodes are refused. Otherwise a
+   * faulty member could exhaust the memory by sending commands in the name of nodes that do not exist.
    */
   readonly sessionsMax: number
 }

@@ -37,16 +37,16 @@ class CacheGeneration {
 }
 
 /**
- * Caches the values used last, within a memory limit: a read in LevelDB takes 5 to 10 µs, and every write needs the previous value. The entries are
- * not sorted by last use, but divided into two generations. An entry that is used is copied to the younger one. When the younger one has filled half
- * of the limit, it takes the place of the older one, which is dropped.
+ * Caches the most recently used values, within a memory limit: a read in LevelDB takes 5 to 10 µs, and every write needs the previous value. The
+ * entries are not sorted by last use, but divided into two generations. An entry that is used is copied to the younger one. When the younger one has
+ * filled half of the limit, the older one is dropped and the younger one takes its place.
  */
 export class ValueCache {
   readonly #generationBytesMax: number
   #young = new CacheGeneration()
   #old = new CacheGeneration()
 
-  /** @param sizeBytesMax 0: caches nothing */
+  /** @param sizeBytesMax the memory limit; 0 disables the cache */
   constructor (sizeBytesMax: number) {
     this.#generationBytesMax = sizeBytesMax / 2
   }
@@ -64,7 +64,7 @@ export class ValueCache {
     return old
   }
 
-  /** Caches the key's present value; undefined: there is no such key. */
+  /** Caches the key's current value. An undefined `value` records that there is no such key. */
   put (text: string, value: StoredValue | undefined): void {
     if (value !== undefined && value.value.length > CACHED_VALUE_BYTES_MAX) {
       this.#young.entries.delete(text)

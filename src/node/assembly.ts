@@ -42,7 +42,7 @@ export interface NodePorts {
   departed (): void
 }
 
-/** The limit for waiting requests from other nodes, as a multiple of the limit for this node's own clients. Further requests are refused. */
+/** Other nodes may have this many times as many requests waiting here as this node's own clients. Further requests are refused. */
 const REMOTE_REQUESTS_FACTOR = 4
 
 /**
@@ -99,7 +99,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
   }
 
   /**
-   * Implements `ReplicaSetOwner.sendToMember`. Just after its start, this node waits for other nodes to dial it. During that time, it sends nothing
+   * Implements `ReplicaSetOwner.sendToMember`. Just after it starts, this node waits for other nodes to dial it. During that time, it sends nothing
    * to members that are not connected, because each message would start a dial.
    */
   sendToMember (to: MemberId, message: ReplicationMessage | NodeHeartbeat, isUrgent = false): void {
@@ -107,7 +107,8 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     const peer = this.cluster.peerOf(to)
     if (peer === undefined) return
     const isAccepted = this.cluster.isAccepted(peer)
-    // Appends must stay in order, so only their group can mark them as urgent. All other messages may overtake them.
+    // Appends must stay in order, so an append takes the urgent channel only if its Raft group asks for that. Any other message also takes it when
+    // the normal channel is backed up.
     if (isAccepted && (isUrgent || (message.kind !== 'append' && this.replicas.windows.isBackedUp(to, nowMs)))) this.outbox.urgent(peer, message)
     else if (isAccepted || !this.peerManager.waitsForDials(nowMs)) this.outbox.replication(peer, message)
   }
@@ -131,7 +132,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
   }
 
   /**
-   * A partition's buckets have changed, or it was sealed (closed for a merge) or unsealed. So the next step of a move or merge may be possible now.
+   * A partition's hash buckets have changed, or it was sealed (closed for a merge) or unsealed. The next step of a move or merge may now be possible.
    */
   resliced (): void {
     this.rebalancer.checkSoon()
@@ -141,7 +142,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     return 2 * members.filter((member) => this.peerManager.isPresent(member)).length > members.length
   }
 
-  /** A replica was removed, or its buckets' data was deleted from the disk: starts new replicas that had to wait for this. */
+  /** Called when a replica was removed, or when its data was deleted from the disk. Starts the new replicas that were waiting for that. */
   replicasMayStart (): void {
     if (this.cluster.map !== undefined) this.#startReplicas(this.cluster.map)
   }
@@ -162,7 +163,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     this.peerManager.remember(peer)
   }
 
-  /** This map is durable here. Starts the replicas that the map places on this node, unless a newer map has already replaced it. */
+  /** Called once `map` (the cluster map) is durable here. Starts the replicas that it assigns to this node, unless a newer map has replaced it. */
   mapStored (map: ClusterMap): void {
     this.watches.changed(map, this.#given.turn.nowMs)
     if (map !== this.cluster.map) return

@@ -16,7 +16,7 @@ import type { NodeView } from './status/reports.js'
 const TICK_MS = 10
 /** ms between two checks of waiting requests for timeouts. */
 const EXPIRE_EVERY_MS = 100
-/** ms between two test writes to a disk that was too slow. They show whether it is fast enough again. */
+/** ms between two test writes to a disk that was too slow. The writes show whether the disk is fast enough again. */
 const PROVE_DISK_EVERY_MS = 500
 
 /**
@@ -30,7 +30,7 @@ export class NodeDriver extends LocalApi implements Turn {
   readonly #boot: BootState
   protected readonly parts: NodeParts
   readonly #startedMs: number
-  /** The time since which this node has reached no partition's master; undefined: it reaches one; -Infinity: it has never reached one. */
+  /** Since when this node has been unable to reach any master. Undefined while it can reach one, and -Infinity if it never could. */
   #masterlessSinceMs: number | undefined = -Infinity
   #inputs: NodeInput[] = []
   /** Answers to this node's clients, delivered at the end of the turn. */
@@ -86,7 +86,7 @@ export class NodeDriver extends LocalApi implements Turn {
     this.parts.gateway.route(nowMs)
     this.parts.replicas.queues.submit(nowMs)
     this.parts.replicas.carryOut()
-    this.parts.commit.flush(nowMs) // before `apply`, because other nodes wait for this write: the disk works while committed entries are applied
+    this.parts.commit.flush(nowMs) // Other nodes wait for this write, so it starts before `apply` and runs while entries are applied.
     this.parts.replicas.apply()
     this.parts.commit.flush(nowMs)
     this.parts.outbox.flush()
@@ -101,7 +101,7 @@ export class NodeDriver extends LocalApi implements Turn {
     this.#ports.scheduler.wakeAt(wakeMs)
   }
 
-  /** Tells the Raft groups whether this node is quick enough for a leader, and tests a disk that was too slow. */
+  /** Tells the Raft groups whether this node is fast enough to be a leader, and tests a disk that was too slow. */
   #updateFitness (nowMs: number): void {
     const { fitness } = this.parts.fitnessMonitor
     if (fitness === 'unfit' && this.#fitness === 'fit') this.#ports.log.warn('the disk or the event loop of this node does not keep up: its masterships move to other nodes if possible')
@@ -196,7 +196,7 @@ export class NodeDriver extends LocalApi implements Turn {
         for (const message of decodeClusterFrame(payload)) this.parts.cluster.step(peer, message, nowMs)
         return
       }
-      // Before a peer's handshake is accepted, only a few of its frames are kept. Replication messages are dropped, because Raft repeats them.
+      // Until a peer's handshake is accepted, only a few of its frames are kept. Replication messages are dropped, because Raft resends them.
       if (!this.parts.cluster.isAccepted(peer)) {
         if (channel === 'membership' || channel === 'kv') this.parts.early.keep(peer, { channel, payload })
         return
@@ -244,7 +244,7 @@ export class NodeDriver extends LocalApi implements Turn {
     return this.parts.replicas.diskUses
   }
 
-  /** Reports this node as not ready, since it will stop soon, and continues to serve requests. */
+  /** Reports this node as not ready, because it will stop soon. The node continues to serve requests. */
   drain (): void {
     this.#isDraining = true
   }
@@ -254,7 +254,7 @@ export class NodeDriver extends LocalApi implements Turn {
     this.input({ kind: 'hand-over' })
   }
 
-  /** Accepts no more requests, and tells the other members that this node stops. It remains a member. */
+  /** Accepts no more requests, and tells the other members that this node is stopping. It remains a member. */
   announceStop (): void {
     this.input({ kind: 'announce-stop' })
   }

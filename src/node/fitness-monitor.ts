@@ -3,18 +3,18 @@ import type { NodeTuning } from '../ports/index.js'
 
 /** Disk flushes and turns of the main loop may be late by this many heartbeat intervals. This is enough for busy machines and spinning disks. */
 const TOLERATED_BEATS = 1
-/** An unfit node has to keep up for this many times the lost time before it is fit again. */
+/** To become fit again, an unfit node must run without delays for this many times as long as the time that it lost. */
 const PROOF_FACTOR = 10
-/** The most lost time that is counted, in election timeouts. So even after a long failure, a node only has to keep up for a minute (by default). */
+/** The cap on lost time, in election timeouts. With the defaults, a minute without delays makes a node fit again, even after a long failure. */
 const REMEMBERED_TIMEOUTS = 6
-/** For this many election timeouts after the start, late turns do not count: the node is busy reading its disk and connecting to all peers. */
+/** For this many election timeouts after startup, late turns do not count: the node is busy reading its disk and connecting to all peers. */
 const START_TIMEOUTS = 5
 
 /**
- * Decides whether this node is quick enough for a master: its disk flushes and the turns of its main loop must not be late. All delays are added up
- * as lost time. Once they amount to an election timeout, the node is unfit. Each ms without a delay then deducts a tenth of a ms, and the node is fit
- * again when no lost time is left. Thus many short delays count as much as one long delay, and a node that is too slow once a minute does not get its
- * masterships back each time.
+ * Decides whether this node is fast enough to be a master (Raft leader): its disk flushes and the turns (passes) of its main loop must not be late.
+ * All delays are added up as lost time. Once they amount to an election timeout, the node is unfit. Each ms without a delay then deducts a tenth of a
+ * ms, and the node is fit again when no lost time is left. Thus many short delays count as much as one long delay. Also, a node that is too slow once
+ * a minute does not get its masterships back each time.
  */
 export class FitnessMonitor {
   readonly #toleratedMs: number
@@ -23,7 +23,7 @@ export class FitnessMonitor {
   #nowMs: number
   /** The latest time at which the next turn should begin. */
   #dueMs = Infinity
-  /** Lost time (ms) that is not deducted yet. */
+  /** Lost time (ms) that has not been deducted yet. */
   #lostMs = 0
   /** The time at which a delay was last counted. */
   #lostAtMs = -Infinity
@@ -48,15 +48,15 @@ export class FitnessMonitor {
 
   /**
    * A turn begins.
-   * @param flushDueMs the time by which the flush in progress should have ended; Infinity: there is none
+   * @param flushDueMs the time by which the flush in progress should have ended, or Infinity if no flush is in progress
    */
   turn (flushDueMs: number, nowMs: number): void {
     const beforeMs = this.#nowMs
     this.#nowMs = nowMs
     const isLate = nowMs > this.#dueMs + this.#toleratedMs
     const lostSinceMs = Math.min(isLate ? this.#dueMs : Infinity, flushDueMs) + this.#toleratedMs
-    // A late turn soon after the start does not count. A flush that seems late in such a turn does not count either, because only a turn can notice
-    // that a flush has ended.
+    // A late turn soon after startup does not count. Nor does a flush that seems late in such a turn: it may have ended on time, with no turn running
+    // to notice.
     const isCounted = !isLate || nowMs >= this.#lateCountsFromMs
     if (nowMs > lostSinceMs && isCounted) {
       this.#lostMs = Math.min(this.#lostMs + nowMs - Math.max(beforeMs, lostSinceMs), REMEMBERED_TIMEOUTS * this.#limitMs)

@@ -6,7 +6,7 @@ import { memberReports, partitionReports } from './status/reports.js'
 import type { NodeView } from './status/reports.js'
 import { statusReport } from './status/status.js'
 
-/** A node's API for clients. Reads and changes are queued for the next turn of the node's main loop. Reports are returned at once. */
+/** A node's API for clients. Reads and changes are queued for the next turn of the node's main loop. Reports are returned immediately. */
 export abstract class LocalApi implements NodeApi {
   protected abstract readonly parts: NodeParts
 
@@ -67,7 +67,7 @@ export abstract class LocalApi implements NodeApi {
     }
   }
 
-  /** The numbers of requests and of other nodes that this node keeps state for. */
+  /** Counts the requests and the peers for which this node keeps state in memory. */
   counts (): NodeCounts {
     const { cluster, peerManager } = this.parts
     const peers = new Set([...peerManager.knownPeers(), ...cluster.connectedPeers, ...cluster.map?.members.flatMap(({ peer }) => peer ?? []) ?? []])

@@ -1,8 +1,8 @@
 /** ms between two calls of `Shutdown.proceed`. */
 export const SHUTDOWN_CHECK_MS = 10
-/** The most ms that a stopping node tries to hand over its masterships. */
+/** Maximum time in ms that a stopping node spends handing over its masterships. */
 const HAND_OVER_MS_MAX = 2000
-/** The most ms to wait until no request is waiting and the disk is flushed. The node waits twice: before and after it announces its stop. */
+/** Maximum time in ms to wait until no request is waiting and the disk is flushed. The node waits twice: before and after it announces its stop. */
 const FINISH_MS_MAX = 2000
 /** ms to wait after announcing the stop, so that the messages reach the other members. */
 const ANNOUNCE_MS = 100
@@ -29,8 +29,8 @@ export class Shutdown {
   #stepSinceMs: number
 
   /**
-   * @param closeClients stops accepting clients, and returns a function that tells whether all client connections are closed. `closeClients` needs a
-   * time limit of its own, because `Shutdown` waits for it without a limit.
+   * @param closeClients stops accepting clients, and returns a function that tells whether all client connections are closed. The caller must enforce
+   * its own time limit, because `Shutdown` waits indefinitely.
    */
   constructor (node: StoppingNode, closeClients: () => () => boolean, nowMs: number) {
     let areClientsGone = (): boolean => false
@@ -46,7 +46,7 @@ export class Shutdown {
     node.handOver()
   }
 
-  /** Begins each step whose predecessor is over. @returns whether the last step is over, so that the process may exit */
+  /** Starts the next step whenever the current one is over. Returns true once the last step is over and the process may exit. */
   proceed (nowMs: number): boolean {
     for (let [step] = this.#steps; step !== undefined; [step] = this.#steps) {
       if (!step.isOver(nowMs - this.#stepSinceMs)) return false

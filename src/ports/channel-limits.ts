@@ -9,7 +9,7 @@ const MIB = 1024 * KIB
 
 /** What happens to a frame that does not fit into its channel's queue. */
 export type Overflow =
-  /** The oldest unsent frames are dropped, because newer ones replace their contents (membership, urgent), but those that `keeps` selects last. */
+  /** The oldest unsent frames are dropped, because newer ones supersede them (membership, urgent). Frames selected by `keeps` are dropped last. */
   | 'drop-oldest'
   /** The new frame is dropped. Requests that remain unanswered are repeated, or fail at their deadlines (cluster, kv). */
   | 'drop-newest'
@@ -47,7 +47,7 @@ export type ChannelLimits = Readonly<Record<ChannelName, ChannelLimit>>
 /** Bytes of the length in front of each frame on the wire, big-endian. They count towards the limits of a queue. */
 export const FRAME_LENGTH_BYTES = 4
 
-/** Maximum number of queued frames. Only a bug can reach it, because under load the limit on bytes is reached first. */
+/** Maximum number of queued frames. Only a bug can make a queue this long, because under load the limit on bytes is reached first. */
 const BULK_FRAMES_MAX = 131_072
 const keepsNone = (): boolean => false
 

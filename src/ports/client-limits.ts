@@ -4,20 +4,20 @@ import type { KvErrorDetail } from '../base/index.js'
 
 /**
  * Limits that clients can rely on (`README.md`, "HTTP"), shown in `/status`. Every client interface must check them before it passes a request to the
- * node. Otherwise, an assertion would fail when the request is encoded for another node, and end the process: the protocol between nodes has the same
- * limits (`protocols/kv/limits.ts`).
+ * node. The protocol between nodes has the same limits (`protocols/kv/limits.ts`), so an oversized request would fail an assertion when it is
+ * encoded, and crash the process.
  */
 export const KEY_BYTES_MAX = KEY_SIZE_BYTES_MAX
 export const VALUE_BYTES_MAX = VALUE_SIZE_BYTES_MAX
 
-/** Why a key is refused; undefined: it is valid, with 1 to 1024 bytes of UTF-8. */
+/** Why a key is refused, or undefined if it is valid (1 to 1024 bytes of UTF-8). */
 export function keyProblem (key: Uint8Array): KvErrorDetail | undefined {
   if (key.length === 0) return { code: 'bad_request', field: 'key', reason: 'is empty' }
   if (key.length > KEY_BYTES_MAX) return { code: 'key_too_large', sizeBytes: key.length, sizeBytesMax: KEY_BYTES_MAX }
   return isUtf8(key) ? undefined : { code: 'bad_request', field: 'key', reason: 'is not UTF-8' }
 }
 
-/** Why a value is refused; undefined: it is valid, with at most 1 MiB of any bytes. */
+/** Why a value is refused, or undefined if it is valid (up to 1 MiB of arbitrary bytes). */
 export function valueProblem (value: Uint8Array): KvErrorDetail | undefined {
   return value.length > VALUE_BYTES_MAX ? { code: 'value_too_large', sizeBytes: value.length, sizeBytesMax: VALUE_BYTES_MAX } : undefined
 }

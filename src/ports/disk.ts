@@ -20,7 +20,7 @@ export interface KeyRange {
 
 /** A range of keys that contains data of one kind, such as the log of one partition. */
 export interface DiskUse extends KeyRange {
-  /** Approximate bytes of all entries in the range that are still needed; Infinity: unknown. */
+  /** Approximate bytes of all entries in the range that are still needed, or Infinity if unknown. */
   readonly neededBytes: number
 }
 
@@ -32,7 +32,7 @@ export type DiskErrorCode =
   | 'corrupt'
   | 'full'
   | 'read_failed'
-  /** The database is closed, for good or for a moment. This says nothing about its contents. */
+  /** The database is closed, permanently or temporarily. This says nothing about its contents. */
   | 'closed'
   | 'write_failed'
 
@@ -60,15 +60,15 @@ export interface DiskSnapshot {
 }
 
 /**
- * An ordered store of keys and values with atomic, durable batches. This interface contains only what a node needs. The program, which opens the
- * store in `src/data-directory.ts`, also uses `scan`, `close`, `reclaim` and `reopenWhenFull` of `LevelDisk` (src/storage).
+ * An ordered store of keys and values with atomic, durable batches. This interface contains only what a node needs. The main program opens the store
+ * in `src/data-directory.ts`, and additionally uses `scan`, `close`, `reclaim` and `reopenWhenFull` of `LevelDisk` (src/storage).
  */
 export interface Disk {
   /**
    * A growing batch should be written once it has this many bytes. The store processes a batch as a whole, which takes memory, time and free space.
    */
   readonly batchBytesMax: number
-  /** Undefined if the key is missing. @throws {DiskError} if that cannot be determined */
+  /** The value, or undefined if the key is missing. @throws {DiskError} if the read fails */
   get (key: Uint8Array): Uint8Array | undefined
   /**
    * Writes all operations or none, and calls `done` once they are durable (fsync), never before this call returns. Batches are applied in the order
@@ -77,16 +77,19 @@ export interface Disk {
   write (operations: readonly DiskOperation[], done: (error: DiskError | undefined) => void): void
   /**
    * Deletes all entries in a range, but not atomically. Calls `done` once the deletion is durable.
-   * @param isAwaited whether something waits for the deletion. Otherwise the store may pause again and again, to leave the disk to other requests
+   * @param isAwaited whether something is waiting for the deletion. If not, the store may pause repeatedly, to leave the disk to other requests
    */
   clear (range: KeyRange, done: (error: DiskError | undefined) => void, isAwaited?: () => boolean): void
   snapshot (): DiskSnapshot
   /**
    * Bytes that may still be written before the disk's reserve is used. The reserve is free space that is kept for deletions and compactions. The
    * measurement is at most a second old.
-   * @param pendingBytes bytes that are waiting to be written, and are subtracted
+   * @param pendingBytes bytes that are waiting to be written. They are subtracted from the result
    */
   freeBytes (pendingBytes?: number): number
-  /** `ample` only if `freeBytes` is above 0. After a shortage, the result becomes `ample` again only when `freeBytes` exceeds a margin. */
+  /**
+   * Classifies the free space. It is `ample` only if `freeBytes` is above 0. After a shortage, the result becomes `ample` again only when `freeBytes`
+   * exceeds a margin.
+   */
   room (pendingBytes?: number): DiskRoom
 }

@@ -1,7 +1,7 @@
 /**
  * The interfaces between a node and its surroundings. The node's main loop (the driver) uses a disk, a transport and a scheduler. It calls them
- * synchronously, and learns the outcome of writes and messages from later inputs or callbacks. In production, they are implemented with level and
- * libp2p, in the simulator with a virtual disk and network. The other files define a node's options and inputs, and the requests that it answers.
+ * synchronously, and learns the outcome of writes and messages from later inputs or callbacks. In production, they are implemented with LevelDB and
+ * libp2p, and in the simulator with a virtual disk and network. The other files define a node's options and inputs, and the requests that it answers.
  */
 export * from './channel-limits.js'
 export * from './disk.js'

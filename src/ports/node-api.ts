@@ -10,18 +10,21 @@ export type { PlanStage }
  * after each run, so every new kind of such state has to be added here.
  */
 export interface NodeCounts {
-  /** Requests and other work in progress, by where they wait, and state of peers that are not among `peers`. All are 0 if nothing is in progress. */
+  /**
+   * Counts of requests and other work in progress, keyed by where they wait. Also counts state that is kept for peers not included in `peers`. All
+   * counts are 0 when the node is idle.
+   */
   readonly underWay: Readonly<Record<string, number>>
   /** For each kind of state, the number of peers for which it is kept; never above `peers`. */
   readonly perPeer: Readonly<Record<string, number>>
-  /** Peers that are connected, listed by membership or the map, or remembered for their addresses. */
+  /** Peers that are connected, listed by the membership protocol or the cluster map, or remembered for their addresses. */
   readonly peers: number
 }
 
 /** Minimum ms for which a node still answers after it has left its cluster, so that the client that requested the leave can see the result. */
 export const DEPARTED_MS = 2000
 
-/** A node's answer to one request. `ageMsMax`: how many ms old the answer may be at most. */
+/** A node's answer to one request. `ageMsMax` is an upper bound on how stale the answer is, in ms. */
 export type KvAnswer =
   | { readonly kind: 'set', readonly revision: Revision }
   | { readonly kind: 'delete', readonly deleted: boolean, readonly revision: Revision }
@@ -32,7 +35,7 @@ export type KvAnswer =
 
 export type AnswerCallback = (answer: KvAnswer) => void
 
-/** `failure`: why a change of the cluster was not made; undefined: the change is in effect. */
+/** `failure` says why a change to the cluster was not made. It is undefined if the change is in effect. */
 export type ChangeCallback = (failure: KvErrorDetail | undefined) => void
 
 export interface StatusReport {
@@ -57,7 +60,7 @@ export interface StatusReport {
   /** Whether the cluster map lists this node as a member. */
   readonly admitted: boolean
   readonly ready: boolean
-  /** Why the node is not ready, as text for people; empty if it is. */
+  /** Why the node is not ready, in human-readable form. Empty if the node is ready. */
   readonly reasons: readonly string[]
   readonly limits: { readonly keyBytesMax: number, readonly valueBytesMax: number, readonly timeoutMsMax: number, readonly requestsMax: number }
   readonly requests: { readonly waiting: number, readonly answered: number, readonly failed: number }
@@ -66,7 +69,7 @@ export interface StatusReport {
   /**
    * `durableBatch`: the number of the newest disk batch that is durable. `unstoredBytes`: bytes of applied keys and values that are on this disk only
    * as part of the log; they are also stored as records within seconds. `logBytes`: approximate size of the logs, in memory and on disk. Up to 64 MiB
-   * of logs are kept for slaves that were away.
+   * of logs are kept so that slaves can catch up after an absence.
    */
   readonly storage: { readonly healthy: boolean, readonly durableBatch: number, readonly freeBytes: number, readonly room: DiskRoom, readonly unstoredBytes: number, readonly logBytes: number }
   /**
@@ -76,8 +79,8 @@ export interface StatusReport {
   readonly partitions: { readonly count: number, readonly replicas: number, readonly masters: number, readonly masterless: number }
   /**
    * How many more nodes can fail, in any combination, while all data and the cluster map can still be read and written. The number lags a little when
-   * nodes join or disks fill up. Undefined: not known yet. In a cluster with more than 32 members, a node asks the coordinator for the number only
-   * when a client requests the status, so the first answer is undefined.
+   * nodes join or disks fill up. It is undefined while it is not known yet. In a cluster with more than 32 members, a node asks the coordinator for
+   * the number only when a client requests the status, so the first answer is undefined.
    */
   readonly failureTolerance: number | undefined
 }
@@ -95,20 +98,20 @@ export interface MemberReport {
   readonly http: string
   readonly self: boolean
   /**
-   * Whether the node that makes this report is connected to the member; undefined in clusters of more than 200 members, where nodes are not connected
+   * Whether the node that makes this report is connected to the member. Undefined in clusters of more than 200 members, where nodes are not connected
    * to all others.
    */
   readonly reached: boolean | undefined
-  /** Smoothed round-trip time to the member in ms; undefined before it has answered a probe, and for this node. */
+  /** Smoothed round-trip time to the member in ms. Undefined for this node itself, and for a member that has not answered a probe yet. */
   readonly rttMs: number | undefined
   /**
-   * Local health of the node that makes this report, from 0 (healthy) to 8 (its event loop is busy, or its network is bad); undefined for other
+   * Local health of the node that makes this report, from 0 (healthy) to 8 (its event loop is busy, or its network is bad). Undefined for other
    * members.
    */
   readonly localHealth: number | undefined
   /** Whether the member is leaving the cluster. Its replicas are moved to other members, and it is removed once it has none. */
   readonly leaving: boolean
-  /** How many partitions have a replica on this member, according to the cluster map; undefined before this node has a map. */
+  /** How many partitions have a replica on this member, according to the cluster map. Undefined until this node has a map. */
   readonly replicas: number | undefined
 }
 
@@ -121,7 +124,7 @@ export interface PartitionReport {
   readonly slaves: readonly string[]
   /** The member that should be the master. */
   readonly preferred: string | undefined
-  /** `none`: this node has no replica of the partition, and all fields below are undefined. */
+  /** The role is `none` if this node has no replica of the partition. All fields below are then undefined. */
   readonly role: 'master' | 'slave' | 'candidate' | 'installing' | 'failed' | 'none'
   readonly term: number | undefined
   readonly commitIndex: number | undefined
@@ -143,22 +146,22 @@ export interface PlanStep {
   /** Names of the members that have the partition's replicas before the step (`from`) and after it (`to`), the preferred master first. */
   readonly from: readonly string[]
   readonly to: readonly string[]
-  /** Approximate bytes of keys and values that have to be transferred; 0: none. */
+  /** Approximate bytes of keys and values that have to be transferred (0 if there are none). */
   readonly bytes: number
 }
 
 /** The progress of a plan, which changes the number of partitions. */
 export interface PlanReport {
-  /** `none`: there never was a plan. `proposed`: a preview, which changes nothing. `cancelling`: the completed steps are being reverted. */
+  /** `none` if there has never been a plan, `proposed` for a preview that changes nothing, `cancelling` while completed steps are being reverted. */
   readonly state: PlanState
   /** The number of partitions before the plan (`from`), after it (`to`), and at present (`now`). */
   readonly partitions: { readonly from: number, readonly to: number, readonly now: number }
   readonly stages: readonly PlanStage[]
   readonly steps: { readonly done: number, readonly total: number }
   readonly bytes: { readonly done: number, readonly total: number }
-  /** Why the plan makes no progress, as text for people; empty if it makes progress. */
+  /** Why the plan is stalled, in human-readable form. Empty if it is making progress. */
   readonly waitingFor: string
-  /** Why the plan was cancelled, as text for people; empty if it was not. */
+  /** Why the plan was cancelled, in human-readable form. Empty if it was not cancelled. */
   readonly reason: string
   /** The remaining steps, as far as they are known yet. */
   readonly left: readonly PlanStep[]
@@ -179,13 +182,13 @@ export interface MapReport {
   readonly members: ReadonlyArray<{
     readonly name: string
     readonly memberId: number
-    /** Undefined: no process has joined with this name yet. */
+    /** Undefined if no process has joined with this name yet. */
     readonly peer: string | undefined
     readonly leaving: boolean
   }>
   /** The desired voters of the system partition, which elect the coordinator. */
   readonly systemVoters: readonly string[]
-  /** Desired number of replicas of each partition; undefined: the groups in `cluster.master_slaves` determine the placement. */
+  /** Desired number of replicas of each partition, or undefined if the groups in `cluster.master_slaves` determine the placement. */
   readonly replicas: number | undefined
   readonly partitions: ReadonlyArray<{
     /** The partition's position in the key space, from 0. */
@@ -198,12 +201,12 @@ export interface MapReport {
     /** Whether the partition is being merged into the one before it. */
     readonly merging: boolean
     /**
-     * The last recovery after most of the partition's replicas had been lost for good; undefined: there was none. The partition continued with the
-     * copy on `member` or, if `empty`, without keys. `term` is different for each recovery.
+     * The last recovery after most of the partition's replicas had been lost permanently, or undefined if there was none. The partition continued
+     * with the copy on `member` or, if `empty`, without keys. `term` is different for each recovery.
      */
     readonly recovery: { readonly member: string, readonly term: number, readonly empty: boolean } | undefined
   }>
-  /** The current or the last plan (a change of the number of partitions); undefined: there never was one. */
+  /** The current or the last plan (a change of the number of partitions), or undefined if there has never been one. */
   readonly plan: {
     /** The epoch of the map that began the plan. */
     readonly epoch: number
@@ -228,7 +231,7 @@ export type MapChange = { readonly epoch: number } & (
   | { readonly kind: 'cancel', readonly reason: string }
   /** The plan that began with the map of epoch `plan` has ended. */
   | { readonly kind: 'finish', readonly plan: number }
-  /** Each partition with more than 1/`partitions` of all buckets was halved. */
+  /** Each partition with more than 1/`partitions` of all hash buckets was halved. */
   | { readonly kind: 'split', readonly partitions: number }
   /** The merge of a partition into the one before it was begun (`seal`), made final (`join`), revoked (`unseal`) or completed (`merged`). */
   | { readonly kind: 'seal' | 'join' | 'unseal' | 'merged', readonly id: number }
@@ -237,7 +240,7 @@ export type MapChange = { readonly epoch: number } & (
 )
 
 export type MapAnswer =
-  /** Every change after the requested epoch, in order and without a gap; empty: nothing changed. The next request should continue from `epoch`. */
+  /** Every change after the requested epoch, in order, without a gap (empty if nothing changed). The next request should continue from `epoch`. */
   | { readonly kind: 'changes', readonly epoch: number, readonly changes: readonly MapChange[] }
   /** The current map, because this node no longer knows every change since the requested epoch. */
   | { readonly kind: 'map', readonly map: MapReport }
@@ -247,7 +250,7 @@ export type MapCallback = (answer: MapAnswer) => void
 
 export interface ChangeMemberOptions {
   readonly timeoutMs: number
-  /** The request to leave is only valid while this process runs. If the process ends before the node has left, the node stays a member. */
+  /** If true, the request to leave is only valid while this process runs. If the process exits before the node has left, the node stays a member. */
   readonly whileRunning?: boolean
 }
 
@@ -258,12 +261,12 @@ export interface NodeApi {
   /**
    * Makes a member leave the cluster, or cancels its leaving (`stay`). `answer` is called once a majority has stored the change, or once it is known
    * that the change failed.
-   * @param name undefined: this node
+   * @param name the member's name, or undefined for this node
    */
   changeMember (name: string | undefined, change: 'leave' | 'stay', options: ChangeMemberOptions, answer: ChangeCallback): void
   /**
-   * Removes members that are lost for good with their disks. A partition that has no quorum without them continues from the newest remaining copy;
-   * data that only the lost members had is lost. `answer` is called as for `changeMember`.
+   * Removes members that have been lost permanently, along with their disks. A partition that has no quorum without them continues from the newest
+   * remaining copy; data that only the lost members had is lost. `answer` is called as for `changeMember`.
    * @param lost names of all members that cannot be reached; none of them may run any more
    */
   recover (lost: readonly string[], options: { readonly timeoutMs: number }, answer: ChangeCallback): void
@@ -276,15 +279,15 @@ export interface NodeApi {
   scale (partitions: number, options: { readonly timeoutMs: number }, answer: ChangeCallback): void
   /** Cancels the current plan and reverts what it has done. */
   cancelPlan (options: { readonly timeoutMs: number }, answer: ChangeCallback): void
-  /** This node's copy of the cluster map; undefined: the node belongs to no cluster yet. */
+  /** This node's copy of the cluster map, or undefined if the node does not belong to a cluster yet. */
   map (): MapReport | undefined
   /**
-   * Answers as soon as the epoch of the map is above `after`, at the latest when `timeoutMs` is over. A client misses no change if it passes the last
-   * epoch that it received, from this node or another one, as `after`.
+   * Answers as soon as the epoch of the map is above `after`, or when `timeoutMs` has passed. To miss no change, a client sets `after` to the last
+   * epoch that it received from any node.
    * @returns a function that cancels the watch, so that `answer` is not called any more
    */
   watchMap (options: { readonly after: number, readonly timeoutMs: number }, answer: MapCallback): () => void
-  /** The state of this node; undefined while it is still starting. */
+  /** The state of this node, or undefined while it is still starting. */
   status (): StatusReport | undefined
   members (): readonly MemberReport[]
   partitions (): readonly PartitionReport[]

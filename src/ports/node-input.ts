@@ -16,7 +16,7 @@ export type NodeInput =
   | { readonly kind: 'work-done', readonly work: BackgroundWork, readonly partition: PartitionId, readonly proceed: Proceed }
   /** The node begins a graceful stop, and hands its masterships to slaves. */
   | { readonly kind: 'hand-over' }
-  /** The node accepts no more requests, and tells the other members that it stops. */
+  /** The node accepts no more requests, and tells the other members that it is stopping. */
   | { readonly kind: 'announce-stop' }
 
 export type Proceed = (nowMs: number) => void
@@ -27,7 +27,7 @@ export type BackgroundWork =
   | 'clear-retired'
   /** Deleting the old state of a replica that is receiving a snapshot, one key range after another. */
   | 'clear-replaced'
-  /** Deleting a snapshot that was given up, or the data that a snapshot has replaced, one key range after another. */
+  /** Deleting a snapshot that was abandoned, or the data that a snapshot has replaced, one key range after another. */
   | 'clear-draft'
   /** Storing the records of a snapshot that has arrived. */
   | 'store-snapshot'
@@ -37,12 +37,12 @@ export type BackgroundWork =
   | 'read-state'
   | 'send-snapshot'
 
-/** Requests of operators and monitoring systems, which make a few of them per minute. The fields are the parameters of the functions of `NodeApi`. */
+/** Infrequent requests (a few per minute) from operators and monitoring systems. The fields are the parameters of the methods of `NodeApi`. */
 export type AdminRequest =
   | { readonly kind: 'change-member', readonly name: string | undefined, readonly change: 'leave' | 'stay', readonly options: ChangeMemberOptions, readonly answer: ChangeCallback }
   | { readonly kind: 'recover', readonly lost: readonly string[], readonly timeoutMs: number, readonly answer: ChangeCallback }
   | { readonly kind: 'plan', readonly partitions: number | undefined, readonly timeoutMs: number, readonly answer: PlanCallback }
   | { readonly kind: 'scale', readonly partitions: number, readonly timeoutMs: number, readonly answer: ChangeCallback }
   | { readonly kind: 'cancel-plan', readonly timeoutMs: number, readonly answer: ChangeCallback }
-  /** `isWanted`: whether the client is still connected; `onStarted` gets the function that cancels the watch. */
+  /** `isWanted` returns whether the client is still connected. `onStarted` receives the function that cancels the watch. */
   | { readonly kind: 'watch-map', readonly after: number, readonly timeoutMs: number, readonly answer: MapCallback, readonly isWanted: () => boolean, readonly onStarted: (cancel: () => void) => void }

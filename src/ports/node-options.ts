@@ -1,7 +1,7 @@
 import type { ClusterId, Multiaddr, NodeName, PeerId } from '../base/index.js'
 import type { NodeTuning } from './tuning.js'
 
-/** A node that the configuration lists, as far as it is known before the first connection to it. */
+/** What is known about a node listed in the configuration before the first connection to it. */
 export interface NamedPeer {
   readonly name: NodeName
   /** The address of its libp2p port, without `/p2p/…`, since its peer id is not known yet. */

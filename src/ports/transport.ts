@@ -1,8 +1,8 @@
 import type { Multiaddr, PeerId } from '../base/index.js'
 
 /**
- * The long-lived streams between two peers, each with its own protocol id and frame limit. `urgent` has the same messages as `replication`: votes,
- * heartbeats and answers take it while large entries fill the `replication` stream.
+ * The long-lived streams between two peers, each with its own protocol id and frame limit. `urgent` carries the same kinds of messages as
+ * `replication`. Votes, heartbeats and answers use it while large entries fill the `replication` stream.
  */
 export type ChannelName = 'cluster' | 'membership' | 'replication' | 'urgent' | 'kv'
 
@@ -13,13 +13,13 @@ export type TransportInput =
   /** The last connection to the peer is closed. Frames that were queued for it are dropped. */
   | { readonly kind: 'peer-disconnected', readonly peer: PeerId, readonly reason: string }
   /**
-   * A second process has connected with the identity of a connected peer that is alive, so one of the two runs on a copy of the other's disk. Frames
-   * of the second process are ignored; `refuse` sends it one frame of the cluster channel and closes its connection.
+   * A second process has connected with the identity of a peer that is still connected and alive. One of the two must be running on a copy of the
+   * other's disk. Frames of the second process are ignored; `refuse` sends it one frame of the cluster channel and closes its connection.
    */
   | { readonly kind: 'duplicate-connected', readonly peer: PeerId, readonly remote: Multiaddr, readonly refuse: (frame: Uint8Array) => void }
   /**
-   * The peer or address could not be dialled, and frames queued for it were dropped. `refused`: its host refused the connection, so the peer's
-   * process does not run there.
+   * The peer or address could not be dialled, and frames queued for it were dropped. `refused` is true if the host refused the connection, which
+   * shows that the peer's process is not running there.
    */
   | { readonly kind: 'dial-failed', readonly target: PeerId | Multiaddr, readonly reason: string, readonly refused: boolean }
   /** One frame from a peer. The node may keep its bytes, because the transport does not reuse them. */
@@ -41,7 +41,7 @@ export interface Transport {
   multiaddrs (): readonly Multiaddr[]
   /**
    * Queues one frame for a peer, and dials the peer at its known addresses if there is no connection. Delivery is not guaranteed: a full queue or a
-   * failed dial drops frames. Membership and replication send lost information again.
+   * failed dial drops frames. The membership and replication protocols resend what was lost.
    */
   send (peer: PeerId, channel: ChannelName, frame: Uint8Array): void
   /** True from `peer-connected` until `peer-disconnected`. */
@@ -56,8 +56,8 @@ export interface Transport {
   /** Closes the connection after all frames that are queued for the peer have been sent. */
   hangUp (peer: PeerId): void
   /**
-   * Accepts long frames and snapshots from a peer until it disconnects. To be called for peers that belong to the cluster, or may send this node the
-   * cluster map.
+   * Accepts long frames and snapshots from a peer until it disconnects. To be called for peers that belong to the cluster or that may send this node
+   * the cluster map.
    */
   trust (peer: PeerId): void
   /** Searches the DHT for a peer's addresses. */
@@ -66,7 +66,8 @@ export interface Transport {
   discover (rendezvous: string): void
   /**
    * Streams frames to a peer with backpressure. `done` is called without an error once the peer has read all of them.
-   * @param isUrgent while it returns false, the stream pauses from time to time until this node has no other work. Not given: always false
+   * @param isUrgent while it returns false, the stream pauses from time to time and waits until this node has no other work. If it is omitted, the
+   * stream is never urgent
    */
   sendSnapshot (peer: PeerId, frames: AsyncIterable<Uint8Array>, done: (error: string | undefined) => void, isUrgent?: () => boolean): void
   /** Requests the next frame of an opened snapshot stream. */

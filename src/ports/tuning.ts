@@ -14,8 +14,8 @@ export interface TuningRow {
 }
 
 /**
- * Most defaults come from other projects: heartbeat and election timeout from etcd's tuning guide, probes and syncs from memberlist's LAN profile,
- * and the time for which dead members are remembered from serf. Serf tries to reconnect only a third as often as this program.
+ * Most defaults come from other projects. Heartbeat and election timeout follow etcd's tuning guide, and probes and syncs follow memberlist's LAN
+ * profile. The time for which dead members are remembered comes from serf. Serf tries to reconnect only a third as often as this program.
  */
 export const TUNING = {
   heartbeatMs: {
@@ -76,9 +76,9 @@ export type Tuning = { readonly [Name in TuningName]: number }
 /** Numbers that cannot be set in a configuration file, only by tests and by scenarios of the simulator. */
 const FIXED_TUNING = {
   /**
-   * ms without any progress after which a plan to change the number of partitions is cancelled: at least twice `replaceAfterMs`, so that a plan can
-   * wait until a lost replica has been replaced. With a higher value, a plan waits longer for nodes that are away; with a lower one, a plan that is
-   * stuck is reverted sooner.
+   * A plan to change the number of partitions is cancelled after this many ms without progress. The value used is at least twice `replaceAfterMs`, so
+   * that a plan can wait until a lost replica has been replaced. With a higher value, a plan waits longer for unreachable nodes; with a lower one, a
+   * plan that is stuck is reverted sooner.
    */
   planPatienceMs: 600_000,
   /**
@@ -87,14 +87,15 @@ const FIXED_TUNING = {
    */
   meshMembersMax: 200,
   /**
-   * Partitions of up to this many bytes move so fast that clients do not notice, so only the number of such moves is limited. The limit on moving bytes
-   * and the size of snapshots that even a full disk accepts are multiples of it. The simulator lowers it, so that its tiny partitions meet these limits.
+   * Partitions of up to this many bytes move so fast that clients do not notice, so only the number of such moves is limited. Two other limits are
+   * multiples of this value: the bytes that may be moving at one time, and the snapshot size that even a full disk accepts. The simulator lowers the
+   * value, so that its tiny partitions reach these limits.
    */
   smallPartitionBytes: 64 * 1024,
   /** Bytes of log that all replicas of a node together keep for slow slaves. A higher value means fewer snapshots; a lower one takes less memory. */
   logRetainBytes: 64 * 1024 * 1024,
   /**
-   * Bytes of log that a single replica keeps at least, whatever its share of `logRetainBytes` is. With many partitions, a higher value means fewer
+   * Minimum bytes of log that a single replica keeps, regardless of its share of `logRetainBytes`. With many partitions, a higher value means fewer
    * snapshots; a lower one takes less memory.
    */
   logBytesMin: 64 * 1024,
@@ -109,13 +110,13 @@ const FIXED_TUNING = {
    */
   commitDelayMsMax: 4,
   /**
-   * ms for which log entries may be held back from slaves that are not needed to commit them, so that several entries are sent together; 0: no delay.
-   * A higher value means fewer messages and fsyncs; with a lower one, these slaves are less far behind the quickest.
+   * ms for which log entries may be held back from slaves that are not needed to commit them, so that several entries are sent together (0 disables
+   * the delay). A higher value means fewer messages and fsyncs; with a lower one, these slaves lag less behind the fastest ones.
    */
   thriftyDelayMs: 10,
   /**
-   * Bytes of memory for the most recently used values of all partitions, enough for some 75,000 values of 100 bytes; 0: no cache. With a higher
-   * value, more reads need no database access; a lower one takes less memory.
+   * Bytes of memory for the most recently used values of all partitions, enough for some 75,000 values of 100 bytes (0 disables the cache). With a
+   * higher value, more reads need no database access; a lower one takes less memory.
    */
   valueCacheBytes: 24 * 1024 * 1024,
   /**

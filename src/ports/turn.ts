@@ -11,6 +11,6 @@ export interface Turn {
   input (input: NodeInput): void
   /** The node cannot continue: nothing is sent or answered from now on, and the process must exit. */
   fatal (reason: string): void
-  /** Stops the node like `fatal`, because the contents of the disk are no longer known. */
+  /** Stops the node like `fatal`, because after a disk error it no longer knows what the disk contains. */
   diskFailed (error: DiskError): void
 }

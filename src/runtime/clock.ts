@@ -21,8 +21,8 @@ const COARSE_CLOCK_JUMP_MS = 1000
 const systemClocks: ClockSources = { monotonicMs: () => performance.now(), wallMs: () => Date.now(), uptimeMs: () => uptime() * 1000 }
 
 /**
- * Returns a monotonic clock in ms that includes the time for which the machine was suspended. So after a suspension, a node knows how long ago its
- * data were current and its peers were heard from. A jump of the wall clock only shows that the machine may have been suspended; the duration is read
+ * Returns a monotonic clock in ms that includes the time for which the machine was suspended. After a suspension, a node therefore knows how old its
+ * data is and how long its peers have been silent. A jump of the wall clock only shows that the machine may have been suspended; the duration is read
  * from the uptime.
  */
 export function createClock ({ monotonicMs, wallMs, uptimeMs }: ClockSources = systemClocks): () => number {

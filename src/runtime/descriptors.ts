@@ -8,7 +8,7 @@ const CLIENTS_SHARE = 2 / 5
 const PEERS_SHARE = 1 / 5
 
 /**
- * How many file descriptors this process may have open; Infinity if the system does not report it. Node.js raises the soft limit to the hard limit
+ * How many file descriptors this process may have open, or Infinity if the system does not report it. Node.js raises the soft limit to the hard limit
  * when it starts.
  */
 export function descriptorsMax (): number {

@@ -20,7 +20,9 @@ export interface LoggerOptions {
 /** While the pipe is full, the process waits at most this many ms to write a line. After that, the rest of the line is dropped. */
 const WRITE_WAIT_MS_MAX = 50
 
-/** Whether the last line could not be written. Later lines do not wait then: a pipe that nobody reads would delay the node for each of them. */
+/**
+ * Whether the last line could not be written. If so, later lines do not wait. Otherwise, a pipe that nobody reads would delay the node on every line.
+ */
 let isStuck = false
 
 /**

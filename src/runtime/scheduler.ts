@@ -6,8 +6,8 @@ const TIMEOUT_DELAY_MS_MAX = 2 ** 31 - 1
 
 /**
  * If the deadline is postponed by no more than this many ms, the timer is left as it is. A busy node postpones its deadline a little in every turn
- * (pass of its main loop), so it would otherwise set a new timer each time. In exchange, the timer of an idle node sometimes fires before the deadline.
- * It is then only set again, which takes half the processor time of a turn.
+ * (pass of its main loop), so it would otherwise set a new timer each time. In exchange, the timer of an idle node sometimes fires before the
+ * deadline. The timer is then simply set again, which costs half as much processor time as a turn.
  */
 const TIMER_SLACK_MS = 50
 
@@ -19,7 +19,7 @@ export class LoopScheduler implements Scheduler {
   readonly #turn: () => void
   #immediate: NodeJS.Immediate | undefined
   #timer: NodeJS.Timeout | undefined
-  /** The time at which the timer fires; Infinity: no timer is set. */
+  /** The time at which the timer fires, or Infinity if no timer is set. */
   #timerMs = Infinity
   #deadlineMs = Infinity
   #stopped = false
@@ -32,8 +32,8 @@ export class LoopScheduler implements Scheduler {
   }
 
   /**
-   * Holds or releases turns. While they are held, no turn runs, as if the process were paused. When they are released, a single turn replaces all
-   * turns that were requested while they were held.
+   * Suspends or resumes turns. While they are held, no turn runs, as if the process were paused. On release, a single turn replaces all those that
+   * were requested in the meantime.
    */
   hold (isHeld: boolean): void {
     this.#isHeld = isHeld
@@ -59,7 +59,9 @@ export class LoopScheduler implements Scheduler {
     queueMicrotask(() => { process.nextTick(call) })
   }
 
-  /** Requests a turn at the time `deadlineMs` (by the clock `nowMs`); Infinity: at no time. The deadline is cleared when its turn is requested. */
+  /**
+   * Requests a turn at the time `deadlineMs` (by the clock `nowMs`), or never if it is Infinity. The deadline is cleared when its turn is requested.
+   */
   wakeAt (deadlineMs: number): void {
     this.#deadlineMs = deadlineMs
     if (deadlineMs < this.#timerMs || deadlineMs > this.#timerMs + TIMER_SLACK_MS) this.#arm()
@@ -89,7 +91,7 @@ export class LoopScheduler implements Scheduler {
   }
 }
 
-/** Runs `turn` whenever it is requested or due. If `turn` throws, that is a bug, and it ends the process like any uncaught error. */
+/** Runs `turn` whenever it is requested or due. If `turn` throws, that is a bug, and the process exits as with any uncaught error. */
 export function createScheduler (turn: () => void): LoopScheduler {
   return new LoopScheduler(turn)
 }

@@ -4,11 +4,11 @@ import type { ChannelName } from '../../ports/index.js'
 /** How many frames of one peer are kept until its handshake arrives. Further ones are dropped. */
 const FRAMES_PER_PEER_MAX = 8
 /**
- * The most bytes kept of one peer. This suffices for a list of the largest cluster's members. The peer's own queue for the membership channel has the
- * same limit while the peer dials (`waitingBytesMax`).
+ * The maximum number of bytes kept per peer. This is enough for the member list of the largest cluster. The peer's own queue for the membership
+ * channel has the same limit while the peer dials (`waitingBytesMax`).
  */
 const BYTES_PER_PEER_MAX = 256 * 1024
-/** The most bytes kept of all peers together. */
+/** The maximum number of bytes kept for all peers together. */
 const BYTES_MAX = 4 * 1024 * 1024
 
 export interface EarlyFrame {
@@ -22,9 +22,9 @@ interface Kept {
 }
 
 /**
- * Frames that arrived before their sender's handshake, which is possible because each channel is a stream of its own. Usually a ping or a client's
- * request opens the connection. If this node dropped this first frame, the peer would suspect this node of having failed, or the client would wait a
- * second longer.
+ * Holds frames that arrived before their sender's handshake. This can happen because each channel is a separate stream. A connection is usually
+ * opened to send a ping or a client's request. If that first frame were dropped, the peer would suspect this node of having failed, or the client
+ * would wait a second longer.
  */
 export class EarlyFrames {
   readonly #keptByPeer = new Map<PeerId, Kept>()
@@ -36,8 +36,8 @@ export class EarlyFrames {
   }
 
   /**
-   * Keeps a copy of a frame if there is room. The payload itself may be a few bytes of a buffer of 64 KiB, which would then stay in memory. The order
-   * across channels does not matter.
+   * Keeps a copy of a frame if there is room. The payload is copied because it may be a small view of a 64 KiB buffer, and would keep that whole
+   * buffer in memory. The order across channels does not matter.
    */
   keep (peer: PeerId, { channel, payload }: EarlyFrame): void {
     const kept = this.#keptByPeer.get(peer) ?? { frames: [], sizeBytes: 0 }

@@ -9,20 +9,20 @@ import { describeStaleDisk } from '../persistence/stale-disk.js'
 /** The version of the protocol between nodes. A peer that speaks another version is refused, with the reason. */
 const PROTOCOL_VERSION = 1
 /**
- * ms between two handshakes to a peer that has not sent its own. A handshake is lost if its stream breaks: without repetition, two connected nodes
+ * ms between two handshakes to a peer that has not sent its own. A handshake is lost if its stream breaks. Without repetition, two connected nodes
  * might never learn who the other is.
  */
 const REPEAT_MS = 1000
 /** ms after which a connection is closed if the peer has sent no handshake, so that the peer is dialled again. */
 const HANDSHAKE_MS_MAX = 5000
 /**
- * A process that has been connected for this many ms counts as the original node. If it ran on a copy of the node's disk, members that know the
- * original would have refused it by then, and it would have stopped.
+ * A process that has been connected for this many ms counts as the original node. If it were running on a copy of the node's disk, members that know
+ * the original would have refused it by then, and it would have stopped.
  */
 const UNCONTRADICTED_MS = 10_000
 /**
- * ms after which the connection to a member of another cluster is closed. By then, the peer has read why it is refused. An open connection takes
- * memory.
+ * ms after which the connection to a member of another cluster is closed. By then, the peer has read why it was refused, and the connection only
+ * wastes memory.
  */
 const FOREIGN_MS_MAX = 30_000
 /** ms for which a connection stays open after a refusal, so that the peer can read the reason. */
@@ -39,8 +39,8 @@ export type Hello = ClusterMessage & { readonly kind: 'hello' }
 interface Link {
   hello: Hello | undefined
   /**
-   * The start of the time limits: the last time at which the connection opened, the peer sent a handshake, or this node's cluster or lineage changed.
-   * Repeated handshakes of a member of another cluster do not count.
+   * The time from which the connection's timeouts are measured. It is reset when the connection opens, when the peer sends a handshake, and when this
+   * node's cluster or lineage (see `Handshakes`) changes. Repeated handshakes of a member of another cluster do not count.
    */
   sinceMs: number
   /** The time at which this node last sent its handshake. */
@@ -57,8 +57,8 @@ interface Link {
 }
 
 /**
- * This node's knowledge of a peer's disk from before the peer's newest process connected. It is restored if another member reports that the process
- * runs on a copy of the disk.
+ * What this node knew about a peer's disk before the peer's newest process connected. This knowledge is restored if another member reports that the
+ * process runs on a copy of the disk.
  */
 interface KnownBefore {
   readonly mark: LineageMark | undefined
@@ -70,7 +70,7 @@ interface KnownBefore {
 /** A node's description of itself in its handshake. */
 export interface SelfIntroduction {
   readonly clusterName: string
-  /** Undefined: the node belongs to no cluster yet. */
+  /** Undefined if the node does not belong to a cluster yet. */
   readonly clusterId: ClusterId | undefined
   readonly generation: Generation
   readonly epoch: Epoch
@@ -84,7 +84,8 @@ export interface SelfIntroduction {
 export interface HandshakesOwner {
   readonly introduction: SelfIntroduction
   /**
-   * Whether this node's own map lists the peer. Other peers may claim to belong to the same cluster, but what they say about this node is ignored.
+   * Whether this node's own cluster map lists the peer. Other peers may claim to belong to the same cluster, but what they say about this node is
+   * ignored.
    */
   isMember (peer: PeerId): boolean
   /** A peer's handshake is valid, so messages may be sent to it. */
@@ -127,11 +128,11 @@ export class Handshakes {
   readonly #rolledBack = new Map<PeerId, LineageMark>()
   readonly #knownBefore = new Map<PeerId, KnownBefore>()
   /**
-   * Members whose identity was used by a process on another disk to connect here. The value is the position, in the member's lineage, of the mark
-   * that this node then announced to the other members.
+   * Members that were impersonated here by a process on another disk. In response, this node announced the genuine disk's newest mark to the other
+   * members. The value is the position of that mark in the member's lineage.
    */
   readonly #copied = new Map<PeerId, number>()
-  /** The time at which `tick` next checks the connections; Infinity: no connection needs a check. */
+  /** The time at which `tick` next checks the connections, or Infinity if no connection needs a check. */
   #checkAtMs = Infinity
 
   /** @param known the records about other nodes that earlier processes of this node have stored */
@@ -171,7 +172,7 @@ export class Handshakes {
     return [...this.#links].flatMap(([peer, { accepted }]) => accepted ? [peer] : [])
   }
 
-  /** The last handshake of a connected peer; undefined: none has arrived, or the peer was refused because of it. */
+  /** The last handshake of a connected peer. Undefined if none has arrived, or if the peer was refused because of it. */
   helloOf (peer: PeerId): Hello | undefined {
     return this.#links.get(peer)?.hello
   }
@@ -181,7 +182,7 @@ export class Handshakes {
     return [...this.#links.values()].flatMap((link) => link.hello?.name ?? [])
   }
 
-  /** The number of the newest durable storage batch that a peer ever announced; 0: none. */
+  /** The number of the newest durable storage batch that a peer ever announced, or 0 if it has announced none. */
   heardBatch (peer: PeerId): BatchNumber {
     return this.#heard.get(peer) ?? (0 as BatchNumber)
   }
@@ -197,12 +198,12 @@ export class Handshakes {
     return [...this.#links].some(([peer, { hasWelcomed }]) => hasWelcomed && this.mayJudge(peer))
   }
 
-  /** The newest known mark of a member's disk; undefined: none. */
+  /** The newest known mark of a member's disk, or undefined if none is known. */
   markOf (peer: PeerId): LineageMark | undefined {
     return this.#marks.get(peer)
   }
 
-  /** The newest mark of a member's rolled-back disk; undefined: the member's disk was not found to be rolled back. */
+  /** The newest mark of a member's rolled-back disk, or undefined if no rollback was detected. */
   rolledBackOf (peer: PeerId): LineageMark | undefined {
     return this.#rolledBack.get(peer)
   }
@@ -241,10 +242,10 @@ export class Handshakes {
 
   /**
    * Repeats this node's handshake to peers that have sent none, or that belonged to no cluster when they sent theirs. Connections to such peers are
-   * closed after `HANDSHAKE_MS_MAX`, and those to members of another cluster after `FOREIGN_MS_MAX`. While this node itself belongs to no cluster,
-   * neither applies to peers that have sent a handshake.
+   * closed after `HANDSHAKE_MS_MAX`, and those to members of another cluster after `FOREIGN_MS_MAX`. While this node itself belongs to no cluster, it
+   * leaves peers that have sent a handshake alone.
    *
-   * Until a member has accepted this process, the handshake is also repeated to accepted peers that have sent no `welcome`, because this node's last
+   * Until a member has accepted this process, the handshake is also repeated to accepted peers that have sent no `welcome`. This node's last
    * handshake or the `welcome` may have been lost.
    */
   tick (nowMs: number): void {
@@ -339,7 +340,7 @@ export class Handshakes {
 
   /**
    * Refuses a peer whose disk lacks a batch that the peer had announced as durable. From then on, this node recognises the disk by its marks. The
-   * batch number is not enough for that, because later writes raise it again, but do not restore the lost data.
+   * batch number is not enough for that: later writes raise it again without restoring the lost data.
    * @returns whether the peer was refused
    */
   #refusesRolledBack (peer: PeerId, hello: Hello, heardBefore: BatchNumber): boolean {
@@ -390,7 +391,10 @@ export class Handshakes {
     this.#parts.cluster.memberMarked(peer)
   }
 
-  /** This node's knowledge before a peer's newest process connected; undefined: that process counts as the original node, or none has connected. */
+  /**
+   * What this node knew before a peer's newest process connected. Undefined if none has connected, or if that process already counts as the original
+   * node.
+   */
   #knownBeforeOf (peer: PeerId, nowMs: number): KnownBefore | undefined {
     const earlier = this.#knownBefore.get(peer)
     return earlier !== undefined && nowMs - earlier.sinceMs < UNCONTRADICTED_MS ? earlier : undefined
@@ -434,7 +438,7 @@ export class Handshakes {
     this.#parts.outbox.cluster(peer, { kind: 'welcome' }) // also after a repeated handshake, since the first `welcome` may be lost
     if (!isNew) return
     const isMember = this.#parts.cluster.isMember(peer)
-    // A new node needs the marks of all disks, a member only those of disks that have been copied.
+    // A new node needs the marks of all disks. A member only needs those of disks that have been copied.
     for (const [member, known] of this.#marks) if (!isMember || this.#copied.has(member)) this.#parts.outbox.cluster(peer, { kind: 'mark', peer: member, mark: known })
     this.#parts.cluster.peerAccepted(peer, hello)
   }
@@ -459,8 +463,8 @@ export class Handshakes {
   }
 
   /**
-   * @param mark the newest mark of the refused disk: a process whose disk has another newest mark ignores the refusal. Undefined: the refusal applies
-   * to every process.
+   * @param mark the newest mark of the refused disk. A process whose disk has a different newest mark ignores the refusal. Without `mark`, the
+   * refusal applies to every process.
    */
   refuse (peer: PeerId, code: RefusalCode, reason: string, mark?: number): void {
     this.#parts.cluster.peerRefused(peer, code, reason)

@@ -10,9 +10,9 @@ import type { NodeHeartbeat, ReplicationMessage } from '../../../protocols/repli
 import type { ChannelName, Transport } from '../../ports/index.js'
 
 /**
- * The most replication messages sent at the end of one turn to a peer that is still being dialled. The rest is dropped, because Raft groups repeat
- * their messages. Without this limit, a node that starts would first receive the vote requests that candidates in a thousand groups had sent while it
- * was down.
+ * At most this many replication messages are sent per turn (pass of the main loop) to a peer that is still being dialled. The rest are dropped; Raft
+ * groups resend their messages anyway. Without this limit, a restarted node would first receive all the vote requests that a thousand groups had sent
+ * while it was down.
  */
 const WAITING_REPLICATION_MAX = 32
 
@@ -38,7 +38,7 @@ export class Outbox {
   readonly #sent: (to: PeerId, isAnswer: boolean) => void
   readonly #boxes = new Map<PeerId, PeerBox>()
 
-  /** @param sent called for each peer that a flush sends frames to. `isAnswer`: the frames only contain answers to the peer's probes */
+  /** @param sent called for each peer that a flush sends frames to. `isAnswer` is true if the frames only contain answers to the peer's probes */
   constructor (transport: Pick<Transport, 'send' | 'isConnected'>, sent: (to: PeerId, isAnswer: boolean) => void = () => {}) {
     this.#transport = transport
     this.#sent = sent

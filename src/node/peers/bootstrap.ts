@@ -9,15 +9,16 @@ import type { Cluster } from '../cluster/cluster.js'
 /** ms between two attempts to dial configured and remembered addresses. */
 const DIAL_EVERY_MS = 1000
 /**
- * ms between two attempts in the first `START_MS` of a process: nodes that are started together should not wait long for each other's next attempt.
+ * ms between two attempts in the first `START_MS` of a process. Nodes that are started together should not wait long for each other's next attempt.
  */
 const DIAL_AT_START_MS = 200
 const START_MS = 10_000
 /** After `START_MS`, an attempt may wait up to this many ms until the node wakes up anyway, so that an idle node is not woken only to dial. */
 const PATIENCE_MS = 1000
 /**
- * For this many ms after its start, a node does not dial the nodes that the configuration lists after it: they dial this node. Otherwise two nodes
- * that are started together would open two connections to each other, and each takes 10–40 ms (`docs/measured.md`, "What a connection costs").
+ * For this many ms after its start, a node does not dial the nodes that the configuration lists after it, but waits for them to dial it. Otherwise
+ * two nodes that are started together would open two connections to each other, and each takes 10–40 ms (`docs/measured.md`, "What a connection
+ * costs").
  */
 const DIAL_WAIT_MS = 2000
 /** ms between two attempts to find a member that this node has never heard of, while other members are connected. */

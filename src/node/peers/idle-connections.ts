@@ -1,18 +1,20 @@
 import type { PeerId } from '../../base/index.js'
 import { NEIGHBOURS_MAX } from '../../membership/index.js'
 
-/** ms between two checks for idle connections. They are only closed in large clusters, where not all nodes are connected to each other. */
+/**
+ * ms between two checks for idle connections. Idle connections are only closed in large clusters, where not all nodes are connected to each other.
+ */
 export const IDLE_CHECK_EVERY_MS = 10_000
-/** A connection that is not needed is closed after this many ms without a frame, at the earliest. */
+/** An unneeded connection is not closed until it has carried no frame for at least this many ms. */
 const IDLE_CONNECTION_MS_MIN = 60_000
 /**
- * In each round of probes, a node probes all its neighbours once. A connection is closed after this many rounds without a frame, at the earliest. A
- * peer may already probe this node as its neighbour while this node does not count the peer as a neighbour yet. If the connection were closed between
- * two of these probes, the peer would dial again.
+ * In each round of probes, a node probes all its neighbours once. A connection is not closed until it has carried no frame for this many rounds. The
+ * reason is that a peer may already be probing this node before this node counts the peer as a neighbour. If the connection were closed between two
+ * of these probes, the peer would dial again.
  */
 const IDLE_ROUNDS = 3
 /**
- * The most connections closed per check, so that a check takes little time, and only a few connections are lost if needed ones are closed by mistake.
+ * At most this many connections are closed per check. This keeps a check short, and limits the damage if needed connections are closed by mistake.
  */
 const HANG_UPS_PER_CHECK_MAX = 8
 
@@ -53,7 +55,7 @@ export class IdleConnections {
     if (use !== undefined) use.quietChecks = 0
   }
 
-  /** Checks all connections, once per `IDLE_CHECK_EVERY_MS`. @returns the peers to disconnect now: idle, and not needed */
+  /** Checks all connections, once per `IDLE_CHECK_EVERY_MS`. @returns the peers to disconnect now, because they are idle and not needed */
   check (isNeeded: (peer: PeerId) => boolean): PeerId[] {
     const idle: PeerId[] = []
     for (const [peer, use] of this.#uses) {

@@ -16,15 +16,15 @@ import type { PeerHealth } from '../presence/peer-health.js'
 import { Silences } from './silences.js'
 
 /**
- * A probe may be delayed by this share of the probe interval, until the node wakes up for something else. This delay is longer than the time between
- * two heartbeats of an idle node, so an idle node need not wake up only to probe.
+ * A probe may be delayed by up to this share of the probe interval, so that it can be sent when the node wakes up for something else. An idle node
+ * sends heartbeats more often than that, so it never has to wake up just to probe.
  */
 const PROBE_DELAY_SHARE_MAX = 0.45
-/** ms from the start to the first DHT search if no peer has connected by then. Trying configured and remembered addresses first is faster. */
+/** ms from startup to the first DHT search if no peer has connected by then. Trying configured and remembered addresses first is faster. */
 const DISCOVER_SOON_MS = 1000
 /**
- * The least ms from the start to the first DHT search if a peer has connected. A search costs each queried node some 100 ms of processor time, and a
- * new node is busy enough.
+ * Minimum ms from startup to the first DHT search if a peer has connected. A search costs each queried node some 100 ms of processor time, and a new
+ * node is busy enough.
  */
 const DISCOVER_LATER_MS = 20_000
 /**
@@ -32,15 +32,15 @@ const DISCOVER_LATER_MS = 20_000
  * the DHT, so that nodes without any connection can find this node.
  */
 const PROVIDE_DELAY_FACTOR = 15
-/** ms between two searches in the DHT while this node is alone or misses members. */
+/** ms between two searches in the DHT while this node is alone or some members are missing. */
 const DISCOVER_EVERY_MS = 10_000
 /** ms without an answer to a frame after which a member counts as silent. Most answers take a few ms. */
 const SILENT_MS = 200
-/** Members searched for in the DHT at one time. */
+/** The maximum number of members that are looked up in the DHT at one time. */
 const FIND_MAX = 4
 /**
  * How many addresses of a peer are dialled after a DHT search. With more, a peer whose first addresses are outdated is reached sooner. With fewer, a
- * false answer of the DHT causes fewer useless dials.
+ * wrong answer from the DHT causes fewer useless dials.
  */
 const FOUND_ADDRESSES_MAX = 2
 
@@ -61,7 +61,10 @@ export interface PeerManagerParts {
   readonly turn: Turn
 }
 
-/** Tracks which other nodes run (`Membership`) and where they can be reached, and searches for nodes that cannot be reached. */
+/**
+ * Tracks which other nodes are running (`Membership`, the SWIM protocol) and where they can be reached, and searches for nodes that cannot be
+ * reached.
+ */
 export class PeerManager implements PeerHealth {
   readonly #parts: PeerManagerParts
   readonly #options: NodeOptions
@@ -73,7 +76,10 @@ export class PeerManager implements PeerHealth {
    * search at once.
    */
   readonly #searchAtMs: number
-  /** The time at which this node uses the DHT if no member is missing; Infinity: it has done so, and the transport keeps the node's record there. */
+  /**
+   * The time of the first DHT search if no member is missing. It is Infinity after that search, since the transport then keeps the node's record in
+   * the DHT.
+   */
   #provideAtMs: number
   #nowMs: number
   readonly #random: Prng
@@ -88,7 +94,10 @@ export class PeerManager implements PeerHealth {
   #checkAtMs: number
   /** Members that were declared dead, and the time at which to close the connection to each. */
   readonly #hangUpAtMs = new Map<PeerId, number>()
-  /** A warning is logged at this number of statements without a valid signature. It doubles each time, so that a faulty peer cannot fill the log. */
+  /**
+   * The next warning is logged when this many membership statements have arrived without a valid signature. The threshold doubles each time, so that
+   * a faulty peer cannot fill the log.
+   */
   #unsignedLogAt = 1
 
   constructor (parts: PeerManagerParts, options: NodeOptions, boot: BootState, random: Prng, nowMs: number) {
@@ -135,22 +144,25 @@ export class PeerManager implements PeerHealth {
     return { connectionsWatched: this.#idle.count, connectionsToDead: this.#hangUpAtMs.size, silences: this.#silences.count, reachedByOthers: this.#reachedByOthers.size, ...this.#membership.perPeer }
   }
 
-  /** The time (ms) at which a peer died or left, according to membership; -Infinity: this node never heard of it; undefined: it is present. */
+  /**
+   * The time (ms) at which a peer died or left, according to membership. Returns undefined if the peer is present, and -Infinity if this node has
+   * never heard of it.
+   */
   goneSinceMs (peer: PeerId): number | undefined {
     const view = this.#membership.get(peer)
     if (isAliveOrSuspect(view)) return undefined
     return view?.sinceMs ?? -Infinity
   }
 
-  /** Whether a member of the map has a known peer and is not gone. */
+  /** Whether a member in the cluster map has a known peer and is not gone. */
   isPresent (member: MemberId): boolean {
     const peer = this.#parts.cluster.peerOf(member)
     return peer !== undefined && this.goneSinceMs(peer) === undefined
   }
 
   /**
-   * Whether a member's process certainly runs. Membership takes seconds to notice a killed process. So in a full mesh, the member also has to be
-   * connected to this node, or other nodes must have reached the member since the connection ended.
+   * Whether a member's process is definitely running. Membership takes seconds to notice a killed process. So in a full mesh, the member also has to
+   * be connected to this node, or other nodes must have reached the member since the connection ended.
    */
   isRunning (member: MemberId): boolean {
     const { cluster } = this.#parts
@@ -177,7 +189,7 @@ export class PeerManager implements PeerHealth {
     return this.#membership.get(peer)?.record.health === 'suspect'
   }
 
-  /** The generation of a peer's newest process that this node heard of; undefined: none. */
+  /** The newest generation (number of starts) of a peer that this node has heard of, or undefined if it knows of none. */
   generationOf (peer: PeerId): Generation | undefined {
     return this.#membership.get(peer)?.record.generation
   }
@@ -188,8 +200,9 @@ export class PeerManager implements PeerHealth {
   }
 
   /**
-   * Called when frames are sent to the peer. If they only answer its probes, no answer is expected from a peer that this node does not watch.
-   * Otherwise, the two would ping each other for ever, and their connection would never become idle.
+   * Called when frames are sent to the peer. This node then expects to hear back, with one exception: the frames only answer the peer's probes, and
+   * this node does not monitor the peer itself. Without that exception, the two would ping each other forever, and their connection would never
+   * become idle.
    */
   sent (to: PeerId, isAnswer: boolean): void {
     this.#idle.used(to)
@@ -250,7 +263,7 @@ export class PeerManager implements PeerHealth {
 
   /**
    * Called when a dialled host refused the connection. Usually no process listens there, so the peer is suspected. But if other nodes have reached
-   * the peer since it was last connected here, a firewall refuses the connections, and the peer is not suspected.
+   * the peer since it was last connected here, the refusal must come from a firewall, and the peer is not suspected.
    */
   refused (target: PeerId | Multiaddr, nowMs: number): void {
     if (isPeerId(target) && !this.#reachedByOthers.has(toPeerId(target))) this.#membership.connectionRefused(toPeerId(target), nowMs)
@@ -296,7 +309,7 @@ export class PeerManager implements PeerHealth {
     return cluster.map?.members.every(({ peer }) => peer === undefined || peer === this.#options.peer || this.goneSinceMs(peer) === undefined) === true
   }
 
-  /** Searches the DHT for the cluster if this node is alone or a regular search is due, and for dead members, which may have moved. */
+  /** Searches the DHT for the cluster, if this node is alone or a regular search is due. Also looks up dead members, since they may have moved. */
   #search (): void {
     const { cluster, transport } = this.#parts
     if (cluster.clusterId === undefined) return
@@ -315,7 +328,7 @@ export class PeerManager implements PeerHealth {
 
   /**
    * Closes connections to dead members. During a network partition such a connection may stay open for a long time, and would prevent a new dial. It
-   * is not closed at once, because the member may have been declared dead by a node that was itself cut off. A member that hears of its own death
+   * is not closed immediately, because the member may have been declared dead by a node that was itself cut off. A member that hears of its own death
    * refutes it.
    */
   #hangUp (nowMs: number): void {
@@ -335,7 +348,7 @@ export class PeerManager implements PeerHealth {
     this.#parts.cluster.forget(peer)
   }
 
-  /** The map has changed: forgets its former members, except those that membership lists or that are connected. They are forgotten later. */
+  /** The map has changed: forgets its former members. Those that are still connected or listed by membership are forgotten later. */
   mapChanged (): void {
     const { cluster, transport } = this.#parts
     for (const peer of cluster.knownDisks) {
@@ -343,9 +356,7 @@ export class PeerManager implements PeerHealth {
     }
   }
 
-  /**
-   * Stores the state of a peer again, because something has changed that membership does not track. No effect if membership does not list the peer.
-   */
+  /** Stores a peer's record again after a change that membership does not track. Does nothing if membership does not list the peer. */
   remember (peer: PeerId): void {
     const view = this.#membership.get(peer)
     if (view !== undefined) this.#store(view.record)

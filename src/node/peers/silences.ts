@@ -3,9 +3,9 @@ import type { PeerId } from '../../base/index.js'
 /** If a connected peer has sent nothing for this many ms after a frame was sent to it, the peer is probed. */
 const PROBE_AFTER_MS = 1000
 /**
- * After this many checks without an answer, half a second apart, a connection is closed as dead even if no other node has reached the peer: if a
- * network is gone or a firewall restarts, the other nodes' connections to the peer are dead too. Checks are counted instead of time, because this
- * node may have been too busy to read an answer.
+ * A connection is closed as dead after this many checks (half a second apart) without an answer. This happens even if no other node has reached the
+ * peer, because a network outage or a firewall restart kills their connections too. Checks are counted instead of time, because this node may have
+ * been too busy to read an answer.
  */
 const CHECKS_MAX = 2
 /**
@@ -15,9 +15,9 @@ const CHECKS_MAX = 2
 const HANG_UP_INTERVAL_MS = 10_000
 
 /**
- * Finds dead connections: this node sends to the peer, but receives nothing. The peer may still run, if a firewall has dropped the connection's state
- * or an address has moved to another machine. TCP notices this after a quarter of an hour, and membership never does, because other nodes reach the
- * peer.
+ * Finds dead connections: this node sends to the peer, but receives nothing. The peer may still be running, for example if a firewall has dropped the
+ * connection's state or an address has moved to another machine. TCP takes a quarter of an hour to notice this. The membership protocol never does,
+ * because other nodes still reach the peer.
  */
 export class Silences {
   /** For each peer that has not answered, the time at which this node sent the first of the unanswered frames. */

@@ -19,28 +19,28 @@ import { START_AS_NEW_NODE, DiskError } from '../../ports/index.js'
 
 /** The records of one partition on a node's disk when the process starts. */
 export interface PartitionBoot {
-  /** `configuration` is undefined if the disk contains none: the group then still has its initial configuration. */
+  /** `configuration` is undefined if the disk contains none. The group then still has its initial configuration. */
   readonly group: Omit<GroupBoot, 'configuration'> & { readonly configuration: LoggedConfiguration | undefined }
   readonly records: readonly LogRecordSpan[]
   readonly revision: Revision
   /**
-   * The buckets of the replica's state on disk, with their key counts, as of the last log entry applied to that state. Undefined: there is no state
-   * yet, or this is the system partition, which has no buckets.
+   * The hash buckets of the replica's state on disk, with their key counts, as of the last log entry applied to that state. Undefined if there is no
+   * state yet, and for the system partition, which has no buckets.
    */
   readonly slice: Slice | undefined
   readonly sessions: readonly Session[]
   /** The state of the system partition, which replicates the cluster map; undefined for other partitions. */
   readonly map: ClusterMap | undefined
   /**
-   * Whether the replica was retired (removed by its group), and no other replica of the partition was created here since. The rest of its data has to
-   * be deleted.
+   * Whether the replica was retired (removed by its group), and no other replica of the partition has been created here since. Any remaining data of
+   * the retired replica has to be deleted.
    */
   readonly isRetired: boolean
-  /** Why the replica must not run: one of its records cannot be trusted. Undefined: it may run. */
+  /** Says why one of the replica's records cannot be trusted, in which case the replica must not run. Undefined if it may run. */
   readonly failure: string | undefined
 }
 
-/** The records of a partition with keys, which always has buckets. */
+/** The records of a partition that stores keys. Unlike the system partition, it always has buckets. */
 export type KeysBoot = PartitionBoot & { readonly slice: Slice }
 
 /** The records on a node's disk when the process starts, except clients' keys and values. */
@@ -49,7 +49,7 @@ export interface BootState {
   readonly generation: Generation
   /** The number of the newest batch on the disk. */
   readonly durableBatch: BatchNumber
-  /** The node's own record, written by an earlier process; undefined: the disk is new. */
+  /** The node's own record, written by an earlier process, or undefined if the disk is new. */
   readonly node: NodeRecord | undefined
   readonly founding: FoundingRecord
   /** The newest cluster map that this node has stored. */
@@ -62,7 +62,7 @@ export interface BootState {
    * (`BucketSides`).
    */
   readonly sides: Sides
-  /** For each partition whose data an earlier process was replacing by a snapshot: the buckets whose other side has to be emptied. */
+  /** The partitions whose data an earlier process was replacing with a snapshot, each with the buckets whose other side has to be emptied. */
   readonly drafts: ReadonlyMap<PartitionId, BucketRange>
 }
 
@@ -117,18 +117,20 @@ class PartitionLoader {
     }
     const isRetired = this.retired !== undefined && !this.hasStart
     const range = isRetired ? this.retired?.range : this.installing?.range
-    // An `installing` record with index 0 was written before any snapshot came. A state beside it is old but complete (`SplitAndMerge.keepSplitOff`).
+    // An `installing` record with index 0 was written before any snapshot arrived. If a state is stored along with it, that state is old but complete
+    // (`SplitAndMerge.keepSplitOff`).
     const isOld = !isRetired && this.installing?.index === 0 && this.slice !== undefined
     const slice = range === undefined || isOld ? this.slice : emptySlice(range)
     if (isRetired) {
-      // If the record of the term is damaged, a term is computed from the vote floor. It is not lower than that of the last recovery of the group.
-      // Otherwise, the recovery would be carried out here a second time (`RecoveredGroups`).
+      // If the record of the term is damaged, a term is derived from the vote floor (the log index that a replica must reach before it votes). That
+      // term is at least the term of the group's last recovery. With a lower one, the recovery would be carried out here a second time
+      // (`RecoveredGroups`).
       const known = this.hardState === noHardState ? { ...noHardState, term: recoveredTermAt(group.voteFloor) } : this.hardState
       return { ...emptyPartition, group: { ...emptyPartition.group, hardState: { ...known, commitIndex: toLogIndex(0) }, voteFloor: group.voteFloor }, slice, isRetired }
     }
     const failure = this.failure ?? findBootProblem(group)
-    // A replica whose records are damaged or contradict each other never runs. Only its term and vote are used: its group must not rely on its other
-    // records. If the record of the term is damaged, the term at the start of the log is used, for the same reason as above.
+    // A replica whose records are damaged or contradict each other never runs. Only its term and vote are kept, because its group must not rely on
+    // its other records. If the record of the term is damaged, the term at the start of the log is used, for the same reason as above.
     const hardState = term > this.hardState.term ? { ...noHardState, term } : { ...this.hardState, commitIndex: toLogIndex(0) }
     if (failure !== undefined) return { ...emptyPartition, group: { ...emptyPartition.group, hardState }, slice, map, failure }
     return { group, records, revision: this.revision, slice, sessions: this.sessions, map, isRetired, failure }
@@ -192,7 +194,8 @@ export function loadBoot (records: readonly DiskEntry[]): BootState {
     }
   }
   if (systemMapFailure !== undefined) {
-    // The node's own copy of the map is used instead, if it has the epoch of the damaged map: the revision of the system partition's state.
+    // The node's own copy of the map replaces the damaged one if both have the same epoch. The epoch of the damaged map is known, because it equals
+    // the system partition's revision.
     if (map === undefined || loaders.get(SYSTEM_PARTITION)?.revision !== toRevision(map.epoch)) throw systemMapFailure.error
     systemMap = map
   }
@@ -204,7 +207,7 @@ export function loadBoot (records: readonly DiskEntry[]): BootState {
 /**
  * Claims the disk for this process: returns operations that store the node's record with the new generation (number of starts). These operations must
  * be durable before anything is sent to other nodes.
- * @param mark a random number below `LINEAGE_MARK_MAX`, by which this disk can be told from copies of it
+ * @param mark a random number below `LINEAGE_MARK_MAX`, which distinguishes this disk from its copies
  * @returns the operations, and the boot state as it will be once they are durable
  * @throws {DiskError} code `corrupt` if the disk belongs to another node
  */
@@ -244,7 +247,7 @@ export function claimDisk (
   }
 }
 
-/** The buckets whose other side has to be emptied, according to a `draft` record. If the record is damaged: all buckets. */
+/** The buckets whose other side has to be emptied, according to a `draft` record. Returns all buckets if the record is damaged. */
 function draftRange (partition: PartitionId, value: Uint8Array): BucketRange {
   try {
     return decodeDraft(partition, value).range
@@ -297,7 +300,10 @@ function metaKey (record: DiskEntry): MetaKey {
   }
 }
 
-/** The error for a record of the node that cannot be decoded. If its checksum is right, it is not damaged, but was written by another version. */
+/**
+ * The error for a record of the node that cannot be decoded. If its checksum is correct, the record is not damaged, but was written by another
+ * version.
+ */
 function unreadable ({ key, value }: DiskEntry, cause: unknown): unknown {
   if (!(cause instanceof DecodeError)) return cause
   try {

@@ -15,14 +15,15 @@ export interface BucketSidesParts {
 }
 
 /**
- * Where the data of each bucket are on this disk. A bucket has two sides: one has its data, and the other is usually empty. A snapshot that is to
- * replace the data is first written to the empty side, as a **draft**. Once the draft is complete, a single disk batch makes its side the one that is
- * read, and the old data are deleted. Until then, the old data can be used. After a crash, the next process empties the side that is not read.
+ * Tracks where the data of each hash bucket is on this disk. A bucket has two storage areas, called sides. The active side holds its data, and the
+ * other side is usually empty. A snapshot that will replace the data is first written to the other side, as a **draft**. Meanwhile, the old data
+ * remains usable. Once the draft is complete, a single disk batch makes its side the active one, and then the old data is deleted. After a crash, the
+ * next process empties the inactive side.
  */
 export class BucketSides {
   readonly #parts: BucketSidesParts
   readonly #now: boolean[]
-  /** The buckets of which both sides may have data, by the partition whose snapshot replaces them. */
+  /** The buckets that may have data on both sides, keyed by the partition whose snapshot replaces them. */
   readonly #drafts: Map<PartitionId, BucketRange>
   /** Called when a draft has been deleted. */
   #waiting: Array<() => void> = []
@@ -34,7 +35,7 @@ export class BucketSides {
     for (const partition of drafts.keys()) this.#clear(partition, 0)
   }
 
-  /** The side of each bucket that has its data. */
+  /** The active side of each bucket. */
   get now (): Sides {
     return this.#now
   }
@@ -44,7 +45,7 @@ export class BucketSides {
     return dataKey(bucket, key, this.#now[bucket])
   }
 
-  /** The storage key of a snapshot's record: in the draft, or in place of the data. */
+  /** The storage key of a snapshot's record: on the other side if `isDraft` is true, otherwise on the active side. */
   keyOf (record: Uint8Array, isDraft: boolean): Uint8Array {
     return dataKeyOn((this.#now[parseDataKey(record).bucket] === true) !== isDraft, record)
   }
@@ -54,7 +55,7 @@ export class BucketSides {
     return [...this.#drafts.values()].every((range) => range.first > last || range.last < first)
   }
 
-  /** Calls back once, when a draft was deleted. */
+  /** Calls back once, the next time that a draft has been deleted. */
   afterNextDeletion (callback: () => void): void {
     this.#waiting.push(callback)
   }
@@ -67,9 +68,9 @@ export class BucketSides {
   }
 
   /**
-   * Replaces the data of these buckets by the draft on their other side, with the next disk batch. Then deletes the old data. The draft must be
+   * In the next disk batch, replaces the data of these buckets with the draft on their other side. Then deletes the old data. The draft must be
    * durable.
-   * @param kept buckets whose data stay, because they belong to other partitions now
+   * @param kept buckets whose data is not replaced, because they belong to other partitions now
    */
   replace (partition: PartitionId, { first, last }: BucketRange, kept: readonly BucketRange[]): void {
     const range = this.#drafts.get(partition)
@@ -84,7 +85,7 @@ export class BucketSides {
     this.drop(partition)
   }
 
-  /** Deletes what is on the other side: a draft that was given up, or data that were replaced. */
+  /** Deletes what is on the other side: an abandoned draft, or data that has been replaced. */
   drop (partition: PartitionId): void {
     // The current batch may still add records to the draft, or switch the sides. So it is flushed first.
     this.#parts.commit.afterUrgentFlush(() => { this.#clear(partition, 0) })

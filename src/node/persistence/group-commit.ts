@@ -3,8 +3,8 @@ import type { BatchNumber } from '../../base/index.js'
 import type { Disk, DiskError, DiskOperation, DiskRoom } from '../../ports/index.js'
 
 /**
- * The slowest expected write rate of a disk, in bytes per ms, not counting the fsync. A flush counts as late only after the time that its bytes take
- * at this rate.
+ * The slowest expected write rate of a disk, in bytes per ms, not counting the fsync. A flush counts as late only if it takes longer than it would at
+ * this rate.
  */
 const FLUSH_BYTES_PER_MS_MIN = 16 * 1024
 /**
@@ -21,13 +21,13 @@ class Batch {
   readonly number: BatchNumber
   /** Bytes of all values. */
   bytes = 0
-  /** Whether something waits until this batch is durable, so that it must be flushed without delay. */
+  /** Whether something is waiting for this batch to become durable. If so, the batch is flushed without delay. */
   isUrgent = false
-  /** The time at which `flush` first found something to write in this batch; Infinity: it has found nothing yet. */
+  /** The time at which `flush` first found something to write in this batch, or Infinity if it has found nothing yet. */
   sinceMs = Infinity
-  /** The time at which this batch was handed to the disk; Infinity: it was not handed over yet. */
+  /** The time at which this batch was handed to the disk, or Infinity if it has not been handed over yet. */
   begunMs = Infinity
-  /** The time by which the disk should have written this batch, not counting the fsync; Infinity: the batch was not handed over yet. */
+  /** The time by which the disk should have written this batch, not counting the fsync. Infinity until the batch is handed over. */
   dueMs = Infinity
 
   constructor (number: BatchNumber) {
@@ -66,15 +66,15 @@ export class GroupCommit {
   #durable: BatchNumber
   #failure: DiskError | undefined
   #isHurried = false
-  /** The time at which the disk was last given something to write; Infinity: it was given nothing yet. */
+  /** The time at which the disk was last given something to write, or Infinity before the first write. */
   #wroteMs = Infinity
 
   /**
    * @param durable the newest batch on the disk
    * @param flushed called outside any turn when a flush has ended; has to request a turn that calls `complete`
    * @param lazyFlushMs after this many ms, records are flushed even if nothing waits for them. Such records are applied values and positions, which
-   * the log would restore after a crash. Usually they are written earlier, with the next urgent batch. Waiting for that batch halves the number of
-   * fsyncs, and clients' writes do not have to wait for flushes that contain nothing urgent.
+   * the log would restore after a crash. Usually they are written earlier, with the next urgent batch. Deferring them halves the number of fsyncs. It
+   * also keeps clients' writes from queueing behind flushes that contain nothing urgent.
    */
   constructor (
     disk: Disk, durable: BatchNumber, stamp: (number: BatchNumber) => DiskOperation, flushed: (error: DiskError | undefined) => void, lazyFlushMs: number
@@ -97,12 +97,12 @@ export class GroupCommit {
     return this.#gathering.number
   }
 
-  /** The time at which the batch that is being flushed was handed to the disk; Infinity: no batch is being flushed. */
+  /** The time at which the batch that is being flushed was handed to the disk, or Infinity if no batch is being flushed. */
   get flushingSinceMs (): number {
     return this.#flushing?.begunMs ?? Infinity
   }
 
-  /** The time by which the disk should have written the batch that is being flushed, not counting the fsync; Infinity: no batch is being flushed. */
+  /** The time by which the disk should have written the batch that is being flushed, not counting the fsync. Infinity if there is no such batch. */
   get flushDueMs (): number {
     return this.#flushing?.dueMs ?? Infinity
   }
@@ -146,7 +146,7 @@ export class GroupCommit {
     this.#gathering.atClose.push(write)
   }
 
-  /** Calls back in a later turn, once the gathering batch is durable; never after a failed flush. The batch is flushed as soon as possible. */
+  /** Calls back in a later turn, once the gathering batch is durable, unless a flush fails. The batch is flushed as soon as possible. */
   afterUrgentFlush (callback: () => void): void {
     this.#gathering.isUrgent = true
     this.#gathering.afterDurable.push(callback)
@@ -157,7 +157,7 @@ export class GroupCommit {
     this.#gathering.afterDurable.push(callback)
   }
 
-  /** Calls back once batch `number` is durable. If it already is, calls back at once. */
+  /** Calls back once batch `number` is durable. If it already is, calls back immediately. */
   afterBatch (number: BatchNumber, callback: () => void): void {
     if (this.#failure !== undefined) return
     if (number <= this.#durable) callback()
@@ -174,8 +174,8 @@ export class GroupCommit {
   }
 
   /**
-   * The time at which `flush` has to be called at the latest. Infinity: there is nothing to flush, or a flush is in progress, and its end will
-   * request a turn.
+   * The latest time at which `flush` has to be called. It is Infinity if there is nothing to flush. It is also Infinity during a flush, since the end
+   * of the flush requests a turn anyway.
    */
   get nextDeadlineMs (): number {
     return this.#flushing === undefined ? this.#gathering.sinceMs + this.#lazyFlushMs : Infinity
@@ -212,8 +212,9 @@ export class GroupCommit {
   }
 
   /**
-   * Returns a test write, which only stores the number of the newest durable batch again. A new number would be announced to other nodes. Many disks
-   * lose their last writes in a power failure. The other nodes would then take this disk for an old copy, although no data is missing.
+   * Returns a test write, which only stores the number of the newest durable batch again. It does not use a new number, because that number would be
+   * announced to other nodes. Many disks lose their last writes in a power failure. If the test write were lost, the other nodes would mistake this
+   * disk for an old copy, although no data is missing.
    */
   #proof (): Batch {
     const batch = new Batch(this.#durable)

@@ -10,7 +10,7 @@ import type { GroupCommit } from './group-commit.js'
 const NO_ENTRIES = Buffer.alloc(0)
 
 /**
- * Each record counts as this many bytes more than its content, because it also costs memory and takes time to read at start. Without this, a thousand
+ * This many bytes are added to each record's size, because a record also costs memory and takes time to read at startup. Without this, a thousand
  * partitions with occasional small writes would keep half a million records.
  */
 const RECORD_OVERHEAD_BYTES = 512
@@ -32,7 +32,7 @@ const costOf = ({ bytes }: LogRecordSpan): number => bytes + RECORD_OVERHEAD_BYT
 export class LogRecords {
   readonly #partition: PartitionId
   readonly #commit: GroupCommit
-  /** Term and vote as this process last stored them; undefined: it has not stored any yet. */
+  /** Term and vote as this process last stored them, or undefined if it has not stored any yet. */
   #term: Term | undefined
   #vote: MemberId | 0 | undefined
   #spans: LogRecordSpan[]
@@ -81,10 +81,7 @@ export class LogRecords {
     return isUrgent
   }
 
-  /**
-   * The index up to which entries have to be removed so that the log's records take at most `bytesMax`; undefined: they already take at most
-   * `bytesMax`.
-   */
+  /** The index up to which entries have to be removed so that the log's records take at most `bytesMax`, or undefined if they already fit. */
   compactable (bytesMax: number): LogIndex | undefined {
     let bytes = this.#bytes
     let index: LogIndex | undefined

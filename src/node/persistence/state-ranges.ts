@@ -6,8 +6,8 @@ import type { KeyRange } from '../../ports/index.js'
 
 /**
  * Returns the ranges of storage keys that contain a partition's state.
- * @param buckets the partition's buckets; undefined: they are unknown, or the partition has none
- * @param sides for each bucket, which of its two sides has its data
+ * @param buckets the partition's hash buckets, or undefined if they are unknown or the partition has none
+ * @param sides for each bucket, which of its two storage areas (sides) holds its data
  */
 export function stateRanges (partition: PartitionId, buckets: BucketRange | undefined, sides: Sides): readonly KeyRange[] {
   if (partition === SYSTEM_PARTITION) return [systemMapRange()]
