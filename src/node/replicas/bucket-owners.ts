@@ -20,7 +20,7 @@ export class BucketOwners {
     for (let bucket = 0; bucket < BUCKET_COUNT; bucket++) if (this.#owners[bucket] === partition) this.#owners[bucket] = undefined
   }
 
-  /** The partition that has this bucket; undefined: the bucket is free. */
+  /** The partition that has this bucket, or undefined if the bucket is free. */
   at (bucket: Bucket): PartitionId | undefined {
     return this.#owners[bucket]
   }

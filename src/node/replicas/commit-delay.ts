@@ -6,13 +6,13 @@ export interface WrittenLog {
   readonly group: { readonly commitIndex: LogIndex, readonly lastIndex: LogIndex }
 }
 
-/** Writes are delayed only if at least this many are waiting or uncommitted. Fewer writes gain less from a common batch than they lose by waiting. */
+/** Writes are delayed only if at least this many are waiting or uncommitted. With fewer, the wait costs more than batching saves. */
 const WRITES_MIN = 3
 /** The next batch begins when this share of the expected writes has arrived. The rest may never come, because some clients pause or have finished. */
 const EXPECTED_SHARE = 0.9
 /**
- * Writes wait for the end of a flush in progress, but no longer than this many ms after its start. A higher value gives fewer and larger log entries
- * on slow disks. With a lower value, writes reach the slaves earlier while the master's disk hangs.
+ * Writes wait for a flush in progress to end, but only until this many ms after the flush began. A higher value gives fewer and larger log entries on
+ * slow disks. With a lower value, writes reach the slaves earlier while the master's disk hangs.
  */
 const FLUSH_WAIT_MS_MAX = 100
 
@@ -20,10 +20,10 @@ const FLUSH_WAIT_MS_MAX = 100
  * Decides when the writes in this node's queues go into the logs.
  *
  * A batch of writes costs all replicas a few wake-ups, frames and fsyncs, whether it holds one write or hundreds. This fixed cost is 1.6 ms of
- * processor time (measured), as much as for twenty or more additional writes in a batch. Clients that are answered together also write again
- * together. So if there are many concurrent writes, the next batch begins when the previous one is committed and most of its clients have written
- * again. The first write of a batch is delayed by at most `delayMsMax` (like `commit_delay` and `commit_siblings` in Postgres), or until the flush in
- * progress ends, if that is later.
+ * processor time (measured), which is as much as twenty or more additional writes in a batch would cost. Clients that are answered together tend to
+ * send their next writes together. So if there are many concurrent writes, the next batch begins when the previous one is committed and most of its
+ * clients have written again. The first write of a batch is delayed by at most `delayMsMax` (like `commit_delay` and `commit_siblings` in Postgres),
+ * or until the flush in progress ends, if that is later.
  */
 export class CommitDelay {
   readonly #delayMsMax: number
@@ -33,35 +33,32 @@ export class CommitDelay {
   #batchSize = 0
   /**
    * Number of writes expected for the next batch: one from each client of the newest batch, and the writes that were already waiting when that batch
-   * was committed. Undefined: the newest batch is not committed yet.
+   * was committed. Undefined until the newest batch is committed.
    */
   #expected: number | undefined = 0
-  /** The time at which the first of the waiting writes arrived; Infinity: no write waits. */
+  /** The time at which the first of the waiting writes arrived, or Infinity if no write is waiting. */
   #sinceMs = Infinity
   /** Whether the waiting writes are delayed so that more can join them. */
   #isDelaying = false
-  /** The time at which the waiting writes stop waiting for the flush in progress; Infinity: they do not wait for a flush. */
+  /** The time at which the waiting writes stop waiting for the flush in progress, or Infinity if they are not waiting for one. */
   #flushWaitEndsMs = Infinity
 
   constructor (delayMsMax: number) {
     this.#delayMsMax = delayMsMax
   }
 
-  /**
-   * The time at which `holds` must be called again at the latest, because the waiting writes may then go into the logs; Infinity: no write is held
-   * back.
-   */
+  /** The latest time at which `holds` must be called again, so that the waiting writes are released on time. Infinity if no write is held back. */
   get nextDeadlineMs (): number {
     return this.#isDelaying ? this.#sinceMs + this.#delayMsMax : this.#flushWaitEndsMs
   }
 
   /**
-   * Whether the waiting writes should go on waiting. Must be called in every turn of the node's main loop, even if no write waits, in order to notice
-   * at once that a batch is committed.
+   * Whether the waiting writes should go on waiting. Must be called in every turn of the node's main loop, even if no write is waiting, so that it
+   * notices immediately when a batch is committed.
    * @param waiting the number of waiting writes
-   * @param flushingSinceMs the time at which the flush in progress began; Infinity: no flush is in progress. Writes wait for its end, because they
-   * could not be durable here before the next flush. They do not wait for a slow flush (`FLUSH_WAIT_MS_MAX`), because the slaves' disks may form a
-   * quorum without this disk.
+   * @param flushingSinceMs the time at which the flush in progress began, or Infinity if there is none. Writes wait for that flush to end, because
+   * they cannot become durable here before the next one anyway. They stop waiting if the flush is slow (`FLUSH_WAIT_MS_MAX`), because the slaves'
+   * disks may form a quorum without this disk.
    */
   holds (waiting: number, flushingSinceMs: number, nowMs: number): boolean {
     const isFlushing = flushingSinceMs !== Infinity && nowMs < flushingSinceMs + FLUSH_WAIT_MS_MAX

@@ -1,6 +1,6 @@
 import { BinaryHeap } from '../../base/index.js'
 
-/** Anything that may have a deadline; Infinity: it has none. */
+/** Anything that may have a deadline. `nextDeadlineMs` is Infinity if it has none. */
 export interface Due {
   readonly nextDeadlineMs: number
 }
@@ -11,7 +11,7 @@ interface Entry<Item> {
 }
 
 /**
- * The deadlines of many items. The cost of a turn (one pass of the main loop) depends on the number of items that are due, not on the number of all
+ * The deadlines of many items. The cost of a turn (one pass of the main loop) depends on the number of items that are due, not on the total number of
  * items. If an item's deadline is postponed, its heap entry stays as it is until the earlier deadline is reached. So deadlines can be postponed often
  * at no cost.
  */
@@ -29,7 +29,7 @@ export class DeadlineHeap<Item extends Due> {
     this.#heap.push({ atMs, item })
   }
 
-  /** The earliest deadline of all items; Infinity: there is none. */
+  /** The earliest deadline of all items, or Infinity if there is none. */
   get nextDeadlineMs (): number {
     for (;;) {
       const { first } = this.#heap

@@ -17,15 +17,16 @@ export interface GroupRestart {
   readonly self: MemberId
   readonly term: Term
   /**
-   * Contains term, vote and vote floor (the log index that a replica must reach before it votes) of an earlier replica on this node; undefined: there
-   * was none.
+   * What is kept of an earlier replica on this node, or undefined if there was none: its term, its vote, and its vote floor (the log index that a
+   * replica must reach before it votes).
    */
   readonly before: PartitionBoot | undefined
 }
 
 /**
  * Stores the first records of a partition that has lost all its copies.
- * @param state the keys with which the partition starts again: those that copies of other partitions still have from before a split or merge, or none
+ * @param state the keys with which the partition starts again. They come from replicas of other partitions that predate a split or merge. If there
+ * are no such replicas, the state is empty
  * @returns the replica's boot state
  */
 export function restartedKeys (commit: GroupCommit, id: PartitionId, state: KvState, restart: GroupRestart): KeysBoot {

@@ -1,8 +1,6 @@
 import type { LogIndex, MemberId } from '../../base/index.js'
 
-/**
- * If slaves that still need the log have made no progress for this many ms, clients' writes stop waiting for these slaves, which may never catch up.
- */
+/** Clients' writes stop waiting for lagging slaves once these have made no progress for this many ms, since they may never catch up. */
 const STALL_MS = 2000
 /**
  * Writes are held back for at most this many ms after the last log entry. With a higher value, slaves catch up even if clients
@@ -35,7 +33,7 @@ export interface NeededLog {
 
 /**
  * Slows down clients' writes while slaves catch up, so that the master's log can keep the entries that these slaves need. If the log dropped such
- * entries while a slave received a snapshot, that slave would need another snapshot immediately afterwards, and so on without end. Entries that
+ * entries while a slave received a snapshot, that slave would need another snapshot immediately afterwards, and so on indefinitely. Entries that
  * slaves need are dropped only if the log reaches its maximum size in spite of this.
  */
 export class LogPace {
@@ -46,7 +44,7 @@ export class LogPace {
 
   /**
    * Records that a snapshot of about `sizeBytes` bytes begins.
-   * @returns an object in which the caller counts the bytes sent; undefined: a snapshot is already being sent to this slave
+   * @returns an object in which the caller counts the bytes sent, or undefined if a snapshot is already being sent to this slave
    */
   begin (to: MemberId, sizeBytes: number): SnapshotProgress | undefined {
     if (this.#snapshots.has(to)) return undefined

@@ -10,7 +10,7 @@ import type { SnapshotProgress } from './log-pace.js'
 const SNAPSHOT_LOG_FACTOR = 8
 /** If the log is larger than this many times its share, snapshots for slaves are urgent, and clients' writes may be held back. */
 const URGENT_LOG_FACTOR = 2
-/** Entries that the state on the disk does not include yet may take this part of a log's share. After that, the state has to be stored. */
+/** Entries whose changes are not yet in the stored state may fill this fraction of a log's share. Beyond that, the state has to be stored. */
 const UNSTORED_LOG_SHARE = 0.5
 
 /**
@@ -21,7 +21,7 @@ export class LogRetention {
   readonly #budget: LogBudget
   readonly #records: LogRecords
   readonly #pace = new LogPace()
-  /** The size limit of the log if it exceeds its share because slaves still need its entries; undefined: no slave needs more than the share. */
+  /** The log's size limit while it exceeds its share because slaves still need its entries. Undefined if the share is enough for all slaves. */
   #neededBytesMax: number | undefined
 
   constructor (budget: LogBudget, records: LogRecords) {
@@ -29,17 +29,17 @@ export class LogRetention {
     this.#records = records
   }
 
-  /** Whether the log that is kept for slaves is getting large, so that their snapshots should be sent before entries have to be dropped. */
+  /** Whether the log that is kept for slaves is getting large. If so, their snapshots should be sent quickly, before entries have to be dropped. */
   get isUrgent (): boolean {
     return this.#records.bytes > URGENT_LOG_FACTOR * this.#budget.shareBytes
   }
 
-  /** Whether the log has outgrown its space: it is larger than a master's may become during a snapshot, and other logs leave no space for it. */
+  /** Whether the log has outgrown its space: it exceeds `SNAPSHOT_LOG_FACTOR` times its share, and the node's log budget is used up. */
   get isFull (): boolean {
     return this.#records.bytes > SNAPSHOT_LOG_FACTOR * this.#budget.shareBytes && this.#budget.roomBytes <= 0
   }
 
-  /** If the log entries that the state on the disk does not include take more bytes than this, the state has to be stored. */
+  /** The state has to be stored once the applied changes that are only in the log exceed this many bytes. */
   get unstoredBytesMax (): number {
     return UNSTORED_LOG_SHARE * this.#budget.shareBytes
   }
@@ -57,7 +57,7 @@ export class LogRetention {
 
   /**
    * Records that a snapshot of about `sizeBytes` bytes begins.
-   * @returns an object in which the caller counts the bytes sent; undefined: a snapshot is already being sent to this slave
+   * @returns an object in which the caller counts the bytes sent, or undefined if a snapshot is already being sent to this slave
    */
   beginSnapshot (to: MemberId, sizeBytes: number): SnapshotProgress | undefined {
     return this.#pace.begin(to, sizeBytes)
@@ -68,8 +68,8 @@ export class LogRetention {
   }
 
   /**
-   * The last entry that can be removed from the start of a log that is longer than its share. Undefined: no entry can be removed. Only entries that
-   * the state on the disk contains are removed: a slave that still needs them gets a snapshot of that state.
+   * The index up to which a log that exceeds its share can be compacted, or undefined if no entry can be removed. Entries are only removed once the
+   * stored state includes them. A slave that still needs them then gets a snapshot of that state.
    * @param applied the last entry that the state on the disk contains
    */
   compactable (applied: LogIndex, group: Pick<ReplicationGroup, 'firstIndex' | 'neededIndex' | 'isSendingSnapshot'>): LogIndex | undefined {
@@ -92,7 +92,7 @@ export class LogRetention {
     return upTo < group.firstIndex ? undefined : upTo
   }
 
-  /** The last entry that has to be removed to leave at most `bytesMax` bytes; never one after `applied`. */
+  /** The last entry that has to be removed to leave at most `bytesMax` bytes. The result is capped at `applied`. */
   #leaving (bytesMax: number, applied: LogIndex): LogIndex {
     const index = this.#records.compactable(bytesMax) ?? toLogIndex(0)
     return index < applied ? index : applied

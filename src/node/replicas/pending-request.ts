@@ -1,7 +1,7 @@
 import type { Bucket, Generation, MemberId, PeerId, Revision } from '../../base/index.js'
 import type { CommandResult, KvFailureCode, WriteOperation } from '../../../protocols/kv/index.js'
 
-/** A replica's answer to a request. `ageMsMax`: the value may be outdated by at most this many ms. */
+/** A replica's answer to a request. `ageMsMax` is an upper bound on how stale the value is, in ms. */
 export type WorkResult =
   | { readonly kind: 'result', readonly result: CommandResult }
   | { readonly kind: 'value', readonly value: Uint8Array, readonly revision: Revision, readonly ageMsMax: number }

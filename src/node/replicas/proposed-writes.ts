@@ -8,8 +8,9 @@ const ASKED_AGAIN = failed('mastership_lost', 'the same write was sent again, an
 const LATE = failed('mastership_lost', 'the deadline passed before a quorum had the write')
 
 /**
- * Writes that are in the log of one partition and wait for their results, at most one for each command. A write stays here until it is settled
- * (answered). This happens when its result arrives, the same command is sent again, its deadline passes, or the mastership ends.
+ * Write requests whose commands are in one partition's log, and which are waiting for their results. At most one request waits for each command. A
+ * write stays here until it is settled (answered). This happens when its result arrives, the same command is sent again, its deadline passes, or the
+ * mastership ends.
  */
 export class ProposedWrites {
   readonly #byPeer = new Map<PeerId, Map<number, WriteWork>>()
@@ -21,7 +22,7 @@ export class ProposedWrites {
     return count
   }
 
-  /** Whether a write with the same command waits here, so that the command is already in the log. */
+  /** Whether a write with the same command is waiting here, which means that the command is already in the log. */
   has ({ peer, sequence, generation }: WriteWork): boolean {
     return this.#byPeer.get(peer)?.get(sequence)?.generation === generation
   }

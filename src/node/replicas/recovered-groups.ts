@@ -17,40 +17,41 @@ export interface RecoveredGroupsParts extends SplitAndMergeParts {
 }
 
 /**
- * Continues groups on this node after their quorums were lost for good (`GroupRecovery`). A partition continues from its own replica here, from
- * replicas of other partitions that are older than a split or a merge, or without keys. Each recovery is carried out only once: afterwards, the
- * group's term is at least that of the recovery. A partition that cannot continue yet is tried again when the data of a replica was deleted, or a
- * split has created a replica (`ReplicaSet.start`).
+ * Revives Raft groups on this node after they have permanently lost their quorums (`GroupRecovery`). A partition continues from its own replica here,
+ * or from replicas of other partitions that predate a split or merge. If there are neither, it starts without keys.
+ *
+ * Each recovery is carried out only once, because it raises the group's term to at least the term of the recovery. If a partition cannot continue
+ * yet, it is tried again after a replica's data has been deleted, or after a split has created a replica (`ReplicaSet.start`).
  */
 export class RecoveredGroups {
   readonly #parts: RecoveredGroupsParts
   #self: MemberId | undefined
   /**
-   * Replicas for which a snapshot was refused, because they are older than a split and may have the last keys of a partition that was split off. The
-   * split will never be in their logs.
+   * Replicas that predate a split and will never get that split in their logs. A snapshot for them was refused, because they may hold the last copy
+   * of the keys of the partition that was split off.
    */
   readonly #outdated = new Set<Replica>()
-  /** Outdated replicas that have just given up some of their buckets. */
+  /** Outdated replicas that have just given up some of their hash buckets to a recovered partition. */
   #givers: Replica[] = []
 
   constructor (parts: RecoveredGroupsParts) {
     this.#parts = parts
   }
 
-  /** Continues what the map asks this member to continue, as far as it is possible now. */
+  /** Carries out the recoveries that the cluster map assigns to this member, as far as they are possible now. */
   recover (map: ClusterMap, self: MemberId, nowMs: number): void {
     this.#self = self
     for (const replica of this.#outdated) if (this.#parts.replicas.get(replica.partition) !== replica) this.#outdated.delete(replica)
     const pending = map.partitions.filter((placed) => this.isPending(placed, self))
-    if (pending.some((placed) => this.#isForgetting(placed))) return // `replicasMayStart` leads back here
-    // First the rest of all logs is applied, from left to right. A merge in a log needs the right half while it is still sealed, and `#recover`
-    // removes seals.
+    if (pending.some((placed) => this.#isForgetting(placed))) return // `replicasMayStart` will call this method again
+    // First, the remaining entries of all logs are applied, from left to right. This has to come first: a merge in a log needs the right-hand
+    // partition to be still sealed (closed for the merge), and `#recover` removes seals.
     for (const { id } of pending) {
       const replica = this.#parts.replicas.get(id)
       if (replica?.isReadable === true) this.#settle(replica)
     }
-    // Then the partitions continue, from right to left. A partition's keys may be in a copy of a partition further left. Taking them removes all
-    // later buckets from that copy.
+    // Then the partitions are recovered, from right to left. The order matters because a partition's keys may be in a copy of a partition further
+    // left, and taking them also removes all higher buckets from that copy.
     for (const placed of pending.reverse()) if (placed.recovery !== undefined) this.#recover(map, placed, placed.recovery, nowMs)
     // The copies that gave up buckets match no state that their groups ever had. So they are deleted, and this node gets snapshots instead.
     for (const giver of this.#givers) if (this.#parts.replicas.get(giver.partition) === giver) this.#parts.replicas.retire(giver, giver.group.lastIndex)
@@ -58,9 +59,9 @@ export class RecoveredGroups {
   }
 
   /**
-   * Whether the log and the sessions of an earlier replica are still being deleted, although its buckets are free. This is so for a moment after each
-   * start. The deletion would take away the sessions and buckets of a new replica. The other partitions wait too, because they would delete keys that
-   * this one can still take from them.
+   * Whether the log and the sessions of an earlier replica are still being deleted, although its buckets are free. This happens briefly after each
+   * start of the process. If a new replica were created now, the deletion would take away its sessions and buckets. The recoveries of other
+   * partitions wait too, because they would delete keys that this partition can still take from them.
    */
   #isForgetting ({ id, range }: MapPartition): boolean {
     const { replicas, retired, buckets } = this.#parts
@@ -78,21 +79,21 @@ export class RecoveredGroups {
   }
 
   /**
-   * Whether a replica may have the last copy of other partitions' keys. This is so if it is older than a split, and the partitions that were split
-   * off cannot be reached, or are about to continue from this replica after a recovery.
+   * Whether a replica may have the last copy of other partitions' keys. That is the case if the replica predates a split, and the split-off
+   * partitions are either unreachable or about to continue from this replica after a recovery.
    */
   mayHaveLastKeys ({ partition, hasState, machine: { slice } }: Replica): boolean {
     const { replicas: { map }, replicas, owner } = this.#parts
     if (!hasState || slice === undefined || map === undefined) return false
     const others = map.partitions.filter(({ id, range }) => id !== partition && range.first <= slice.range.last && range.last >= slice.range.first)
     const isTaking = others.some((placed) => this.#self !== undefined && this.isPending(placed, this.#self))
-    if (isTaking) replicas.startAgain() // tries the recovery again: it can take these keys now, because this replica's own group does not need them
+    if (isTaking) replicas.startAgain() // the recovery can take these keys now, because this replica's own group does not need them
     return isTaking || others.some(({ replicas: desired }) => !owner.isMajorityPresent(rolesOf(desired).voters))
   }
 
   /**
-   * Why a snapshot with these buckets is refused for a replica: the replica has more buckets, and may have the last copy of the keys in them.
-   * Undefined: the snapshot is not refused.
+   * Returns the reason to refuse a snapshot with these buckets, or undefined if there is none. A snapshot is refused if the replica has additional
+   * buckets, and may hold the last copy of their keys.
    */
   bucketConflict (replica: Replica, { last }: BucketRange): string | undefined {
     this.#outdated.delete(replica)
@@ -138,8 +139,8 @@ export class RecoveredGroups {
   }
 
   /**
-   * The replicas of other partitions here that have some of these buckets, from left to right. Undefined: a bucket is not available yet, because its
-   * data is being deleted, or because another replica here is still in use and has not applied the split yet.
+   * The replicas of other partitions here that have some of these buckets, from left to right. Returns undefined if a bucket is not available yet:
+   * either its data is being deleted, or it belongs to a replica that is still in use and has not applied the split.
    */
   #sources (map: ClusterMap, taker: PartitionId, range: BucketRange): readonly Replica[] | undefined {
     const { replicas, buckets } = this.#parts
@@ -150,8 +151,8 @@ export class RecoveredGroups {
         if (!source.hasState) this.#delete(source)
         return undefined
       }
-      // The group of an outdated replica continues elsewhere, and may have replaced the rest of this log, so the rest is not applied. Any other
-      // source is settled, because no newer copy of these buckets is left.
+      // The rest of an outdated replica's log is not applied, because its group continues elsewhere and may have replaced those entries. Any other
+      // source applies its whole log, because no newer copy of these buckets is left.
       if (!this.#outdated.has(source) && !this.#settle(source)) return undefined
     }
     const found: Replica[] = [] // entries that were just applied may have changed the buckets
@@ -194,7 +195,7 @@ function isSuperseded (map: ClusterMap, { partition, group, retiredIndex }: Repl
   return retiredIndex !== undefined || isMergedAway(map, partition) || (recovery !== undefined && group.term < recovery.term)
 }
 
-/** One state with exactly these buckets. Buckets that are in no piece are empty. */
+/** Joins the pieces into one state with exactly these buckets. Buckets that none of the pieces covers are empty. */
 function joined (range: BucketRange, pieces: readonly KvState[]): KvState {
   const [head] = pieces
   const start = head?.slice.range.first ?? range.last + 1

@@ -2,14 +2,14 @@ import type { ReplicationGroup } from '../../replication/index.js'
 
 /**
  * If a replica cannot read its state, it gets a new state from its master: a refill. These are the delays before the first, second, third and every
- * later refill, in ms. So a single failed read is repaired at once, but a disk that keeps failing is not filled again and again.
+ * later refill, in ms. A single failed read is thus repaired immediately, but a disk that keeps failing is not refilled constantly.
  */
 const DELAYS_MS = [0, 5000, 30_000, 300_000]
 /** ms between two attempts to read a damaged state again while no other node sends an intact state. */
 export const REREAD_EVERY_MS = 1000
 /**
- * A replica that hears no master reads its own state again at most this many ms after the failure, even if its refill is due later. The partition may
- * have no other replica that can be elected.
+ * If a replica hears from no master, it retries reading its own state at most this many ms after the failure, even if its refill is due later. The
+ * reason is that the partition may have no other replica that can be elected.
  */
 const REREAD_DELAY_MS_MAX = 5000
 /** After this many ms without a failure, the next refill counts as the first one again. */
@@ -32,14 +32,15 @@ export class Refills {
     return nowMs >= this.#fromMs
   }
 
-  /** Whether the old state may be read again, if no master is heard. */
+  /** Whether a replica that hears from no master may retry reading its old state. */
   mayReread (nowMs: number): boolean {
     return nowMs >= Math.min(this.#fromMs, this.#failedMs + REREAD_DELAY_MS_MAX)
   }
 
   /**
-   * Whether a new state is accepted that another node offers now.
-   * @param isLogFull whether the replica's log has outgrown its space. This ends the delay, because the log keeps all entries until the refill
+   * Whether to accept a new state that another node is offering now.
+   * @param isLogFull whether the replica's log has outgrown its space. A full log ends the delay, because the log cannot be compacted until the
+   * refill
    */
   accepts (nowMs: number, isLogFull: boolean): boolean {
     if (isLogFull && !this.isDue(nowMs)) {

@@ -8,11 +8,14 @@ export interface ReplicaListener {
   mastershipLost (): void
   /** The replica has stopped until the process starts again. */
   stopped (reason: string): void
-  /** This replica has ended for good, because its group removed it or its partition was merged. Requests have to go to other members. */
+  /** This replica is permanently gone, because its group removed it or its partition was merged. Requests have to go to other members. */
   retired (): void
 }
 
-/** For the system partition, which has no waiting requests: callers see in the cluster map whether a change took effect. */
+/**
+ * The listener of the system partition, which replicates the cluster map. No requests wait for it: callers see in the cluster map whether a change
+ * took effect.
+ */
 export const noRequestsListener: ReplicaListener = {
   readReady () {},
   readRefused () {},

@@ -29,8 +29,8 @@ export interface ReplicaParts {
 export interface GroupStart {
   /** The preferred master: mastership returns to this voter once it has kept up for long enough. */
   readonly preferred: MemberId | undefined
-  /** The group's first voters, if the disk does not have them. */
+  /** The group's first voters, used if the disk has no configuration of the group. */
   readonly initialVoters: readonly MemberId[] | undefined
-  /** The first master of a group that was created by a split, which leads without an election. */
+  /** The first master of a group that was created by a split. It leads without an election. */
   readonly initialLeader: MemberId | undefined
 }

@@ -41,7 +41,7 @@ import type { SystemPartition } from './system-partition.js'
 
 /** The epoch (version number) of a cluster's first map. */
 const FOUNDING_EPOCH = 1
-/** ms between two checks of replicas of merged partitions that may still be needed. */
+/** A replica of a merged partition is kept while it may still be needed. This is checked again after this many ms. */
 const SWEEP_AGAIN_MS = 1000
 
 export interface ReplicaSetParts {
@@ -55,7 +55,7 @@ export interface ReplicaSetParts {
 
 export interface ReplicaSetOptions {
   readonly tuning: NodeTuning
-  /** Lease promises (not to elect another master) of earlier processes on this disk may still be valid for this many ms after the start. */
+  /** Earlier processes on this disk may have promised not to elect another master (leases). The promises end at most this many ms after startup. */
   readonly promisedMs: number
 }
 
@@ -80,19 +80,19 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   /** The records of each partition that were on the disk when the process started. Entries are removed when their replicas run. */
   #boots: Map<PartitionId, PartitionBoot> | undefined
   #self: MemberId | undefined
-  /** The cluster map with which `start` was last called; undefined: `start` was not called yet. */
+  /** The cluster map with which `start` was last called, or undefined before the first call. */
   map: ClusterMap | undefined
-  /** The term in which the system partition has to start again on this node; undefined: it does not have to start again. */
+  /** The term in which the system partition has to start again on this node, or undefined if no restart is pending. */
   #mapRestartTerm: Term | undefined
   /** Whether `ReplicaSetOwner.replicasMayStart` has to call `start` again: a new replica or a recovery that had to wait may be possible now. */
   #isStartDue = false
   #sweepAtMs = Infinity // the time of the next check of replicas that `#sweep` has kept
   /** Merged partitions whose replicas stay on this node until the replica that absorbs them has received a snapshot. */
   readonly #oldHalves = new Set<PartitionId>()
-  /** Whether this node is no longer a member. Replicas that it still has were given up by a recovery: they get no requests, even with a quorum. */
+  /** Whether this node is no longer a member. Its remaining replicas were abandoned by a recovery, and get no requests even if they have a quorum. */
   hasLeft = false
   #nowMs = 0
-  /** Whether this node's disk and event loop are quick enough for a master, as last reported to the groups. */
+  /** Whether this node's disk and event loop are fast enough for it to be a master, as last reported to the groups. */
   #fitness: Fitness = 'fit'
 
   constructor (parts: ReplicaSetParts, owner: ReplicaSetOwner, options: ReplicaSetOptions, random: Prng) {
@@ -135,7 +135,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     return this.queues.get(partition)
   }
 
-  /** The queue of the replica that has this hash bucket on this node's disk; undefined: no replica here has the bucket, or only an old copy. */
+  /** The queue of the local replica that has this hash bucket. Undefined if there is no such replica, or if it is only an outdated copy. */
   queueAt (bucket: Bucket): RequestQueue | undefined {
     const owner = this.#owners.at(bucket)
     return owner === undefined || this.hasLeft || this.#oldHalves.has(owner) ? undefined : this.queues.get(owner)
@@ -161,7 +161,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     this.#startSystem(map, self, nowMs)
     for (const [partition, boot] of this.#boots) {
       const placed = partitionById(map, partition)
-      // A replica that never stored a state still has the buckets of the founding. If records are damaged, its buckets are unknown: the map decides.
+      // A replica that never stored a state still has its original buckets. If its records are damaged, its buckets are taken from the map.
       const guessed = boot.failure === undefined ? foundingRange(map, partition) : placed?.range
       const buckets = boot.slice?.range ?? guessed ?? placed?.range
       if (buckets !== undefined) this.#openKeys(partition, { ...boot, slice: boot.slice ?? emptySlice(buckets) }, placed, nowMs)
@@ -172,7 +172,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     this.#sweep(map)
   }
 
-  /** Continues the system partition after its quorum was lost for good: from its replica here or, if that has no state, from this node's map. */
+  /** Revives the system partition after a permanent loss of quorum, from its replica here or, if that has no state, from this node's map. */
   recoverMap (term: Term, nowMs: number): void {
     const found = this.#system?.replica
     if (found?.hasState === true) {
@@ -183,14 +183,14 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     }
     if (found?.isReceiving === true) return // the request is repeated, and if the snapshot becomes complete, the replica continues from it
     this.#mapRestartTerm = term
-    if (found !== undefined) this.retire(found, found.group.lastIndex) // when it is deleted, `replicasMayStart` leads back to `#startSystem`
+    if (found !== undefined) this.retire(found, found.group.lastIndex) // once it is deleted, `replicasMayStart` triggers `#startSystem`
     if (this.map !== undefined && this.#self !== undefined) this.#startSystem(this.map, this.#self, nowMs)
   }
 
   /**
    * Called when a candidate asks for this member's vote in a partition that has no replica here. The partition may have been split off while this
-   * node was away, with this member as a voter. If this node's replica of the parent partition was retired before it applied the split, the new
-   * replica was never created. It is created now, even if the map places it elsewhere, because the group may need the vote. If an earlier replica
+   * node was unreachable, with this member as a voter. If this node's replica of the parent partition was retired before it applied the split, the
+   * new replica was never created. It is created now, even if the map places it elsewhere, because the group may need the vote. If an earlier replica
    * here was removed by the group, no new one is created.
    */
   voteWanted (partition: PartitionId, nowMs: number): void {
@@ -251,14 +251,14 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
       const { partition, machine, failure } = replica
       if (machine.slice === undefined || !isMergedAway(map, partition) || (failure !== undefined && !replica.isDamaged)) continue
       if (replica.group.isContradicted) continue // it may have the last copy of acknowledged writes: the operator has to decide
-      // The absorbing replica needs this state to apply the merge. If it waits for a snapshot instead, the snapshot will replace this state too.
+      // The absorbing replica needs this state to apply the merge. If it is waiting for a snapshot instead, the snapshot will replace this state too.
       const placed = partitionAt(map, machine.slice.range.first)
       const absorbing = this.#byPartition.get(placed.id)
       if (absorbing !== undefined && absorbing.failure === undefined && !replica.isDamaged) {
         if (!absorbing.serves) this.#oldHalves.add(partition)
         continue
       }
-      // If the newer copies are lost for good, this one may be the last (`RecoveredGroups`).
+      // If the newer copies are permanently lost, this one may be the last (`RecoveredGroups`).
       if (!this.#owner.isMajorityPresent(placed.replicas) || (this.#self !== undefined && this.recoveredGroups.isPending(placed, this.#self))) {
         this.#sweepAtMs = this.#nowMs + SWEEP_AGAIN_MS
         continue
@@ -270,7 +270,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   }
 
   /**
-   * Deletes a replica that its group has removed: its records at once, then the data of its state machine. Three facts are kept for a new replica of
+   * Deletes a replica that its group has removed: its records first, then the data of its state machine. Three facts are kept for a new replica of
    * the partition on this node: term, vote, and the log index up to which the old one may have acknowledged entries (`encodeRetired`).
    */
   retire (replica: Replica, retiredIndex: LogIndex): void {
@@ -301,7 +301,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     if (partition === SYSTEM_PARTITION) this.#system = undefined
   }
 
-  /** Why a snapshot with these buckets is refused for this replica: keys would be lost that are still needed. Undefined: it is not refused. */
+  /** If a snapshot with these buckets would destroy keys that are still needed, returns the reason to refuse it. Otherwise returns undefined. */
   bucketConflict (replica: Replica, range: BucketRange): string | undefined {
     return this.recoveredGroups.bucketConflict(replica, range) ?? this.#splitAndMerge.bucketConflict(replica.partition, range)
   }
@@ -311,7 +311,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     this.#splitAndMerge.freeBuckets(replica.partition, range)
   }
 
-  /** As `SplitAndMerge.keepSplitOff`. */
+  /** See `SplitAndMerge.keepSplitOff`. */
   keepSplitOff (replica: Replica, last: Bucket): readonly BucketRange[] {
     return this.#self === undefined ? [] : this.#splitAndMerge.keepSplitOff(replica.partition, last, this.#self)
   }
@@ -330,9 +330,9 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   }
 
   /**
-   * Starts the replica of the system partition. Its log changes the founding map, which the first voters store as their initial state. A voter that
-   * is added later has only a newer map, to which the commands in the log would be applied a second time. So it begins without a state and waits for
-   * a snapshot.
+   * Starts the replica of the system partition. The commands in its log are based on the cluster's very first map, which the first voters store as
+   * their initial state. A voter that is added later only has a newer map, and would apply those commands a second time. So such a voter begins
+   * without a state and waits for a snapshot.
    */
   #openSystem (map: ClusterMap, boot: PartitionBoot, nowMs: number): { readonly replica: Replica, readonly machine: MapMachine } {
     const { commit, log } = this.#parts
@@ -354,7 +354,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     const self = this.#self
     assert(self !== undefined, 'replicas run on members')
     const options: GroupOptions = { ...groupTuningOf(tuning), partition, self, preferred }
-    // If the partition was merged into another one and this replica's records are damaged, its voters are unknown. It must not count as one of them.
+    // If the partition was merged into another one and this replica's records are damaged, the voters are unknown. So this replica must not be one.
     const configuration = boot.group.configuration ?? { index: toLogIndex(0), voters: initialVoters ?? [toMemberId(self + 1)], learners: [] }
     this.#retired.returned(partition)
     if (boot.group.configuration === undefined && boot.failure === undefined) commit.put(logStartKey(partition), encodeLogStart(partition, { ...boot.group.logStart, configuration }))
@@ -433,7 +433,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     for (const replica of this.#replicas) replica.transfer(undefined, nowMs)
   }
 
-  /** Tells all replicas whether this node can do a master's work. Repeated while it cannot: other nodes may become able to take over. */
+  /** Tells all replicas whether this node can do a master's work. While it cannot, this is repeated, as another node may become able to take over. */
   setFitness (fitness: Fitness, nowMs: number): void {
     if (fitness === this.#fitness && fitness !== 'unfit') return
     this.#fitness = fitness
@@ -487,6 +487,6 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   }
 }
 
-/** The buckets that a partition had when the cluster was founded; undefined: it was created later. */
+/** The buckets that a partition had when the cluster was founded, or undefined if the partition was created later. */
 const foundingRange = ({ foundingPartitionCount }: ClusterMap, partition: PartitionId): BucketRange | undefined =>
   partition < foundingPartitionCount ? bucketRange(partition, foundingPartitionCount) : undefined

@@ -41,9 +41,9 @@ export class Replica {
   readonly #refills = new Refills()
   readonly #retention: LogRetention
   readonly #silenceMsMax: number
-  /** The time at which the damaged state on this disk is read again; Infinity: the state is intact, or only a snapshot can replace it. */
+  /** The time at which the damaged state on this disk is read again. Infinity if the state is intact, or if only a snapshot can replace it. */
   #rereadAtMs = Infinity
-  /** The last log entry that is applied, if the next one is a merge that this replica cannot carry out; undefined: there is no such merge. */
+  /** If this replica is stuck before a split or merge that it cannot carry out, the index of the last applied entry. Otherwise undefined. */
   #heldIndex: LogIndex | undefined
   #warnAtMs = -Infinity
   #anomalyAtMs = -Infinity
@@ -73,7 +73,7 @@ export class Replica {
     parts.replicas.touched(this)
   }
 
-  /** Returns the group, to which the caller gives an input. Schedules this replica, because the input may have effects to carry out. */
+  /** Returns the group so that the caller can give it an input. Also schedules this replica, because the input may have effects to carry out. */
   #touch (): ReplicationGroup {
     this.#parts.replicas.touched(this)
     return this.#group
@@ -92,7 +92,7 @@ export class Replica {
     return this.#group.configuration.voters.length
   }
 
-  /** Why the replica has stopped; undefined: it runs. */
+  /** Why the replica has stopped, or undefined if it is running. */
   get failure (): string | undefined {
     return this.#failure
   }
@@ -101,7 +101,7 @@ export class Replica {
     return this.#failure === undefined && this.#group.role === 'leader'
   }
 
-  /** The partition's master as far as this replica knows; 0: this replica knows no master. */
+  /** The partition's master as far as this replica knows, or 0 if it knows of none. */
   get master (): MemberId | 0 {
     return this.#failure === undefined ? this.#group.leader : 0
   }
@@ -111,12 +111,12 @@ export class Replica {
     return this.#failure === undefined && !this.#group.isInstalling && !this.#group.isContradicted
   }
 
-  /** Whether a group without a quorum could continue from this replica. Its state may be unreadable now, or contradict a master's log. */
+  /** Whether a group without a quorum could continue from this replica. True even if its state is unreadable for now or contradicts a master. */
   get hasState (): boolean {
     return this.isReadable || (this.#failure === undefined && this.#rereadAtMs < Infinity)
   }
 
-  /** As `hasState`, but false while the state is unreadable. A state that is held before a merge counts as readable (`#holdBefore`). */
+  /** Like `hasState`, but false while the state is unreadable. A state that is stuck before a split or merge counts as readable (`#holdBefore`). */
   get isReadable (): boolean {
     return this.#failure === undefined && (!this.#group.isInstalling || this.#heldIndex !== undefined)
   }
@@ -141,7 +141,7 @@ export class Replica {
     if (nowMs >= this.#rereadAtMs) this.#reread()
   }
 
-  /** Another member woke this quiescent (unused) group, or fell silent. The group no longer relies on the heartbeats between whole nodes. */
+  /** Another member woke this quiescent (unused) group, or fell silent. The group stops relying on node-to-node heartbeats. */
   woken (wakeUp: WakeUp, nowMs: number): void {
     if (this.#failure === undefined) this.#touch().woken(wakeUp, nowMs)
   }
@@ -157,7 +157,7 @@ export class Replica {
     return this.#failure === undefined ? this.#touch().changeConfiguration(change, nowMs) : { kind: 'refused', reason: 'not_leader' }
   }
 
-  /** Commits, applies and stores the whole log, even entries that may never have had a quorum: a recovery continues from this copy. */
+  /** Commits, applies and stores the whole log, even entries that may never have had a quorum. Used when a recovery continues from this copy. */
   settle (): void {
     if (this.#heldIndex !== undefined) this.#touch().restoreState(this.#heldIndex, this.#nowMs) // now the merge may be skipped (`KvMachine.isLastCopy`)
     this.#heldIndex = undefined
@@ -165,7 +165,7 @@ export class Replica {
     if (this.#learnCommitted(lastIndex, this.#group.termAt(lastIndex) ?? toTerm(0)) && this.#failure === undefined && !this.#group.isInstalling) this.storeAll()
   }
 
-  /** The group has lost its quorum for good, and continues from this settled copy, with this replica as its only voter (`GroupRecovery`). */
+  /** Restarts a group that has permanently lost its quorum, with this replica as its only voter (`GroupRecovery`). Call `settle` first. */
   recover (term: Term, nowMs: number): void {
     const { lastIndex, commitIndex } = this.#group
     if (this.#failure !== undefined || !this.#touch().recover(term, nowMs)) return
@@ -178,7 +178,7 @@ export class Replica {
     this.#touch().setPreferred(member)
   }
 
-  /** Hands mastership to the voter `to`; undefined: this node stops, so the most up-to-date voter gets it for good. @returns false if impossible */
+  /** Hands mastership to `to`, or returns false if that is impossible. A stopping node passes undefined, to pick the most up-to-date voter. */
   transfer (to: MemberId | undefined, nowMs: number): boolean {
     return this.#failure === undefined && this.#touch().transferLeadership(to, nowMs)
   }
@@ -217,7 +217,7 @@ export class Replica {
     return this.isMaster && this.#retention.holdsWrites(this.#group, nowMs)
   }
 
-  /** A snapshot for a slave begins. @returns an object in which the caller counts the bytes sent; undefined: the slave is already being sent one */
+  /** Begins a snapshot for a slave. @returns an object in which the caller counts the bytes sent, or undefined if one is already being sent */
   beginSnapshot (to: MemberId): SnapshotProgress | undefined {
     return this.#retention.beginSnapshot(to, this.machine.storedBytes)
   }
@@ -232,7 +232,7 @@ export class Replica {
     return this.#failure === undefined && this.#refills.accepts(nowMs, this.#retention.isFull) && this.#touch().offerSnapshot(from, header, nowMs, keepsState)
   }
 
-  /** Gives up the old state for a complete snapshot. @returns false if the old state stays, because the snapshot is no longer needed */
+  /** Gives up the old state in favour of a complete snapshot. @returns false if the snapshot is no longer needed, so the old state stays */
   giveUpState (header: SnapshotHeader, nowMs: number): boolean {
     if (this.#failure !== undefined || !this.#touch().giveUpState(header, nowMs)) return false
     this.forgetState()
@@ -256,7 +256,7 @@ export class Replica {
     if (this.#failure === undefined) this.#parts.replicas.touched(this)
   }
 
-  /** Stops a replica with damaged records: it must not vote as if lost entries had never existed. Once it is removed, an empty replica can start. */
+  /** Stops a replica with damaged records, so that it cannot vote with an incomplete log. Once its group removes it, an empty replica can start. */
   stopDamaged (reason: string): void {
     this.#parts.log.error('a replica has lost its log, and starts again empty once its group has removed it', { partition: this.partition, reason })
     this.stop(reason)
@@ -267,7 +267,7 @@ export class Replica {
     return this.#damaged !== undefined
   }
 
-  /** A committed log index at which this replica no longer belongs to the group; undefined: this replica is not known to be removed. */
+  /** A committed log index at which this replica no longer belongs to the group, or undefined if no removal is known. */
   get retiredIndex (): LogIndex | undefined {
     return this.#damaged === undefined ? this.#group.retiredIndex : this.#damaged.retiredIndex
   }
@@ -281,7 +281,7 @@ export class Replica {
     this.#listener.stopped(reason)
   }
 
-  /** Ends this replica for good, and deletes its log in the next disk batch. The caller deletes the state. @returns term and vote, which are kept */
+  /** Ends this replica and deletes its log in the next disk batch. The caller deletes the state. @returns the term and vote, which are kept */
   retire (): HardState {
     const hardState = this.#damaged?.hardState ?? { term: this.#group.term, vote: this.#group.vote, commitIndex: toLogIndex(0) }
     this.#end('its group has removed it')
@@ -289,12 +289,12 @@ export class Replica {
     return hardState
   }
 
-  /** Ends this replica for good: another partition has absorbed its state. Once the merged state is stored, the caller deletes the log. */
+  /** Ends this replica because another partition has absorbed its state. Once the merged state is stored, the caller deletes the log. */
   endAbsorbed (): void {
     this.#end('its partition was merged into another one')
   }
 
-  /** Deletes the records of the log, and term and vote, in the next disk batch. The caller deletes the data of the state machine. */
+  /** Deletes the log, the term and the vote in the next disk batch. The caller deletes the data of the state machine. */
   deleteRecords (): void {
     this.#records.deleteLog(undefined)
   }
@@ -308,8 +308,8 @@ export class Replica {
   }
 
   /**
-   * Persists and sends what the group requests after this turn's inputs. Committed entries are left to `apply`, which is called after the disk has
-   * begun to write, because no other node waits for them to be applied.
+   * Persists and sends what the group requests after this turn's inputs. Committed entries are left to `apply`, which runs after the disk write has
+   * started. They can wait, because no other node depends on them being applied.
    * @returns whether `apply` has something to do
    */
   carryOut (): boolean {
@@ -388,7 +388,7 @@ export class Replica {
         return
       }
       this.#unstored.applied(entry)
-      // A split, seal or merge is stored at once: other replicas on this node depend on it, and applying a later entry may fail.
+      // A split, seal or merge is stored immediately: other replicas on this node depend on it, and applying a later entry may fail.
       if (entry.kind === 'slice') this.store()
     }
     if (this.#unstored.isEmpty) return
@@ -465,8 +465,8 @@ export class Replica {
   }
 
   /**
-   * A split or merge cannot be carried out, usually because the other half has no usable state here. This replica waits for a snapshot, and keeps its
-   * state from before until then, because it may be one of the last copies. After a restart, it comes to the same entry again.
+   * Called if a split or merge cannot be carried out, usually because the other half has no usable state here. This replica waits for a snapshot.
+   * Meanwhile it keeps its state, which may be one of the last copies. After a restart, it stops at the same entry again.
    */
   #holdBefore ({ index }: LogEntry): void {
     this.#parts.log.warn('a replica cannot carry out a split or merge, and waits for a snapshot', { partition: this.partition, index })

@@ -27,8 +27,9 @@ const NO_STATE = 'this replica is being installed or has stopped'
  */
 const READ_WAIT_MS_MAX = 1000
 /**
- * Reads wait at this replica only if its state is at most this many ms old. After a read has waited for `READ_WAIT_MS_MAX` in vain, all reads are
- * sent to the master for this many ms. The value has to exceed two seconds, because the state of a quiescent (unused) group may be that old.
+ * Reads wait at this replica only if its state is at most this many ms old. The value has a second use: once a read has given up after
+ * `READ_WAIT_MS_MAX`, all reads go to the master for this many ms. The value has to exceed two seconds, because the state of a quiescent (unused)
+ * group may be that old.
  */
 const READ_AGE_MS_MAX = 5000
 
@@ -82,7 +83,7 @@ export class RequestQueue implements ReplicaListener {
     return this.#writes.length + this.#reads.length + this.#proposed.count + this.#pendingReads.size
   }
 
-  /** Writes that are in no log yet. */
+  /** The number of writes that are not in the log yet. */
   get writesWaiting (): number {
     return this.#writes.length
   }
@@ -94,9 +95,9 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /**
-   * Whether linearizable reads should go to the master on another node instead of this replica. While this node's disk hangs, the replica cannot
-   * answer its master, and may get no new entries. After a disconnection or with a full disk, the replica is so far behind that a read would wait too
-   * long.
+   * Whether linearizable reads should go to the master on another node instead of this replica. There are two reasons. While this node's disk hangs,
+   * the replica cannot answer its master, and may get no new entries. And after a disconnection or with a full disk, the replica may be so far behind
+   * that a read would wait too long.
    */
   sendsReadsToMaster (nowMs: number): boolean {
     return !this.replica.isMaster && this.replica.master !== 0 && (this.#owner.isUnfit || nowMs < this.#lateReadMs + READ_AGE_MS_MAX || this.ageMsMax(nowMs) > READ_AGE_MS_MAX)
@@ -109,9 +110,9 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /**
-   * Whether this replica may be far behind, and does not know yet how old its state is. This is so for a new learner, and for a replica that was
-   * removed from this node and added again. Until the latter has caught up, the group's first configuration may show it as a voter, but it must not
-   * vote. A learner that has restarted does not count as new while there is no master, because it may be the last copy.
+   * Whether this replica may be far behind, and does not know yet how old its state is. This applies to a new learner. It also applies to a replica
+   * that was removed from this node and added again: until it has caught up, it must not vote, although the group's first configuration may list it
+   * as a voter. A learner that has restarted does not count as new while there is no master, because it may be the last copy.
    */
   isNew (nowMs: number): boolean {
     const { isVoter, mayVote, lastIndex, lastLeaderContactMs } = this.replica.group
@@ -119,15 +120,15 @@ export class RequestQueue implements ReplicaListener {
     return lastIndex === 0 || nowMs - lastLeaderContactMs < READ_AGE_MS_MAX
   }
 
-  /** Answers a read at once from the state that is applied here. */
+  /** Answers a read immediately from the state that is applied here. */
   readLocal (work: ReadWork, nowMs: number): void {
     if (!this.replica.serves || this.isNew(nowMs)) work.settle(failed('misrouted', NO_STATE))
     else this.#answer(work, this.ageMsMax(nowMs))
   }
 
   /**
-   * How old this replica's applied state may be, in ms; `Number.MAX_SAFE_INTEGER`: unknown. The age is computed once per turn, and again if the role
-   * changes. Later in the turn, the state may be newer than this, but never older.
+   * How old this replica's applied state may be, in ms, or `Number.MAX_SAFE_INTEGER` if that is unknown. The age is computed once per turn, and again
+   * if the role changes. Later in the turn, the state may be newer than this, but never older.
    */
   ageMsMax (nowMs: number): number {
     const { role } = this.replica.group
@@ -206,7 +207,7 @@ export class RequestQueue implements ReplicaListener {
 
   /**
    * Handles a write that needs no log entry, or cannot have one. If the same command is already in the log, the write waits for its result. The write
-   * is settled at once if its result is still known, its key is in another partition, a disk or a slave's log is full, or the old value cannot
+   * is answered immediately if its result is still known, its key is in another partition, a disk or a slave's log is full, or the old value cannot
    * be read.
    * @returns false if the write needs a log entry
    */
@@ -235,7 +236,10 @@ export class RequestQueue implements ReplicaListener {
     return this.replica.voterCount === 1 && this.#failedUnread(work)
   }
 
-  /** Whether a write deletes a stored key. Such writes may be the only way to make a snapshot fit on a slave's disk, and their number is limited. */
+  /**
+   * Whether a write deletes a stored key. Such writes are let through even if a slave's log is full. They may be the only way to make a snapshot fit
+   * on that slave's disk, and there can only be as many of them as there are keys.
+   */
   #shrinksState ({ bucket, operation }: WriteWork): boolean {
     try {
       return operation.op === 'delete' && this.machine.read(bucket, operation.key) !== undefined
@@ -247,7 +251,7 @@ export class RequestQueue implements ReplicaListener {
 
   /**
    * Reads the old value before a write is proposed, and fails the write if the disk cannot read it. Called only if this replica is the only voter. No
-   * other replica could then send it a new state, so a write in the log that cannot be applied would stop the whole partition.
+   * other replica could then send it a new state, so a logged write that cannot be applied would stop the whole partition.
    */
   #failedUnread (work: WriteWork): boolean {
     try {
@@ -291,7 +295,7 @@ export class RequestQueue implements ReplicaListener {
     this.#proposed.expire(nowMs)
   }
 
-  /** Settles requests that have waited too long: reads that wait for a read index, and writes that are in no log yet. */
+  /** Settles requests that have waited too long: reads that wait for a read index, and writes that are not in the log yet. */
   expire (nowMs: number): void {
     for (const [id, { reads, askedMs }] of this.#pendingReads) {
       if (nowMs >= askedMs + READ_WAIT_MS_MAX && !this.replica.isMaster && this.replica.master !== 0) {

@@ -13,14 +13,14 @@ const EXPIRE_PROPOSED_EVERY_MS = 1000
 
 /** The request queues of all partitions on this node. Decides when waiting requests are passed to the partitions' Raft groups. */
 export class RequestQueues implements RequestQueueOwner {
-  /** Whether this node's disk and event loop are quick enough for a master. */
+  /** Whether this node's disk and event loop are fast enough for it to be a master. */
   fitness: Fitness = 'fit'
   readonly #commit: GroupCommit
   readonly #delay: CommitDelay
   readonly #queues = new Map<PartitionId, RequestQueue>()
   /** The queues with waiting requests. */
   readonly #busy = new Set<RequestQueue>()
-  /** The time at which writes that are held back while slaves catch up are checked again; Infinity: no writes are held back. */
+  /** When to check again on writes that are held back while slaves catch up. Infinity if no writes are held back. */
   #holdEndsMs = Infinity
   #expireProposedAtMs = 0
 
@@ -74,7 +74,7 @@ export class RequestQueues implements RequestQueueOwner {
     const submitsWrites = !this.#delay.holds(writesWaiting, this.#commit.flushingSinceMs, nowMs) && writesWaiting > 0
     if (submitsWrites) this.#delay.begin(writesWaiting)
     for (const queue of this.#busy) {
-      queue.replica.tick(nowMs) // the clock of a replica that was idle has stood still
+      queue.replica.tick(nowMs) // an idle replica's clock is out of date
       if (submitsWrites && queue.writesWaiting > 0) {
         queue.submitWrites(nowMs)
         this.#delay.proposed(queue.replica)
@@ -84,7 +84,7 @@ export class RequestQueues implements RequestQueueOwner {
     }
   }
 
-  /** The time at which `submit` must be called at the latest, because waiting writes may be due; Infinity: no writes wait. */
+  /** The latest time at which `submit` must be called to release waiting writes, or Infinity if no writes are waiting. */
   get submitDeadlineMs (): number {
     return Math.min(this.#holdEndsMs, this.#delay.nextDeadlineMs)
   }

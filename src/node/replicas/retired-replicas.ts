@@ -18,14 +18,17 @@ export interface RetiredReplicasParts {
   readonly buckets: BucketOwners
   readonly turn: Pick<Turn, 'input' | 'diskFailed'>
   readonly owner: Pick<ReplicaSetOwner, 'replicasMayStart'>
-  /** Whether the map places a replica of the partition on this node. After a retirement, the new replica waits for the deletion of the old data. */
+  /**
+   * Whether the cluster map places a replica of the partition on this node. After a retirement, the new replica waits for the deletion of the old
+   * data.
+   */
   readonly isPlacedHere: (partition: PartitionId) => boolean
 }
 
 /**
- * Replicas that were removed from this node. Their data is deleted in the background, and no other replica gets their buckets before that is done.
- * Three things are kept, because a new replica of the same partition needs them to vote correctly: the term, the vote, and the log index up to which
- * the removed replica may have acknowledged entries.
+ * Replicas that were removed from this node. Their data is deleted in the background, and no other replica gets their hash buckets until that is
+ * done. Three things are kept, because a new replica of the same partition needs them to vote correctly: the term, the vote, and the log index up to
+ * which the removed replica may have acknowledged entries.
  */
 export class RetiredReplicas {
   readonly #parts: RetiredReplicasParts
@@ -37,7 +40,7 @@ export class RetiredReplicas {
     this.#parts = parts
   }
 
-  /** What is kept of the partition's retired replica; undefined: no replica was retired here, or the partition has a replica here again. */
+  /** What is kept of the partition's retired replica. Undefined if none was retired here, or if the partition has a replica here again. */
   get (partition: PartitionId): PartitionBoot | undefined {
     return this.#kept.get(partition)
   }
@@ -47,7 +50,7 @@ export class RetiredReplicas {
     return !this.#clearing.has(partition)
   }
 
-  /** Called at start for a replica that an earlier process retired: its data may still be on the disk. */
+  /** Called at startup for a replica that an earlier process retired: its data may still be on the disk. */
   found (partition: PartitionId, boot: PartitionBoot): void {
     this.#kept.set(partition, boot)
     this.#beginClearing(partition)
@@ -68,7 +71,7 @@ export class RetiredReplicas {
     this.#kept.delete(partition)
   }
 
-  /** The partition itself has ended: no replica of it will ever be placed again. */
+  /** Called when the partition itself no longer exists, so that it will never have a replica again. */
   forget (partition: PartitionId): void {
     if (!this.#kept.delete(partition)) return
     this.#parts.commit.delete(retiredKey(partition))

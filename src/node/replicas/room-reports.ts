@@ -3,7 +3,7 @@ import type { DiskRoom } from '../../ports/index.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import type { Replica } from './replica.js'
 
-/** Tells all groups of this node how much room its disk has, and writes to the log when that changes. */
+/** Tells all Raft groups on this node how much free space (room) its disk has, and logs a message when that changes. */
 export class RoomReports {
   readonly #commit: Pick<GroupCommit, 'room' | 'freeBytes'>
   readonly #log: Logger
@@ -22,7 +22,7 @@ export class RoomReports {
     if (this.#room !== 'ample') replica.setRoom(this.#room, nowMs)
   }
 
-  /** Must be repeated while there is too little room, because each call makes the masters on this node try again to hand over. */
+  /** Must be repeated while there is too little room, because each call makes the masters on this node try again to hand over their masterships. */
   tell (replicas: readonly Replica[], nowMs: number): void {
     const { room } = this.#commit
     if (room === 'ample' && this.#room === 'ample') return

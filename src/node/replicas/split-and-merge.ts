@@ -28,18 +28,18 @@ export interface ReplicaRegistry {
   queue (partition: PartitionId): RequestQueue | undefined
   /**
    * Starts a replica of a partition that was created here, by a split or a recovery.
-   * @param initialLeader the first master of the group, which leads without an election; undefined: an election decides
+   * @param initialLeader the group's first master, which leads without an election. If it is undefined, an election decides
    */
   openSplitOff (partition: PartitionId, boot: KeysBoot, initialLeader: MemberId | undefined): void
-  /** As `ReplicaSet.retire`. */
+  /** See `ReplicaSet.retire`. */
   retire (replica: Replica, retiredIndex: LogIndex): void
-  /** As `ReplicaOwner.startAgain`. */
+  /** See `ReplicaOwner.startAgain`. */
   startAgain (): void
-  /** Removes a replica from the set after its end. */
+  /** Removes a replica from the set once it has ended. */
   remove (replica: Replica): void
-  /** Retires a replica, but does not delete the data in its buckets, because another replica gets them. */
+  /** Retires a replica, but does not delete the data in its hash buckets, because another replica takes them over. */
   retireWithoutBuckets (replica: Replica): void
-  /** A partition with a replica here has other buckets now, or was sealed (closed to requests before a merge) or unsealed. */
+  /** A local replica's buckets have changed, or its partition was sealed (closed to requests before a merge) or unsealed. */
   resliced (): void
 }
 
@@ -78,7 +78,7 @@ export class SplitAndMerge implements Neighbours {
     return replicas.get(right) === undefined && (this.#isObsolete(right) || (retired.isClear(right) && !buckets.others(ALL_BUCKETS).has(right)))
   }
 
-  /** Whether no replica may start from the records of this split: the partition had an earlier replica here, or was merged away since. */
+  /** Whether this split is too old to start a replica from: the partition has already had a replica here, or has since been merged into another. */
   #isObsolete (right: PartitionId): boolean {
     const { retired, replicas: { map } } = this.#parts
     return retired.get(right) !== undefined || (map !== undefined && isMergedAway(map, right))
@@ -86,9 +86,10 @@ export class SplitAndMerge implements Neighbours {
 
   /**
    * Creates the replica of a partition that is split off. The replica starts only once its first records are durable. Otherwise, after a crash, the
-   * group's first master could lead the same term again with other entries. If this node had an earlier replica of the partition, that one may have
-   * given votes and acknowledged entries that are not in these records. In that case no replica is started from the records, and a new replica gets a
-   * snapshot later.
+   * group's first master could lead the same term again with other entries.
+   *
+   * If this node had an earlier replica of the partition, that replica may have cast votes and acknowledged entries that are not in these records. In
+   * that case no replica is started from the records, and a new replica gets a snapshot later.
    */
   splitOff (left: PartitionId, { index }: AppliedPosition, { right, master }: SplitCommand, state: KvState): void {
     const { commit, log, buckets, replicas } = this.#parts
@@ -154,16 +155,16 @@ export class SplitAndMerge implements Neighbours {
   }
 
   /**
-   * Returns why a snapshot with these buckets cannot be installed for the partition `receiver`: some of the buckets belong to another partition here
-   * that is not known to have ended. Undefined: the snapshot can be installed.
+   * Returns why a snapshot with these buckets cannot be installed for the partition `receiver`, or undefined if it can. It cannot be installed if
+   * some of the buckets belong to another partition here that may still exist.
    */
   bucketConflict (receiver: PartitionId, range: BucketRange): string | undefined {
     const { map } = this.#parts.replicas
     for (const partition of this.#parts.buckets.others(range, receiver)) {
       const hasEnded = map !== undefined && (isMergedAway(map, partition) || partitionById(map, partition)?.merge?.sealedAt !== undefined)
       const replica = this.#parts.replicas.get(partition)
-      // An empty replica gives up its buckets. Its partition is about to be split off from `receiver`, whose group may be unable to commit the split
-      // before this snapshot is installed (simulator, `--losses 910023`).
+      // An empty replica gives up its buckets. Its partition is about to be split off from `receiver`. But the group of `receiver` may be unable to
+      // commit that split until this snapshot is installed (simulator, `--losses 910023`).
       const isBlank = replica?.group.isInstalling === true && replica.group.lastIndex === 0
       if (replica === undefined || replica.group.isContradicted || !(hasEnded || isBlank)) return `buckets that a snapshot of partition ${receiver} brings belong to partition ${partition} here`
     }
@@ -184,7 +185,8 @@ export class SplitAndMerge implements Neighbours {
 
   /**
    * Called when a snapshot replaces a state that is older than a split. The keys after the bucket `last` belong to partitions that were split off. If
-   * the map places such a partition here, its keys are kept as an old copy, from which a recovery can continue until a snapshot replaces it too.
+   * the map places such a partition here, its keys are kept as an old copy. A recovery can continue from that copy until the partition gets a
+   * snapshot of its own.
    * @returns the buckets of these copies
    */
   keepSplitOff (left: PartitionId, last: Bucket, self: MemberId): readonly BucketRange[] {

@@ -6,17 +6,17 @@ import type { ClusterMap, MapCommand } from '../../../protocols/cluster/index.js
  * the cluster. `ReplicaSet` implements this interface.
  */
 export interface SystemPartition {
-  /** The cluster map as of the last log entry applied here; undefined: this node is not the coordinator. */
+  /** The cluster map as of the last log entry applied here, or undefined if this node is not the coordinator. */
   readonly coordinatorMap: ClusterMap | undefined
   /** Whether this node's log has changes of the map that are not applied yet. */
   readonly isMapChanging: boolean
-  /** Whether changes that an earlier coordinator has committed may not be applied here yet, because this node has only just become the coordinator. */
+  /** Whether this node has only just become the coordinator, and may not yet have applied all changes that its predecessor committed. */
   readonly isMapOutdated: boolean
-  /** Proposes a change of the map; false: this node is not the coordinator. */
+  /** Proposes a change of the map. Returns false if this node is not the coordinator. */
   proposeMap (command: MapCommand): boolean
   /**
-   * Continues the system partition on this node after its quorum was lost for good: from this node's replica or, if the replica has no state, from
-   * this node's copy of the cluster map.
+   * Revives the system partition on this node after it has permanently lost its quorum. It continues from this node's replica or, if the replica has
+   * no state, from this node's copy of the cluster map.
    */
   recoverMap (term: Term, nowMs: number): void
 }

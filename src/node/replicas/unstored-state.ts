@@ -13,7 +13,7 @@ const GOLDEN_RATIO = 0.618034
 export class UnstoredState {
   readonly #partition: PartitionId
   readonly #delayMs: number
-  /** The log position of the last unstored change; undefined: there are none. */
+  /** The log position of the last unstored change, or undefined if there is none. */
   #upTo: AppliedPosition | undefined
   #dueMs = Infinity
   /** The largest size of the state on the disk since it last shrank. */
@@ -25,7 +25,7 @@ export class UnstoredState {
     this.#delayMs = delayMs
   }
 
-  /** The time at which the changes have to be stored; Infinity: there are no changes, or the time is not set yet. */
+  /** The time at which the changes have to be stored. Infinity if there are no changes, or if the time is not set yet. */
   get dueMs (): number {
     return this.#dueMs
   }
@@ -46,7 +46,7 @@ export class UnstoredState {
     if (this.#dueMs === Infinity) this.#dueMs = this.#nextMs(nowMs)
   }
 
-  /** Called when the changes are being stored. @returns the log position of the last change; undefined: there are none */
+  /** Called when the changes are being stored. @returns the log position of the last change, or undefined if there is none */
   take (): AppliedPosition | undefined {
     const upTo = this.#upTo
     this.forget()
@@ -67,8 +67,8 @@ export class UnstoredState {
   }
 
   /**
-   * Each partition stores its changes at its own time within every period of `delayMs`. If all partitions did so at once, the node would be blocked
-   * for tens of ms.
+   * Each partition stores its changes at its own time within every period of `delayMs`. If all partitions did so at the same time, the node would be
+   * blocked for tens of ms.
    */
   #nextMs (nowMs: number): number {
     const delayMs = this.#delayMs

@@ -30,7 +30,7 @@ export class ClientRequest implements ReadWork, WriteWork {
   readonly sequence: number
   readonly answer: AnswerCallback
   readonly #gateway: RequestOwner
-  /** 'idle': the request waits to be routed. 'local': it waits at a replica on this node. 'forwarded': it was sent to another node. */
+  /** The request is 'idle' while it waits to be routed, 'local' while it waits at a replica here, and 'forwarded' once sent to another node. */
   stage: 'idle' | 'local' | 'forwarded' | 'done' = 'idle'
   /** The forwarded message's id and receiver. */
   id = 0
@@ -39,7 +39,7 @@ export class ClientRequest implements ReadWork, WriteWork {
   /** The time at which the forwarded request is routed again if it has no answer by then. */
   resendAtMs = 0
   retryAtMs = 0
-  /** As `Unrouted.isHeldBack`. */
+  /** See `Unrouted.isHeldBack`. */
   isHeldBack = false
   attempts = 0
   redirects = 0
@@ -54,8 +54,7 @@ export class ClientRequest implements ReadWork, WriteWork {
   /** Whether the request was last sent to a node that should pass it on to the master. */
   isDetour = false
   /**
-   * The node that should pass the request on to the master next time, because this node cannot reach the master; undefined: the request is routed as
-   * usual.
+   * If this node cannot reach the master, the node that should relay the request on the next attempt. Undefined if the request is routed as usual.
    */
   via: PeerId | undefined
   /** The time at which the request is sent through another node if no master has been found by then. */
@@ -93,7 +92,7 @@ export class ClientRequest implements ReadWork, WriteWork {
     return this.#gateway.floor
   }
 
-  /** Size of the value to be written; 0: the request writes no value. */
+  /** Size of the value to be written, or 0 if the request writes no value. */
   get bytes (): number {
     return this.write?.op === 'set' ? this.write.value.length : 0
   }

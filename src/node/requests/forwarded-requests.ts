@@ -4,14 +4,14 @@ import type { ClientRequest } from './client-request.js'
 /** If a forwarded request gets no answer for this many ms, it is sent again: its frame may have been dropped on the way. */
 const RESEND_AFTER_MS = 1000
 /**
- * `RESEND_AFTER_MS` is extended by the time that the values under way to the same node take at this rate (512 kbit/s). On a slow link, a request that
- * is sent again too early only makes the queue longer, until no answer comes in time any more.
+ * `RESEND_AFTER_MS` is extended by the time needed to transfer the values in flight to the same node at this rate (512 kbit/s). On a slow link, a
+ * request that is sent again too early only makes the queue longer, until every answer is late.
  */
 const RESEND_BYTES_PER_MS = 64
 /**
- * Large values wait at this node while this many bytes of values are under way to their master. Up to 256 KiB are on the wire, and the rest waits in
- * the transport's queue. A higher value gives more throughput if masters are slow to commit. With a lower one, small requests wait less behind large
- * values, and more of the writes that time out are known to be unchanged.
+ * Large values wait at this node while this many bytes of values are already in flight to their master. Up to 256 KiB are on the wire, and the rest
+ * waits in the transport's queue. A higher value gives more throughput if masters are slow to commit. With a lower one, small requests wait less
+ * behind large values. Also, more of the writes that time out were never sent, so they are known to have had no effect.
  */
 const BYTES_MAX = 2 * 1024 * 1024
 /** Values of up to this many bytes never wait for `BYTES_MAX`. */
@@ -37,7 +37,7 @@ export class ForwardedRequests {
     return [...this.#requests.values()]
   }
 
-  /** Whether a request may be sent to the peer now. If not, it has to wait until other large values were answered. */
+  /** Whether a request may be sent to the peer now. If not, it has to wait until other large writes have been answered. */
   admits ({ bytes }: ClientRequest, peer: PeerId): boolean {
     return bytes <= SMALL_BYTES || (this.#bytes.get(peer) ?? 0) < BYTES_MAX
   }

@@ -24,8 +24,8 @@ const RETRY_DELAY_MS = 20
  */
 const OVERLOAD_RETRY_DELAY_MS = 100
 /**
- * A replica that is not the master may name another node as the master. The request is then sent to that node at once. But whenever the number of
- * redirects reaches a multiple of this value, the request first waits for `RETRY_DELAY_MS`, because two replicas may name each other again and again.
+ * A replica that is not the master may name another node as the master. The request is then sent to that node immediately. But two replicas may keep
+ * naming each other. So whenever the number of redirects reaches a multiple of this value, the request first waits for `RETRY_DELAY_MS`.
  */
 const REDIRECTS_AT_ONCE_MAX = 4
 /** ms between two attempts to reach a master through another node. */
@@ -69,9 +69,9 @@ const ID_GENERATIONS = 2 ** 20
 const IDS_PER_GENERATION = 2 ** 32
 
 /**
- * Takes clients' requests, routes each to a replica of its key's partition (here or one hop away), routes it again when masterships or connections
- * change, and answers by the deadline at the latest. A write keeps its sequence number through all attempts, so that it is applied at most once
- * (`../../kv/DESIGN.md`, "At most once").
+ * Takes clients' requests and routes each to a replica of its key's partition, here or one hop away. A request is routed again when masterships or
+ * connections change, and is always answered by its deadline. A write keeps its sequence number through all attempts, so that it is applied at most
+ * once (`../../kv/DESIGN.md`, "At most once").
  */
 export class Gateway implements RequestOwner {
   readonly #parts: GatewayParts
@@ -82,8 +82,8 @@ export class Gateway implements RequestOwner {
   /** For each partition without a replica here, the peer that last answered a request or was named as the master. */
   readonly #hints = new Map<PartitionId, PeerId>()
   /**
-   * For each partition whose replica here knows no master, the peer that has passed a request on to the master. Without it, every request would first
-   * wait for an election to end.
+   * For each partition whose replica here knows no master, the peer that last relayed a request to the master (a detour). Without this, every request
+   * would first wait for an election to end.
    */
   readonly #detours = new Map<PartitionId, PeerId>()
   /** Peers that could not be reached when a request was last sent to them, and that have not connected since that attempt. */
@@ -134,7 +134,7 @@ export class Gateway implements RequestOwner {
     return Math.min(this.#deadlines.nextMs, this.#unrouted.nextDeadlineMs, this.#forwarded.size > 0 ? this.#checkAtMs : Infinity)
   }
 
-  /** Whether a request has failed at one replica and can be routed again at once. */
+  /** Whether a request has failed at one replica and can be routed again immediately. */
   get wantsTurn (): boolean {
     return this.#rerouted
   }
@@ -185,7 +185,7 @@ export class Gateway implements RequestOwner {
     this.#idle.push(request)
   }
 
-  /** The partition to which this node's map assigns a bucket; undefined: this node has no map yet. */
+  /** The partition to which this node's map assigns a hash bucket, or undefined if this node has no cluster map yet. */
   #partitionAt (bucket: Bucket): PartitionId | undefined {
     const { map } = this.#parts.cluster
     return map === undefined ? undefined : partitionAt(map, bucket).id
@@ -215,7 +215,7 @@ export class Gateway implements RequestOwner {
     }
   }
 
-  /** Passes a request to a replica on this node or to another node. @returns false: no replica can be tried now, so the request continues to wait */
+  /** Passes a request to a replica on this node or to another node. @returns false if no replica can be tried now and the request has to wait */
   #routed (request: ClientRequest, nowMs: number): boolean {
     request.partition = this.#partitionAt(request.bucket) ?? request.partition
     request.isHeldBack = false
@@ -255,8 +255,8 @@ export class Gateway implements RequestOwner {
   }
 
   /**
-   * Called if the replica on this node knows no master to which the request can be sent. If the request has waited for longer than elections take, it
-   * is sent through another replica, because maybe only this node cannot reach the master. Once that has worked, further requests do not wait.
+   * Called if the replica on this node knows no master to which the request can be sent. A master may exist that only this node cannot reach. So a
+   * request that has waited longer than an election takes is sent through another replica. Once that has worked, later requests do not wait.
    * @returns whether the request was sent
    */
   #detoured (request: ClientRequest, nowMs: number): boolean {
@@ -285,7 +285,7 @@ export class Gateway implements RequestOwner {
 
   /**
    * @param isDetour whether the peer should pass a write on to the master
-   * @returns false: the request has to wait, because too many bytes are under way to the peer
+   * @returns false if the request has to wait because too many bytes are in flight to the peer
    */
   #forward (request: ClientRequest, peer: PeerId, nowMs: number, isDetour = false): boolean {
     if (!this.#forwarded.admits(request, peer)) {
@@ -390,7 +390,7 @@ export class Gateway implements RequestOwner {
           this.#again(request, reason, ++request.redirects % REDIRECTS_AT_ONCE_MAX === 0 ? this.#nowMs + RETRY_DELAY_MS : 0)
         } else {
           this.#hints.delete(request.partition)
-          // Only the next detour has to wait for so long: if the replica here hears of a new master, the request is sent there at once.
+          // This longer delay only applies to detours. If the replica here hears of a new master, the request is sent there without it.
           if (request.isDetour) request.detourAtMs = this.#nowMs + DETOUR_EVERY_MS
           this.#again(request, reason, this.#nowMs + RETRY_DELAY_MS)
         }
@@ -484,7 +484,7 @@ export class Gateway implements RequestOwner {
   }
 }
 
-/** Remembers a peer for a partition. The entries of partitions that were merged remain, so all entries are dropped when there are too many. */
+/** Remembers a peer for a partition. Entries of merged partitions are never removed, so the map is cleared when it grows too large. */
 function remember (peers: Map<PartitionId, PeerId>, partition: PartitionId, peer: PeerId): void {
   if (peers.size >= 2 * PARTITION_COUNT_MAX && !peers.has(partition)) peers.clear()
   peers.set(partition, peer)

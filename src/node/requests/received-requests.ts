@@ -40,8 +40,8 @@ export class ReceivedRequests {
   }
 
   /**
-   * Settles writes that this node has passed on to a master: those that were not answered in time, and all that were sent to `master`, which can no
-   * longer be reached.
+   * Gives up on relayed writes that the master has not answered in time. If `master` is given, that peer can no longer be reached, and all writes
+   * that were relayed to it are given up too.
    */
   giveUp (nowMs: number, master?: PeerId): void {
     this.#relayed.giveUp(nowMs, master)

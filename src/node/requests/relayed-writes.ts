@@ -33,7 +33,7 @@ export class RelayedWrites {
     this.#outbox.kv(master, { kind: 'request', request: { ...request, id } })
   }
 
-  /** Settles the write that a response belongs to. @returns false: the response is not for a relayed write */
+  /** Settles the write that a response belongs to. @returns false if the response is not for a relayed write */
   answered (from: PeerId, response: KvResponseMessage): boolean {
     const write = this.#waiting.get(response.id)
     if (write?.master !== from) return false
@@ -46,7 +46,7 @@ export class RelayedWrites {
   /**
    * Settles writes that the master has not answered in time, and all writes that were sent to a master which can no longer be reached. All these
    * writes may still be applied.
-   * @param master the peer that can no longer be reached; undefined: only late writes are settled
+   * @param master the peer that can no longer be reached. If it is omitted, only late writes are settled
    */
   giveUp (nowMs: number, master?: PeerId): void {
     for (const [id, write] of this.#waiting) {

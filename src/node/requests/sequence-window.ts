@@ -1,8 +1,8 @@
 import { assert } from '../../base/index.js'
 
 /**
- * Items that the ring buffer has room for at first. A higher number takes more memory in an idle node. With a lower one, the buffer is copied more
- * often while it grows.
+ * The initial capacity of the ring buffer. A higher number takes more memory in an idle node. With a lower one, the buffer is copied more often while
+ * it grows.
  */
 const INITIAL_SIZE = 256
 
@@ -20,7 +20,7 @@ export class SequenceWindow<Item extends { readonly sequence: number }> {
     return this.#next
   }
 
-  /** The lowest open number; `next` if none is open. */
+  /** The lowest open number, or `next` if none is open. */
   get floor (): number {
     return this.#floor
   }

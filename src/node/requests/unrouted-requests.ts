@@ -1,15 +1,15 @@
 import type { PartitionId } from '../../base/index.js'
 
 /**
- * Waiting requests that are checked per ms. The more requests wait, the less often they are checked, so that this never takes more than a few percent
- * of the processor time. If fewer than this wait, all of them are checked in every turn. A higher value finds a new master sooner; a lower one takes
- * less time.
+ * How many waiting requests are checked per ms. The more requests wait, the less often they are checked, so that this never takes more than a few
+ * percent of the processor time. If fewer than this are waiting, all of them are checked in every turn of the main loop. A higher value finds a new
+ * master sooner; a lower one takes less time.
  */
 const CHECKS_PER_MS = 64
 
 /**
- * Once waiting requests take this share of the places for requests, new requests for the same partitions are refused. The other places are for
- * partitions that have a master.
+ * Once unrouted requests make up this share of the node's request limit, new requests for the same partitions are refused. The rest of the limit is
+ * reserved for partitions that have a master.
  */
 const SHARE_MAX = 7 / 8
 /**
@@ -27,7 +27,7 @@ export interface Unrouted {
   readonly retryAtMs: number
   /** From this time on, the request may be sent through another node. */
   readonly detourAtMs: number
-  /** Whether the request only waits until other large values were sent. Its partition has a master, so other requests for it are not refused. */
+  /** Whether the request is only waiting for other large values to be sent. Its partition has a master, so other requests for it are not refused. */
   readonly isHeldBack: boolean
 }
 
@@ -37,7 +37,7 @@ export class UnroutedRequests<Request extends Unrouted> {
   #bytes = 0
   #partitions = new Set<PartitionId>()
   #checkAtMs = -Infinity
-  /** The earliest time from which one of the requests can be routed differently than before; Infinity: no such time is known. */
+  /** The earliest time from which one of the requests can be routed differently than before, or Infinity if no such time is known. */
   #dueMs = Infinity
 
   get count (): number {

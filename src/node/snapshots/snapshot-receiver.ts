@@ -11,22 +11,25 @@ import type { Replica } from '../replicas/replica.js'
 import type { ReplicaSet } from '../replicas/replica-set.js'
 import { stateRanges } from '../persistence/state-ranges.js'
 
-/** A node installs at most this many snapshots at once. Further streams wait, until their senders give up (`snapshotLimits.stallMs`). */
+/**
+ * A node installs at most this many snapshots at once. Further streams wait for a free slot, or until their senders give up
+ * (`snapshotLimits.stallMs`).
+ */
 const STREAMS_MAX = 8
 
 /**
- * If the disk ran out of room while a snapshot was being written beside the old state, the next snapshot of the replica is written there only if the
- * free space has grown by this factor.
+ * The disk may run out of space while a snapshot is being written beside the old state. The replica's next snapshot is then only written beside the
+ * old state if the free space has grown by this factor.
  */
 const MORE_ROOM = 5 / 4
 
 /**
- * If there is no room for the old and the new state at once, the old one is deleted first. Only this share of its space then counts as free, so that
- * the disk has some room left afterwards.
+ * If there is no room for both the old and the new state, the old one is deleted first. Only this share of its space then counts as free, so that the
+ * disk has some room left afterwards.
  */
 const REPLACED_SHARE = 3 / 4
 
-/** A state of up to this many times `NodeTuning.smallPartitionBytes` (1 MiB) is accepted even if the disk is full. */
+/** A state of up to this many times `NodeTuning.smallPartitionBytes` (1 MiB in total) is accepted even if the disk is full. */
 const ALWAYS_FITS_FACTOR = 16
 
 /**
@@ -34,7 +37,7 @@ const ALWAYS_FITS_FACTOR = 16
  * snapshot takes more fsyncs, and clients' writes have to wait for these fsyncs too.
  */
 const BATCH_BYTES = 1024 * 1024
-/** The stream pauses while this many bytes of its records are not durable. These are two batches: one is received while the disk writes the other. */
+/** The stream pauses while this many bytes of its records are not durable. That is two batches: one is received while the disk writes the other. */
 const UNSTORED_BYTES_MAX = 2 * BATCH_BYTES
 
 /** The parts of the node that are needed to receive snapshots. */
@@ -52,13 +55,16 @@ export interface SnapshotReceiverParts {
 interface Install {
   readonly stream: number
   readonly peer: PeerId
-  /** 'abandoned': the stream ended while space was being cleared for it. No other stream for the replica may begin before the space is cleared. */
+  /**
+   * 'abandoned' means that the stream ended while space was being cleared for it. No other stream for the replica may begin before the space is
+   * cleared.
+   */
   phase: 'header' | 'clearing' | 'abandoned' | 'records' | 'finishing'
   header: SnapshotHeader | undefined
   replica: Replica | undefined
   /**
-   * The buckets of the draft, the new state that is written beside the old one (`BucketSides`); undefined: the old state was deleted, or the draft
-   * has not begun yet.
+   * The hash buckets of the draft, which is the new state while it is written beside the old one (`BucketSides`). Undefined if the old state was
+   * deleted first, or if the draft has not begun yet.
    */
   draft: BucketRange | undefined
   /** Free bytes when the snapshot began. */
@@ -85,7 +91,7 @@ export class SnapshotReceiver {
   readonly #parts: SnapshotReceiverParts
   readonly #alwaysFitsBytes: number
   readonly #installs = new Map<number, Install>()
-  /** The free bytes with which a replica's last snapshot did not fit beside its old state. */
+  /** For each replica whose last snapshot did not fit beside its old state, the bytes that were free when that snapshot began. */
   readonly #tooFewBytes = new WeakMap<Replica, number>()
   /** Streams that wait until fewer snapshots are being installed. */
   #waiting: Array<{ readonly stream: number, readonly peer: PeerId }> = []
@@ -95,12 +101,12 @@ export class SnapshotReceiver {
     this.#alwaysFitsBytes = ALWAYS_FITS_FACTOR * smallPartitionBytes
   }
 
-  /** The number of snapshots that are being installed or wait for that. */
+  /** The number of snapshots that are being installed or waiting to be installed. */
   get count (): number {
     return this.#installs.size + this.#waiting.length
   }
 
-  /** A peer wants to send a snapshot. Only members may: otherwise strangers could take all places, and slaves would get no snapshots. */
+  /** A peer has opened a snapshot stream. Only members are accepted. Otherwise outsiders could take all slots, and slaves would get no snapshots. */
   opened (stream: number, peer: PeerId): void {
     const { cluster, transport } = this.#parts
     if (!cluster.isAccepted(peer) || cluster.memberOf(peer) === undefined) {
@@ -187,7 +193,7 @@ export class SnapshotReceiver {
     commit.afterUrgentFlush(() => { this.#clear(install, 0) })
   }
 
-  /** Free bytes on the disk, without those that snapshots in progress still need. */
+  /** Free bytes on the disk, minus those that snapshots in progress still need. */
   get #roomBytes (): number {
     let roomBytes = this.#parts.commit.freeBytes
     for (const { header, arrivedBytes } of this.#installs.values()) roomBytes -= Math.max(0, (header?.slice?.sizeBytes ?? 0) - arrivedBytes)
@@ -202,7 +208,7 @@ export class SnapshotReceiver {
     return sizeBytes > Math.max(this.#alwaysFitsBytes, this.#roomBytes + (serves ? REPLACED_SHARE * storedBytes : storedBytes))
   }
 
-  /** Begins to write the new state beside the old one, as soon as the data of an earlier draft are deleted. */
+  /** Begins to write the new state beside the old one, as soon as the data of any earlier draft has been deleted. */
   #beginDraft (install: Install, replica: Replica, range: BucketRange): void {
     const { sides } = this.#parts
     if (install.phase === 'abandoned') {
@@ -222,8 +228,8 @@ export class SnapshotReceiver {
 
   /**
    * Requests the next records. If this node's disk has no free space, the stream is ended instead of paused, because an open stream keeps the
-   * sender's disk from freeing deleted data. Free bytes are checked instead of `room`, which may stay `short` for a while after a shortage. If the
-   * ended stream was writing a draft, the next attempt deletes the old state first, unless more space is free by then (`MORE_ROOM`).
+   * sender's disk from freeing deleted data. The check uses `freeBytes`, because `GroupCommit.room` may stay `short` for a while after a shortage. If
+   * the ended stream was writing a draft, the next attempt deletes the old state first, unless more space is free by then (`MORE_ROOM`).
    */
   #next (install: Install): void {
     const { commit } = this.#parts
@@ -272,7 +278,7 @@ export class SnapshotReceiver {
         if (error !== undefined) this.#parts.turn.diskFailed(error)
         else this.#clear(install, at + 1)
       })
-    }, () => true) // until the new state is complete, the partition has one copy less
+    }, () => true) // urgent: until the new state is complete, the partition has one copy fewer
   }
 
   #records (install: Install, frame: SnapshotFrame & { kind: 'records' }): void {
@@ -380,7 +386,7 @@ export class SnapshotReceiver {
   }
 }
 
-/** The buckets of a replica's old state and of its new one, which begin with the same bucket. */
+/** The range that covers the buckets of a replica's old state and of its new one. Both states begin with the same bucket. */
 function joined ({ machine: { slice } }: Replica, { first, last }: BucketRange): BucketRange {
   return { first, last: toBucket(Math.max(last, slice?.range.last ?? last)) }
 }

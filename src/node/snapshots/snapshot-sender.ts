@@ -27,11 +27,11 @@ const FRAME_RECORDS_MAX = 256
 const READ_BYTES_TARGET = 128 * 1024
 
 /**
- * Generates the frames of a Raft snapshot of one partition: a header, records in key order, and an end. All data come from one database snapshot, so
- * that the records match the applied position in the header. The database snapshot is opened when the first frame is requested. So if a stream never
- * begins, no database snapshot stays open.
+ * Generates the frames of a Raft snapshot of one partition: a header, records in key order, and an end marker. All data comes from one database
+ * snapshot, so that the records match the applied position in the header. The database snapshot is opened when the first frame is requested. So if a
+ * stream never begins, no database snapshot stays open.
  * @param configurationAt returns the group's configuration as of a log index
- * @param problem returns why the rest of the snapshot must not be sent; undefined: it may be sent
+ * @param problem returns why the rest of the snapshot must not be sent, or undefined if it may be sent
  * @param unreadable called with the reason if the state on this disk is damaged, so that it cannot be sent to any replica
  * @throws {DiskError | DecodeError} while iterating, and {Error} with the result of `problem`
  */
@@ -96,7 +96,8 @@ export async function * counted (frames: AsyncIterable<Uint8Array>, progress: Sn
 }
 
 /**
- * One of the places for snapshots to a member is reserved for states of at most this size, so that small partitions do not wait for a few large ones.
+ * Only a few snapshots are sent to a member at a time. One of these slots is reserved for states of at most this size, so that small partitions do
+ * not have to wait behind large ones.
  */
 const SMALL_BYTES = 1024 * 1024
 
@@ -116,7 +117,7 @@ export class SnapshotSender {
   readonly #parts: SnapshotSenderParts
   /** The members that each partition's state is being sent to. */
   readonly #receivers = new Map<PartitionId, Set<MemberId>>()
-  /** The partitions whose states wait to be sent to each member, because enough others are being sent to it. */
+  /** For each member, the partitions whose snapshots are waiting because all slots for that member are in use. */
   readonly #waiting = new Map<MemberId, Set<PartitionId>>()
 
   constructor (parts: SnapshotSenderParts) {
@@ -160,8 +161,8 @@ export class SnapshotSender {
   }
 
   /**
-   * Whether a state has to wait, because the member accepts no more snapshots of this node at the same time. A member that was away for long may need
-   * the states of hundreds of partitions. If it had to refuse them, each would be sent again only after a growing delay.
+   * Whether a snapshot has to wait because the member accepts no more concurrent snapshots from this node. After a long absence, a member may need
+   * the states of hundreds of partitions. If they were all sent and refused, each would be retried only after a growing delay.
    */
   #mustWait ({ partition, machine: { storedBytes } }: Replica, to: MemberId): boolean {
     const waiting = this.#waiting.get(to) ?? new Set()
@@ -174,8 +175,7 @@ export class SnapshotSender {
   }
 
   /**
-   * Called when a snapshot for a member has ended. Of the snapshots that wait for this, those with the smallest states are now due at once, as if the
-   * member had just connected.
+   * Called when a snapshot for a member has ended. The smallest of the waiting snapshots become due immediately, as if the member had just connected.
    */
   #sendNext (to: MemberId, nowMs: number): void {
     const replicas = [...this.#waiting.get(to) ?? []].map((partition) => this.#parts.replicas.get(partition))
@@ -187,9 +187,9 @@ export class SnapshotSender {
   }
 
   /**
-   * Whether the snapshot for a member has to wait, because another member is receiving one. This is so if the member has an old copy, and no other
-   * member's copy is complete. A member without room for two states deletes its old copy before it receives the new one. If all members did so at the
-   * same time, and this node were then lost, no copy would be left.
+   * Whether the snapshot for a member has to wait, because another member is receiving one. It has to wait if the member has an old copy, and no
+   * other follower has caught up. A member without disk space for two states deletes its old copy before it receives the new one. If all members did
+   * so at the same time, and this node were then lost, no copy would be left.
    */
   #isLastOldCopy ({ partition, group: { followers } }: Replica, to: MemberId): boolean {
     const receivers = this.#receivers.get(partition)

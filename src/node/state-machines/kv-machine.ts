@@ -16,13 +16,13 @@ import type { AppliedPosition, Machine } from './machine.js'
 import type { Disk } from '../../ports/index.js'
 
 /**
- * Applied changes are stored once they concern this many keys. With a higher value, fewer disk batches contain changed keys, and keys that are
- * written often are stored less often. With a lower value, encoding the changed keys (2 µs each) blocks a turn of the main loop for less time, and
- * fewer changes are applied again after a crash.
+ * Applied changes are stored once they affect this many keys. With a higher value, fewer disk batches contain changed keys, and keys that are written
+ * often are stored less often. With a lower value, encoding the changed keys (2 µs each) blocks a turn of the main loop for less time, and fewer
+ * changes are applied again after a crash.
  */
 const UNSTORED_KEYS_MAX = 4096
 
-/** Bytes that a stored value takes beside the client's key and value: bucket, revision and checksum, and the database's overhead. */
+/** Bytes that a stored value takes in addition to the client's key and value: hash bucket, revision and checksum, and the database's overhead. */
 const ENTRY_OVERHEAD_BYTES = 32
 
 export type SplitCommand = SliceCommand & { readonly kind: 'split' }
@@ -39,13 +39,15 @@ export interface Neighbours {
   resliced (machine: KvMachine): void
   /** Creates, in the next disk batch, a replica of the partition that the log entry at `position` has split off from `left`. */
   splitOff (left: PartitionId, position: AppliedPosition, command: SplitCommand, state: KvState): void
-  /** Deletes buckets that a machine has given up, because their partitions continue on other nodes. The next disk batch records it. */
+  /**
+   * Deletes buckets that a machine has given up, because their partitions continue on other nodes. The deletion is recorded in the next disk batch.
+   */
   dropBuckets (range: BucketRange): void
-  /** Whether a split may create this partition here. False: a replica of it exists already, so no correct master has proposed the split. */
+  /** Whether a split may create this partition here. False if it already has a replica here. A correct master never proposes such a split. */
   maySplitOff (right: PartitionId): boolean
   /**
-   * Ends the replica of the right neighbour, and returns its state machine as of its seal. Undefined: this node does not have that state, or the
-   * partition is no neighbour.
+   * Ends the replica of the right neighbour, and returns its state machine as of its seal. Returns undefined if this node does not have that state,
+   * or if the partition is not the neighbour.
    * @param last the last bucket of the partition that absorbs it
    */
   takeOver (command: AbsorbCommand, last: Bucket): KvMachine | undefined
@@ -64,7 +66,7 @@ export interface KvMachineParts {
   readonly neighbours: Neighbours
 }
 
-/** What has arrived of a snapshot. */
+/** The part of a snapshot that has arrived so far. */
 interface Arriving {
   readonly keyCounts: number[]
   readonly sessions: Session[]
@@ -101,7 +103,7 @@ export class KvMachine implements Machine {
   #unstored: UnflushedWrite[] = []
   /** Bytes of all writes since the last `store`, including overwritten ones. */
   #unstoredBytes = 0
-  /** Whether a split, seal or merge is not stored yet. It has to be stored at once, because other replicas on this node depend on it. */
+  /** Whether a split, seal or merge is not stored yet. It has to be stored immediately, because other replicas on this node depend on it. */
   #isReslicedUnstored = false
   /** Functions that `store` calls. Each creates the first records of a partition that was split off, or deletes buckets that were given up. */
   #splitOffs: Array<() => void> = []
@@ -129,7 +131,7 @@ export class KvMachine implements Machine {
     return this.#state.keyCount
   }
 
-  /** Approximate bytes of the partition's values on the disk, and of those that have arrived of a snapshot. */
+  /** Approximate bytes of the partition's values on the disk, plus the part of a snapshot that has arrived. */
   get storedBytes (): number {
     return this.#state.slice.sizeBytes + this.#state.keyCount * ENTRY_OVERHEAD_BYTES + (this.#arriving?.bytes ?? 0)
   }
@@ -143,7 +145,7 @@ export class KvMachine implements Machine {
     return this.#state.slice
   }
 
-  /** The epoch of the cluster map with which the partition was sealed; 0: it is not sealed. */
+  /** The epoch of the cluster map with which the partition was sealed, or 0 if it is not sealed. */
   get sealed (): Epoch | 0 {
     return this.#state.sealed
   }
@@ -201,8 +203,8 @@ export class KvMachine implements Machine {
   }
 
   /**
-   * Decodes an entry. Undefined: it is malformed, and is skipped so that it does not stop the group. All replicas skip it, because they read the same
-   * bytes.
+   * Decodes an entry, or returns undefined if it is malformed. A malformed entry is skipped so that it does not stop the group. All replicas skip it,
+   * because they read the same bytes.
    */
   #decoded<Decoded> (entry: LogEntry, decode: (payload: Uint8Array) => Decoded): Decoded | undefined {
     try {

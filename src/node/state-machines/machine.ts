@@ -17,17 +17,18 @@ export interface Machine {
   readonly revision: Revision
   readonly keyCount: number
   /**
-   * The partition's buckets, with the number of keys in each. While a snapshot replaces the state, the slice covers all buckets that may have data on
-   * the disk. Undefined: this is the system partition, which has no buckets.
+   * The partition's hash buckets, with the number of keys in each. While a snapshot replaces the state, the slice covers all buckets that may have
+   * data on the disk. Undefined for the system partition, which has no buckets.
    */
   readonly slice: Slice | undefined
-  /** Approximate bytes of the state on the disk, and of what has arrived of a snapshot. 0: a negligible size. */
+  /** Approximate bytes of the state on the disk, plus the part of a snapshot that has arrived. It is 0 if the size is negligible. */
   readonly storedBytes: number
-  /** Changes whenever the partition gets other buckets, or is sealed (closed to requests before a merge) or unsealed. */
+  /** Changes whenever the partition's buckets change, or it is sealed (closed to requests before a merge) or unsealed. */
   readonly sliceVersion: number
   /**
    * Applies one committed entry. Every replica must come to the same result, even for a malformed entry.
-   * @returns false if the entry cannot be carried out on this node, usually because it lacks the data: then the replica has to get a snapshot instead
+   * @returns false if the entry cannot be carried out on this node, usually because the node lacks the data. The replica then has to get a snapshot
+   * instead
    */
   apply (entry: LogEntry): boolean
   /**
@@ -48,8 +49,8 @@ export interface Machine {
   installRecord (key: Uint8Array, value: Uint8Array): void
   /** Prepares the new state after the last record. The old one does not change yet. @throws {DecodeError} if header and records disagree */
   checkInstall (header: SnapshotHeader): void
-  /** Replaces the old state by the one that was checked. The caller then calls `store`. */
+  /** Replaces the old state with the one that was checked. The caller then calls `store`. */
   finishInstall (): void
-  /** The snapshot was given up, and the old state stays. */
+  /** The snapshot was abandoned, and the old state stays. */
   endInstall (): void
 }

@@ -11,8 +11,8 @@ import type { AppliedPosition, Machine } from './machine.js'
 export interface MapListener {
   /**
    * A new map is applied here.
-   * @param command the change that led from the previous map to this one; undefined: the map came with a snapshot, and may be several epochs
-   * (versions) newer
+   * @param command the change that led from the previous map to this one, or undefined if the map came in a snapshot. In that case, it may be several
+   * epochs (versions) newer
    */
   mapApplied (map: ClusterMap, command: MapCommand | undefined): void
 }
@@ -51,14 +51,15 @@ export class MapMachine implements Machine {
   }
 
   /**
-   * Continues from this map after a recovery (a restart of the system partition without its lost replicas), if the remaining log leads to an older
-   * map. This is safe, because a map contains only committed changes. The disk batch that stores the recovered state stores this map, too.
+   * Called after a recovery, which restarts the system partition without its lost replicas. Adopts `map` if it is newer than the map that the
+   * surviving log leads to. This is safe, because a map contains only committed changes. The disk batch that stores the recovered state stores this
+   * map, too.
    */
   continueFrom (map: ClusterMap): void {
     if (map.epoch > this.#map.epoch) this.#map = map
   }
 
-  /** The map is always stored at once: it changes rarely, and everything depends on it. */
+  /** The map is always stored immediately: it changes rarely, and everything depends on it. */
   isStoreUrgent (): boolean {
     return true
   }
