@@ -54,8 +54,8 @@ export function acceptAppend (state: ReplicaState, message: AppendMessage): Appe
 }
 
 /**
- * Returns why an append is malformed; undefined: it is not. The decoder already refuses most malformed appends. The others are found here, so that
- * they are not reported as a `contradiction`.
+ * Returns why an append is malformed, or undefined if it is well-formed. The decoder already rejects most malformed appends. This function catches
+ * the rest, so that they are not reported as a `contradiction`.
  */
 function findMalformation ({ term, prevIndex, prevTerm, entries }: AppendMessage): string | undefined {
   if (prevTerm > term || (prevIndex === 0 && prevTerm !== 0)) return `an append of term ${term} follows entry ${prevIndex} of term ${prevTerm}`
@@ -71,7 +71,7 @@ function findMalformation ({ term, prevIndex, prevTerm, entries }: AppendMessage
   return undefined
 }
 
-/** Whether a configuration can be decoded. Otherwise it must not be appended, because the replica would not know its group's voters. */
+/** Whether a configuration can be decoded. An unreadable one must not be appended, because the replica would not know its group's voters. */
 function isReadable (configuration: Uint8Array): boolean {
   try {
     decodeConfiguration(configuration)

@@ -18,7 +18,10 @@ const LOG_BEGINNING: LogPosition = { index: toLogIndex(0), term: toTerm(0) }
  */
 const PROBE_BYTES_MAX = 16 * 1024
 
-/** An append of up to this many bytes never waits behind large entries of other groups, if nothing else of its group is under way. */
+/**
+ * An append of up to this many bytes may bypass the send window (the byte limit that all groups share for one member), provided that its group has no
+ * other append in flight to that member.
+ */
 const SMALL_BYTES = 16 * 1024
 
 /** Sends a leader's log to its followers, as far as each follower's flow control allows. */
@@ -28,16 +31,16 @@ export class AppendSender {
   /** Whether appends offer quiescence (no more heartbeats in this group) to the followers, because no work is pending. */
   offersQuiescence = false
   /**
-   * The time at which a quorum last followed this leader, as the next appends report it. Undefined: they do not report it, because no heartbeat is
-   * due, or because the group's commit index is not known yet.
+   * The time at which a quorum last followed this leader, to be reported in the next appends. Undefined if there is nothing to report: either no
+   * heartbeat is due, or the group's commit index is not known yet.
    */
   quorumContactMs: number | undefined
-  /** Whether enough voters for a quorum have room for entries. If so, followers without room are sent no entries until they have room again. */
-  skipsFull = false
   /**
-   * Set by each call of `send`: the time at which it has to be called again for the same follower, because entries have to wait; Infinity: no entries
-   * wait.
+   * Whether a quorum of voters has room for more entries, both on disk and in the log. If so, followers without room are sent no entries until they
+   * have room again.
    */
+  skipsFull = false
+  /** If the last call of `send` had to hold entries back, the time at which to call it again for that follower. Otherwise Infinity. */
   retryAtMs = Infinity
 
   constructor (state: ReplicaState, rounds: Rounds) {
@@ -52,8 +55,8 @@ export class AppendSender {
   send (progress: Progress, mustSend: boolean): boolean {
     const { log, commitIndex, nowMs, partition, options, windows } = this.#state
     const window = windows.of(progress.member, options.inflightBytesMax, nowMs)
-    // Whether the follower's node answers other groups, but not this one. If so, the bytes sent to it are no longer under way, and sending more would
-    // be useless.
+    // Whether the follower's node answers other groups, but not this one. If so, the bytes sent to it no longer count as in flight, and sending more
+    // would be useless.
     const isIgnored = window.heardMs - progress.answeredMs > options.electionTimeoutMsMin
     window.report(partition, isIgnored ? 0 : progress.inflight.bytes, nowMs)
     this.retryAtMs = Infinity
@@ -88,14 +91,14 @@ export class AppendSender {
     return false
   }
 
-  /** The position that an empty append follows, if it arrives after all earlier appends. */
+  /** The `prevIndex` for an empty append that will arrive after all earlier appends. */
   #lastSent ({ mode, nextIndex }: Progress): LogIndex {
     return mode === 'snapshot' ? this.#state.log.startIndex : toLogIndex(nextIndex - 1)
   }
 
   /**
-   * Sends an additional heartbeat on the urgent stream, if heartbeats are late because they wait behind large entries. It may arrive before this
-   * group's own entries, so it follows a position that the follower has for certain. Otherwise the follower would refuse it.
+   * Sends an additional heartbeat on the urgent stream, if the regular heartbeats are stuck behind large entries. This heartbeat may overtake the
+   * group's own entries. Its `prevIndex` must therefore be a position that the follower is certain to have, or the follower would refuse it.
    */
   #overtakeIfLate (progress: Progress, window: SendWindow): void {
     const { effects, log, nowMs } = this.#state

@@ -13,31 +13,31 @@ export interface GroupBoot {
   readonly configuration: LoggedConfiguration
   /** The log after `logStart`, without gaps. */
   readonly entries: readonly LogEntry[]
-  /** The last log position that the state on disk contains; meaningless while `installing`. */
+  /** The last log position that was applied to the state on disk. It is meaningless while `installing`. */
   readonly appliedIndex: LogIndex
-  /** Whether a snapshot was being installed when the last process ended. If so, there is a log, but no state. */
+  /** Whether a snapshot was being installed when the last process exited. If so, there is a log, but no state. */
   readonly installing: boolean
   /**
    * This replica does not vote before its log reaches this index. An earlier replica of the partition was removed from this node, and may have
-   * acknowledged entries up to there. 0: there was no earlier replica.
+   * acknowledged entries up to there. The value is 0 if there was no earlier replica.
    */
   readonly voteFloor: LogIndex
   /**
    * The member that leads the term in `hardState` without an election, because the group was created by the split of a partition. Each member gives
-   * this leader its vote when it applies the split. Only set in the process that created the replica, after the vote is durable. Undefined: a leader
-   * is elected as usual.
+   * this leader its vote when it applies the split. The field is only set in the process that created the replica, and only after that vote is
+   * durable. If it is undefined, a leader is elected as usual.
    */
   readonly initialLeader?: MemberId | undefined
   /**
-   * For this many ms after its start, this replica neither votes nor campaigns, because an earlier process may have promised its leader not to elect
-   * another leader (`leases.ts`). Undefined: no promise was ever given.
+   * For this many ms after its start, this replica neither votes nor campaigns. An earlier process may have promised its leader not to elect another
+   * one (`leases.ts`), and that promise must be kept. Undefined if no promise was ever made.
    */
   readonly promisedMs?: number | undefined
 }
 
 /**
- * Returns why the records on disk cannot be complete; undefined: they are consistent. A replica with inconsistent records must not run, because it
- * would vote as if lost entries had never existed. If `configuration` is undefined, only the other records are checked.
+ * Describes an inconsistency in the records on disk, or returns undefined if there is none. A replica with inconsistent records must not run, because
+ * it would vote as if lost entries had never existed. If `configuration` is undefined, only the other records are checked.
  */
 export function findBootProblem (boot: Omit<GroupBoot, 'configuration'> & { readonly configuration: LoggedConfiguration | undefined }): string | undefined {
   const { hardState, logStart, configuration, entries, appliedIndex, installing } = boot

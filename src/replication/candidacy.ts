@@ -4,8 +4,8 @@ import type { Verdict } from './quorum.js'
 import type { ReplicaState } from './replica-state.js'
 
 /**
- * Heartbeat intervals until an unanswered vote request is repeated for the first time. Busy voters take that long to answer. If all groups repeated
- * their requests sooner, these voters would only get busier.
+ * Heartbeat intervals until an unanswered vote request is repeated for the first time. Busy voters can take that long to answer. If all groups
+ * repeated their requests sooner, these voters would only get busier.
  */
 const REPEAT_AFTER_BEATS = 3
 /**
@@ -15,9 +15,9 @@ const REPEAT_AFTER_BEATS = 3
 const REPEAT_BEATS_MAX = 8
 
 /**
- * Asks for votes or for pre-votes. A pre-vote only finds out whether an election would succeed. It binds no voter and raises no term, so a replica
- * that was cut off does not disturb the group when it returns (thesis section 9.6). Voters that have not answered are asked again, because the
- * connections of a starting cluster open one by one.
+ * Asks for votes or for pre-votes. A pre-vote only finds out whether an election would succeed. It does not bind any voter or raise any term, so a
+ * replica that was cut off does not disturb the group when it returns (thesis section 9.6). Voters that have not answered are asked again, because
+ * the connections of a starting cluster open one by one.
  */
 export class Candidacy {
   readonly role: 'pre-candidate' | 'candidate'
@@ -30,12 +30,13 @@ export class Candidacy {
   readonly #backoff: number
   #electionMs: number
   #repeatMs: number
-  /** ms from the last request to the next one. It grows, so that slow voters are not flooded with requests. */
+  /** The delay in ms from the last request to the next one. It grows, so that slow voters are not flooded with requests. */
   #repeatAfterMs: number
 
   /**
    * @param transfer whether the leader told this replica to campaign
-   * @param wait `electionMs`: when to give up and start over; `backoff`: the factor by which failed elections have lengthened that timeout
+   * @param wait `electionMs` is the time at which to give up and start over. `backoff` is the factor by which failed elections have lengthened that
+   * timeout
    */
   constructor (state: ReplicaState, role: 'pre-candidate' | 'candidate', transfer: boolean, wait: { readonly electionMs: number, readonly backoff: number }) {
     this.#state = state

@@ -2,9 +2,10 @@ import type { GroupTuning } from './options.js'
 
 /**
  * Decides how long a leader stays in office without a fresh answer from a quorum (check-quorum, thesis section 6.2). A leader stays as long as a
- * quorum keeps answering, however slowly. Time in which the leader's own node stalled does not count. Otherwise busy nodes with a thousand groups
+ * quorum keeps answering, however slowly. Time in which the leader's own node stalled does not count. If it did, busy nodes with a thousand groups
  * would lose all their leaderships, and the elections would make them even busier. But after a stall of a whole election timeout, the other members
- * have probably elected another leader. The old leader then only stays if a quorum has answered it recently, which `Leadership.hearsLeader` checks.
+ * have probably elected another leader. In that case, the old leader stays only if a quorum has answered it recently, which `Leadership.hearsLeader`
+ * checks.
  */
 export class CheckQuorum {
   readonly #options: GroupTuning

@@ -77,7 +77,10 @@ export interface ConfigurationChange {
   readonly member: MemberId
 }
 
-/** The configuration after a change; undefined if the member does not have the role that the change starts from, or is the last voter. */
+/**
+ * The configuration after a change. Returns undefined if the change does not apply to the member's current role, or would remove or demote the last
+ * voter.
+ */
 export function nextConfiguration ({ voters, learners }: Configuration, { kind, member }: ConfigurationChange): Configuration | undefined {
   const without = (members: readonly MemberId[]): MemberId[] => members.filter((each) => each !== member)
   switch (kind) {

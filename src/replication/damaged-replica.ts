@@ -12,8 +12,8 @@ export class DamagedReplica {
   #term: Term
   #vote: MemberId | 0
   /**
-   * The highest log index that a leader has named. Only a removal notice with a higher index is about this replica; others are about the
-   * removal of an earlier replica of this partition on this node.
+   * The highest log index that a leader has named. A removal notice applies to this replica only if its index is higher. Any other notice is about an
+   * earlier replica of this partition on this node.
    */
   #heardIndex = toLogIndex(0)
   #retiredIndex: LogIndex | undefined
@@ -26,14 +26,14 @@ export class DamagedReplica {
   }
 
   /**
-   * The term and vote with which the next replica must be created. With these, the next replica cannot help to elect a second leader in a term whose
-   * leader this replica has heard.
+   * The term and vote with which the next replica must be created. They keep the next replica from helping to elect a second leader in a term in
+   * which this replica has already heard from one.
    */
   get hardState (): HardState {
     return { term: this.#term, vote: this.#vote, commitIndex: toLogIndex(0) }
   }
 
-  /** The committed log position at which the group has removed this replica; undefined: no removal is known. */
+  /** The committed log position at which the group has removed this replica, or undefined if no removal is known. */
   get retiredIndex (): LogIndex | undefined {
     return this.#retiredIndex
   }
@@ -52,8 +52,9 @@ export class DamagedReplica {
   }
 
   /**
-   * Asks members whether this replica was removed. Only to be called if the cluster map places no replica of the partition on this node. Otherwise a
-   * member that lags behind could report a removal, because it does not know yet that this replica was added.
+   * Asks members whether this replica was removed. Call this only if the cluster map (the replicated list of members and partitions) assigns no
+   * replica of the partition to this node. Otherwise a member that lags behind could report a removal, because it does not know yet that this replica
+   * was added.
    */
   askIfRemoved (members: readonly MemberId[]): ReadonlyArray<{ readonly to: MemberId, readonly message: ReplicationMessage }> {
     const message: ReplicationMessage = {

@@ -14,12 +14,13 @@ interface Pending {
 
 /**
  * Tracks what was handed to the disk and what is known to be durable. Changes reach the disk in the order in which they were made in memory, so the
- * disk always contains a past state of the memory. This is why a message may be sent as soon as the state that it reports is durable: what it says
- * remains true after a crash.
+ * disk always contains a past state of the memory. A message may therefore be sent as soon as the state that it reports is durable, because the
+ * message will still be true after a crash.
  *
- * Before a persist is confirmed, its entries may be replaced by others, and these by entries that equal the first ones (A-B-A: etcd's
- * async_storage_writes_append_aba_race). So each truncation lowers the index up to which pending persists prove entries durable. An entry is then
- * only proved durable by the persist that wrote it last.
+ * While a persist (a batch of changes) is pending, its entries may be replaced by others, and then replaced again by entries equal to the original
+ * ones (A-B-A: etcd's async_storage_writes_append_aba_race). When that persist completes, it must not count as proof that the current entries are
+ * durable. So each truncation lowers the `lastIndex` of the pending persists. An entry then counts as durable only when the persist that wrote it
+ * last has completed.
  */
 export class Durability {
   #pending: Pending[] = []
@@ -30,7 +31,7 @@ export class Durability {
   #durableIndex: LogIndex
   #truncateFrom: LogIndex | undefined
   #logStartChanged = false
-  /** What has changed in the hard state since the last persist. `vote`: the term or the vote, and perhaps the commit index too. */
+  /** What has changed in the hard state since the last persist. `vote` means the term or the vote, and perhaps the commit index too. */
   #unsavedChange: 'nothing' | 'commit' | 'vote' = 'nothing'
   /** The token of the persist that contained the newest term and vote. */
   #voteToken = 0
@@ -98,7 +99,7 @@ export class Durability {
     }
   }
 
-  /** Returns all changes that were not handed to the disk yet; undefined: nothing has changed. */
+  /** Returns all changes that were not handed to the disk yet, or undefined if there are none. */
   take (log: RetainedLog, base: LoggedConfiguration, hardState: () => HardState): PersistEffect | undefined {
     const { lastIndex } = log
     if (this.#unsavedChange === 'nothing' && this.#handedIndex === lastIndex && this.#truncateFrom === undefined && !this.#logStartChanged) return undefined

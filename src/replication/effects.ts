@@ -17,13 +17,13 @@ export interface AddressedMessage {
  */
 export interface PersistEffect {
   readonly token: number
-  /** Undefined: unchanged. */
+  /** The new hard state, or undefined if it has not changed. */
   readonly hardState: HardState | undefined
-  /** All stored entries from this index on are to be deleted before `entries` are stored; undefined: none. */
+  /** If set, all stored entries from this index on must be deleted before `entries` are stored. */
   readonly truncateFrom: LogIndex | undefined
   /** The new entries. They follow the remaining stored entries, or `logStart`, without a gap. */
   readonly entries: readonly LogEntry[]
-  /** The new start of the log. Stored entries up to this position may be deleted. Undefined: unchanged. */
+  /** The new start of the log, or undefined if it has not moved. Stored entries up to this position may be deleted. */
   readonly logStart: LogStart | undefined
 }
 
@@ -51,7 +51,7 @@ export interface GroupEffects {
   readonly readsRefused: readonly number[]
   /** Followers to which the caller must send a snapshot of the applied state, unless it is already sending them one. */
   readonly snapshotsWanted: readonly MemberId[]
-  /** Descriptions of ignored messages that no correct peer sends, to be written to the node's log file. */
+  /** Descriptions of messages that were ignored because no correct peer would send them. They belong in the node's log file. */
   readonly anomalies: readonly string[]
 }
 
@@ -63,7 +63,9 @@ export const noEffects: GroupEffects = Object.freeze({
   readsReady: emptyList, readsRefused: emptyList, snapshotsWanted: emptyList, anomalies: emptyList
 })
 
-/** Anomalies kept between two calls of `takeEffects`. The number is limited because a faulty peer could cause any number of them. */
+/**
+ * Maximum number of anomalies kept between two calls of `takeEffects`. The number is limited because a faulty peer could cause any number of them.
+ */
 const ANOMALIES_MAX = 4
 
 /** Collects effects between two calls of `takeEffects`. */

@@ -3,7 +3,10 @@ import type { DiskRoom } from '../../protocols/replication/index.js'
 import type { Progress } from './progress.js'
 import type { ReplicaState } from './replica-state.js'
 
-/** Tells a leader whether a quorum has room for more entries, according to the followers' newest answers (DESIGN.md, "Full disks"). */
+/**
+ * Tells a leader whether a quorum has room (free disk space, and a log below its size limit) for more entries, according to the followers' newest
+ * answers (DESIGN.md, "Full disks").
+ */
 export class FollowersRoom {
   readonly #state: ReplicaState
   readonly #progress: ReadonlyMap<MemberId, Progress>
@@ -19,17 +22,17 @@ export class FollowersRoom {
     return false
   }
 
-  /** Whether the leader and a quorum have room on their disks for more than deletions. */
+  /** Whether the leader and a quorum have enough disk space to accept all writes, not just deletions. */
   get isAmple (): boolean {
     return this.#state.room === 'ample' && (!this.isAnyShort || this.#state.voters.quorumValue(this.#hasRoom) === 1)
   }
 
-  /** Whether followers without any room can be sent no entries, because the other voters form a quorum. */
+  /** Whether the leader can stop sending entries to followers that have no room, because the other voters form a quorum. */
   get canSkipFull (): boolean {
     return this.isAnyShort && this.#state.voters.quorumValue(this.#takesEntries) === 1
   }
 
-  /** Whether a follower's log is full, and the other voters form no quorum without that follower. */
+  /** Whether a follower's log is full, and the other voters cannot form a quorum without that follower. */
   get needsFullLog (): boolean {
     for (const { isLogFull } of this.#progress.values()) if (isLogFull) return !this.canSkipFull
     return false

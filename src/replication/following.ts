@@ -20,15 +20,18 @@ export class Following {
    */
   #isTrusted = false
   #electionMs: number
-  /** The leader's heartbeat session (`NodeLiveness`), if its newest append offered to make the group quiescent; otherwise 0. */
+  /**
+   * The session of the heartbeats between the two nodes (`NodeLiveness`), if the leader's newest append offered to make the group quiescent.
+   * Otherwise 0.
+   */
   #offeredSession = 0
   /** Whether the group is quiescent (idle). Heartbeats between the nodes then replace those of the leader, and there is no election timer. */
   #isQuiescent = false
   /** The last index up to which this log is known to agree with the leader's. */
   #matchedIndex = toLogIndex(0)
-  /** The newest round that the leader has named in an append. */
+  /** The newest round number seen in an append. The leader numbers its rounds of appends, and followers echo the number in their answers. */
   #round = 0
-  /** The refusal to be sent to the leader; undefined: none. */
+  /** The refusal to be sent to the leader, if any. */
   #refusal: { readonly index: LogIndex, readonly hintTerm: Term } | undefined
   /** Whether to answer even if `#matchedIndex` and `#round` are the same as in the last answer. */
   #mustAnswer = false
@@ -38,7 +41,7 @@ export class Following {
   #answeredIndex = toLogIndex(0)
   #answeredRound = 0
 
-  /** @param electionMs the time at which this replica campaigns, unless it hears from a leader before */
+  /** @param electionMs the time at which this replica campaigns, unless it hears from a leader first */
   constructor (state: ReplicaState, reads: ForwardedReads, electionMs: number) {
     this.#state = state
     this.reads = reads
@@ -53,15 +56,15 @@ export class Following {
     return this.#isQuiescent ? Infinity : Math.max(this.#electionMs, this.#state.promisedUntilMs)
   }
 
-  /** The time at which this replica last heard from a leader, by messages or by heartbeats of the leader's node; -Infinity: never. */
+  /** The time at which this replica last heard from a leader, directly or through heartbeats of the leader's node. -Infinity if it never has. */
   get contactMs (): number {
     const { leaderContactMs, liveness, partition } = this.#state
     return this.#isQuiescent && this.#leader !== 0 ? Math.max(leaderContactMs, liveness.heardMs(this.#leader, partition)) : leaderContactMs
   }
 
   /**
-   * The latest time for which the applied state is known to be complete (`Freshness`). In a quiescent group, node heartbeats show this instead of
-   * appends.
+   * The latest time as of which the applied state is known to be up to date (`Freshness`). In a quiescent group, this time comes from node heartbeats
+   * instead of appends.
    */
   get asOfMs (): number {
     const { liveness, partition, freshness, appliedIndex } = this.#state
@@ -100,7 +103,7 @@ export class Following {
   }
 
   /**
-   * Ends quiescence, because node heartbeats no longer show that the leader leads.
+   * Ends quiescence, because node heartbeats no longer show that the leader is still in office.
    * @param heardMs the time at which the leader's node was last heard
    * @param contactMs the time at which this node sent the newest heartbeat that the leader's node has echoed
    */
@@ -176,7 +179,8 @@ export class Following {
       this.#refusal = outcome
       return
     }
-    // A follower that lacks entries must not quiesce. An offer that a later round has overtaken does not show whether it lacks any.
+    // A follower that lacks entries must not quiesce. An offer from an outdated round is ignored too, because the leader may have appended entries
+    // since.
     if (message.commitIndex <= outcome.index && message.round === this.#round) this.#offeredSession = message.quiesceSession
     this.#matched(outcome.index)
     this.#commitConfirmed()
@@ -188,7 +192,7 @@ export class Following {
     }
   }
 
-  /** Answers the leader even if nothing else is due, since the leader must know how much room this replica's disk has. */
+  /** Answers the leader even if nothing else is due, since the leader must know how much free space this replica's disk has. */
   roomChanged (): void {
     this.#mustAnswer = true
   }
@@ -212,7 +216,10 @@ export class Following {
     this.#mustAnswer = true
   }
 
-  /** The log agrees with the leader's up to `index`. It only gets shorter if a faulty leader contradicts entries that it has sent before. */
+  /**
+   * Records that the log agrees with the leader's up to `index`. The matched index only decreases if a faulty leader has made this replica truncate
+   * entries that the same leader sent earlier.
+   */
   #matched (index: LogIndex): void {
     if (index > this.#matchedIndex || this.#matchedIndex > this.#state.log.lastIndex) this.#matchedIndex = index
   }
@@ -261,8 +268,8 @@ export class Following {
   }
 
   /**
-   * Becomes quiescent if the leader has offered it, and the log ends at `index` and is durable and committed. Returns the session for the answer; 0:
-   * this replica does not become quiescent.
+   * Becomes quiescent if the leader has offered it and the whole log, which must end at `index`, is durable and committed. Returns the session to
+   * send in the answer, or 0 if this replica stays awake.
    */
   #quiesce (index: LogIndex): number {
     const { log, commitIndex, installing, liveness, partition, term, nowMs } = this.#state

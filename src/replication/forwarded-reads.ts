@@ -7,8 +7,8 @@ const REQUESTS_MAX = 64
 /**
  * A follower's linearizable reads. The follower asks its leader for a read index, and answers the reads once that index is applied (thesis section
  * 6.4). All reads that arrive between two calls of `ask` share one request. Messages can be lost, so a request is repeated under the same number
- * until it is answered. Each process of this replica uses different numbers. Otherwise a process could accept a late answer to a request of an
- * earlier process, with a read index that is too low.
+ * until it is answered. After a restart, the replica uses different numbers. Otherwise it could accept a late answer to a request from before the
+ * restart, and get a read index that is too low.
  */
 export class ForwardedReads {
   readonly #state: ReplicaState

@@ -4,10 +4,10 @@ import type { LogIndex, Term } from '../base/index.js'
  * Tracks how fresh a replica's applied state is. The result is a time: the state contains everything that the group had committed before that time.
  * The reported age of a local read counts from that time.
  *
- * A follower cannot see when a message was sent: an append may have waited for a minute in the buffers of a stopped process. So a leader numbers its
- * rounds of appends, and each append names the newest round that this follower has answered to the leader. The commit index in the append is newer
- * than that answer, and the follower knows when it gave the answer. Once the follower has applied everything up to that commit index, its state is at
- * least as fresh as the answer, however long applying takes.
+ * A follower cannot see when a message was sent: an append may have waited for a minute in the buffers of a stopped process. So the leader numbers
+ * its rounds of appends, and each append names the newest round for which the leader has received this follower's answer. The commit index in that
+ * append was read after the answer was sent, and the follower knows when it sent the answer. Once the follower has applied everything up to that
+ * commit index, its state is up to date as of that time, however long applying took.
  */
 export class Freshness {
   #asOfMs = -Infinity
@@ -20,7 +20,7 @@ export class Freshness {
    * same leader again if the pre-vote fails.
    */
   #answeredRound = 0
-  /** The oldest answered round that the leader has not confirmed yet, and when it was answered. */
+  /** The answered round whose receipt the leader has yet to confirm, and the time of the answer. Only one round is tracked at a time. */
   #timed: { readonly round: number, readonly atMs: number } | undefined
 
   /** To be called when this replica answers a round of the leader of `term`. */
@@ -39,13 +39,13 @@ export class Freshness {
     this.#enter(term)
     if (this.#timed !== undefined && round >= this.#timed.round) {
       this.#settle(appliedIndex)
-      // If an earlier index is not applied yet, it is kept, because it will be reached first. So even a replica that never quite catches up reports
-      // newer times.
+      // If `#next` still waits for an earlier index, it is kept, because that index will be reached first. This way, the reported time advances even
+      // on a replica that never quite catches up.
       this.#next ??= { index, asOfMs: this.#timed.atMs - quorumAgeMs }
       this.#timed = undefined
     }
-    // An earlier process of this replica may have answered this round. If this process answers it again, the time of the second answer must not
-    // count, because the leader may have confirmed only the first answer.
+    // This replica may have answered this round before a restart. If it answers the round again, the time of the second answer must not count,
+    // because the leader may have received only the first.
     if (round > this.#answeredRound) this.#answeredRound = round
   }
 
@@ -61,7 +61,7 @@ export class Freshness {
     if (asOfMs > this.#asOfMs) this.#asOfMs = asOfMs
   }
 
-  /** The latest time for which the state is known to be complete; -Infinity: not known yet. */
+  /** The latest time as of which the state is known to be up to date, or -Infinity if no such time is known yet. */
   asOfMs (appliedIndex: LogIndex): number {
     this.#settle(appliedIndex)
     return this.#asOfMs

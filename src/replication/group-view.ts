@@ -24,17 +24,17 @@ export class GroupView {
     return this.#state.term
   }
 
-  /** The member this replica voted for in the current term; 0: none yet. */
+  /** The member this replica voted for in the current term, or 0 if it has not voted. */
   get vote (): MemberId | 0 {
     return this.#state.vote
   }
 
-  /** The leader of the current term, as far as this replica knows; 0: none. */
+  /** The leader of the current term, or 0 if this replica knows of none. */
   get leader (): MemberId | 0 {
     return this.#roles.current.leader
   }
 
-  /** The configuration in force, which is the newest in the log. After a change this is another object, so callers can compare by identity. */
+  /** The configuration in force, which is the newest in the log. Each change yields a new object, so callers can compare by identity. */
   get configuration (): LoggedConfiguration {
     return this.#state.configurations.current
   }
@@ -43,17 +43,20 @@ export class GroupView {
     return this.#state.configurations.current.index <= this.#state.commitIndex
   }
 
-  /** The configuration at a position that is not before the start of the log, for a snapshot of the state at that position. */
+  /** The configuration at `index`, which must not be before the start of the log. Used for a snapshot of the state at that position. */
   configurationAt (index: LogIndex): LoggedConfiguration {
     return this.#state.configurations.at(index)
   }
 
-  /** The committed log position at which the group has removed this replica; undefined: no removal is known. */
+  /** The committed log position at which the group has removed this replica, or undefined if no removal is known. */
   get retiredIndex (): LogIndex | undefined {
     return this.#state.retiredIndex
   }
 
-  /** Whether this replica may vote and campaign: its log reaches the vote floor (`GroupBoot.voteFloor`). */
+  /**
+   * Whether this replica may vote and campaign. Its log must first reach the vote floor, which covers whatever an earlier replica on this node may
+   * have acknowledged (`GroupBoot.voteFloor`).
+   */
   get mayVote (): boolean {
     return this.#state.mayVote
   }
@@ -95,7 +98,7 @@ export class GroupView {
     return this.#state.log.bytes
   }
 
-  /** The term of the entry at a position; undefined if the log does not know it. */
+  /** The term of the entry at a position, or undefined if the position is outside the log. */
   termAt (index: LogIndex): Term | undefined {
     return this.#state.log.termAt(index)
   }
@@ -116,7 +119,7 @@ export class GroupView {
     return role.role === 'leader' && role.isReady
   }
 
-  /** The latest time for which the applied state is known to contain everything that the group had committed by then; -Infinity: not known. */
+  /** The latest time as of which the applied state is known to contain everything committed, or -Infinity if no such time is known. */
   get asOfMs (): number {
     const role = this.#roles.current
     const { freshness, appliedIndex } = this.#state
@@ -124,13 +127,13 @@ export class GroupView {
     return role.role === 'follower' ? role.asOfMs : freshness.asOfMs(appliedIndex)
   }
 
-  /** The time at which this replica last heard from a leader or, as the leader, from a quorum; -Infinity: never. */
+  /** The time at which this replica last heard from a leader or, as the leader, from a quorum. -Infinity if it never has. */
   get lastLeaderContactMs (): number {
     const role = this.#roles.current
     return role.role === 'follower' ? role.contactMs : this.#state.leaderContactMs
   }
 
-  /** Followers need the log after this position; `lastIndex`: no follower needs any of it. Followers with full disks do not count. */
+  /** Followers still need the entries after this position. It is `lastIndex` if they need none. Followers with full disks do not count. */
   get neededIndex (): LogIndex {
     const { log: { lastIndex, startIndex }, nowMs } = this.#state
     const role = this.#roles.current
@@ -143,7 +146,7 @@ export class GroupView {
     return needed
   }
 
-  /** Members whose disks are nearly full, this replica included, as far as this leader knows; empty if it does not lead. */
+  /** The members, including this one, whose disks this leader knows to be nearly full. Empty if this replica does not lead. */
   get fullMembers (): readonly MemberId[] {
     const role = this.#roles.current
     if (role.role !== 'leader') return []
@@ -162,7 +165,7 @@ export class GroupView {
     return role.role === 'leader' && role.isAnyLogLost
   }
 
-  /** What this leader knows of its followers; empty if it does not lead. */
+  /** What this leader knows of its followers. Empty if this replica does not lead. */
   get followers (): readonly FollowerView[] {
     const role = this.#roles.current
     if (role.role !== 'leader') return []
@@ -175,7 +178,7 @@ export class GroupView {
     return this.#roles.current.role === 'leader' && this.#roles.current.handover.isUnderWay
   }
 
-  /** Whether this replica leads and new values may be written, because it and a quorum have room on their disks. Deletions are always possible. */
+  /** Whether this replica leads, and both it and a quorum have enough disk space for new values. Deletions are always allowed. */
   get hasRoom (): boolean {
     const role = this.#roles.current
     return role.role === 'leader' && role.hasRoom

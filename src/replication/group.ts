@@ -88,15 +88,16 @@ export class ReplicationGroup extends GroupView {
     if (configurations.current.index > commitIndex) return { kind: 'refused', reason: 'pending' }
     const next = nextConfiguration(configurations.current, change)
     if (next === undefined || findConfigurationProblem(next) !== undefined) return { kind: 'refused', reason: 'invalid' }
-    // Until a learner has stored the configuration that added it, a late notice of an earlier removal could delete it (`retiredIndex`).
+    // A learner must have stored the configuration that added it. Until then, a late notice of an earlier removal could delete the learner
+    // (`retiredIndex`).
     if (change.kind === 'promote' && !role.hasConfirmed(change.member, configurations.current.index)) return { kind: 'refused', reason: 'behind' }
     return this.propose('configuration', encodeConfiguration(next))
   }
 
   /**
-   * Continues the group with this replica as its only voter, after an operator has declared its quorum lost for good. The applied state must already
-   * contain the whole log. The caller makes sure that no other replica of the group is recovered in this way.
-   * @param term a term that no abandoned replica has reached, or can reach by elections
+   * Continues the group with this replica as its only voter, after an operator has declared its quorum permanently lost. The applied state must
+   * already contain the whole log. The caller makes sure that no other replica of the group is recovered in this way.
+   * @param term a term higher than any that the abandoned replicas have reached or could reach through elections
    * @returns false if this replica has no state, or is already in this term or a later one
    */
   recover (term: Term, nowMs: number): boolean {
@@ -107,14 +108,17 @@ export class ReplicationGroup extends GroupView {
     return true
   }
 
-  /** Sets the voter to which leadership returns whenever that voter can lead. Undefined: leadership stays where it is. */
+  /** Sets the voter to which leadership returns whenever that voter can lead. If `member` is undefined, leadership stays where it is. */
   setPreferred (member: MemberId | undefined): void {
     this.#state.preferred = member
     const role = this.#roles.current
     if (role.role === 'leader') role.scheduleHeartbeat()
   }
 
-  /** To be called in a quiescent (idle) group, which sends no heartbeats of its own: `member` has woken the group, or its node has fallen silent. */
+  /**
+   * To be called when `member` has woken the group, or when its node has fallen silent. This only concerns quiescent (idle) groups, which send no
+   * heartbeats of their own.
+   */
   woken ({ member, heardMs, contactMs }: WakeUp, nowMs: number): void {
     this.#touch(nowMs)
     const role = this.#roles.current
@@ -125,7 +129,10 @@ export class ReplicationGroup extends GroupView {
     if (!role.hearsLeader) this.#roles.follow(this.#state.term)
   }
 
-  /** To be called when this replica ends. Wakes a quiescent group: otherwise the others would not notice, because the node's heartbeats go on. */
+  /**
+   * To be called when this replica stops. Wakes the group if it is quiescent. Otherwise the other members would not notice the stop, because this
+   * node keeps sending its node-level heartbeats.
+   */
   stop (): void {
     this.#roles.wake()
   }
@@ -198,8 +205,8 @@ export class ReplicationGroup extends GroupView {
   }
 
   /**
-   * Sets whether this replica's node can do a leader's work. To be called repeatedly while the node is unfit, because other voters may become able to
-   * take over, and a quiescent group does not check that by itself.
+   * Sets whether this replica's node can do a leader's work. Call this repeatedly while the node is unfit. Other voters may become able to take over,
+   * and a quiescent group has no timer that would check for that.
    */
   setFitness (fitness: Fitness, nowMs: number): void {
     const state = this.#state
@@ -212,7 +219,10 @@ export class ReplicationGroup extends GroupView {
     if (role.role === 'follower' && fitness === 'fit' && state.preferred === state.self) role.wake() // so that the leader learns that this replica can lead
   }
 
-  /** Sets how much room this replica's disk has. To be called repeatedly while it is nearly full, because another voter may become able to lead. */
+  /**
+   * Sets how much free space this replica's disk has. To be called repeatedly while the disk is nearly full, because another voter may become able to
+   * lead.
+   */
   setRoom (room: DiskRoom, nowMs: number): void {
     const state = this.#state
     const isNews = room !== state.room
@@ -238,10 +248,10 @@ export class ReplicationGroup extends GroupView {
   }
 
   /**
-   * Handles a leader's offer of a snapshot. Returns false if the offer is of an older term, or if the snapshot must not or need not be installed
+   * Handles a leader's offer of a snapshot. Returns false if the offer is from an older term, or if the snapshot is invalid or not needed
    * (`canInstall`).
-   * @param keepsState whether this replica continues with its old state, until `giveUpState` is called for the complete snapshot. Otherwise, it has
-   * no state from the accepted offer until a snapshot is installed.
+   * @param keepsState if true, this replica keeps using its old state until the snapshot is complete and `giveUpState` is called. If false, it
+   * discards its state as soon as it accepts the offer.
    */
   offerSnapshot (from: MemberId, position: SnapshotPosition, nowMs: number, keepsState = false): boolean {
     const state = this.#state
@@ -257,8 +267,8 @@ export class ReplicationGroup extends GroupView {
   }
 
   /**
-   * To be called before `snapshotInstalled` if this replica has kept its state until the snapshot was complete. Returns false if the snapshot must
-   * not or need not be installed any more.
+   * To be called before `snapshotInstalled` if this replica has kept its state until the snapshot was complete. Returns false if the snapshot is no
+   * longer valid or no longer needed.
    */
   giveUpState (position: SnapshotPosition, nowMs: number): boolean {
     this.#touch(nowMs)
@@ -303,7 +313,7 @@ export class ReplicationGroup extends GroupView {
     state.reads.refuse(state.effects.readsRefused)
   }
 
-  /** To be called when a snapshot stream to a follower ended. `ok`: the follower has read it to the end. */
+  /** To be called when a snapshot stream to a follower ended. `ok` is true if the follower read it to the end. */
   snapshotSent (to: MemberId, ok: boolean, nowMs: number): void {
     const role = this.#roles.current
     if (role.role !== 'leader') return
@@ -311,7 +321,7 @@ export class ReplicationGroup extends GroupView {
     role.snapshotSent(to, ok)
   }
 
-  /** To be called when the state has become much smaller. A snapshot that failed for lack of room may succeed now. */
+  /** To be called when the state has become much smaller. A snapshot that failed for lack of disk space may succeed now. */
   stateShrank (nowMs: number): void {
     const role = this.#roles.current
     if (role.role !== 'leader') return

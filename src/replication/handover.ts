@@ -4,8 +4,8 @@ import type { Progress } from './progress.js'
 import type { ReplicaState } from './replica-state.js'
 
 /**
- * If a voter does not take over, perhaps because its node is stopping, the next attempt is made after this many election timeouts at the earliest.
- * During each attempt, proposals are refused for one election timeout.
+ * Minimum number of election timeouts between a failed handover and the next attempt. A handover can fail, for example, because the target's node is
+ * stopping. The pause matters because each failed attempt blocks proposals for one election timeout.
  */
 const RETRY_TIMEOUTS = 3
 
@@ -15,17 +15,18 @@ interface Transfer {
   /** Whether the target has to be told to campaign. It is told again at each heartbeat, since the message may be lost. */
   isDue: boolean
   /**
-   * `requested`: the caller requested it. `return`: leadership returns to the preferred voter. `unfit`: this replica's node cannot do a leader's
-   * work.
+   * Why the transfer began. `requested`: the caller asked for it. `return`: leadership returns to the preferred voter. `unfit`: this replica's node
+   * cannot do a leader's work.
    */
   readonly reason: 'requested' | 'return' | 'unfit'
 }
 
 /**
  * Leadership transfer (thesis section 3.10): the leader accepts no more proposals, brings the target's log up to date, and tells the target to
- * campaign at once. It gives up after an election timeout, because no writes are possible during the attempt. Two transfers begin without a request:
- * leadership returns to the preferred voter once that voter has kept up for long enough, and a leader on an unfit node hands over without waiting for
- * its own disk.
+ * campaign at once. It gives up after an election timeout, because no writes are possible during the attempt.
+ *
+ * Two kinds of transfer begin automatically. Leadership returns to the preferred voter once that voter has kept up for long enough. And a leader
+ * hands over if its node is unfit (its disk or event loop is too slow), without waiting for its own disk.
  */
 export class Handover {
   readonly #state: ReplicaState
@@ -35,7 +36,7 @@ export class Handover {
   #previousCommitIndex = 0
   /** After a failed attempt, the earliest time of the next one. The return of leadership to the preferred voter has its own delay (`ReturnDelay`). */
   #retryAtMs = -Infinity
-  /** Number of failed attempts to hand over because the node is unfit. */
+  /** Number of failed handovers with the reason `unfit`. */
   #unfitHandoversFailed = 0
   /**
    * The last log index at the previous call of `handOverIfUnfit`, and the time of that call. If a voter has stored the entry at this index by the
@@ -67,9 +68,9 @@ export class Handover {
   }
 
   /**
-   * The time from which leadership is to return to the preferred voter. Before this time, the group may be quiescent (idle, without heartbeats).
-   * Infinity: leadership is not to return, for example because the preferred voter is unreachable. The leader notices when that voter can be reached
-   * again, even in a quiescent group.
+   * The time from which leadership is to return to the preferred voter. Before this time, the group may be quiescent (idle, without heartbeats). The
+   * result is Infinity if no return is planned, for example because the preferred voter is unreachable. The leader notices when that voter can be
+   * reached again, even in a quiescent group.
    */
   get returnMs (): number {
     const { preferred, voters, nowMs, returnDelay } = this.#state
@@ -83,7 +84,7 @@ export class Handover {
   }
 
   /**
-   * Begins a handover to the voter `to`; undefined: to the voter with the most complete log, because this node is stopping.
+   * Begins a handover to the voter `to`. If `to` is undefined, this node is stopping, and the voter with the most complete log is chosen.
    * @returns false if there is no such voter, or if an attempt has failed a short time ago and this node is not stopping
    */
   begin (to: MemberId | undefined, reason: Transfer['reason'] = 'requested'): boolean {
@@ -98,8 +99,8 @@ export class Handover {
   }
 
   /**
-   * Hands over from an unfit node, if enough other voters for a quorum are fit. Their disks must have stored everything that was in the log at the
-   * previous call. If all disks hang, perhaps on shared storage, leadership stays where it is.
+   * Hands over from an unfit node, if enough other voters for a quorum are fit. To count as fit, a voter must have stored everything that was in the
+   * log at the previous call. If all disks hang, perhaps on shared storage, leadership stays where it is.
    */
   handOverIfUnfit (): boolean {
     const { nowMs, log, voters, options, partition } = this.#state
@@ -156,7 +157,7 @@ export class Handover {
     this.#state.leaderKnown(preferred.member)
   }
 
-  /** Whether this leader is sending a learner its first state. Another leader would have to start again from the beginning. */
+  /** Whether this leader is sending a learner its initial copy of the state. Another leader would have to start again from the beginning. */
   get #isFillingLearner (): boolean {
     const { learners, nowMs } = this.#state
     return learners.some((member) => {

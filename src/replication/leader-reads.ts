@@ -14,9 +14,9 @@ const BATCHES_MAX = 256
 
 /** Reads that share a round. */
 interface Batch {
-  /** The round that confirms these reads; Infinity: it has not begun yet. */
+  /** The round that confirms these reads, or Infinity if it has not begun yet. */
   round: number
-  /** The leader's commit index when the newest of these reads arrived; undefined: not known yet, because no entry of this term was committed. */
+  /** The leader's commit index when the newest of these reads arrived. Undefined if no entry of this term had been committed by then. */
   index: LogIndex | undefined
   readonly ids: number[]
   readonly requests: Array<{ readonly from: MemberId, readonly id: number }>
@@ -44,7 +44,7 @@ export class LeaderReads {
     return this.#newest?.round === Infinity && (this.#batches.length === 1 || this.#isDue || this.#state.nowMs >= this.#beganMs + GATHER_MS)
   }
 
-  /** The time by which `tick` must be called for collected reads; Infinity: there are none, or their round begins anyway. */
+  /** The time by which `tick` must be called for collected reads. Infinity if there are none, or if their round is already due. */
   get nextDeadlineMs (): number {
     return this.#newest?.round === Infinity && !this.#isDue ? this.#beganMs + GATHER_MS : Infinity
   }
@@ -92,7 +92,7 @@ export class LeaderReads {
 
   /**
    * To be called when a quorum, this replica included, has answered `round`, and an entry of this term is committed.
-   * @param round Infinity: the leader has a lease, so no round is needed
+   * @param round the answered round, or Infinity if the leader has a lease and needs no round
    * @returns whether this confirms any read
    */
   confirm (round: number): boolean {

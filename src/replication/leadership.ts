@@ -21,7 +21,10 @@ type ReadRequest = Extract<ReplicationMessage, { kind: 'read-request' }>
 
 const noPayload = new Uint8Array(0)
 
-/** An idle group skips this many heartbeats between appends to an unreachable follower. It never stops: a new learner knows no member to contact. */
+/**
+ * An idle group skips this many heartbeats between appends to an unreachable follower. It never stops sending altogether, because a new learner knows
+ * no member that it could contact itself.
+ */
 const UNREACHABLE_BEATS = 10
 
 /** Maximum commit notices per heartbeat interval. A notice is an empty append with a new commit index, sent if no entries follow soon. */
@@ -44,17 +47,17 @@ export class Leadership {
   /** The first entry of this leader's term. Once it is committed, all earlier entries are known to be committed too. */
   readonly #termStartIndex: LogIndex
   #uncommittedBytes = 0
-  /** Members removed by the entry at `atIndex`; their logs match up to `matchIndex`. Once that entry is committed, they get removal notices. */
+  /** Removed members, with the index of their removal and their last match index. Each gets a removal notice once its removal is committed. */
   readonly #removedMembers = new Map<MemberId, { readonly atIndex: LogIndex, readonly matchIndex: LogIndex }>()
   /** The commit index at the last heartbeat. A follower whose log reaches it counts as caught up. */
   #previousCommitIndex = toLogIndex(0)
-  /** The time at which the next heartbeat is due. In a quiescent group: when leadership is to return to the preferred voter, or Infinity. */
+  /** When the next heartbeat is due. In a quiescent (idle) group, this is when leadership returns to the preferred voter, or Infinity if never. */
   #nextHeartbeatMs: number
-  /** The time at which the next commit notice is due; Infinity: all followers know the commit index. */
+  /** The time at which the next commit notice is due, or Infinity if all followers know the commit index. */
   #commitNoticeMs = Infinity
-  /** The time by which entries that are held back, to be sent with later ones, must be sent; Infinity: none are held back. */
+  /** The deadline for sending entries that are being held back to go out with later ones, or Infinity if there are none. */
   #deferredEntriesMs = Infinity
-  /** The time at which all followers, not only the quickest, are asked to confirm waiting reads; Infinity: no reads wait, or all were asked. */
+  /** When to ask all followers, not only the quickest, to confirm waiting reads. Infinity if no reads are waiting, or all were already asked. */
   #askAllMs = Infinity
   #mustNotifyCommit = false
   /** Whether every follower that is not quiescent must be sent an append. */
@@ -103,7 +106,7 @@ export class Leadership {
     return Math.min(this.#nextHeartbeatMs, this.#commitNoticeMs, this.#deferredEntriesMs, this.#askAllMs, this.reads.nextDeadlineMs, this.handover.deadlineMs)
   }
 
-  /** The time at which a quorum last followed this leader; Infinity: this replica is a quorum by itself. */
+  /** The time at which a quorum last followed this leader, or Infinity if this replica alone is a quorum. */
   get quorumContactMs (): number {
     this.#readLiveness()
     return this.#state.voters.quorumValue(this.#contactOf)
@@ -135,13 +138,13 @@ export class Leadership {
   /** This replica's own log counts only as far as it is durable (thesis section 10.2.1). */
   readonly #matchOf = (member: MemberId): number => this.#progress.get(member)?.matchIndex ?? this.#state.durability.durableIndex
 
-  /** Whether this leader and a quorum have room on their disks for more than deletions. */
+  /** Whether this leader and a quorum have enough disk space to accept all writes, not just deletions. */
   get hasRoom (): boolean {
     if (this.#room.isAnyShort) this.#readLiveness()
     return this.#room.isAmple
   }
 
-  /** As `FollowersRoom.needsFullLog`. */
+  /** Whether every quorum includes a follower whose log is full (`FollowersRoom.needsFullLog`). */
   get needsFullLog (): boolean {
     return this.#room.needsFullLog
   }
@@ -237,8 +240,8 @@ export class Leadership {
   }
 
   /**
-   * To be called when this leader steps down for lack of a quorum. The cause may be this leader's own uncommitted change of the voters, which may
-   * need members that will never be reachable. If the previous configuration seems to have a quorum, it is appended again (DESIGN.md, "Membership
+   * To be called when this leader steps down for lack of a quorum. The cause may be its own uncommitted configuration change, if the new quorum needs
+   * members that will never be reachable. If the previous configuration seems to have a quorum, it is appended again (DESIGN.md, "Membership
    * changes"). No follower gets this entry before it is durable here.
    */
   #revertConfiguration (): void {
@@ -265,7 +268,7 @@ export class Leadership {
     return progress.isFollowing(this.#state.nowMs) && progress.matchIndex >= this.#previousCommitIndex
   }
 
-  /** Returns the new entry's index; undefined if too many bytes are uncommitted. */
+  /** Returns the new entry's index, or undefined if too many bytes are uncommitted. */
   propose (kind: EntryKind, payload: Uint8Array): LogIndex | undefined {
     assert(!this.handover.isUnderWay, 'a leader that hands over takes no proposals')
     this.wake()
@@ -324,9 +327,9 @@ export class Leadership {
   }
 
   /**
-   * Whether so many voters have lost their logs that the others are no quorum. The others then cannot commit anything, not even the removal of the
-   * lost voters. So this leader sends the lost voters the whole log again, and they keep their votes. That is safe: this leader has everything that
-   * was committed, and no voter is in a newer term as long as all of them answer this leader.
+   * Whether so many voters have lost their logs that the rest cannot form a quorum. Nothing can be committed then, not even the removal of those
+   * voters. So this leader sends them the whole log again, and they remain voters. That is safe for two reasons: this leader has everything that was
+   * committed, and no voter can be in a newer term while all of them answer this leader.
    */
   get #mustRestoreVoters (): boolean {
     const { voters, nowMs } = this.#state
@@ -368,7 +371,7 @@ export class Leadership {
     this.reads.addRequest(from, request.id, this.isReady)
   }
 
-  /** Starts a handover, as `Handover.begin`. */
+  /** Starts a handover. See `Handover.begin`. */
   handOver (to: MemberId | undefined): boolean {
     this.#readLiveness()
     this.scheduleHeartbeat()

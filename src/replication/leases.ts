@@ -10,15 +10,16 @@ const PROMISE_BEATS = 3
 type LeaseTuning = Pick<GroupTuning, 'heartbeatMs' | 'clockDriftPercentMax'>
 
 /**
- * After each contact with its leader, a follower promises not to help elect another leader for this many ms of its own clock. 0: it promises
- * nothing, because no bound on the difference between clocks is known.
+ * After each contact with its leader, a follower promises not to help elect another leader for this many ms of its own clock. The result is 0 (no
+ * promise) if no bound on clock drift is configured.
  */
 export function promiseMsOf ({ heartbeatMs, clockDriftPercentMax }: LeaseTuning): number {
   return clockDriftPercentMax === 0 ? 0 : PROMISE_BEATS * heartbeatMs
 }
 
 /**
- * ms of the leader's clock for which a promise of `promiseMs` is certainly valid, even if the follower's clock is faster by the whole allowed drift.
+ * How long a promise of `promiseMs` is certain to hold, in ms of the leader's clock. This allows for a follower's clock that runs faster by the
+ * maximum drift.
  */
 export function leaseMsOf (promiseMs: number, { clockDriftPercentMax }: LeaseTuning): number {
   return promiseMs * (100 - clockDriftPercentMax) / 100

@@ -60,7 +60,7 @@ export class RetainedLog {
     for (const entry of entries) this.#bytes += entryBytes(entry)
   }
 
-  /** The position before the first kept entry: compacted, applied and committed. In a new group, index and term are 0. */
+  /** The position before the first kept entry. Everything up to here is committed, applied and compacted. In a new group, index and term are 0. */
   get start (): LogPosition {
     return this.#start
   }
@@ -96,7 +96,7 @@ export class RetainedLog {
     return index - this.#start.index - 1 + this.#head
   }
 
-  /** The term at a position, which may be the log's start; undefined if this log does not know the term. */
+  /** The term at a position, which may be the log's start. Undefined if the position is outside this log. */
   termAt (index: LogIndex): Term | undefined {
     if (index === this.#start.index) return this.#start.term
     return index > this.#start.index && index <= this.#lastIndex ? this.entryAt(index).term : undefined
@@ -180,8 +180,8 @@ export class RetainedLog {
 
   /**
    * The last position at or before `index` whose term is at most `term`. If another log has `term` at `index`, this is the last position at which the
-   * two can agree (thesis section 3.5, refined as in etcd's findConflictByTerm). Terms before this log's start are unknown. If the search reaches
-   * them, the result is the position before the start, or `index` if that is lower.
+   * two can agree (thesis section 3.5, refined as in etcd's findConflictByTerm). Terms before this log's start are unknown. If the search gets that
+   * far, the result is the position before the start, or `index` if that is lower.
    */
   lastIndexWithTermAtMost (index: LogIndex, term: Term): LogIndex {
     if (index < this.#start.index) return index

@@ -3,13 +3,13 @@ import type { NodeHeartbeat } from '../../protocols/replication/index.js'
 import type { GroupTuning } from './options.js'
 import { Rounds } from './rounds.js'
 
-/** A quiescent group that must wake, because one member has woken it or is silent. */
+/** A quiescent (idle) group that must wake up, because a member has woken it or has fallen silent. */
 export interface WakeUp {
   readonly partition: PartitionId
   readonly member: MemberId
   /**
-   * `heardMs`: the time at which the member was last heard. `contactMs`: the time at which this node sent the newest heartbeat that the member has
-   * echoed.
+   * `heardMs` is the time at which the member was last heard. `contactMs` is the time at which this node sent the newest heartbeat that the member
+   * has echoed.
    */
   readonly heardMs: number
   readonly contactMs: number
@@ -23,26 +23,26 @@ export interface LivenessEffects {
 }
 
 /**
- * Number of node heartbeats within the shortest election timeout. (It is lower if a group's own heartbeats are less frequent than that.) With this
- * number, no group wakes because a single heartbeat is late or an event loop stalls for a moment. Also, a leader always gets the echo of one of its
- * last two heartbeats within the timeout.
+ * Number of node heartbeats within the shortest election timeout. There are fewer if `heartbeatMs` is too long to allow this many. With this number,
+ * no group wakes because a single heartbeat is late or an event loop stalls for a moment. Also, a leader always gets the echo of one of its last two
+ * heartbeats within the timeout.
  */
 const NODE_HEARTBEATS_PER_TIMEOUT = 2.5
 
 /**
  * Heartbeats are due at multiples of the interval, and at least this share of an interval after the last one. The share is below 1, so that a
- * heartbeat that was sent a little late does not delay the next one. A node that answers its peer's heartbeats adds half an interval, because its
- * next answer usually replaces its own heartbeat.
+ * heartbeat that was sent a little late does not delay the next one. In each pair of nodes, one sends first and the other answers. The answering node
+ * waits half an interval longer, because its answer usually makes a separate heartbeat unnecessary.
  */
 const LATE_BEAT = 0.9
-/** At most this many intervals pass between two heartbeats. The rest of the election timeout is for delays on the way. */
+/** At most this many intervals pass between two heartbeats. The rest of the election timeout is left for network delays. */
 const GAP_MAX = 1.5
 
 /** The state of the heartbeats that this node exchanges with one other node while the two share a quiescent group. */
 class Link {
   /** Random for each link, so that heartbeats of an earlier process or link are ignored. */
   readonly session: number
-  /** The session of the peer's heartbeats; 0: not known yet. */
+  /** The session of the peer's heartbeats, or 0 if it is not known yet. */
   peerSession = 0
   /** Groups that are quiescent between the two nodes, and their terms. A leader adds a group as soon as it has offered quiescence to its follower. */
   readonly quiescent = new Map<PartitionId, Term>()
@@ -50,7 +50,9 @@ class Link {
   readonly woken = new Map<PartitionId, { readonly term: Term, readonly round: number }>()
   readonly rounds: Rounds
   heardRound = 0
-  /** Whether the peer must be answered: it has woken groups, and lists them in its heartbeats until this node has echoed one of these heartbeats. */
+  /**
+   * Whether the peer is waiting for an echo. It has woken groups, and keeps listing them until this node echoes one of the heartbeats that list them.
+   */
   mustEcho = false
   heardMs: number
   contactMs = -Infinity
@@ -137,8 +139,9 @@ export class NodeLiveness {
   }
 
   /**
-   * To be called for every answer that accepts an offer, after its group has handled it, and even if the replica here has ended. The heartbeats that
-   * listed the group as woken may have overtaken the offer. So if this node no longer vouches for the group, the next heartbeats list it again.
+   * To be called for every answer that accepts an offer of quiescence, after the group has handled it. Call it even if the local replica has stopped.
+   * The offer may have reached the peer only after the heartbeats that listed the group as woken, so the peer may wrongly consider the group
+   * quiescent. If this node no longer vouches for the group, the next heartbeats therefore list it as woken again.
    */
   checkAcceptance (member: MemberId, partition: PartitionId, term: Term): void {
     const link = this.#links.get(member)
@@ -146,7 +149,10 @@ export class NodeLiveness {
     link.woken.set(partition, { term, round: link.rounds.newest + 1 })
   }
 
-  /** If the peer's session is new, voids everything that was agreed in the previous one. Woken groups stay listed: the peer may have accepted them. */
+  /**
+   * If the peer's session is new, voids everything that was agreed in the previous one. Woken groups stay listed, because the peer may have accepted
+   * earlier offers for them.
+   */
   #enterSession (member: MemberId, link: Link, peerSession: number, nowMs: number): void {
     if (link.peerSession === peerSession) return
     if (link.peerSession !== 0) this.#wakeAll(member, link)
@@ -165,13 +171,13 @@ export class NodeLiveness {
     link.woken.set(partition, { term, round: link.rounds.newest + 1 })
   }
 
-  /** The time at which the member's heartbeats last vouched for a group; -Infinity if they do not vouch for it. */
+  /** The time at which the member's heartbeats last vouched for a group, or -Infinity if they do not vouch for it. */
   heardMs (member: MemberId, partition: PartitionId): number {
     const link = this.#links.get(member)
     return link?.quiescent.has(partition) === true ? link.heardMs : -Infinity
   }
 
-  /** The time at which this node sent the newest heartbeat that the member has echoed; -Infinity if the member does not vouch for the group. */
+  /** The time at which this node sent the newest heartbeat that the member has echoed, or -Infinity if the member does not vouch for the group. */
   contactMs (member: MemberId, partition: PartitionId): number {
     const link = this.#links.get(member)
     return link?.quiescent.has(partition) === true ? link.contactMs : -Infinity

@@ -4,8 +4,8 @@ import type { MemberId, PartitionId } from '../base/index.js'
 /** Settings that all groups share. */
 export interface GroupTuning {
   /**
-   * ms between a leader's heartbeats (default 100). A higher value means less idle traffic, but lost messages are noticed later, and lost read
-   * requests are repeated later. At most half of `electionTimeoutMsMin`, so that a leader is not replaced because of one lost heartbeat.
+   * The interval in ms between a leader's heartbeats (default 100). A higher value means less idle traffic, but lost messages are noticed later, and
+   * lost read requests are repeated later. At most half of `electionTimeoutMsMin`, so that a leader is not replaced because of one lost heartbeat.
    */
   readonly heartbeatMs: number
   /**
@@ -27,16 +27,16 @@ export interface GroupTuning {
    */
   readonly leaderLostDelayMsMax: number
   /**
-   * ms (default 1000) for which the preferred voter (`preferred`) must have answered and kept up before leadership returns to it. A higher value
-   * causes fewer handovers to and from a node that keeps failing; a lower one restores the configured placement sooner. If leadership does not last
-   * after a return, the next return is delayed longer (`ReturnDelay`).
+   * The time in ms (default 1000) for which the preferred voter (`preferred`) must have answered and kept up before leadership returns to it. A
+   * higher value causes fewer handovers to and from a node that keeps failing; a lower one restores the configured placement sooner. If leadership
+   * does not last after a return, the next return is delayed longer (`ReturnDelay`).
    */
   readonly transferBackAfterMs: number
   /**
-   * The most by which one member's clock may run slower than another's, in percent; 0 (default): no bound is known. If there is a bound, followers
-   * promise not to elect another leader for a certain time. During that time, the leader answers reads without asking a quorum (DESIGN.md, "Leases").
-   * If clocks differ by more than the bound, reads may be stale. A higher value is safe with worse clocks; with a lower one, leases last a little
-   * longer.
+   * The most by which one member's clock may run slower than another's, in percent. The default, 0, means that no bound is known. If there is a
+   * bound, followers promise not to elect another leader for a certain time. During that time, the leader answers reads without asking a quorum
+   * (DESIGN.md, "Leases"). If clocks differ by more than the bound, reads may be stale. A higher value is safe with worse clocks; with a lower one,
+   * leases last a little longer.
    */
   readonly clockDriftPercentMax: number
   /**
@@ -45,9 +45,9 @@ export interface GroupTuning {
    */
   readonly inflightAppendsMax: number
   /**
-   * ms (default 0) by which new entries may be delayed for followers that a commit does not need, so that several entries are sent together. The
-   * leader always sends entries at once to the fastest followers that form a quorum with it. A higher value means fewer messages and fsyncs. With a
-   * lower one, the other followers have entries sooner, and writes wait less when one of the fast followers fails.
+   * The time in ms (default 0) by which new entries may be delayed for followers that are not needed for a commit, so that several entries are sent
+   * together. The leader always sends entries at once to the fastest followers that form a quorum with it. A higher value means fewer messages and
+   * fsyncs. With a lower one, the other followers have entries sooner, and writes wait less when one of the fast followers fails.
    */
   readonly thriftyDelayMs: number
   /**
@@ -68,8 +68,8 @@ export interface GroupTuning {
    */
   readonly uncommittedBytesMax: number
   /**
-   * ms (default 60,000) after which the leader requests that a snapshot be sent again, if the follower has not confirmed it. A higher value gives
-   * large states more time; a lower one means a faster recovery when a stream was lost.
+   * The time in ms (default 60,000) after which the leader requests that a snapshot be sent again, if the follower has not confirmed it. A higher
+   * value gives large states more time; a lower one means a faster recovery when a stream was lost.
    */
   readonly snapshotTimeoutMs: number
 }
@@ -79,7 +79,9 @@ export interface GroupOptions extends GroupTuning {
   readonly partition: PartitionId
   /** This replica's member. */
   readonly self: MemberId
-  /** The voter to which leadership returns, until `setPreferred` names another voter. Undefined: the elected leader remains. */
+  /**
+   * The voter to which leadership returns, until `setPreferred` names another voter. If undefined, leadership stays with whichever voter is elected.
+   */
   readonly preferred: MemberId | undefined
 }
 

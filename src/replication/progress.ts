@@ -34,7 +34,7 @@ export class Progress {
   #mode: ProgressMode = 'probe'
   /** The follower's log is durable and agrees with the leader's up to this index. */
   #matchIndex = toLogIndex(0)
-  /** The round of the newest answer that accepted an append. */
+  /** The round of the newest answer that accepted an append. The leader numbers its rounds of appends, and followers echo the number. */
   #acceptedRound = 0
   /** The next entry to send. */
   #nextIndex: LogIndex
@@ -53,15 +53,18 @@ export class Progress {
   echoedMs: number
   /** The time of the follower's newest answer or, before the first answer, the time at which this leader began to wait for it. */
   answeredMs: number
-  /** The time at which the first heartbeat after `echoedMs` was sent; Infinity: none was sent yet. */
+  /** The time at which the first heartbeat after `echoedMs` was sent, or Infinity if none was sent yet. */
   askedMs = Infinity
   /** Whether the follower has ever answered this leader. */
   hasAnswered = false
   /** Average time in ms that the follower takes to answer a heartbeat. */
   replyMs = 0
-  /** Estimated ms of a round trip if no appends are queued in front of the message. */
+  /** Estimated round-trip time in ms when no appends are queued in front of the message. */
   #roundTripMs = Infinity
-  /** The time since which entries are held back from the follower. Infinity: none are; -Infinity: the next entries must not be held back. */
+  /**
+   * The time since which entries have been held back from the follower. It is Infinity if none are being held back, and -Infinity if the next entries
+   * must be sent without delay.
+   */
   heldBackSinceMs = Infinity
   /** The time of this node's clock until which the follower has promised not to help elect another leader. */
   promisedUntilMs = -Infinity
@@ -69,9 +72,9 @@ export class Progress {
   isQuiescent = false
   /** Whether the follower reports that its node is stopping or cannot do a leader's work, or that its disk is nearly full. */
   isUnfit = false
-  /** The room on the follower's disk, as last reported. */
+  /** The free space on the follower's disk, as last reported. */
   room: DiskRoom = 'ample'
-  /** Whether the follower reports that its log has reached its size limit, because it has no state and so cannot compact the log. */
+  /** Whether the follower reports that its log has reached its size limit. This happens to a follower without state, which cannot compact its log. */
   isLogFull = false
   /** Whether the follower's log or votes are damaged, as it has reported or its answers have shown. */
   hasLostLog = false
@@ -117,8 +120,8 @@ export class Progress {
 
   /**
    * Records that the follower answered a heartbeat after `ms`. The heartbeat had to wait behind all appends under way.
-   * @returns whether the answer came soon. If it was late, the caller has to lower the limit on bytes under way: heartbeats could be delayed so much
-   * that the follower considers its leader lost.
+   * @returns whether the answer came soon. If it was late, the caller has to lower the limit on bytes under way. Otherwise heartbeats could be
+   * delayed so much that the follower considers its leader lost.
    */
   repliedAfter (ms: number): boolean {
     this.#roundTripMs = Math.min(ms, this.#roundTripMs * ROUND_TRIP_GROWTH)
@@ -214,7 +217,7 @@ export class Progress {
     return this.#mode === 'snapshot' || this.wantsSnapshot || this.isSkipped
   }
 
-  /** The position after which the follower still needs the log; undefined: it needs no entries, or the log no longer has them. */
+  /** The position after which the follower still needs the log. Undefined if it needs no entries, or if the log no longer has them. */
   neededFrom (startIndex: LogIndex, nowMs: number): LogIndex | undefined {
     if (this.room === 'none') return undefined
     const snapshotFrom = this.snapshots.neededFrom(nowMs)
@@ -249,7 +252,7 @@ export interface FollowerView {
   /** The follower's log is durable up to this index. */
   readonly matchIndex: LogIndex
   readonly mode: ProgressMode
-  /** The time of the follower's newest answer; -Infinity: it has not answered this leader, and may be lost. */
+  /** The time of the follower's newest answer, or -Infinity if it has never answered this leader and may be lost. */
   readonly answeredMs: number
   /** The time of the follower's newest answer or, if there is none, the time at which this leader began to wait. */
   readonly silentSinceMs: number
@@ -259,8 +262,8 @@ export interface FollowerView {
   /** Whether the follower has the partition's state, as last reported. Otherwise it waits for a snapshot. */
   readonly hasState: boolean
   /**
-   * Whether the follower has an old copy of the state, which a snapshot would delete. False: its copy is complete, it has none, or it has not
-   * answered.
+   * Whether the follower has an old copy of the state, which a snapshot would delete. This is false if its copy is up to date, if it has no copy, or
+   * if it has not answered.
    */
   readonly hasOldCopy: boolean
   /** Whether the follower is being sent the partition's state. */

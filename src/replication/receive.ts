@@ -17,8 +17,8 @@ export function receive (state: ReplicaState, roles: Roles, from: MemberId, mess
   }
   if (message.kind === 'removal-notice') {
     const { log, installing } = state
-    // Applies the entries that the notice shows to be committed, before this replica is deleted. One of them may be a split, and the new partition
-    // may need the copy that the split creates on this node for its quorum (simulator, --scaling 50095).
+    // Before this replica is deleted, it applies the entries that the notice shows to be committed. One of them may split the partition, which
+    // creates a replica of a new partition on this node. The new partition may need that replica for its quorum (simulator, --scaling 50095).
     if (roles.current.role !== 'leader' && !installing && log.has(message.agreedIndex, message.agreedTerm)) state.commitTo(message.agreedIndex)
     state.learnRemoval(message.index)
     return
@@ -27,8 +27,8 @@ export function receive (state: ReplicaState, roles: Roles, from: MemberId, mess
   if (message.kind === 'vote-request' && !state.installing && !state.isCommittedMember(from)) {
     const { effects, log } = state
     effects.sendAfter(from, state.removalNoticeTo(message.lastIndex))
-    // The candidate was either removed, or added by a configuration that is not committed here yet. A removed member never gets the entry that
-    // removes it, so its log is behind this one. A candidate whose log is not behind was added, and its request is handled as usual.
+    // The candidate was either removed, or added by a configuration that is not committed here yet. Its log shows which. A removed member never gets
+    // the entry that removes it, so its log is behind this replica's. Any other candidate must have been added, and its request is handled as usual.
     if (!log.isCoveredBy(message)) return
   }
   if (message.term > state.term && !enterNewerTerm(roles, message)) return

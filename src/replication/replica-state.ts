@@ -42,9 +42,12 @@ export class ReplicaState {
   effects = new EffectCollector()
   /** The latest time that came with an input. */
   nowMs: number
-  /** The time at which this replica last heard from a leader or, as the leader, from a quorum; -Infinity: never. */
+  /** The time at which this replica last heard from a leader or, as the leader, from a quorum. -Infinity if it never has. */
   leaderContactMs = -Infinity
-  /** For how many ms after each contact with a leader this replica promises not to help elect another leader (`leases.ts`); 0: no promise. */
+  /**
+   * After each contact with a leader, this replica promises not to help elect another one for this many ms (`leases.ts`). It is 0 if leases are
+   * disabled.
+   */
   readonly promiseMs: number
   /**
    * The end of the newest promise. Before that time, this replica neither votes nor campaigns, even if its leader is lost or the term has changed.
@@ -54,7 +57,7 @@ export class ReplicaState {
   installing: boolean
   /** Whether the log has reached its size limit. Only valid while `installing`, when the log cannot be compacted. */
   isLogFull = false
-  /** Room on this replica's disk. */
+  /** The free space on this replica's disk. */
   room: DiskRoom = 'ample'
   /** Whether a leader's log contradicts what is committed here. Reset when this replica becomes the leader. */
   isContradicted = false
@@ -70,7 +73,7 @@ export class ReplicaState {
   #vote: MemberId | 0
   #commitIndex: LogIndex
   #appliedIndex: LogIndex
-  /** The voters of the configuration in force; undefined: to be computed again. */
+  /** The voters of the configuration in force, or undefined if they must be recomputed. */
   #voters: VoterSet | undefined
 
   constructor (options: GroupOptions, boot: GroupBoot, random: Prng, nowMs: number, liveness: NodeLiveness, windows: SendWindows) {
@@ -108,7 +111,7 @@ export class ReplicaState {
     return this.configurations.current.learners
   }
 
-  /** Whether this replica votes by the configuration in force. */
+  /** Whether this replica is a voter in the configuration in force. */
   get isVoter (): boolean {
     return isVoter(this.configurations.current, this.self)
   }
@@ -128,17 +131,17 @@ export class ReplicaState {
   }
 
   /**
-   * The committed log position at which the group has removed this replica; undefined: this replica knows of no removal.
+   * The committed log position at which the group has removed this replica, or undefined if this replica knows of no removal.
    *
    * A removal notice is ignored if the configuration in force here has a higher index than the notice, because the group may have added this replica
-   * again. Otherwise the notice counts, even if that configuration contains this replica: the group has replaced it by a later one, or has never
-   * committed it.
+   * again. Otherwise the notice counts, even if that configuration contains this replica. In that case, the group has either superseded that
+   * configuration or never committed it.
    *
    * A learner that has not caught up may act on an old notice. That is safe: the learner is deleted and created again, and cannot vote before it has
    * confirmed the configuration that added it.
    *
-   * The result becomes the vote floor of the next replica on this node. That floor must cover everything that earlier replicas acknowledged, so the
-   * result is never below this replica's own floor.
+   * The result becomes the vote floor of the next replica on this node, which is the index that its log must reach before it may vote. That floor
+   * must cover everything that earlier replicas acknowledged, so the result is never below this replica's own floor.
    */
   get retiredIndex (): LogIndex | undefined {
     const index = this.#removalIndex
@@ -185,7 +188,7 @@ export class ReplicaState {
     return this.#commitIndex
   }
 
-  /** The last position that was handed out to be applied. While `installing`: the last one before the state was lost. */
+  /** The last position that was handed out to be applied. While `installing`, it is the last one from before the state was lost. */
   get appliedIndex (): LogIndex {
     return this.#appliedIndex
   }
@@ -195,7 +198,7 @@ export class ReplicaState {
     return this.nowMs < this.promisedUntilMs
   }
 
-  /** The time at which the lease promise ends; the present time if there is none. */
+  /** The time at which the lease promise ends, or the current time if there is none. */
   get promiseEndMs (): number {
     return Math.max(this.nowMs, this.promisedUntilMs)
   }
@@ -334,8 +337,8 @@ export class ReplicaState {
   }
 
   /**
-   * No correct group ever reaches this term. Messages with a higher one are ignored, so that a single hostile message cannot use up all terms. The
-   * log index at which a recovery continues such a group is still a safe integer (`recoveredStart`).
+   * No correct group ever reaches this term. Messages with a higher one are ignored, so that a single hostile message cannot use up all terms. Even
+   * at this term, the log index at which a recovered group would continue (`recoveredStart`) is a safe integer.
    */
   static readonly termMax = toTerm(2 ** 40)
 }

@@ -2,8 +2,8 @@ import type { MemberId } from '../base/index.js'
 import type { GroupTuning } from './options.js'
 
 /**
- * After the first return of leadership that failed or did not last, this many times the usual delay must pass without an interruption before
- * leadership is returned again. The usual delay is `transferBackAfterMs`, but at least an election timeout.
+ * The delay after the first return of leadership that failed or did not last, as a multiple of the usual delay. The usual delay is
+ * `transferBackAfterMs`, but at least an election timeout.
  */
 const RETRY_FACTOR = 10
 /**
@@ -13,16 +13,16 @@ const RETRY_FACTOR = 10
 const DELAY_MS_MAX = 5 * 60_000
 
 /**
- * Delays the return of leadership to a preferred voter that keeps losing it, perhaps because its link fails again and again. Each change of leader
- * interrupts writes. So after a return that failed or did not last, the voter must be reachable for some time before the next return. This time
- * doubles with each further return that fails or does not last. Every replica observes the changes of leader for itself, because any of them may have
- * to decide on the next return.
+ * Leadership normally returns to the group's preferred voter. This class delays the return if that voter keeps losing leadership, perhaps because its
+ * link keeps failing. Each change of leader interrupts writes. So after a return that failed or did not last, the voter must be reachable for some
+ * time before the next return. This time doubles with each further return that fails or does not last. Every replica observes the changes of leader
+ * for itself, because any of them may have to decide on the next return.
  */
 export class ReturnDelay {
   readonly #options: GroupTuning
-  /** The newest leader that is known; 0: none since the start of this replica. */
+  /** The most recent known leader, or 0 if none has been known since this replica started. */
   #leader: MemberId | 0 = 0
-  /** The time since which `#leader` has led; -Infinity: it may have led for long. */
+  /** The time since which `#leader` has led. It is -Infinity for the first known leader, which may have led for a long time already. */
   #ledSinceMs = -Infinity
   /** The preferred voter that most recently lost leadership. The delay does not apply to any other voter. */
   #delayed: MemberId | 0 = 0

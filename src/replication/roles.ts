@@ -37,7 +37,10 @@ export class Roles {
   /** Number of campaigns since this replica last heard from a leader. */
   #campaigns = 0
 
-  /** @param initialLeader the leader of a group that a split has created, and that therefore needs no election (`GroupBoot.initialLeader`) */
+  /**
+   * @param initialLeader the leader of a group that was just created by splitting a partition. Such a group needs no election
+   * (`GroupBoot.initialLeader`)
+   */
   constructor (state: ReplicaState, initialLeader?: MemberId) {
     const { options, random, voters } = state
     this.#state = state
@@ -109,7 +112,7 @@ export class Roles {
     return following
   }
 
-  /** The follower role, for an append or a snapshot of the current term; undefined if this replica leads that term. */
+  /** The follower role, for an append or a snapshot of the current term. Undefined if this replica leads that term. */
   followCurrent (): Following | undefined {
     this.#hasYielded = false
     this.#hasDeferred = false
@@ -118,7 +121,10 @@ export class Roles {
     return this.#current.role === 'leader' ? undefined : this.follow(this.#state.term)
   }
 
-  /** Begins a campaign. `pre-vote`: first asks whether an election would succeed. `transfer`: the leader told this replica to campaign. */
+  /**
+   * Begins a campaign. With `pre-vote`, it first asks whether an election would succeed. `transfer` means that the leader told this replica to
+   * campaign.
+   */
   campaign (how: 'pre-vote' | 'election' | 'transfer'): void {
     const state = this.#state
     const { options, random, nowMs } = state

@@ -41,7 +41,10 @@ export class Rounds {
     return this.#checkpointOf(round)?.round === round
   }
 
-  /** The time at which `round` began. If it was not stored, the start of the last timed round before `round`. -Infinity: no longer known. */
+  /**
+   * The time at which `round` began. If that time was not stored, returns the start of the last timed round before it, or -Infinity if that is no
+   * longer known either.
+   */
   beganMs (round: number): number {
     return this.#checkpointOf(round)?.beganMs ?? -Infinity
   }

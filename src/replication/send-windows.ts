@@ -11,13 +11,16 @@ const RETRYING_COUNT = 8
 const RETRY_LATER_MS = 100
 /** A group that has not asked again for this many ms loses its place in the queue. */
 const GIVEN_UP_MS = 300
-/** A group that this node no longer leads stops reporting. After this many ms without a report, its bytes no longer count as under way. */
+/** After this many ms without a report, a group's bytes no longer count as under way. A group stops reporting when this node no longer leads it. */
 const OUTDATED_MS = 1000
-/** A stream counts as backed up for this many ms after it had `BYTES_MIN` under way, so that messages do not change streams all the time. */
+/** A stream counts as backed up for this many ms after it had `BYTES_MIN` under way. The delay keeps messages from constantly switching streams. */
 const BACKED_UP_MS = 5000
-/** After a late heartbeat, heartbeats overtake entries for this many ms. After that, it is tried again whether they arrive in time without that. */
+/**
+ * After a late heartbeat, heartbeats are also sent on the urgent stream for this many ms, where they overtake entries. Then the regular stream alone
+ * is tried again.
+ */
 const OVERTAKING_MS = 1000
-/** ms without use after which a member's window is forgotten. */
+/** A member's window is dropped after this many ms without use. */
 const UNUSED_MS = 60_000
 
 /**
@@ -115,9 +118,9 @@ export class SendWindow {
   }
 
   /**
-   * Adapts the limit when the member has answered a heartbeat. A late answer halves the limit, because heartbeats wait behind the bytes under way. An
-   * early answer doubles it, but only if the window was full. Otherwise, the present limit has not been tested (RFC 7661). Every group reports its
-   * answers here, but the limit changes at most once per round trip.
+   * Adapts the limit when the member has answered a heartbeat. A late answer halves the limit, because heartbeats wait behind the bytes under way. A
+   * prompt answer doubles it, but only if the window was full, because a window that never filled has not tested the limit (RFC 7661). Every group
+   * reports its answers here, but the limit changes at most once per round trip.
    * @param sentMs when the heartbeat was sent
    */
   adapt (isSoon: boolean, sentMs: number, nowMs: number): void {

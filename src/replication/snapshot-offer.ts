@@ -13,7 +13,7 @@ export interface SnapshotPosition {
   readonly configuration: LoggedConfiguration
 }
 
-/** No correct log gets this long. After a snapshot with a higher index, the log could soon not grow any more. */
+/** No correct log gets this long. A snapshot with a higher index would leave the log too few safe integers to grow into. */
 const INDEX_MAX = 2 ** 53 - 2 ** 40
 
 /**

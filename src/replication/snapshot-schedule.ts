@@ -1,7 +1,7 @@
 import type { LogIndex } from '../base/index.js'
 import type { GroupTuning } from './options.js'
 
-/** ms for which the log is still kept for a follower after it has read a snapshot stream to its end. */
+/** How long, in ms, the log is kept for a follower after it has read a snapshot stream to its end. */
 const CATCH_UP_MS = 10_000
 
 /** Decides when to send a snapshot to a follower that needs one: only one at a time, and with growing delays after failures. */
@@ -12,13 +12,13 @@ export class SnapshotSchedule {
   #failureCount = 0
   #needsLogUntilMs = -Infinity
   /**
-   * The log's start when the snapshot was requested. The snapshot contains everything up to there. Undefined: the follower needs no snapshot, or none
-   * was requested yet.
+   * The log's start when the snapshot was requested. The snapshot contains everything up to there. Undefined if the follower needs no snapshot, or if
+   * none was requested yet.
    */
   #fromIndex: LogIndex | undefined
   /**
-   * The leader's newest round at the time when the follower had read the last snapshot stream to its end. Answers to later rounds show whether that
-   * snapshot was installed. Infinity: the last snapshot failed, or its effect is already known.
+   * The leader's newest round (of numbered appends) when the follower finished reading the last snapshot stream. Answers to later rounds show whether
+   * that snapshot was installed. Infinity if the last snapshot failed, or if its result is already known.
    */
   #readRound = Infinity
 
@@ -36,7 +36,7 @@ export class SnapshotSchedule {
     return nowMs < this.#needsLogUntilMs
   }
 
-  /** The follower will need the log after this position once the snapshot is installed; undefined: none was sent recently. */
+  /** The follower will need the log after this position once the snapshot is installed. Undefined if no snapshot was sent recently. */
   neededFrom (nowMs: number): LogIndex | undefined {
     return this.needsLog(nowMs) ? this.#fromIndex : undefined
   }
@@ -79,8 +79,8 @@ export class SnapshotSchedule {
   }
 
   /**
-   * Handles the follower's newest answer. The delay before the next snapshot ends in two cases: the follower needs no snapshot any more, or it has
-   * read the last stream to its end, and a later answer shows that it needs another snapshot.
+   * Handles the follower's newest answer. It cancels the delay before the next snapshot in two cases. Either the follower no longer needs a snapshot,
+   * or it still needs one even though it has read the last stream to its end.
    */
   answered (isNeeded: boolean, round: number): void {
     if (isNeeded && round <= this.#readRound) return

@@ -8,13 +8,13 @@ import type { ReplicaState } from './replica-state.js'
 const ALIKE_MS = 2
 
 /**
- * Chooses the followers that get new entries at once, and that are the first to be asked to confirm reads. A quorum is enough for both. The other
- * followers get their entries a little later, many at a time, because each append costs a follower wake-ups and an fsync, however many entries it has
- * ("thrifty": Moraru, Andersen and Kaminsky, "There Is More Consensus in Egalitarian Parliaments", SOSP 2013).
+ * Chooses the followers that get new entries immediately, and that are asked first to confirm reads. A quorum is enough for both. The other followers
+ * get their entries a little later, in larger batches. This saves work, because each append costs a follower wake-ups and an fsync, however few
+ * entries it carries ("thrifty": Moraru, Andersen and Kaminsky, "There Is More Consensus in Egalitarian Parliaments", SOSP 2013).
  */
 export class ThriftyQuorum {
   readonly #state: ReplicaState
-  /** The quickest followers that form a quorum with this leader; empty: all followers get everything at once. */
+  /** The quickest followers that form a quorum with this leader. If the list is empty, all followers get everything immediately. */
   #quorum: readonly Progress[] = []
 
   constructor (state: ReplicaState) {
@@ -44,8 +44,8 @@ export class ThriftyQuorum {
   }
 
   /**
-   * The time until which this follower's next entries may be held back, so that they are sent together with later ones; -Infinity: they must be sent
-   * now.
+   * The time until which this follower's next entries may be held back, so that they are sent together with later ones. Returns -Infinity if they
+   * must be sent now.
    */
   waitsUntilMs (progress: Progress): number {
     const { log, nowMs, options } = this.#state
