@@ -8,8 +8,8 @@ export const asRemembered = (record: MemberRecord): MemberRecord =>
 
 /**
  * Former members whose current state this node does not know. They were read from disk, were only ever reported as dead or left, or were removed from
- * the member list after a long absence. This node tries to reconnect to them, but does not gossip about them. If a received statement is older than
- * the remembered record, it does not put the member back into the list (chitchat #155).
+ * the member list after a long absence. This node tries to reconnect to them, but does not gossip about them. The remembered record also keeps older
+ * gossip from putting the member back into the list (chitchat #155).
  */
 export class AddressBook {
   readonly #records = new Map<PeerId, MemberRecord>()

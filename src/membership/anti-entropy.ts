@@ -14,9 +14,9 @@ const unknownVersion: Omit<MemberVersion, 'peer'> = { generation: toGeneration(0
 const versionOf = ({ peer, generation, incarnation, health }: MemberRecord): MemberVersion => ({ peer, generation, incarnation, health })
 
 /**
- * A digest of all records that this node has. The receiver can request records of the listed members, but not of the remembered peers (the address
- * book). Remembered peers are named because other nodes would otherwise keep sending the records of members that died long ago. If the address book
- * is too large for a digest, only its newest records are named.
+ * A digest of all records that this node has. It names the members in the member list, whose records the receiver may request. It also names the
+ * former members that are only remembered (the address book), although their records cannot be requested. Otherwise other nodes would keep sending
+ * the records of members that died long ago. If the address book is too large for a digest, only its newest records are named.
  */
 export function digestOf (view: LocalView): Digest {
   const listed = [versionOf(view.own.record)]
@@ -40,7 +40,7 @@ export function recordsNewerThan (digest: Digest, view: LocalView): MemberRecord
       return
     }
     const order = compareStatements(record, known.version)
-    // If the peer only remembers the member, it puts the member back into its list when it receives the same statement again.
+    // An equal version is sent too if the peer has the member only in its address book. The peer then puts the member back into its list.
     if (order > 0 || (order === 0 && !known.isListed && isPresent(record.health))) records.push(record)
   }
   consider(view.own.record)

@@ -6,9 +6,9 @@ import type { MembershipOptions } from './options.js'
 import type { MessageSender } from './message-sender.js'
 
 /**
- * A hint, such as a closed connection, causes an additional probe. That probe waits while this many probes are under way. If many connections break
- * at once, the fault is probably this node's. Without this limit, a burst of failed probes would make every member a suspect before the first results
- * show that this node is at fault.
+ * A hint, such as a closed connection, causes an additional probe. The additional probe is postponed while this many probes are under way. If many
+ * connections break at once, the fault is probably this node's own. Without this limit, a burst of failed probes would make every member a suspect
+ * before the first results could lower this node's local health.
  */
 const PROBES_BESIDE_HINT_MAX = 3
 
@@ -55,7 +55,7 @@ export class Detector {
   readonly #probes = new Map<number, Probe>()
   /** The time at which a hint last caused a probe of the peer. Entries are dropped once they are a probe interval old. */
   readonly #hintedMs = new Map<PeerId, number>()
-  /** Peers with hints that came while too many probes were under way. They are probed when those probes have ended. */
+  /** Peers for which a hint arrived while too many probes were under way. They are probed when those probes have ended. */
   readonly #waitingHints = new Set<PeerId>()
   #nextProbeMs: number
 
@@ -104,7 +104,7 @@ export class Detector {
    * To be called when the connection to a member closed. If a probe of the member is under way, its ping or the answer may have been lost with the
    * connection. The ping is then sent again, so that the loss does not make the member a suspect. If no probe is under way, the member is probed out
    * of turn, at most once per probe interval.
-   * @returns false: the member is not probed again, because it has answered such a probe less than a probe interval ago
+   * @returns false if the member is not probed again, because it already answered an out-of-turn probe that began less than a probe interval ago
    */
   hint (peer: PeerId, nowMs: number): boolean {
     if (!this.#view.list.isPresent(peer)) return true

@@ -10,8 +10,8 @@ interface Update {
 }
 
 /**
- * A tier (all updates that were sent equally often) is cleaned of replaced updates once it has more entries than this number plus twice the number of
- * current updates.
+ * A tier holds all updates that were sent equally often. Its replaced updates are removed once the tier has more entries than this number plus twice
+ * the number of current updates.
  */
 const REPLACED_MAX = 64
 
@@ -20,7 +20,7 @@ const REPLACED_MAX = 64
  * Among updates that were sent equally often, the newest is first. Each update is dropped once it was sent `limit` times.
  */
 export class Dissemination {
-  /** Tier n contains the updates that were sent n times, oldest first, and replaced updates, which are skipped. */
+  /** Tier n contains the updates that were sent n times, oldest first. It may also contain replaced updates, which are skipped. */
   readonly #tiers: Update[][] = []
   readonly #bySubject = new Map<PeerId, Update>()
 

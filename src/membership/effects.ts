@@ -13,14 +13,14 @@ export type MembershipEventKind = 'joined' | 'changed' | 'suspected' | 'recovere
 export interface MembershipEvent {
   readonly kind: MembershipEventKind
   readonly record: MemberRecord
-  /** The previous record; undefined if the member was not listed before. */
+  /** The previous record, or undefined if the member was not listed before. */
   readonly previous: MemberRecord | undefined
 }
 
 /**
- * A peer has a statement about this node that is signed with this node's key, but was not made by this process. The statement names a later
- * generation, or is another announcement in this generation. Either another process runs with the same peer id, or the stored generation was lost.
- * The statement is not accepted. The caller should stop the node and report the reason.
+ * A peer has a statement about this node that is signed with this node's key, but was not made by this process. The statement either names a later
+ * generation (count of process starts), or names this generation with contents that this process never announced. Either another process runs with
+ * the same peer id, or the stored generation was lost. The statement is not accepted. The caller should stop the node and report the reason.
  */
 export interface IdentityConflict {
   readonly kind: 'later-generation' | 'same-generation'
@@ -28,7 +28,7 @@ export interface IdentityConflict {
   readonly from: PeerId
 }
 
-/** The work for the caller, in the order of the fields. Each list may be empty. */
+/** The work for the caller, to be done in the order of the fields. Each list may be empty. */
 export interface MembershipEffects {
   readonly sends: ReadonlyArray<{ readonly to: PeerId, readonly message: MembershipMessage }>
   readonly events: readonly MembershipEvent[]
@@ -36,7 +36,7 @@ export interface MembershipEffects {
   readonly peerReports: ReadonlyArray<{ readonly peer: PeerId, readonly epoch: Epoch, readonly durableBatch: BatchNumber }>
   /** Records to be stored on disk under their peer ids. Their addresses should also be passed to the transport. */
   readonly remember: readonly MemberRecord[]
-  /** Peers to delete from disk: they were evicted from the address book. */
+  /** Peers to delete from disk, because they were evicted from the address book. */
   readonly forget: readonly PeerId[]
   /** Peers that did not answer this node, but answered another member that probed them on this node's behalf. */
   readonly reachedIndirectly: readonly PeerId[]

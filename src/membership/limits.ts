@@ -7,7 +7,8 @@ import { HTTP_SIZE_BYTES_MAX, MULTIADDR_COUNT_MAX, MULTIADDR_SIZE_BYTES_MAX } fr
 /** Maximum number of members that one node lists, besides itself. Beyond that, a new member is only listed if a dead or left one can be removed. */
 export const MEMBERS_MAX = SYNC_RECORD_COUNT_MAX - 1
 /**
- * Maximum number of records that are read from one probe message; further ones are ignored. From a sync or digest, up to MEMBERS_MAX + 1 are read.
+ * Maximum number of records that are read from one probe message; further ones are ignored. For a sync or digest message, the limit is MEMBERS_MAX +
+ * 1.
  */
 export const UPDATES_PER_MESSAGE_MAX = PROBE_UPDATE_COUNT_MAX
 /**
@@ -27,21 +28,19 @@ export const PENDING_EXCHANGES_MAX = 1024
  * Maximum number of attempts at a first exchange of member lists with a peer. After that, this node does not try again until it sees the peer again.
  */
 export const EXCHANGE_ATTEMPTS_MAX = 10
-/**
- * Maximum number of peers that are noted as having an outdated record, so that they are sent the current one. Further peers catch up by anti-entropy.
- */
+/** Maximum number of peers that are queued to be sent a current record because they hold an outdated one. Further peers catch up by anti-entropy. */
 export const STALE_PEERS_MAX = 1024
 /** Maximum number of peers with an outdated record that are sent the current one per gossip interval. */
 export const CORRECTIONS_PER_GOSSIP_MAX = 16
 /**
  * How far one statement may advance a member's incarnation. A member raises its incarnation by one at a time, so a leap beyond this must be forged.
- * If one were accepted, the member could only refute it with an even higher incarnation, which would exceed this bound too (memberlist #359).
+ * If such a leap were accepted, the member could only refute it with an even higher incarnation, which would exceed this bound too (memberlist #359).
  */
 export const INCARNATION_LEAP_MAX = 2 ** 20
-/** How far one statement may advance a member's generation: more process starts than a node ever has. */
+/** How far one statement may advance a member's generation (its count of process starts). No node is ever started this many times. */
 export const GENERATION_LEAP_MAX = 2 ** 32
 
-/** Whether a record from a peer or a disk keeps the limits of the wire format. A record that does not is ignored as a whole. */
+/** Whether a record from a peer or a disk stays within the limits of the wire format. A record that does not is ignored as a whole. */
 export function isPlausible (record: MemberRecord): boolean {
   return isPeerId(record.peer) && isNodeName(record.name) && record.http.length <= HTTP_SIZE_BYTES_MAX &&
     record.multiaddrs.length <= MULTIADDR_COUNT_MAX && record.multiaddrs.every(isAnnounceable)

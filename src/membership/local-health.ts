@@ -1,6 +1,6 @@
 /**
- * Lifeguard's Local Health Multiplier (section IV-A): 0 is healthy. The higher the score, the slower this node itself may be, and the more time it
- * gives others to answer. The score changes by the paper's rules, not memberlist's (`docs/measured.md`, "Lifeguard's rules for local health").
+ * Lifeguard's Local Health Multiplier (section IV-A). A score of 0 means healthy. A higher score suggests that this node itself is slow, so it gives
+ * others more time to answer. The score changes by the paper's rules, not memberlist's (`docs/measured.md`, "Lifeguard's rules for local health").
  */
 export class LocalHealth {
   readonly #max: number
@@ -16,12 +16,12 @@ export class LocalHealth {
     return this.#score
   }
 
-  /** A probe was answered: -1. */
+  /** Lowers the score by 1. To be called when a probe was answered. */
   improve (): void {
     this.#score = Math.max(0, this.#score - 1)
   }
 
-  /** A failed probe, a missed nack, a refuted accusation, a stall: +1 each. */
+  /** Raises the score by 1. To be called for each failed probe, missed nack, refuted accusation and stall. */
   worsen (): void {
     this.#score = Math.min(this.#max, this.#score + 1)
   }

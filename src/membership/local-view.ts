@@ -16,8 +16,8 @@ import { isSigned, isSameSignature } from './signatures.js'
 import { Suspicion, suspicionLimits } from './suspicion.js'
 
 /**
- * How a statement about a member arrived. In `gossip`, a `dead` record is another node's new verdict. In a `sync`, a `dead` record only shows what
- * the sender has in its list.
+ * How a statement (a received record) about a member arrived. In `gossip`, a `dead` record is another node's new verdict. In a `sync`, a `dead`
+ * record only shows what the sender has in its list.
  */
 export type Channel = 'gossip' | 'sync'
 
@@ -42,7 +42,7 @@ export class LocalView {
   readonly #health: LocalHealth
   readonly #signatures: Signatures
   #unsignedCount = 0
-  /** The time at which the next suspicion ends; undefined if it must be computed again. */
+  /** The time at which the next suspicion ends, or undefined if it must be computed again. */
   #nextExpiryMs: number | undefined = Infinity
   /**
    * Peers that have shown that they hold an outdated record of this node or of themselves. They are sent the current record in the next rounds of
@@ -70,7 +70,7 @@ export class LocalView {
     return this.list.presentCount + (this.own.leaving ? 0 : 1)
   }
 
-  /** The newest record of a peer, listed or only remembered. */
+  /** The newest record of a peer, from the member list or from the address book of former members. */
   recordOf (peer: PeerId): MemberRecord | undefined {
     return this.list.get(peer)?.record ?? this.addressBook.get(peer)
   }
@@ -227,9 +227,9 @@ export class LocalView {
   }
 
   /**
-   * Whether to accept a statement that is newer than the known record. Such a statement must keep the limits of the wire format. It must also be
-   * signed by the member that it is about, or be another node's opinion (suspect, dead) about a record that this member signed. No signature is
-   * verified twice: an opinion about the known record needs no signature, and a remembered record was verified when it arrived.
+   * Whether to accept a statement that is newer than the known record. Such a statement must stay within the limits of the wire format. It must also
+   * be signed by the member that it is about, or be another node's opinion (suspect, dead) about a record that the member signed. No signature is
+   * verified twice. An opinion about the known record needs no signature of its own, and a record in the address book was verified when it arrived.
    */
   #isAcceptable (record: MemberRecord, known: MemberRecord | undefined): boolean {
     if (!isPlausible(record)) return false

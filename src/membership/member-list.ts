@@ -13,7 +13,7 @@ export interface Member {
   readonly sinceMs: number
   /** Defined only while the member is suspect. */
   readonly suspicion: Suspicion | undefined
-  /** Smoothed round-trip time from a ping to its ack; undefined until the member's current process has answered a ping of this node. */
+  /** Smoothed round-trip time from a ping to its ack. Undefined until the member's current process has answered a ping of this node. */
   readonly rttMs: number | undefined
 }
 

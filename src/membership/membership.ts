@@ -158,8 +158,9 @@ export class Membership {
 
   /**
    * Probes a peer out of turn. To be called when the peer has not answered other messages of this node for a short time. If this node does not watch
-   * the peer, or too many other probes are under way, the peer gets a ping that belongs to no probe. So it can show in any case that it is alive.
-   * @returns false: the peer is not probed again, because it has answered an out-of-turn probe that began less than a probe interval ago
+   * the peer, or too many other probes are under way, the peer gets a ping that belongs to no probe. Either way, the peer gets a chance to show that
+   * it is alive.
+   * @returns false if the peer is not probed again, because it has answered an out-of-turn probe that began less than a probe interval ago
    */
   probeNow (peer: PeerId, nowMs: number): boolean {
     this.#advanceTime(nowMs)
@@ -168,7 +169,7 @@ export class Membership {
     return true
   }
 
-  /** To be called when a peer's host refused a connection. The peer's process has then ended or moved, so the peer is suspected at once. */
+  /** To be called when a peer's host refused a connection. The peer's process must have exited or moved, so the peer is suspected immediately. */
   connectionRefused (peer: PeerId, nowMs: number): void {
     this.#advanceTime(nowMs)
     this.#exchange.endExchange(peer)
@@ -198,7 +199,7 @@ export class Membership {
 
   /**
    * Announces that this node leaves. The announcement is sent at once to `retransmitLimit` members, and then spreads by gossip until the process
-   * ends. The node still answers messages, but no longer suspects members. Only its next process, which has a new generation, can join again.
+   * exits. The node still answers messages, but no longer suspects members. Only its next process, which has a new generation, can join again.
    */
   leave (nowMs: number): void {
     this.#advanceTime(nowMs)
@@ -236,12 +237,12 @@ export class Membership {
     return [this.#own.record.peer, ...[...this.#view.list.values()].map(({ record }) => record.peer), ...this.#view.addressBook.peers()]
   }
 
-  /** For each kind of temporary state, such as pending exchanges: the number of peers for which it is kept. */
+  /** The number of peers for which each kind of temporary state, such as a pending exchange, is kept. */
   get perPeer (): Readonly<Record<string, number>> {
     return { pendingExchanges: this.#exchange.pendingCount, stalePeers: this.#view.stalePeers.size, ...this.#detector.perPeer }
   }
 
-  /** Undefined if the peer was not reported as alive or suspect since this process started, or was removed from the list. */
+  /** Returns a member, or undefined if the peer was not reported as alive or suspect since this process started, or was removed from the list. */
   get (peer: PeerId): MemberView | undefined {
     if (peer === this.#own.record.peer) return this.#ownView
     const member = this.#view.list.get(peer)
@@ -257,7 +258,9 @@ export class Membership {
     return this.#view.presentCount
   }
 
-  /** Whether there are too many members for a mesh, so that only neighbours are probed and gossiped to. */
+  /**
+   * Whether there are too many members for each to watch all others (a mesh). This node then only probes and gossips to its neighbours in an overlay.
+   */
   get usesOverlay (): boolean {
     return this.#view.list.overlay.isOn
   }
@@ -285,8 +288,8 @@ export class Membership {
   }
 
   /**
-   * Number of ignored statements without a valid signature of the member that they are about. If there are any, some member forges statements or is
-   * faulty.
+   * Number of ignored statements without a valid signature of the member that they are about. If there are any, some member is forging statements or
+   * is faulty.
    */
   get unsignedCount (): number {
     return this.#view.unsignedCount

@@ -32,7 +32,7 @@ export class MessageSender {
     this.#durableBatch = state.durableBatch
   }
 
-  /** Sends a ping. Returns the sequence number that the ack will have: a new one, or `again` if a ping is sent again. */
+  /** Sends a ping. Returns the sequence number that the ack will have: `again` if the ping is a repeat, and otherwise a new number. */
   ping (to: PeerId, again?: number): number {
     const sequence = again ?? ++this.#sequence
     this.#effects.send(to, { kind: 'ping', ...this.#header(to, sequence) })
@@ -78,9 +78,9 @@ export class MessageSender {
   }
 
   /**
-   * The updates of one message. The first ones let the receiver correct errors: this node's record if the receiver may lack it, and any suspicion of
-   * the receiver itself or of the member that it is asked to ping. This is Lifeguard's buddy system (section IV-C), but applied to every message, and
-   * also to members that this node considers dead.
+   * The updates of one message. The first ones let the receiver correct errors. They are this node's own record, if the receiver may lack it, and any
+   * suspicion of the receiver or of the member that the receiver is asked to ping. This is Lifeguard's buddy system (section IV-C), except that it
+   * applies to every message, and also to members that this node considers dead.
    */
   #updates (to: PeerId, about: PeerId | undefined): MemberRecord[] {
     const { own, list, broadcasts } = this.#view
@@ -88,7 +88,7 @@ export class MessageSender {
     this.#view.clearStale(to)
     const updates = new Map<PeerId, MemberRecord>()
     const add = (record: MemberRecord): void => {
-      // A record without a signature was stored by an earlier version, and other members would not accept it.
+      // A record without a signature was stored by an earlier version of this software, and other members would not accept it.
       if (record.signature.length > 0) updates.set(record.peer, record)
     }
     if (isStale || !list.isPresent(to)) add(own.record)

@@ -3,18 +3,19 @@ import { MEMBERS_MAX, UPDATES_PER_MESSAGE_MAX } from './limits.js'
 /** Settings of membership. Defaults are those of memberlist's LAN profile (commit 1b4c746) unless another source is named. */
 export interface MembershipOptions {
   /**
-   * ms between two probes (SWIM's protocol period T'). A higher value means less traffic; with a lower one, failures are
-   * suspected earlier. Default 1000.
+   * Time in ms between two probes (SWIM's protocol period T'). A higher value means less traffic; with a lower one, failures are suspected earlier.
+   * Default 1000.
    */
   readonly probeIntervalMs: number
   /**
-   * Maximum ms by which a due probe may be delayed, so that it is sent when an input or another deadline wakes this node anyway. The delay does not
-   * postpone the following probe. A higher value wakes an idle node less often; a lower one makes probes more regular. Default 0.
+   * Maximum ms by which a due probe may be delayed. The probe can then be sent when this node wakes up anyway, for an input or another deadline. The
+   * delay does not postpone the following probe. A higher value wakes an idle node less often; a lower one makes probes more regular. Default 0.
    */
   readonly probeDelayMsMax: number
   /**
-   * ms after a ping at which the direct probe counts as unanswered, and helpers are asked to ping the target. A higher value means fewer indirect
-   * probes where the network retransmits (one TCP retransmission takes 200 ms and more); a lower one leaves the helpers more time. Default 500.
+   * Time in ms after a ping at which the direct probe counts as unanswered, and helpers are asked to ping the target. A higher value means fewer
+   * indirect probes where the network retransmits (one TCP retransmission takes 200 ms and more); a lower one leaves the helpers more time. Default
+   * 500.
    */
   readonly probeTimeoutMs: number
   /**
@@ -43,8 +44,8 @@ export interface MembershipOptions {
    */
   readonly retransmitMultiplier: number
   /**
-   * ms between two rounds of gossip while updates are waiting to be sent. With a higher value, more updates share a message; with a lower one, they
-   * spread faster. Default 200.
+   * Time in ms between two rounds of gossip while updates are waiting to be sent. With a higher value, more updates share a message; with a lower
+   * one, they spread faster. Default 200.
    */
   readonly gossipIntervalMs: number
   /**
@@ -57,21 +58,21 @@ export interface MembershipOptions {
    */
   readonly updatesPerMessageMax: number
   /**
-   * ms between two comparisons of this node's member list with that of a random member. With more than 32 members, the interval is longer
+   * Time in ms between two comparisons of this node's member list with that of a random member. With more than 32 members, the interval is longer
    * (`syncIntervalMsOf`). A higher value means less traffic; with a lower one, a member that missed gossip catches up sooner. Default 30 000.
    */
   readonly syncIntervalMs: number
   /**
-   * ms between two attempts to reconnect to members that are dead, have left, or are only remembered (serf's ReconnectInterval is 30 s). With a
-   * higher value, dead hosts are dialled less often; with a lower one, the sides of a healed network partition merge sooner. Default 10 000.
+   * Time in ms between two attempts to reconnect to members that are dead, have left, or are only remembered (serf's ReconnectInterval is 30 s). With
+   * a higher value, dead hosts are dialled less often; with a lower one, the sides of a healed network partition merge sooner. Default 10 000.
    */
   readonly reconnectIntervalMs: number
   /**
-   * ms for which a dead member stays listed. After that, only its address is remembered, for attempts to reconnect. With a higher value, operators
-   * see dead members for longer; with a lower one, syncs are shorter. Default 24 h (serf, foca #19).
+   * Time in ms for which a dead member stays listed. After that, only its address is remembered, for attempts to reconnect. With a higher value,
+   * operators see dead members for longer; with a lower one, syncs are shorter. Default 24 h (serf, foca #19).
    */
   readonly deadRememberedMs: number
-  /** ms for which a member that left stays listed, with the same effects as `deadRememberedMs`. Default 24 h (serf's TombstoneTimeout). */
+  /** Time in ms for which a member that left stays listed, with the same effects as `deadRememberedMs`. Default 24 h (serf's TombstoneTimeout). */
   readonly leftRememberedMs: number
   /**
    * Lifeguard's S, the greatest local health score; 0 turns local health off. With a higher value, a node that has
@@ -93,7 +94,7 @@ export interface MembershipOptions {
    * Up to this number of members, this node included, each member watches (probes) every other one; this is the mesh. With more members, a node only
    * watches its neighbours in an overlay (20 at most), and needs few other connections. The nodes return to the mesh below 90 % of this number. The
    * value must be the same on every node. Otherwise, some neighbours do not watch each other. A higher value means more connections
-   * (`docs/measured.md`, "What a connection costs"). With a lower one, updates take more steps, and the first request between two members must open a
+   * (`docs/measured.md`, "What a connection costs"). With a lower one, updates take more hops, and the first request between two members must open a
    * connection. Default 200.
    */
   readonly meshMembersMax: number
@@ -166,10 +167,10 @@ export function membershipOptionProblems (options: MembershipOptions): readonly 
   return problems
 }
 
-/** ms for which a helper waits for the target before it sends a nack: 80 % of the probe timeout (Lifeguard, section IV-A). */
+/** Time in ms for which a helper waits for the target before it sends a nack: 80 % of the probe timeout (Lifeguard, section IV-A). */
 export const nackDelayMs = (options: MembershipOptions): number => Math.floor(0.8 * options.probeTimeoutMs)
 
-/** ms of the shortest suspicion among `memberCount` members: α · max(1, log10 N) · interval (memberlist `suspicionTimeout`). */
+/** Duration in ms of the shortest suspicion among `memberCount` members: α · max(1, log10 N) · interval (memberlist `suspicionTimeout`). */
 export function suspicionMsMin (options: MembershipOptions, memberCount: number): number {
   const scale = Math.max(1, Math.log10(Math.max(1, memberCount)))
   return Math.round(options.suspicionMultiplier * scale * options.probeIntervalMs)
@@ -186,7 +187,7 @@ export function retransmitLimit (options: MembershipOptions, memberCount: number
   return options.retransmitMultiplier * Math.ceil(Math.log10(memberCount + 1))
 }
 
-/** ms between two syncs: `syncIntervalMs` with up to 32 members. With more, the interval grows with log2 N (memberlist `pushPullScale`). */
+/** Time in ms between two syncs: `syncIntervalMs` with up to 32 members. With more, the interval grows with log2 N (memberlist `pushPullScale`). */
 export function syncIntervalMsOf (options: MembershipOptions, memberCount: number): number {
   return memberCount <= 32 ? options.syncIntervalMs : options.syncIntervalMs * (Math.ceil(Math.log2(memberCount) - 5) + 1)
 }

@@ -2,14 +2,17 @@ import type { PeerId, Prng } from '../base/index.js'
 import { ProbeRing } from './probe-ring.js'
 import { Rings } from './rings.js'
 
-/** The overlay ends below this percentage of `meshMembersMax`. Otherwise, one member that joins and leaves repeatedly would switch it on and off. */
+/**
+ * The overlay is switched off below this percentage of `meshMembersMax`. Otherwise, one member that joins and leaves repeatedly would switch it on
+ * and off.
+ */
 const MESH_BELOW_PERCENT = 90
 
 export interface OverlayParts {
   readonly own: PeerId
   readonly random: Prng
   readonly meshMembersMax: number
-  /** All present members except this node. The caller keeps this ring up to date, and reports each change. */
+  /** All present (alive or suspect) members except this node. The caller keeps this ring up to date, and reports each change. */
   readonly members: ProbeRing
 }
 
@@ -22,7 +25,7 @@ export class Overlay {
   readonly #members: ProbeRing
   readonly #meshMembersMax: number
   readonly #rings: Rings
-  /** The neighbours, in the order in which they are probed; empty in the mesh. */
+  /** The neighbours, in the order in which they are probed. Empty while the overlay is off. */
   readonly #watched: ProbeRing
   #neighbours: ReadonlySet<PeerId> = new Set()
   #isOn = false

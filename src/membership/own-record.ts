@@ -9,7 +9,10 @@ import { signed } from './signatures.js'
 export interface MembershipSelf {
   readonly peer: PeerId
   readonly name: NodeName
-  /** The generation of this process: its number is durable before this object is created, and higher than that of any earlier process. */
+  /**
+   * The generation counts the starts of this node's process. It must be durable before this object is created, and higher than that of any earlier
+   * process.
+   */
   readonly generation: Generation
   /** Only the first 16 that fit the wire format are announced. */
   readonly multiaddrs: readonly Multiaddr[]
@@ -18,7 +21,7 @@ export interface MembershipSelf {
 
 /**
  * What a statement about this node means. `stale`: this node has made a newer announcement, which the sender lacks. `accused`: this node has to
- * refute the statement with a higher incarnation. `later-generation`, `same-generation`: the statement is about an announcement that this process
+ * refute the statement with a higher incarnation. `later-generation` and `same-generation`: the statement is about an announcement that this process
  * never made. `nothing`: the statement agrees with this node's own record, or names an incarnation too high to be true.
  */
 export type SelfVerdict = 'nothing' | 'stale' | 'accused' | 'later-generation' | 'same-generation'
@@ -65,8 +68,8 @@ export class OwnRecord {
   }
 
   /**
-   * Whether an accusation against this node counts only if it is signed with this node's own key. Any member may make the other accusations:
-   * `suspect` and `dead` statements about this node's current announcement.
+   * Whether an accusation against this node must carry this node's own signature in order to count. Only `suspect` and `dead` statements about this
+   * node's current announcement are exempt, because any member may make those.
    */
   needsOwnSignature (statement: MemberRecord): boolean {
     return statement.health === 'left' || !isSameAnnouncement(statement, this.#record)

@@ -8,7 +8,7 @@ const rankByHealth = { alive: 0, suspect: 1, dead: 2, left: 3 } as const satisfi
 export type Statement = Omit<MemberVersion, 'peer'>
 
 /**
- * Orders statements about one member by (generation, incarnation, alive < suspect < dead < left). The greatest statement received is accepted, so the
+ * Orders statements about one member by (generation, incarnation, alive < suspect < dead < left). The highest-ranking statement received wins, so the
  * order of arrival does not matter. This is SWIM section 4.2 with one difference. SWIM's `confirm` overrides every incarnation; here, `dead` only
  * overrides the incarnation that it names, so that a living member can refute it.
  */

@@ -36,7 +36,7 @@ export class ProbeRing {
     if (position < this.#cursor) this.#cursor--
   }
 
-  /** The next member to probe; undefined if the ring is empty. */
+  /** The next member to probe, or undefined if the ring is empty. */
   next (): PeerId | undefined {
     if (this.#cursor >= this.#peers.length) {
       this.#random.shuffle(this.#peers)

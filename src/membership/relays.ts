@@ -9,7 +9,7 @@ interface Relay {
   readonly requester: PeerId
   readonly requesterSequence: number
   readonly target: PeerId
-  /** The time at which to tell the requester that there is no answer yet (a nack); Infinity once the nack was sent. */
+  /** The time at which to tell the requester that there is no answer yet (a nack). Infinity once the nack was sent. */
   nackAtMs: number
   /** After this time the requester no longer waits for the answer. */
   readonly expiresAtMs: number

@@ -14,14 +14,15 @@ export const NEIGHBOURS_MAX = 2 * OVERLAY_RINGS
 const RING_LENGTH = 2 ** 32
 
 /**
- * Returns a generator of the peer's positions on the rings, 0 … 2^32 - 1. Every node must compute the same positions. If a version computed them
- * differently, nodes would disagree about neighbours.
+ * Returns a generator of the peer's positions on the rings, 0 … 2^32 - 1. Every node must compute the same positions. If a new software version
+ * computed them differently, nodes would disagree about neighbours.
  */
 const positionsOf = (peer: PeerId): Prng => new Prng(peer)
 
 /**
- * This node's neighbours on the K rings. Only the nearest members are kept. So a new member is only compared with these (`NEIGHBOURS_MAX`), and takes
- * no memory if it is not nearer. When a neighbour is gone, the caller must clear the rings and insert all remaining members again.
+ * This node's neighbours on the K rings. Only the nearest members are kept. A new member is therefore compared with at most `NEIGHBOURS_MAX` others,
+ * and is only stored if it is nearer than one of them. When a neighbour is gone, the caller must clear the rings and insert all remaining members
+ * again.
  */
 export class Rings {
   readonly #own: PeerId
@@ -61,7 +62,7 @@ export class Rings {
     this.#distances.fill(Infinity)
   }
 
-  /** Each neighbour once. */
+  /** The distinct neighbours on all rings. */
   neighbours (): Set<PeerId> {
     const neighbours = new Set<PeerId>()
     for (const peer of this.#nearest) if (peer !== undefined) neighbours.add(peer)

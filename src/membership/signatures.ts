@@ -11,7 +11,7 @@ export function isSigned (record: MemberRecord, signatures: Signatures): boolean
   return record.signature.length === SIGNATURE_SIZE_BYTES && signatures.verify(record.peer, encodeSelfStatement(record), record.signature)
 }
 
-/** Whether two records carry the same signature; false if they carry none. */
+/** Whether two records carry the same signature. Returns false if they carry none. */
 export function isSameSignature (a: MemberRecord, b: MemberRecord): boolean {
   return a.signature.length === SIGNATURE_SIZE_BYTES && Buffer.compare(a.signature, b.signature) === 0
 }

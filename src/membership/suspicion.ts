@@ -3,9 +3,9 @@ import { confirmationsWanted, suspicionMsMin } from './options.js'
 import type { MembershipOptions } from './options.js'
 
 export interface SuspicionLimits {
-  /** ms that a fully confirmed suspicion lasts. */
+  /** How long a fully confirmed suspicion lasts, in ms. */
   readonly minMs: number
-  /** ms that an unconfirmed suspicion lasts. */
+  /** How long an unconfirmed suspicion lasts, in ms. */
   readonly maxMs: number
   /** K: the number of confirmations that have an effect. If K is 0, every suspicion lasts `minMs`. */
   readonly confirmations: number
@@ -17,7 +17,10 @@ export function suspicionLimits (options: MembershipOptions, memberCount: number
   return { minMs, maxMs: minMs * options.suspicionMaxMultiplier, confirmations: confirmationsWanted(options, memberCount) }
 }
 
-/** ms until a suspect is declared dead after C confirmations (`confirmed`): max - (max - min) · ln(C + 1) / ln(K + 1) (Lifeguard, section IV-B). */
+/**
+ * The time in ms until a suspect is declared dead after C confirmations (`confirmed`): max - (max - min) · ln(C + 1) / ln(K + 1) (Lifeguard, section
+ * IV-B).
+ */
 export function suspicionTimeoutMs (limits: SuspicionLimits, confirmed: number): number {
   if (limits.confirmations === 0) return limits.minMs
   const share = Math.log(confirmed + 1) / Math.log(limits.confirmations + 1)
@@ -52,8 +55,8 @@ export class Suspicion {
   }
 
   /**
-   * Shortens the suspicion, because another node has declared the member dead. It then ends no later than half of `minMs` after its start, so it may
-   * end at once. A member that is alive can refute the suspicion in much less time than that.
+   * Shortens the suspicion, because another node has declared the member dead. The suspicion then lasts at most half of `minMs` from its start, so
+   * its deadline may already have passed. A living member needs much less than half of `minMs` to refute it.
    */
   shorten (): void {
     this.#deadlineMs = Math.min(this.#deadlineMs, this.#startMs + Math.ceil(this.#limits.minMs / 2))

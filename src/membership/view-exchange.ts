@@ -7,8 +7,8 @@ import type { MembershipOptions } from './options.js'
 import type { MessageSender } from './message-sender.js'
 
 /**
- * While this node knows no other living member, it sends up to this many reconnect pings per probe interval to listed members, and as many to
- * remembered ones.
+ * While this node knows no other living member, it sends up to this many reconnect pings per probe interval to dead or departed members in its list.
+ * It sends as many again to the former members in its address book.
  */
 const RECONNECTS_WHEN_ALONE = 3
 
@@ -26,8 +26,8 @@ export interface ViewExchangeParts {
 }
 
 /**
- * Keeps the members' views (member lists) alike. It exchanges views with new peers, compares views with a random member at intervals, and tries to
- * reconnect to absent members.
+ * Keeps the members' views (member lists) in agreement. It exchanges views with new peers, compares views with a random member at intervals, and
+ * tries to reconnect to absent members.
  */
 export class ViewExchange {
   readonly #view: LocalView
@@ -62,9 +62,9 @@ export class ViewExchange {
   }
 
   /**
-   * To be called when a connection or message of a peer shows that the peer is alive. If this node does not list the peer as present, the two
-   * exchange views. A node that knows no other living member does this at once, and so joins the cluster. Other nodes wait for one probe interval, in
-   * which gossip may introduce the peer. Without this wait, every member would exchange views with every new member.
+   * To be called when a connection or message of a peer shows that the peer is alive. If this node does not list the peer as present (alive or
+   * suspect), the two exchange views. A node that knows no other living member does this at once, and so joins the cluster. Other nodes wait for one
+   * probe interval, in which gossip may introduce the peer. Without this wait, every member would exchange views with every new member.
    */
   peerSeen (peer: PeerId, nowMs: number): void {
     if (this.#view.list.isPresent(peer) || this.#pending.has(peer)) return
@@ -152,9 +152,9 @@ export class ViewExchange {
   }
 
   /**
-   * Per round, pings one listed but absent member and one remembered peer, chosen at random. If there are fewer such peers (A) than present members
-   * (P), the ping is only sent with probability A / P. So all members together ping each absent peer about once per round (serf `reconnect`), and the
-   * smaller side of a network partition always tries.
+   * In each round, pings one random dead or departed member from the list, and one random former member from the address book. If there are fewer
+   * candidates (A) than present members (P), the ping is only sent with probability A / P. As a result, the cluster as a whole pings each absent peer
+   * about once per round (serf `reconnect`), and the smaller side of a network partition always tries.
    */
   #reconnect (): void {
     const { list, addressBook } = this.#view

@@ -5,9 +5,9 @@ import { join } from 'node:path'
 const CHUNK_BYTES = 1024 * 1024
 
 /**
- * Bytes of the ballast that are kept while the database is opened, if it can be opened without them. LevelDB starts to compact as soon as it is open.
- * If the compaction fills the disk, LevelDB accepts no more writes until the database is opened again. These bytes are the space that it then needs
- * for opening.
+ * The part of the ballast file, in bytes, that is held back while the database is being opened, if opening can do without that space. LevelDB starts
+ * to compact as soon as it is open. If that compaction fills the disk, LevelDB accepts no more writes until the database is reopened. The bytes that
+ * were held back provide the space for this second opening.
  */
 const KEPT_BYTES = 2 * CHUNK_BYTES
 
@@ -39,7 +39,7 @@ export class Ballast {
     return this.#sizeBytes
   }
 
-  /** The bytes by which the file is smaller than `fullSizeBytes`; 0 or negative if it is complete. */
+  /** The bytes by which the file is smaller than `fullSizeBytes`. The result is 0 or negative if the file is complete. */
   get missingBytes (): number {
     return this.fullSizeBytes - this.#sizeBytes
   }
@@ -49,8 +49,8 @@ export class Ballast {
   }
 
   /**
-   * Extends the file in chunks of 1 MiB until it has at least `sizeBytes`. If a write fails, the disk is probably full, and the file gets its earlier
-   * size again.
+   * Extends the file in chunks of 1 MiB until it has at least `sizeBytes`. If a write fails, the disk is probably full, and the file is cut back to
+   * its previous size.
    */
   async growTo (sizeBytes: number): Promise<void> {
     const beforeBytes = this.#sizeBytes

@@ -4,7 +4,7 @@ import type { Database } from './level-entries.js'
 
 /**
  * The niceness (setpriority(2)) of the thread in which LevelDB compacts. With a higher value, requests and starts wait less for compactions when
- * processors are busy. Compared with 0, nodes with a million keys start in four fifths of the time, and process a tenth more sets per second with
+ * processors are busy. Compared with a niceness of 0, nodes with a million keys start in 20 % less time, and handle 10 % more writes per second with
  * values of 4 KiB. With a lower value, compactions keep up with more writes. Compactions cannot fall behind without limit: even on a busy processor
  * their thread gets about a tenth of the time, and LevelDB makes writes wait for urgent compactions.
  */
@@ -30,7 +30,7 @@ export async function openWithLowPriorityCompactions (database: Database): Promi
   }
 }
 
-/** The ids of this process's threads, which `setPriority` accepts in place of process ids on Linux; empty on other systems. */
+/** The ids of this process's threads, which `setPriority` accepts in place of process ids on Linux. On other systems, the set is empty. */
 function threads (): Set<number> {
   try {
     return new Set(readdirSync('/proc/self/task').map(Number))

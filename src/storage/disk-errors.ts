@@ -40,6 +40,6 @@ export function toDiskError (thrown: unknown, otherwise: DiskErrorCode, action: 
   return new DiskError(code, `${action}: ${describeCause(thrown)}`, { cause: thrown })
 }
 
-/** The error for a damaged database, with which the node must not start. */
+/** The error for a damaged database. The node must not start with such a database. */
 export const damaged = (directory: string, thrown: unknown): DiskError =>
   new DiskError('corrupt', `the database in ${directory} is damaged (${describeCause(thrown)}), and this node must not continue with only a part of it. ${START_AS_NEW_NODE}`, { cause: thrown })

@@ -10,8 +10,8 @@ const SECOND_MEBIBYTES_MIN = 10
 
 /**
  * Measures LevelDB's first two levels. A compaction may rewrite both levels completely. Until it has finished, it needs as much additional space as
- * they take. If the disk gets full during a compaction, LevelDB accepts no more writes. The size of the levels must be measured, because it depends
- * not only on the options, but also on the size of past batches and on how far compactions are behind.
+ * the two levels occupy. If the disk gets full during a compaction, LevelDB accepts no more writes. The size of the levels must be measured, because
+ * it depends not only on the options, but also on the size of past batches and on how far compactions are behind.
  */
 export class FirstLevels {
   readonly #database: Database
@@ -23,7 +23,10 @@ export class FirstLevels {
     this.#startBytes = startBytes
   }
 
-  /** `compactionBytes`: the free space that the next compaction may need. `isShrinking`: a compaction of these levels is running or due. */
+  /**
+   * `compactionBytes` is the free space that the next compaction may need. `isShrinking` tells whether a compaction of these levels is running or
+   * due.
+   */
   measure (): { readonly compactionBytes: number, readonly isShrinking: boolean } {
     let compactionBytes = this.#startBytes
     let isShrinking = false

@@ -5,12 +5,12 @@ import type { FirstLevels } from './first-levels.js'
 
 /** Free space is measured again if it is queried and the last measurement is at least this many ms old. */
 const REFRESH_INTERVAL_MS = 1000
-/** ms between two measurements while free space is not queried, so that an idle node causes little work. */
+/** The interval in ms between two measurements while nobody queries the free space. It is long, so that an idle node causes little work. */
 const REFRESH_IDLE_INTERVAL_MS = 10_000
 
 /**
- * Space is short if the free space above the reserve is less than this share of the file system and also less than this many bytes. While space is
- * short, the space of deleted data is freed more eagerly.
+ * The reserve is space that is kept free for compactions and restarts. Space is short if the free space above the reserve is less than this share of
+ * the file system and also less than this many bytes. While space is short, the space of deleted data is freed more eagerly.
  */
 const SHORT_SHARE = 1 / 8
 const SHORT_BYTES = 2 * 1024 ** 3
@@ -42,7 +42,7 @@ export interface Reserve {
   /** The minimum size of the reserve. `FreeSpace.bytes` counts only free space above the reserve. */
   readonly reserveBytes: number
   /**
-   * The space that LevelDB needs to open the database after a crash. If the ballast has to be shortened, this much of it is kept until the database
+   * The space that LevelDB needs to open the database after a crash. If the ballast file has to be shrunk, this much of it is kept until the database
    * is next opened.
    */
   readonly startBytes: number
@@ -100,9 +100,10 @@ export class FreeSpace {
   }
 
   /**
-   * Returns `short` once writes use the reserve, and `none` once they have used up the usable part of the reserve. `none` becomes `short` only when
-   * the whole reserve is free again. `short` becomes `ample` only when free space exceeds the reserve by more than the size of the usable part.
-   * Without these margins, the result would change with every compaction, because each compaction takes some space temporarily.
+   * Returns `short` once writes have begun to use the reserve, and `none` once they have used up its usable part (`USABLE_SHARE`). The way back has
+   * margins. `none` changes to `short` only when the whole reserve is free again. `short` changes to `ample` only when free space exceeds the reserve
+   * plus the size of the usable part. Without these margins, the result would change with every compaction, because each compaction takes some space
+   * temporarily.
    */
   room (pendingBytes: number): DiskRoom {
     const bytes = this.#aboveReserveBytes - pendingBytes
@@ -139,8 +140,8 @@ export class FreeSpace {
   }
 
   /**
-   * Whether this many bytes are free. If they are not, this method first shortens the ballast to the size that is needed to open the database, and
-   * measures again.
+   * Whether this many bytes are free. If they are not, this method shrinks the ballast, keeping only the space that is needed to open the database,
+   * and then measures again.
    */
   async has (sizeBytes: number): Promise<boolean> {
     let isFree = false
@@ -162,9 +163,7 @@ export class FreeSpace {
     return this.#room.availableBytes + this.#ballastBytes
   }
 
-  /**
-   * Shortens the ballast before `open`, which opens the database and needs the space. Afterwards extends the ballast again as far as there is space.
-   */
+  /** Shrinks the ballast to make room, then calls `open` to open the database. Afterwards, it grows the ballast again as far as space allows. */
   async withShortBallast (neededBytes: number, open: () => Promise<void>): Promise<void> {
     await this.#inSequence(async () => {
       await this.#measure()

@@ -36,7 +36,7 @@ const byFirstKey = (one: DiskUse, other: DiskUse): number =>
 
 const garbageBytesOf = ({ takenBytes, neededBytes }: Stretch): number => Math.max(0, takenBytes - neededBytes)
 
-/** The ranges that are worth compacting, with neighbours joined; none if they contain less than `toleratedBytes` of garbage together. */
+/** The ranges that are worth compacting, with adjacent ones joined. The result is empty if their total garbage is less than `toleratedBytes`. */
 export function worthCompacting (stretches: readonly Stretch[], toleratedBytes: number): KeyRange[] {
   const chosen = stretches.filter((stretch) => garbageBytesOf(stretch) > GARBAGE_SHARE_MIN * stretch.takenBytes)
   if (chosen.reduce((sum, stretch) => sum + garbageBytesOf(stretch), 0) < toleratedBytes) return []

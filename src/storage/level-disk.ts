@@ -24,8 +24,8 @@ const SCAN_CHUNK_BYTES = 256 * 1024
  */
 export class LevelDisk implements Disk {
   /**
-   * Maximum bytes of a batch: half of LevelDB's write buffer. LevelDB would write a batch that is larger than the buffer to a single table, and may
-   * compact up to twelve such tables together.
+   * Maximum bytes of a batch: half of LevelDB's write buffer. LevelDB would write a batch that is larger than the buffer to a single table, and might
+   * then compact up to twelve such oversized tables together.
    */
   readonly batchBytesMax: number
   readonly #opened: OpenedDirectory
@@ -76,7 +76,7 @@ export class LevelDisk implements Disk {
    */
   reclaim (uses: () => readonly DiskUse[]): void {
     if (this.#closed !== undefined) return
-    // Ranges that are being cleared count as full of needed data: compacting them now would rewrite data that is deleted soon.
+    // Ranges that are being cleared are reported as having no garbage. Compacting them now would rewrite data that is about to be deleted.
     const all = (): DiskUse[] => [...uses(), ...[...this.#clearing].map((range) => ({ ...range, neededBytes: Infinity }))]
     const writeSomething = (): Promise<void> => new Promise((resolve) => { this.write([{ kind: 'delete', key: LAST_KEY }], () => { resolve() }) })
     this.#reclaimer ??= new Reclaimer(this.#opened, all, writeSomething)

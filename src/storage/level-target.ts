@@ -13,14 +13,12 @@ import type { WriteTarget } from './write-queue.js'
 /**
  * `level` takes a batch as chained calls or as an array. Chained calls are used if the operations have at most this many bytes on average. Chained
  * calls take 0.5–3 µs per operation on the main thread, and an array takes 7–14 µs. But the native memory of chained calls is only freed by the
- * garbage collector, which does not know how large this memory is: after 600 batches of 1 MB, 549 MB were resident, but only 98 MB with arrays. At 4
- * KiB per operation, the two methods differ by less than 10 MB (measured on two cores, ext4, `sync: true`).
+ * garbage collector, which does not know how large this memory is: after 600 batches of 1 MB, 549 MB were resident with chained calls, but only 98 MB
+ * with arrays. At 4 KiB per operation, the two methods differ by less than 10 MB (measured on two cores, ext4, `sync: true`).
  */
 const CHAINED_BYTES_PER_OPERATION_MAX = 4096
 
-/**
- * On a nearly full disk, a write may have to wait for space. These are the ms between two checks, and the ms after which the write proceeds anyway.
- */
+/** On a nearly full disk, a write may have to wait for space. It checks every `CHECK_INTERVAL_MS`, and proceeds anyway after `WAIT_MS_MAX`. */
 const CHECK_INTERVAL_MS = 20
 const WAIT_MS_MAX = 30_000
 /** Batches smaller than this never wait, because they do not make a compaction noticeably larger. Most of them are deletions. */
@@ -38,7 +36,9 @@ export class LevelTarget implements WriteTarget {
   /** Whether the marker file exists, which says that the database contains data. */
   #marked: boolean
   #checkAtMs = -Infinity
-  /** Recovers the database after a write has failed because the disk was full. Undefined: such a write is not repeated, and its error is thrown. */
+  /**
+   * Recovers the database after a write has failed because the disk was full. If undefined, such a write is not repeated, and its error is thrown.
+   */
   reopening: Reopening | undefined
 
   constructor (opened: OpenedDirectory) {

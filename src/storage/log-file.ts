@@ -10,7 +10,7 @@ const LAST = 4
 
 /**
  * Whether a damaged record is followed by another batch. If so, data is lost: each batch is durable before the next one is written, so the damaged
- * batch was complete once. A damaged record at the very end is no proof of a loss, because its batch may never have been completed.
+ * batch must once have been complete. A damaged record at the very end does not prove a loss, because its batch may never have been completed.
  * @param logs in the order in which they were written
  */
 export function isBatchMissing (logs: readonly Buffer[]): boolean {

@@ -14,9 +14,9 @@ const markerFile = (directory: string): string => join(directory, 'database-exis
 export const databaseDirectory = (directory: string): string => join(directory, 'db')
 
 /**
- * Writes the marker, a file beside the database which says that the database contains a durable batch. It is written when the first
- * batch is durable but not yet acknowledged. So if the marker exists and the database is missing or empty, data was lost, no matter when the process
- * crashed.
+ * Writes the marker, a file beside the database which says that the database contains a durable batch. The marker is written after the first batch
+ * has become durable, and before that batch is acknowledged. So if the marker exists and the database is missing or empty, data was lost, no matter
+ * when the process crashed.
  */
 export async function writeMarker (directory: string): Promise<void> {
   await writeFileDurably(markerFile(directory), MARKER_TEXT)

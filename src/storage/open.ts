@@ -67,8 +67,8 @@ async function openClaimed (directory: string, options: LevelDiskOptions, releas
 }
 
 /**
- * Creates the database object, without opening the database. On Node.js, `level` is `classic-level`, whose type has `getSync` and the options that
- * the declarations of `level` lack.
+ * Creates the database object, without opening the database. On Node.js, `level` is implemented by `classic-level`. The latter's type is used here,
+ * because the declarations of `level` lack `getSync` and some options.
  */
 function makeDatabase (directory: string, options: LevelDiskOptions, createIfMissing: boolean): Database {
   const database: unknown = new Level<Uint8Array, Uint8Array>(databaseDirectory(directory), {

@@ -16,8 +16,8 @@ export interface LevelDiskOptions {
   readonly cacheBytes: number
   /**
    * This many bytes are collected in memory and in one log file before they are written to a table. A higher value means fewer compactions, and
-   * records that are soon deleted, such as Raft log entries, never reach a table. (24 instead of 8 MiB: a sixth more sets per second with values of 1
-   * KiB, a quarter more with 4 KiB.) With a lower value, the two buffers take less memory, and a start after a crash is faster.
+   * records that are soon deleted, such as Raft log entries, never reach a table. (Going from 8 to 24 MiB gave a sixth more writes per second with
+   * values of 1 KiB, and a quarter more with 4 KiB.) With a lower value, the two buffers take less memory, and a start after a crash is faster.
    */
   readonly writeBufferBytes: number
   /**
@@ -27,7 +27,7 @@ export interface LevelDiskOptions {
   readonly tableBytes: number
   /**
    * Tables that are kept open. If the database has more tables than this, writes and reads have to open tables first. In a measurement, this reduced
-   * the sets per second to a quarter. A lower value takes less memory and fewer descriptors. LevelDB's minimum is 74.
+   * the writes per second to a quarter. A lower value takes less memory and fewer descriptors. LevelDB's minimum is 74.
    */
   readonly openFilesMax: number
   /**
@@ -36,8 +36,8 @@ export interface LevelDiskOptions {
    */
   readonly reserveBytes: number
   /**
-   * ms between two searches for the space of deleted data, while there are writes. A higher value means fewer queries to LevelDB. With a lower one,
-   * the space is freed sooner.
+   * The interval in ms between two searches for the space of deleted data, while there are writes. A higher value means fewer queries to LevelDB.
+   * With a lower one, the space is freed sooner.
    */
   readonly reclaimIntervalMs: number
 }
@@ -62,9 +62,9 @@ const SECOND_LEVEL_BYTES = 16 * MEBIBYTE
 export const startBytesOf = ({ writeBufferBytes }: LevelDiskOptions): number => 3 * writeBufferBytes + 4 * MEBIBYTE
 
 /**
- * The space that a compaction needs: the size of the first level, which is compacted once it has four tables, and the size of the second level. Each
- * table of the first level counts as two write buffers, because it also contains the batch that filled the buffer. The space for a start after a
- * crash is added.
+ * The space that a compaction needs, plus the space for a start after a crash. A compaction needs as much space as LevelDB's first two levels occupy.
+ * The first level is compacted once it has four tables. Each of these counts as two write buffers, because it also contains the batch that filled the
+ * buffer.
  */
 const compactionBytesOf = (options: LevelDiskOptions): number => 8 * options.writeBufferBytes + SECOND_LEVEL_BYTES + startBytesOf(options)
 

@@ -70,8 +70,8 @@ export class Reclaimer {
 
   /**
    * @param uses returns the key ranges that should contain data; all other ranges should be empty
-   * @param writeSomething writes to the database, and resolves once the write has ended. It is called before compacting while space is short: if an
-   * earlier compaction failed for lack of space, LevelDB reports this only to the next write, which then recovers the database
+   * @param writeSomething makes a dummy write, and resolves once it has completed. It is called before compacting while space is short. If an earlier
+   * compaction failed for lack of space, LevelDB reports that only to the next write, so a write is needed to trigger the recovery of the database.
    */
   constructor ({ database, free, firstLevels, reclaimIntervalMs }: OpenedDirectory, uses: () => readonly DiskUse[], writeSomething: () => Promise<void>) {
     this.#writeSomething = writeSomething
@@ -146,8 +146,8 @@ export class Reclaimer {
 
   /**
    * Compacts a range in slices.
-   * @returns false if too little space is free for a compaction. LevelDB's own compactions will then free some space: they need less of it, because
-   * they take one table at a time
+   * @returns false if too little space is free for a compaction. LevelDB's own compactions can still run and free some space, because they work on
+   * one table at a time and so need less
    */
   async #compact ({ from, to }: KeyRange): Promise<boolean> {
     for (let at = from; !this.#isClosed && Buffer.compare(at, to) < 0;) {

@@ -5,12 +5,13 @@ import type { Database } from './level-entries.js'
 import type { OpenedDirectory } from './opened-directory.js'
 import { measureOpeningBytes } from './replayed-logs.js'
 
-/** ms between two checks of the free space. */
+/** The interval in ms between two checks of the free space. */
 const CHECK_INTERVAL_MS = 100
 
 /**
- * If the disk is full again within `SOON_MS` of a recovery, the next recovery first waits until the whole reserve is free. The maximum waiting time
- * grows by `PATIENCE_MS` with each such recovery, up to `PATIENCE_MS_MAX`. After that time, the space that is needed to open the database is enough.
+ * If the disk is full again within `SOON_MS` of a recovery, the next recovery first waits until the whole reserve (the space set aside for
+ * compactions and restarts) is free. This wait has a time limit, which grows by `PATIENCE_MS` with each such recovery, up to `PATIENCE_MS_MAX`. Once
+ * the limit has passed, the recovery only waits for enough space to open the database.
  */
 const SOON_MS = 60_000
 const PATIENCE_MS = 250

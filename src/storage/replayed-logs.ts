@@ -33,7 +33,7 @@ export async function measureOpeningBytes (directory: string): Promise<number> {
 export class ReplayedLogs {
   readonly #directory: string
   readonly #database: string
-  /** Whether an earlier start kept logs but ended before it had checked them. */
+  /** Whether an earlier start kept logs but exited before it had checked them. */
   readonly #isOverdue: boolean
 
   private constructor (directory: string, database: string, isOverdue: boolean) {

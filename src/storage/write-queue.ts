@@ -25,7 +25,7 @@ export type Done = (error: DiskError | undefined) => void
 export interface WriteTarget {
   /** Resolves once the whole batch is durable. */
   write (operations: readonly DiskOperation[]): Promise<void>
-  /** The next keys of a range after the key `after`, or from the beginning of the range; empty if there are none. */
+  /** The next keys of a range after the key `after`, or from the beginning of the range. The result is empty if there are none. */
   nextKeys (range: KeyRange, after: Uint8Array | undefined): Promise<readonly Uint8Array[]>
 }
 
@@ -51,10 +51,14 @@ interface RunningClear {
 
 /**
  * Runs one write at a time, in the order of the calls. Without this queue, batches could overtake each other, because LevelDB runs them on a thread
- * pool. A clear is split into chunks, each of them a synced batch of deletions. Between two chunks, a waiting write may run if none of its keys are
- * in the range. So the deletion of a large replica does not delay writes of other replicas. After each chunk the clear pauses, unless a write or the
- * caller waits for the clear to end. After the first failure, all waiting and all later calls fail with the same error, because LevelDB itself would
- * continue after an incomplete log record.
+ * pool.
+ *
+ * A clear (the deletion of a key range) is split into chunks, each of which is a synced batch of deletions. Between two chunks, a waiting write may
+ * run if none of its keys are in the range. So the deletion of a large replica does not delay writes of other replicas. After each chunk the clear
+ * pauses, unless a write or the caller waits for the clear to end.
+ *
+ * After the first failure, all waiting and all later calls fail with the same error, because LevelDB itself would continue after an incomplete log
+ * record.
  */
 export class WriteQueue {
   readonly #target: WriteTarget
@@ -64,11 +68,11 @@ export class WriteQueue {
   /** Clears that have not ended, in the order of the calls. A later write may run before them if none of its keys are in their ranges. */
   readonly #clears: RunningClear[] = []
   #busy = false
-  /** Until this timer fires, clears that have begun pause, unless something waits for one of them. */
+  /** While this timer runs, clears that have already begun are paused, unless something waits for one of them. */
   #rest: NodeJS.Timeout | undefined
   /** Whether the last step was a chunk of a clear, so that a waiting write is next. */
   #hasCleared = false
-  /** The error with which all later calls fail, because a write has failed or the queue was closed; undefined: neither has happened. */
+  /** The error with which all later calls fail, once a write has failed or the queue was closed. Undefined until then. */
   #refusal: DiskError | undefined
 
   constructor (target: WriteTarget, restMsMax = REST_MS_MAX) {
@@ -80,14 +84,17 @@ export class WriteQueue {
     this.#add({ kind: 'write', operations, done })
   }
 
-  /** @param isAwaited whether the caller waits for the end of the clear. If so, the clear does not pause, and goes before those that may pause. */
+  /**
+   * @param isAwaited whether the caller waits for the end of the clear. If so, the clear does not pause, and runs ahead of clears that nobody waits
+   * for.
+   */
   clear (range: KeyRange, done: Done, isAwaited = (): boolean => false): void {
     this.#add({ kind: 'clear', range, done, isAwaited })
   }
 
   /**
-   * Refuses all later calls. Earlier writes are still completed, but clears are given up unless a write waits for them: they may take minutes, and
-   * the next process continues them. Resolves once nothing is running.
+   * Refuses all later calls. Earlier writes are still completed, but clears are abandoned unless a write waits for them. A clear may take minutes,
+   * and the next process will continue it. Resolves once nothing is running.
    */
   async close (refusal: DiskError): Promise<void> {
     this.#refusal ??= refusal

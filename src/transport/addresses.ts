@@ -6,7 +6,7 @@ import { MULTIADDR_COUNT_MAX, MULTIADDR_SIZE_BYTES_MAX } from '../../protocols/i
 /** Longer texts are not accepted as addresses. */
 const MULTIADDR_CHARS_MAX = 512
 
-/** Undefined if the text is not a multiaddr. */
+/** Parses a multiaddr. Returns undefined if the text is not one. */
 export function parseMultiaddr (text: string): Libp2pMultiaddr | undefined {
   if (text.length > MULTIADDR_CHARS_MAX) return undefined
   try {
@@ -16,7 +16,7 @@ export function parseMultiaddr (text: string): Libp2pMultiaddr | undefined {
   }
 }
 
-/** The peer in an address's last `/p2p/…`; undefined if the address names no peer. */
+/** The peer in an address's last `/p2p/…`, or undefined if the address names no peer. */
 export const peerOfMultiaddr = (address: Libp2pMultiaddr): string | undefined =>
   address.getComponents().findLast(({ name }) => name === 'p2p')?.value
 
@@ -50,7 +50,7 @@ const isRarelyReachable = (text: string): boolean => /^\/ip4\/(172\.(1[6-9]|2\d|
 
 /**
  * The addresses that this node announces: at most as many as other nodes accept, the most useful ones first. Loopback comes first, because users are
- * only shown the first address, and nodes on the same machine can join at it.
+ * only shown the first address, and nodes on the same machine can use it to join.
  */
 export function addressesToAnnounce (addresses: readonly Libp2pMultiaddr[]): Libp2pMultiaddr[] {
   const rank = (address: Libp2pMultiaddr): number => isLoopback(address.toString()) ? 0 : isRarelyReachable(address.toString()) ? 2 : 1

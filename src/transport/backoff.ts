@@ -10,7 +10,7 @@ export class Backoff {
     this.#msMax = msMax
   }
 
-  /** ms until the next attempt may start. */
+  /** The time in ms until the next attempt may start. */
   remainingMs (nowMs: number): number {
     return Math.max(0, this.#untilMs - nowMs)
   }

@@ -8,15 +8,17 @@ import type { Chunks } from './frame-decoder.js'
  */
 
 /**
- * Maximum bytes that a channel passes to the muxer in one send: with the muxer's 12-byte header and noise's tag, they fill one noise message.
- * Raising it would need two noise messages; lowering it to 16 KiB costs 30–40 % of the throughput (`docs/measured.md`, "Many messages in one send").
+ * Maximum bytes that a channel passes to the muxer in one send. Together with the muxer's 12-byte header and the tag of the noise encryption layer,
+ * they fill one noise message.
+ * A higher value would need two noise messages; lowering it to 16 KiB costs 30–40 % of the throughput (`docs/measured.md`, "Many messages in one
+ * send").
  */
 export const PIECE_BYTES = 65_519 - 12
-/** Unsent bytes a stream may hold before a writer waits. */
+/** Number of unsent bytes that a stream may hold before a writer waits. */
 export const UNSENT_BYTES_MAX = 64 * 1024
-/** Bytes that a reader has buffered when it pauses its stream. */
+/** A reader pauses its stream once it has buffered more than this many bytes. */
 const READ_HIGH_BYTES = 256 * 1024
-/** Bytes that a reader still has buffered when it resumes its paused stream. */
+/** A reader resumes its paused stream once its buffer has shrunk to this many bytes. */
 const READ_LOW_BYTES = 64 * 1024
 
 /**

@@ -7,7 +7,7 @@ export const SELF = 'self'
 export interface DialFailure {
   /** Text for the log of the node that dialled. */
   readonly reason: string
-  /** Whether every address refused the connection: the host is up, but the process is not running. */
+  /** Whether every address refused the connection. This means that the host is up, but the process is not running. */
   readonly refused: boolean
 }
 

@@ -14,7 +14,7 @@ interface WaitingDial {
 
 /** A dial in progress. */
 interface PendingDial {
-  /** The peer that must answer; undefined if any peer may answer. */
+  /** The peer that must answer, or undefined if any peer may answer. */
   readonly expectedPeer: string | undefined
   /** The addresses that are dialled, without `/p2p/…`. */
   readonly addresses: ReadonlySet<string>
@@ -22,7 +22,8 @@ interface PendingDial {
 }
 
 /**
- * ms for which only the first address is tried, before the other addresses are tried too. The address at which the peer was last reached comes first.
+ * The head start in ms that the first address gets before the other addresses are tried too. The address at which the peer was last reached comes
+ * first.
  */
 const HEAD_START_MS = 250
 
@@ -75,7 +76,8 @@ export class Dialer {
   }
 
   /**
-   * A dial in progress that may lead to the same peer. Dials to another peer do not count, because machines share addresses (Docker's 172.17.0.1).
+   * A dial in progress that may lead to the same peer. Dials that expect a different peer do not count, because different machines can have the same
+   * address (such as Docker's 172.17.0.1).
    */
   #pendingTo (expectedPeer: string | undefined, addresses: ReadonlySet<string>): PendingDial | undefined {
     for (const dial of this.#pending) {
@@ -143,7 +145,8 @@ export class Dialer {
         if (address === undefined) break
         connection = await attempt(address, signal)
       }
-      // Other addresses were reachable, so the dial to the first one was aborted. But none of them led to the peer: the first one is dialled again.
+      // The dial to the first address was aborted because other addresses were reachable. None of those led to the peer, so the first address is
+      // dialled again.
       if (connection === undefined && headStart.signal.aborted && !signal.aborted) connection = await attempt(first, signal)
       if (connection === undefined) throw new AggregateError([...errors, ...found.errors], 'no address leads to the peer')
       return connection

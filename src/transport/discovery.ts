@@ -40,9 +40,9 @@ export class Discovery {
   #roundRunning = false
   #lastRoundAtMs = -Infinity
   #roundTimer: NodeJS.Timeout | undefined
-  /** The time at which a peer last accepted our provider record; undefined if no peer has accepted it yet. */
+  /** The time at which a peer last accepted our provider record, or undefined if no peer has accepted it yet. */
   #providedAtMs: number | undefined
-  /** Whether another round must follow, because something has changed since the running one began. */
+  /** Whether another round of searching and publishing must follow, because something has changed since the current round began. */
   #isRoundDue = false
   #isStopped = false
 
@@ -51,7 +51,7 @@ export class Discovery {
   }
 
   /**
-   * Searches for members. Can be called repeatedly: if this node has connections and its record is published, it searches at most every
+   * Searches for members. This can be called repeatedly. If this node has connections and its record is published, it searches at most once every
    * `discoverySpacingMs`.
    */
   discover (rendezvous: string): void {
@@ -64,7 +64,7 @@ export class Discovery {
     this.#roundIn(0)
   }
 
-  /** A peer has connected. It may be the first that accepts our record, or knows other members. */
+  /** A peer has connected. It may be the first peer to accept our record, and it may know other members. */
   peerConnected (): void {
     if (this.#rendezvous === undefined || this.#providedAtMs !== undefined) return
     this.#isRoundDue = true
@@ -123,7 +123,7 @@ export class Discovery {
     } catch (error) {
       if (answers === 0) throw error // after at least one answer, the lookup only ended early
     }
-    // new addresses come first, because the peer is searched for when it does not answer at the known ones
+    // new addresses come first, because a peer is only looked up when it does not answer at the known ones
     const stored = new Set((await this.#host.storedAddresses(peer)).map(String))
     const addresses = addressesOfPeer(peer, [...found], limits.addressesPerPeerMax)
     this.#report(peer, [...addresses.filter((each) => !stored.has(each.toString())), ...addresses.filter((each) => stored.has(each.toString()))])
@@ -178,7 +178,7 @@ export class Discovery {
     }
   }
 
-  /** True if a peer accepted the record. */
+  /** Publishes this node's provider record. Returns true if a peer accepted it. */
   async #provide (cid: CID): Promise<boolean> {
     let isAccepted = false
     try {

@@ -1,7 +1,7 @@
 export type TransportErrorCode =
   /** A listen address is taken by another process. */
   | 'address_in_use'
-  /** A listen or announce address is not a multiaddr, or cannot be listened at. */
+  /** A listen or announce address is not a multiaddr, or this node cannot listen on it. */
   | 'address_invalid'
   /** The identity file cannot be read or written, or is invalid. */
   | 'identity_broken'

@@ -6,7 +6,7 @@ const COMPACT_AT = 1024
 
 /**
  * Frames that wait for one stream, and how many bytes of the first one were already sent. `take` joins many frames into one flat buffer, which is 35
- * times as fast as one send for each frame (`docs/measured.md`, "Many messages in one send"). It cuts long frames into slices, so that no frame fills
+ * times as fast as one send for each frame (`docs/measured.md`, "Many messages in one send"). It cuts long frames into pieces, so that no frame fills
  * the muxer's buffer.
  */
 export class FrameQueue {
@@ -34,8 +34,8 @@ export class FrameQueue {
   }
 
   /**
-   * Drops the oldest frame of which nothing was taken. Frames that `keeps` selects are dropped only if there are no others. Returns false if no frame
-   * can be dropped.
+   * Drops the oldest frame whose sending has not begun. Frames that `keeps` selects are dropped only if there are no others. Returns false if no
+   * frame can be dropped.
    */
   dropOldest (keeps: (frame: Uint8Array) => boolean = () => false): boolean {
     const first = this.#headTaken === 0 ? this.#head : this.#head + 1
@@ -65,7 +65,10 @@ export class FrameQueue {
     this.#headTaken = 0
   }
 
-  /** The next bytes to send, at most `bytesMax` (above 4): whole frames if they fit, otherwise a slice of the first one. */
+  /**
+   * Returns the next bytes to send: whole frames if they fit, otherwise a piece of the first frame. The result has at most `bytesMax` bytes, and
+   * `bytesMax` must be greater than 4.
+   */
   take (bytesMax: number): Buffer {
     const size = this.#measure(bytesMax)
     const piece = Buffer.allocUnsafe(size)

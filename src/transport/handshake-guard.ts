@@ -5,10 +5,10 @@ import { writeInOnePiece } from './joined-writes.js'
 const HANDSHAKE_START = Buffer.from('\x13/multistream/1.0.0\n\x07/noise\n')
 
 /**
- * Rejects connections that do not start like those of a libp2p node. libp2p's own reader reads a length byte by byte without yielding to the event
- * loop (@libp2p/utils 7.4.1, `lpStream`). In a measurement here, one megabyte of 0xff from an unknown client blocked the process for five seconds,
- * and no timeout could fire. After the 28 bytes of `HANDSHAKE_START`, noise reads all lengths. Its lengths always have two bytes, so they cannot
- * block the process. libp2p calls this hook a protector, because it is meant for pre-shared keys.
+ * Rejects connections that do not start like those of a libp2p node. libp2p's own reader parses a length prefix one byte at a time, without yielding
+ * to the event loop (@libp2p/utils 7.4.1, `lpStream`). In a measurement here, one megabyte of 0xff from an unknown client blocked the process for
+ * five seconds, and no timeout could fire. After the 28 bytes of `HANDSHAKE_START`, the noise layer takes over. Its length prefixes always have two
+ * bytes, so they cannot block the process. libp2p calls this hook a protector, because it is meant for pre-shared keys.
  */
 export class HandshakeGuard implements ConnectionProtector {
   /** @throws {Error} if the first bytes differ, or do not arrive in time; libp2p then closes the connection */

@@ -53,7 +53,8 @@ const ALREADY_PERMANENT = (): Promise<void> => Promise.resolve()
 const temporaryFile = (file: string): string => `${file}.new`
 
 /**
- * The identity that an interrupted first start has left. Undefined if there is none, or if its file is incomplete: such an identity was never used.
+ * Returns the identity left behind by an interrupted first start. Returns undefined if there is none, or if its file is incomplete. An incomplete
+ * identity can be discarded, because it was never used.
  */
 async function resume (file: string): Promise<Identity | undefined> {
   const content = await read(temporaryFile(file))
@@ -94,7 +95,7 @@ function parse (file: string, content: Buffer): PrivateKey {
   }
   try {
     const privateKey = privateKeyFromProtobuf(content)
-    // the public key is derived again, because libp2p accepts any pair, and a flipped bit would make this another node, or an invalid one
+    // the public key is derived again, because libp2p accepts any pair, and a flipped bit would give this node a different or invalid identity
     const derived = derivePublicKey(privateKey.raw.subarray(0, SEED_BYTES))
     if (derived.equals(privateKey.raw.subarray(SEED_BYTES)) && content.equals(privateKeyToProtobuf(privateKey))) return privateKey
   } catch (cause) {

@@ -15,13 +15,13 @@ export interface InboundHost {
 }
 
 /**
- * The receiving half of a peer's channels: one stream each, opened by the peer. A newer stream replaces and resets the older one,
+ * The receiving half of a peer's channels: each channel has one stream, which the peer opens. A newer stream replaces and resets the older one,
  * because a peer opens a second stream only if it has lost the first. Idle streams cost nothing.
  */
 export class InboundChannels {
   readonly #host: InboundHost
   readonly #streams = new Map<ChannelName, Stream>()
-  /** Whether invalid data were logged. They are logged once per peer, because a hostile peer could fill the log. */
+  /** Whether a warning about invalid data was logged. There is only one warning per peer, because a hostile peer could otherwise fill the log. */
   #hasWarned = false
   #isTrusted = false
 

@@ -36,9 +36,9 @@ interface Decoding {
 }
 
 /**
- * Reads noise's lengths without throwing an error at the end of each read. The decoder of @libp2p/utils 7 uses a RangeError to detect that no data
- * are left, and the error's stack trace costs more than the decryption (measured here: 85 µs per client request to set a value). If less than a whole
- * length has arrived, the decoder now gets a length of 1 instead of the error. It finds the message incomplete, and waits for more data.
+ * Stops the noise decoder from throwing an error at the end of each read. The decoder of @libp2p/utils 7 uses a RangeError to detect that no data are
+ * left, and the error's stack trace costs more than the decryption (measured here: 85 µs per client request to set a value). With this patch, an
+ * incomplete length prefix is read as a length of 1 instead of throwing. The decoder then considers the message incomplete, and waits for more data.
  */
 export function avoidLengthErrors (connection: MessageStream): void {
   const { decoder } = connection as Decoding
@@ -49,7 +49,7 @@ export function avoidLengthErrors (connection: MessageStream): void {
 /**
  * Joins everything that yamux sends within one microtask into one noise message, including window updates. Yamux 8 answers each data frame with an
  * immediate window update, which costs both sides a message, its encryption and a wake-up. At low rates, the updates cost as much as the data
- * (measured here: a master wrote to its sockets 14 times for one client request to set a value, 10 of them for window updates and lengths).
+ * (measured here: a Raft leader wrote to its sockets 14 times for one client request to set a value, 10 of them for window updates and lengths).
  */
 export function joinFrames (connection: MessageStream): void {
   const send = connection.send.bind(connection)
@@ -86,7 +86,7 @@ export class FrameJoiner {
     this.#isWritable = isWritable
   }
 
-  /** Accepts one frame; false if the connection accepts no more until it drains. */
+  /** Accepts one frame. Returns false if the connection accepts no more until it drains. */
   send (frame: Data): boolean {
     if (frame instanceof Uint8Array && frame.length === HEADER_BYTES && frame[1] === TYPE_WINDOW_UPDATE && frame[2] === 0 && frame[3] === 0) {
       this.#holdWindowUpdate(frame)

@@ -23,7 +23,7 @@ export interface NodeOptions {
   readonly privateKey: PrivateKey
   readonly listen: readonly string[]
   readonly announce: readonly string[]
-  /** Bytes derived from the cluster's secret, which both ends of a noise handshake must have; undefined if the cluster has no secret. */
+  /** Bytes derived from the cluster's secret, which both ends of a noise handshake must have. Undefined if the cluster has no secret. */
   readonly prologue: Uint8Array | undefined
   readonly limits: TransportLimits
   /** Returns the real addresses of the listeners. libp2p itself would withhold public addresses that were not verified. */
@@ -31,19 +31,19 @@ export interface NodeOptions {
 }
 
 /**
- * The receive window of one stream, which limits its bytes in flight. It stays at yamux's initial 256 KiB, because a SWIM probe cannot overtake bytes
- * that are already in the kernel's buffers, and the kernel accepts megabytes. So a probe may have to wait until the windows of all bulk streams of
- * its connection are sent (replication, kv, 4 snapshots: 1.5 MiB). This takes 126 ms at 100 Mb/s. With windows of up to 1 MiB, we measured 430 ms.
- * Raising the window speeds up single streams over long distances, which transfer one window per round trip (5 MB/s at 50 ms). The window cannot be
- * lowered, because the other side assumes 256 KiB.
+ * The receive window of one stream, which limits its bytes in flight. It stays at yamux's initial 256 KiB, so that SWIM probes are not delayed for
+ * long. A probe cannot overtake bytes that are already in the kernel's buffers, and the kernel accepts megabytes. So a probe may have to wait until a
+ * full window of every bulk stream on its connection is sent (replication, kv and 4 snapshots make 1.5 MiB). This takes 126 ms at 100 Mb/s. With
+ * windows of up to 1 MiB, we measured 430 ms. Raising the window speeds up single streams over long distances, which transfer one window per round
+ * trip (5 MB/s at 50 ms). The window cannot be lowered, because the other side assumes 256 KiB.
  */
 const STREAM_WINDOW_BYTES_MAX = 256 * 1024
 /**
- * Larger than the window. Otherwise a full window that arrives while the reader is paused would overflow this buffer, and the stream would be reset
- * (`docs/measured.md`, "A paused reader").
+ * This must be larger than the window. Otherwise a full window that arrives while the reader is paused would overflow this buffer, and the stream
+ * would be reset (`docs/measured.md`, "A paused reader").
  */
 const STREAM_READ_BUFFER_BYTES_MAX = 2 * STREAM_WINDOW_BYTES_MAX
-/** Larger than all our queues. Our writers wait for `drain`, so they can reach this limit only because of a bug. */
+/** This is larger than any of our queues. Our writers wait for `drain`, so they can reach this limit only because of a bug. */
 const STREAM_WRITE_BUFFER_BYTES_MAX = 16 * 1024 * 1024
 /** Maximum streams per connection and direction: our 5 protocols, snapshots, 32 of the DHT, identify and ping. */
 const STREAMS_PER_CONNECTION_MAX = 128
@@ -55,7 +55,7 @@ const CLOSE_TIMEOUT_MS = 500
 const ADDRESS_AGE_MS_MAX = 365 * 24 * 3_600_000
 
 /**
- * Creates a libp2p node without starting it, so that protocol handlers can be registered before a peer connects. The options are built anew for each
+ * Creates a libp2p node without starting it, so that protocol handlers can be registered before a peer connects. The options are rebuilt for each
  * call, because `createLibp2p` changes the object that it gets (`docs/measured.md`, "Options that libp2p changes").
  */
 export async function createNode (options: NodeOptions): Promise<Node> {
@@ -103,7 +103,7 @@ export async function createNode (options: NodeOptions): Promise<Node> {
   })
 }
 
-/** Starts the node. @throws {TransportError} if it cannot listen at an address; the message says at which one, and why */
+/** Starts the node. @throws {TransportError} if it cannot listen on an address; the message names the address and the reason */
 export async function startNode (node: Node): Promise<void> {
   try {
     await node.start()

@@ -26,7 +26,7 @@ import { awaitPeersRead, closeConnection, stopNode } from './stop-node.js'
 export interface Libp2pTransport extends Transport {
   /** A copy of the current counters. */
   counters (): TransportCounters
-  /** The number of peers for which this transport keeps any data, and the same for libp2p's peer store. */
+  /** The number of peers for which this transport keeps any data, and the number of peers in libp2p's peer store. */
   remembered (): Promise<{ readonly peers: number, readonly stored: number }>
   /**
    * Sends queued frames, closes all connections and frees the port, within 1.5 s even if peers do not respond. After the call no more
@@ -37,7 +37,7 @@ export interface Libp2pTransport extends Transport {
 
 /** Inbound streams per protocol and connection: one in use, one that replaces it, and some that are being reset. */
 const CHANNEL_STREAMS_MAX = 4
-/** ms for which a stopping node waits until its peers have read its last frames. */
+/** How long, in ms, a stopping node waits for its peers to read its last frames. */
 const FLUSH_TIMEOUT_MS = 500
 /** The tag by which the DHT makes libp2p dial a peer again. */
 const DHT_KEEP_ALIVE_TAG = 'keep-alive-kad-dht'
@@ -59,7 +59,7 @@ export class NodeTransport implements Libp2pTransport {
   readonly #dials = new Set<string>()
   /** The peer that answered at an address without `/p2p/…`. While it is connected, dialling that address would only add a second connection. */
   readonly #peerByAddress = new Map<string, string>()
-  /** Inputs that wait until the caller of `createTransport` has the transport; undefined from then on. */
+  /** Inputs that are held until `createTransport` has returned the transport to its caller. Undefined from then on. */
   #inputsBeforeStart: TransportInput[] | undefined = []
   #stopped: Promise<void> | undefined
 
@@ -247,7 +247,7 @@ export class NodeTransport implements Libp2pTransport {
     for (const input of early) this.#deliver(input)
   }
 
-  /** An exception in a callback of the node is a bug. It is thrown again outside of libp2p's event handlers, so that it ends the process. */
+  /** An exception in a callback of the node is a bug. It is thrown again outside of libp2p's event handlers, so that it terminates the process. */
   #guard (call: () => void): void {
     try {
       call()

@@ -6,7 +6,7 @@ import { snapshotLimits } from '../ports/index.js'
 export interface TransportOptions {
   /** The node's identity; see `loadOrCreateIdentity`. */
   readonly privateKey: PrivateKey
-  /** Multiaddrs to listen at; port 0 takes any free port. If empty, the node only dials. */
+  /** Multiaddrs to listen on; port 0 takes any free port. If empty, the node only dials. */
   readonly listen: readonly string[]
   /** Addresses that are announced instead of the listen addresses (behind a NAT or a load balancer). If empty, the listen addresses are announced. */
   readonly announce?: readonly string[]
@@ -24,10 +24,10 @@ export interface TransportOptions {
 /** The transport's limits. */
 export interface TransportLimits {
   /**
-   * Maximum number of connections; further inbound ones are refused. In a full mesh of 200 nodes, each node needs 199. In the overlay of larger
-   * clusters, each node needs some 25, and more for replication. While a cluster is founded, all N nodes of its configuration join through the same
-   * seed node and connect to each other. For a minute, each node then has N - 1 connections, or twice as many if all nodes dial each other at the
-   * same time. Each connection costs 36–56 KB (`docs/measured.md`, "What a connection costs").
+   * Maximum number of connections; further inbound ones are refused. In a full mesh of 200 nodes, each node needs 199. In larger clusters, where a
+   * node only watches a few neighbours, each node needs about 25, and more for replication. When a cluster is first formed, all N nodes of its
+   * configuration join through the same seed node and connect to each other. For a minute, each node then has N - 1 connections, or twice as many if
+   * all nodes dial each other at the same time. Each connection costs 36–56 KB (`docs/measured.md`, "What a connection costs").
    */
   readonly connectionsMax: number
   /** Maximum number of inbound connections per second from one host. libp2p's default of 5 would refuse nodes that start together on one machine. */
@@ -51,30 +51,30 @@ export interface TransportLimits {
   readonly dialTimeoutMs: number
   /** Timeout of a dial to a single address. */
   readonly addressDialTimeoutMs: number
-  /** ms to wait after a first failed dial. This pause doubles with each further failure in a row. */
+  /** Time in ms to wait after a first failed dial. This pause doubles with each further failure in a row. */
   readonly backoffMsMin: number
   /** Maximum ms between two attempts to dial a peer, and so the longest time until this node notices that the peer has returned. */
   readonly backoffMsMax: number
   /** Timeout for opening a stream on an open connection. */
   readonly streamOpenTimeoutMs: number
-  /** ms after which a stream is reset if the peer reads nothing although bytes wait for it. */
+  /** A stream with unsent bytes is reset if the peer reads nothing for this many ms. */
   readonly drainTimeoutMs: number
-  /** ms without progress after which a snapshot stream is aborted. */
+  /** A snapshot stream is aborted after this many ms without progress. */
   readonly snapshotStallMs: number
   /** Maximum number of inbound snapshot streams per connection. */
   readonly snapshotsPerPeerMax: number
   /** Maximum number of inbound snapshot streams of all peers together. */
   readonly snapshotsMax: number
   /**
-   * ms from a new connection until this node publishes its provider record in the DHT, by which members find it. The new peer must be in the routing
-   * table first.
+   * The delay in ms between a new connection and the publication of this node's provider record in the DHT. Other members find this node through that
+   * record. The delay lets the new peer enter the DHT's routing table first.
    */
   readonly discoveryDelayMs: number
-  /** ms until the record is published again if no peer accepted it. */
+  /** Time in ms until the record is published again if no peer accepted it. */
   readonly discoveryRetryMs: number
-  /** ms between two searches for members if this node already has connections. */
+  /** Time in ms between two searches for members if this node already has connections. */
   readonly discoverySpacingMs: number
-  /** ms between two publications of the record, which expires after 48 h. Lowering it replaces lost records sooner. */
+  /** Time in ms between two publications of the record, which expires after 48 h. Lowering it replaces lost records sooner. */
   readonly discoveryIntervalMs: number
   /** Timeout of one DHT lookup. */
   readonly lookupTimeoutMs: number

@@ -52,7 +52,7 @@ export class OutboundChannel implements Writer {
     return this.#queue.count
   }
 
-  /** Whether the connected process does not speak the protocol of this channel, which has a `fallback`. */
+  /** Whether the peer has rejected this channel's protocol as unsupported. This is only ever true for a channel that has a `fallback`. */
   get isUnsupported (): boolean {
     return this.#isUnsupported
   }
@@ -96,7 +96,7 @@ export class OutboundChannel implements Writer {
     return true
   }
 
-  /** A connection is open: sends the waiting frames without a pause for earlier failures. */
+  /** To be called when a connection has opened. Sends the waiting frames right away, ignoring any backoff from earlier failures. */
   reconnected (): void {
     this.#isUnsupported = false
     this.#backoff.reset()
@@ -161,7 +161,7 @@ export class OutboundChannel implements Writer {
     this.#reopenTimer.unref()
   }
 
-  /** Makes room for a frame in a full queue; false if the frame itself must be dropped. */
+  /** Makes room for a frame in a full queue. Returns false if the frame itself must be dropped. */
   #makeRoom (frame: Uint8Array): boolean {
     const { counters } = this.#host
     const size = FRAME_LENGTH_BYTES + frame.length

@@ -27,7 +27,7 @@ export interface LinkHost {
   deliver (input: TransportInput): void
   /** Addresses that libp2p itself has learned, from identify or the DHT. */
   storedAddresses (peer: PeerId): Promise<Libp2pMultiaddr[]>
-  /** The number of the next `peer-connected` input, counted over all peers from 1. */
+  /** Returns the sequence number for the next `peer-connected` input. All peers share one counter, which starts at 1. */
   nextAnnouncement (): number
   /** Removes the link of a peer. */
   forget (link: PeerLink): void
@@ -61,7 +61,7 @@ export class PeerLink implements ChannelHost {
   #addresses: Libp2pMultiaddr[] = []
   /** The address at which this node last reached the peer. */
   #lastReachedAddress: string | undefined
-  /** The connection whose address `peer-connected` reports; undefined if the peer is not connected. */
+  /** The connection whose address `peer-connected` reports, or undefined if the peer is not connected. */
   #announcedConnection: Connection | undefined
   #announcement = 0
   #connectedAtMs = 0
@@ -86,12 +86,12 @@ export class PeerLink implements ChannelHost {
     return this.#connections.size > 0
   }
 
-  /** The number of this peer's last `peer-connected` input (`LinkHost.nextAnnouncement`); 0 if there was none. */
+  /** The number of this peer's last `peer-connected` input (`LinkHost.nextAnnouncement`), or 0 if there was none. */
   get announcement (): number {
     return this.#announcement
   }
 
-  /** Number of frames that wait to be sent; 0 if the peer is not connected. */
+  /** Number of frames that wait to be sent, or 0 if the peer is not connected. */
   get queued (): number {
     let count = 0
     if (this.connected) for (const channel of this.#channels.values()) count += channel.queued
@@ -126,8 +126,8 @@ export class PeerLink implements ChannelHost {
   }
 
   /**
-   * Adds an open connection. If the peer is already connected, the new connection is used only once its process is known. Closed connections are
-   * ignored, because their 'close' event has already fired.
+   * Adds an open connection. If the peer is already connected, the new connection is not used until this node knows which process it leads to. Closed
+   * connections are ignored, because their 'close' event has already fired.
    */
   add (connection: Connection): void {
     if (connection.status !== 'open') return
@@ -138,9 +138,9 @@ export class PeerLink implements ChannelHost {
   }
 
   /**
-   * Finds out to which process a second connection of the peer leads. Usually it is the same process, because both sides dialled at the same time, or
-   * a new process after the previous one died silently. If both processes are alive, one of them runs on a copy of the other's disk: the process that
-   * is already connected stays, and the other one is refused.
+   * Finds out to which process a second connection of the peer leads. Usually it is the same process, because both sides dialled at the same time. It
+   * may also be a new process, if the previous one died unnoticed. If there are two processes and both are alive, one of them runs on a copy of the
+   * other's disk. In that case, the process that is already connected stays, and the other one is refused.
    */
   async #identify (connection: Connection): Promise<void> {
     const { processes, deliver } = this.#host
@@ -188,7 +188,7 @@ export class PeerLink implements ChannelHost {
     for (const accept of streams) accept()
   }
 
-  /** Calls `accept` as soon as a connection is in use. Returns false if the connection is neither in use nor waiting for that. */
+  /** Calls `accept` as soon as a connection is in use. Returns false if the connection is neither in use nor waiting to be used. */
   whenInUse (connection: Connection, accept: () => void): boolean {
     if (this.#connections.has(connection)) accept()
     else if (this.#waiting.get(connection)?.push(accept) === undefined) return false

@@ -17,8 +17,8 @@ import { Processes } from './processes.js'
 
 const FLUSH_POLL_MS = 5
 /**
- * ms from the end of a peer's last connection until the peer is removed from libp2p's peer store. After the disconnection, libp2p still reads the
- * peer's protocols from the store, in order to notify the services that use them.
+ * Peers without a link are removed from libp2p's peer store in batches, this many ms after the first peer of a batch lost its link. The delay is
+ * needed because, after the disconnection, libp2p still reads the peer's protocols from the store, in order to notify the services that use them.
  */
 const FORGET_STORED_AFTER_MS = 5000
 
@@ -75,8 +75,8 @@ export class PeerLinks implements LinkHost {
   }
 
   /**
-   * The link of a peer. If there are too many peers, a new one replaces a peer of which only addresses are known. Undefined if all peers are
-   * connected or being dialled.
+   * Returns the link of a peer, and creates it if necessary. At the limit of `peersMax`, the new link replaces an idle one, which only holds
+   * addresses. Returns undefined if no link is idle.
    */
   getOrAdd (peer: PeerId): PeerLink | undefined {
     let link = this.#links.get(peer)

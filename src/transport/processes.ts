@@ -7,9 +7,9 @@ import type { Node } from './libp2p-node.js'
 import type { TransportLimits } from './options.js'
 import { answersWithin, awaitPeersRead, closeConnection } from './stop-node.js'
 
-/** ms for the process on an older connection to answer a ping. Without an answer, the newer connection replaces the older one. */
+/** How long, in ms, the process on an older connection has to answer a ping. Without an answer, the newer connection replaces the older one. */
 const INCUMBENT_ANSWER_MS = 1500
-/** ms for a refused process to read the reason before its connection is closed. */
+/** How long, in ms, a refused process has to read the reason before its connection is closed. */
 const REFUSAL_READ_MS = 500
 
 /**
@@ -33,8 +33,7 @@ export class Processes {
   readonly #limits: TransportLimits
   readonly #identities = new WeakMap<Connection, Identity>()
   /**
-   * The callbacks of calls that wait until a process has identified itself. Whenever a process identifies itself, all of them are called with its
-   * connection.
+   * One callback for each pending call of `#agentOf`. Whenever a process identifies itself, every callback is called with that process's connection.
    */
   readonly #waiting = new Set<(connection: Connection) => void>()
 
@@ -63,7 +62,7 @@ export class Processes {
     return await answersWithin(connection, INCUMBENT_ANSWER_MS)
   }
 
-  /** The address at which a process listens. If that is unknown, the address from which it connected. */
+  /** The address on which a process listens or, if that is unknown, the address from which it connected. */
   addressOf (connection: Connection): Multiaddr {
     return this.#identities.get(connection)?.listening ?? toMultiaddr(connection.remoteAddr)
   }
@@ -79,12 +78,12 @@ export class Processes {
       stream.send(piece)
       await awaitPeersRead([connection], REFUSAL_READ_MS)
     } catch {
-      // the process has ended, or will connect again and be refused then
+      // the process has exited, or will connect again and be refused then
     }
     await closeConnection(connection)
   }
 
-  /** The user agent of the process on a connection; undefined if it does not identify itself in time. */
+  /** The user agent of the process on a connection, or undefined if it does not identify itself in time. */
   async #agentOf (connection: Connection): Promise<string | undefined> {
     if (!this.#identities.has(connection) && connection.status === 'open') {
       await new Promise<void>((resolve) => {

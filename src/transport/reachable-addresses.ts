@@ -2,7 +2,7 @@ import { connect } from 'node:net'
 import type { Socket } from 'node:net'
 import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
 
-/** Host and port of a TCP address; undefined if it is another kind of address, or leads through a relay. */
+/** Host and port of a TCP address. Undefined if it is another kind of address, or leads through a relay. */
 function endpointOf (address: Libp2pMultiaddr): { readonly host: string, readonly port: number } | undefined {
   const [host, transport, ...rest] = address.getComponents()
   if (host?.value === undefined || transport?.name !== 'tcp' || !/^(ip4|ip6|dns4|dns6|dns)$/.test(host.name) || rest.some(({ name }) => name !== 'p2p')) return undefined
@@ -47,7 +47,7 @@ export class ReachableAddresses {
     })
   }
 
-  /** The next address that answers; undefined if no other address answers, or `end` was called. */
+  /** The next address that answers, or undefined if no other address answers or `end` was called. */
   async next (): Promise<Libp2pMultiaddr | undefined> {
     while (this.#found.length === 0 && this.#sockets.size > 0) await new Promise<void>((resolve) => { this.#wake = resolve })
     return this.#found.shift()

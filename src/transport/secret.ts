@@ -6,9 +6,9 @@ const PROLOGUE_BYTES = 32
 
 /**
  * The noise prologue of a cluster with a secret. Both ends mix it into the handshake hash, so that the handshake succeeds only with equal secrets.
- * After the handshake this costs nothing. scrypt (70–80 ms, once) makes it expensive to guess a weak secret offline. The prologue hides nothing:
- * noise encrypts the connection without it too, and an active attacker can read a node's peer id in both cases (`docs/measured.md`, "A secret in the
- * noise prologue").
+ * After the handshake this costs nothing. scrypt (70–80 ms, once) makes it expensive to guess a weak secret offline. The prologue adds no
+ * confidentiality. With or without it, noise encrypts the connection, and an active attacker can read a node's peer id (`docs/measured.md`, "A secret
+ * in the noise prologue").
  */
 export async function derivePrologue (secret: string): Promise<Uint8Array> {
   return await new Promise((resolve, reject) => {

@@ -40,7 +40,7 @@ export function createSignatures (privateKey: PrivateKey): Signatures {
   }
 }
 
-/** The Ed25519 key in a peer id; undefined if the id has none. */
+/** The Ed25519 key in a peer id, or undefined if the id has none. */
 function publicKeyOf (peer: PeerId): KeyObject | undefined {
   try {
     const id = peerIdFromString(peer)

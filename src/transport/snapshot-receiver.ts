@@ -22,7 +22,7 @@ interface InboundSnapshot {
   pumping: boolean
 }
 
-/** ms that the sender may take to close its end after the answer. */
+/** How long, in ms, the sender may take to close its end after the answer. */
 const CLOSE_GRACE_MS = 5000
 
 /**
@@ -42,7 +42,7 @@ export class SnapshotReceiver {
     this.#deliver = deliver
   }
 
-  /** @param isTrusted whether the node has accepted the peer; otherwise the stream is refused, and nothing of it is buffered */
+  /** @param isTrusted whether the node has accepted the peer. If not, the stream is refused, and none of its data is buffered. */
   accept (stream: Stream, peer: PeerId, isTrusted: boolean): void {
     if (stream.status !== 'open') return
     if (!isTrusted) {
@@ -73,7 +73,10 @@ export class SnapshotReceiver {
     this.#deliver({ kind: 'snapshot-opened', stream: number, peer })
   }
 
-  /** Requests one frame. `snapshot-frame` follows, or after the last frame `snapshot-closed` without an error. */
+  /**
+   * Requests one frame, which is delivered as a `snapshot-frame` input. If no frames are left, `snapshot-closed` is delivered instead, without an
+   * error.
+   */
   next (number: number): void {
     const snapshot = this.#snapshots.get(number)
     if (snapshot === undefined) return

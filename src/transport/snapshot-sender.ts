@@ -10,8 +10,8 @@ import type { WriteScheduler } from './write-scheduler.js'
 import { Watchdog } from './watchdog.js'
 
 /**
- * How a snapshot stream ends: the sender closes its writing end after the last frame. The receiver answers with one byte,
- * followed by the reason in case of an error, and closes its own end. If a stream ends without an answer, it was not read completely.
+ * How a snapshot stream ends: the sender closes its writing end after the last frame. The receiver answers with one byte, followed by the reason in
+ * case of an error, and closes its own end. A stream that ends without an answer counts as not completely read.
  */
 export const ANSWER_OK = 0
 export const ANSWER_FAILED = 1

@@ -6,7 +6,7 @@ const STOP_TIMEOUT_MS = 600
 /** libp2p's ping protocol: the other side echoes the bytes. */
 const PING_PROTOCOL = '/ipfs/ping/1.0.0'
 const PING_BYTES = 32
-/** Timeout of a ping, and interval between two checks of its result, both in ms. */
+/** The timeout of a ping, and the interval between two checks of its result, both in ms. */
 const ANSWER_MS_MAX = 10_000
 const ANSWER_CHECK_INTERVAL_MS = 100
 

@@ -7,7 +7,10 @@ type Key = Parameters<Datastore['put']>[0]
 const DHT_PREFIX = '/dht/'
 /** Maximum number of the DHT's records. Each node of a cluster stores one here, and replaces it every half hour. */
 export const DHT_RECORDS_MAX = 4096
-/** Maximum bytes of one record and its key. A record of a node in the DHT has about 150, and a peer with many addresses a few thousand. */
+/**
+ * Maximum bytes of one record and its key. A node's DHT record takes about 150 bytes, and the record of a peer with many addresses takes a few
+ * thousand.
+ */
 const RECORD_SIZE_BYTES_MAX = 64 * 1024
 
 /**

@@ -15,7 +15,7 @@ import { derivePrologue } from './secret.js'
 /**
  * Creates a transport and starts to listen. `onInput` gets events such as a received frame, one after another, from libp2p's event handlers. It is
  * called for the first time after the returned promise has settled.
- * @throws {TransportError} if an address is not a multiaddr, or cannot be listened at
+ * @throws {TransportError} if an address is not a multiaddr, or this node cannot listen on it
  */
 export async function createTransport (options: TransportOptions, onInput: (input: TransportInput) => void): Promise<Libp2pTransport> {
   for (const address of [...options.listen, ...options.announce ?? []]) {

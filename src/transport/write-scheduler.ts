@@ -9,15 +9,15 @@ export interface Writer {
   write (): boolean
 }
 
-/** Priorities: each priority writes everything it can before the next one writes anything. */
+/** The priorities, highest first. Writers of one priority write everything they can before those of the next priority write anything. */
 export const PRIORITIES = ['probes', 'control', 'bulk'] as const
 export type Priority = typeof PRIORITIES[number]
 
 /**
  * Decides which writer is next. libp2p has no priorities: a connection that accepts bytes again notifies all its streams. The stream that was opened
- * first then fills the connection, and later streams may never be able to write. (Measured here without this class: of 585 probes beside a busy
- * replication stream, only one was answered.) So this class decides when each stream of a peer may write, by priority. Writers of the same priority
- * take turns, one piece each, until the connection accepts no more.
+ * first then fills the connection, and later streams may never be able to write. (Measured here without this class: of 585 SWIM probes that shared a
+ * connection with a busy replication stream, only one was answered.) So this class decides when each stream of a peer may write, by priority. Writers
+ * of the same priority take turns, one piece each, until the connection accepts no more.
  */
 export class WriteScheduler {
   /** The writers of each priority, in the order of their turns. */
