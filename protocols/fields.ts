@@ -1,6 +1,7 @@
 /**
  * Converts the numbers and texts of a frame into types such as `Term` and `PeerId`. Invalid input throws a `DecodeError`, which the receiver handles.
- * The functions of protocols/types (`toTerm`, `toPeerId`) are not used for input: they assert, so a peer's invalid input would stop this program.
+ * The functions of protocols/types (`toTerm`, `toPeerId`) are not used for input. They fail with an assertion, so invalid input from a peer would
+ * stop this program.
  */
 import { assert, BUCKET_COUNT, DecodeError, isClusterId, isNodeName, isPeerId, PARTITION_ID_MAX, toBucket } from './types/index.js'
 import type { BatchNumber, Bucket, ClusterId, Epoch, Generation, Incarnation, LogIndex, MemberId, Multiaddr, NodeName, PartitionId, PeerId, Reader, Revision, Term, Writer } from './types/index.js'
@@ -10,7 +11,7 @@ import {
 } from './limits.js'
 
 /**
- * Adds a field number to the set `seen`, which a message's reader keeps for all fields that are not `repeated`.
+ * Adds a field number to the bit set `seen`, and returns the new set. Each message decoder tracks its non-`repeated` fields in such a set.
  * @throws {DecodeError} if the field is already in the set (other protobuf readers use the last occurrence)
  */
 export function markSeen (seen: number, field: number): number {
@@ -33,7 +34,10 @@ export function requireFields (message: string, seen: number, required: number):
 /** A tuple of `Count` numbers. */
 type Numbers<Count extends number, Held extends number[] = []> = Held['length'] extends Count ? Held : Numbers<Count, [...Held, number]>
 
-/** Reads a message whose known fields are 1 to `count`, all varints. Those after `required` may be absent, and are then 0. @throws {DecodeError} */
+/**
+ * Reads a message whose known fields are 1 to `count`, all varints. Fields with a number above `required` are optional and default to 0.
+ * @throws {DecodeError}
+ */
 export function readUints<const Count extends number> (message: string, reader: Reader, count: Count, required: number = count): Numbers<Count> {
   const values: number[] = []
   for (let i = 0; i < count; i++) values.push(0)
@@ -74,7 +78,7 @@ export function memberFrom (uint: number): MemberId {
   return uint as MemberId
 }
 
-/** 0 means: no member. */
+/** Like `memberFrom`, but also accepts 0, which stands for no member. */
 export const optionalMemberFrom = (uint: number): MemberId | 0 => uint === 0 ? 0 : memberFrom(uint)
 
 export function readPeerId (reader: Reader): PeerId {

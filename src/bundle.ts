@@ -22,7 +22,10 @@ export const BUNDLE_PATH = at('../bundle/program.cjs')
  * cache of the previous bundle.
  */
 export const CODE_CACHE_PATH = at('../bundle/program.cache')
-/** The compiler's build info, and a copy made with the bundle. If the two differ, the bundle is outdated. A published package has neither of them. */
+/**
+ * The compiler's build info, and a copy of it from the time the bundle was made. If the two differ, the bundle is outdated. A published package
+ * contains neither file.
+ */
 export const COMPILED_PATH = at('../.tsbuildinfo')
 export const BUNDLED_PATH = at('../bundle/.tsbuildinfo')
 
@@ -38,13 +41,14 @@ const HEAP_GROWTH_PERCENT = 150
 /** Sets V8 flags for a server. Call this after `openBundle`, because V8 accepts a code cache only with the flags that the cache was made with. */
 export function tuneEngine (): void {
   setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_PERCENT}`)
-  setTimeout(optimizeEarly, STARTED_AFTER_MS).unref() // not at once: otherwise, three nodes that start together on two cores take a tenth longer
+  setTimeout(optimizeEarly, STARTED_AFTER_MS).unref() // without the delay, three nodes on two cores would take 10 % longer to start
 }
 
 /**
- * Makes V8 optimize functions after a seventh of the usual number of calls. Otherwise a node with a hundred requests a second runs slow code for
- * minutes, and each message costs it a third more processor time (ten seconds after the start, 0.65 instead of 0.47 ms). An even lower number gains
- * nothing more, and under full load there is no difference. Node.js 24 and later have an intermediate compiler and do not need this.
+ * Makes V8 optimize functions after a seventh of the usual number of calls. Without this, a node that gets a hundred requests a second runs
+ * unoptimized code for minutes. Each message then takes a third more processor time (0.65 instead of 0.47 ms, measured ten seconds after the start).
+ * An even lower number gains nothing more, and under full load there is no difference. Node.js 24 and later have an intermediate compiler and do not
+ * need this.
  */
 function optimizeEarly (): void {
   const major = Number(process.versions.node.split('.')[0])
@@ -53,13 +57,13 @@ function optimizeEarly (): void {
 }
 
 /**
- * Loads the bundle. Returns undefined if the separate modules must be loaded instead: there is no bundle, `tsc` has compiled newer modules without
- * making a new bundle, or `--enable-source-maps` requests stack traces that lead to the sources.
+ * Loads the bundle. Returns undefined if the separate modules must be loaded instead. That is the case if the bundle is missing or older than the
+ * output of `tsc`, and if `--enable-source-maps` is set, so that stack traces must point to the sources.
  */
 export function openBundle (): Bundle | undefined {
   if (process.sourceMapsEnabled || !existsSync(BUNDLE_PATH) || !isFresh()) return undefined
-  // Read with one byte per character, because only comments contain non-ASCII characters (esbuild escapes all others). As UTF-8, the text would
-  // take twice the memory and 30 ms more.
+  // The bundle is read as Latin-1, because as UTF-8 it would take twice the memory and 30 ms longer. This is safe: esbuild escapes all non-ASCII
+  // characters outside comments.
   const script = new Script(readFileSync(BUNDLE_PATH, 'latin1'), {
     filename: BUNDLE_PATH,
     ...(existsSync(CODE_CACHE_PATH) ? { cachedData: readFileSync(CODE_CACHE_PATH) } : {}),

@@ -24,18 +24,18 @@ export interface DataDirectory {
   readonly boot: ReturnType<typeof claimDisk>['boot']
   /**
    * The configuration that was stored before this start. If the node belongs to a cluster, it is the configuration that the cluster last adopted.
-   * Undefined: this is the node's first start.
+   * Undefined on the node's first start.
    */
   readonly configurationBefore: string | undefined
 }
 
 /** The start options that the data directory stores. */
 export interface DirectoryClaim {
-  /** Undefined: keep the stored name, or derive one from the identity. */
+  /** If undefined, the node keeps its stored name, or gets a name derived from its identity on the first start. */
   readonly name: NodeName | undefined
   /**
    * Returns the configuration to store. If the node already belongs to a cluster, the result is ignored, and the stored configuration is kept.
-   * @param before the stored configuration; undefined: this is the first start
+   * @param before the stored configuration, or undefined on the first start
    */
   configuration (before: string | undefined): string
   readonly tuning: NodeTuning

@@ -1,11 +1,17 @@
 import type { RunningNode } from './start-node.js'
 
-/** If the coordinator, which decides on departures, does not answer for this many ms, the node cannot leave. An election takes somewhat less. */
+/**
+ * ms to wait for the coordinator (the node that decides whether members may leave). If it does not answer in this time, the check reports that this
+ * node cannot leave. Electing a new coordinator takes somewhat less time.
+ */
 const SILENCE_MS_MAX = 3000
 
 /** Returns an implementation of `StoppableNode.checkLeaving`, which checks whether the cluster still lets this node leave. */
 export function leavingCheck ({ api, peer }: Pick<RunningNode, 'api' | 'peer'>): (checked: (problem: string | undefined) => void) => void {
-  /** Whether this node's map has ever listed the node as leaving. Before that, the map may be older than the decision to let the node leave. */
+  /**
+   * Whether this node's copy of the cluster map has ever listed the node as leaving. Until it has, the copy may simply be older than the decision to
+   * let the node leave.
+   */
   let wasLeaving = false
   return (checked) => {
     api.plan({ partitions: undefined, timeoutMs: SILENCE_MS_MAX }, (answer) => {

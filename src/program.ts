@@ -57,7 +57,7 @@ export async function run (main: string): Promise<void> {
   }
 }
 
-/** Runs a command that sends requests to a node. If it fails, prints the error message. @returns the exit code */
+/** Runs a command that sends requests to a node, and returns the exit code. If the command fails, the error message is printed. */
 async function runCommand (command: (terminal: Terminal) => Promise<void>): Promise<number> {
   const terminal = new Terminal(process.stdout)
   try {

@@ -15,7 +15,10 @@ import { VERSION } from './version.js'
 
 /** ms that a stopping node has to answer the requests that clients have already sent. */
 const LAST_REQUESTS_MS_MAX = 2000
-/** ms after the start of draining in which each answer closes its connection. Clients that know another node then switch to it. */
+/**
+ * For this many ms after draining begins, the node closes each connection after its answer. This makes clients switch to another node if they know
+ * one.
+ */
 const CLOSE_CONNECTIONS_MS = 1000
 /** ms for which idle connections stay open after a draining node has closed its port. A last request on them is answered with `Connection: close`. */
 const LAST_ANSWER_MS = 1000
@@ -31,14 +34,14 @@ export interface RunningNode {
   readonly multiaddrs: readonly Multiaddr[]
   /** Reports the node as not ready, and makes clients reconnect to other nodes. The node answers all requests until it is stopped. */
   drain (): void
-  /** Hands over masterships, finishes requests, flushes, and announces the stop. */
+  /** Hands over the leadership of its partitions, finishes pending requests, flushes to disk, and tells the other nodes that it is stopping. */
   stop (): Promise<void>
 }
 
 /**
  * Opens a node's disk, identity and ports, and starts the node.
  * @param fatal called once if the node cannot continue after it has started
- * @param departed called once if the node has left its cluster for good and holds no data any more: the caller should then stop it
+ * @param departed called once if the node has permanently left its cluster and no longer holds any data. The caller should then stop it
  * @throws {DiskError | TransportError | HttpListenError} with a message for the operator; nothing is left open
  */
 export async function startNode (settings: StartSettings, log: Logger, fatal: (reason: string) => void, departed: () => void = () => {}): Promise<RunningNode> {
@@ -117,7 +120,9 @@ async function open (settings: StartSettings, log: Logger, ends: Pick<NodePorts,
   }
 }
 
-/** The numbers of connections that clients and peers may have at once: as configured, or fewer if the limit of open files is too low. */
+/**
+ * Returns how many connections of clients and of peers may be open at the same time: as configured, or fewer if the limit on open files is too low.
+ */
 function connectionLimits (log: Logger): ReturnType<typeof shareDescriptors> {
   const descriptors = descriptorsMax()
   const limits = { clients: httpOptionsDefault.connectionsMax, peers: transportLimits.connectionsMax }

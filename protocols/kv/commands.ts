@@ -12,15 +12,15 @@ export type WriteOperation =
   | { readonly op: 'delete', readonly key: Uint8Array }
 
 /**
- * One write. Its origin, which is the process that received it from a client, gives it a sequence number. So the write is applied only once, even if
- * the log contains it several times.
+ * One write. The process that received it from a client (its origin) gives it a sequence number. This number ensures that the write is applied only
+ * once, even if the log contains it several times.
  */
 export interface Command {
   readonly sequence: number
   readonly write: WriteOperation
 }
 
-/** The commands of one origin in one log entry. An origin is a process, identified by its peer id and generation. */
+/** The commands of one origin in one log entry. An origin is a process, identified by its node's peer id and generation (count of starts). */
 export interface OriginCommands {
   readonly peer: PeerId
   readonly generation: Generation
@@ -72,7 +72,10 @@ export function writeCommand (writer: Writer, field: number, command: Command): 
 
 const COMMAND_REQUIRED = fieldSet(1, 2, 3)
 
-/** Key and value are views. Returns undefined for an operation that only a newer version knows. @throws {DecodeError} */
+/**
+ * Decodes a command. Its key and value are views of the input, not copies. Returns undefined for an operation that only a newer version knows.
+ * @throws {DecodeError}
+ */
 export function readCommand (reader: Reader): Command | undefined {
   let seen = 0
   let sequence = 0
@@ -136,7 +139,7 @@ export function encodeOriginCommands (origins: readonly OriginCommands[]): Buffe
 
 /**
  * Decodes the payload of a `commands` log entry. Keys and values are views of the payload.
- * @throws {DecodeError} also if an operation is unknown, because a replica must understand its whole log
+ * @throws {DecodeError} if the payload is malformed or contains an unknown operation (a replica must understand its whole log)
  */
 export function decodeOriginCommands (payload: Uint8Array): OriginCommands[] {
   const reader = new Reader(payload)

@@ -20,11 +20,11 @@ export const KV_FRAME_SIZE_BYTES_TARGET = MIB
 export const KV_TIMEOUT_MS_MAX = 0xffffffff
 
 /**
- * Origins in one log entry. An origin is a process at which clients requested writes. The limit is twice the maximum number of members (512), because
- * a restarted node is a new origin.
+ * Maximum number of origins in one log entry. An origin is a process that received writes from clients. The limit is twice the maximum number of
+ * members (512), because a restarted node is a new origin.
  */
 export const ENTRY_ORIGIN_COUNT_MAX = 1024
-/** Commands that are accepted in one log entry. Masters of this version put at most 1024 into an entry. */
+/** Maximum number of commands that the decoder accepts in one log entry. Leaders of this version put at most 1024 into an entry. */
 export const ENTRY_COMMAND_COUNT_MAX = 16_384
 /** Upper bound of the bytes of one command in a log entry, without its key and value. */
 export const COMMAND_OVERHEAD_SIZE_BYTES_MAX = 24

@@ -1,14 +1,20 @@
 import type { Bucket, Epoch, Generation, LogIndex, MemberId, PartitionId, PeerId, Revision, Term } from '../types/index.js'
 import type { Command } from './commands.js'
 
-/** A log entry that changes the buckets (fixed parts of the key space) that a partition holds, or is a step of a merge with its neighbour. */
+/**
+ * The command in a `slice` log entry: a split of the partition, or a step of a merge with its neighbour. A partition holds a range of buckets, which
+ * are fixed parts of the key space. Its master is its Raft leader.
+ */
 export type SliceCommand = {
-  /** The epoch of the cluster map for which the master proposed the entry. The entry is ignored if an earlier `slice` entry has a higher epoch. */
+  /**
+   * The epoch (version) of the cluster map that the master acted on when it proposed the entry. The entry is ignored if an earlier `slice` entry has
+   * a higher epoch.
+   */
   readonly mapEpoch: Epoch
 } & (
   /**
    * The buckets from `at` on become the new partition `right`, which starts with the same members, revision and sessions (results of recent writes).
-   * By applying the entry, a member also votes for `master`, which proposed the entry, as the first master of `right`.
+   * `master` is the member that proposed the entry. Applying the entry counts as a vote for that member as the first master of `right`.
    */
   | { readonly kind: 'split', readonly at: Bucket, readonly right: PartitionId, readonly master: MemberId }
   /** The partition accepts no more reads or writes, because it will be merged into its left neighbour. `seal` is the epoch that began the merge. */
@@ -16,8 +22,8 @@ export type SliceCommand = {
   /** The partition accepts reads and writes again, because the merge that began with epoch `seal` was revoked. */
   | { readonly kind: 'unseal', readonly seal: Epoch }
   /**
-   * Takes over the buckets of the sealed partition `right`, up to bucket `last`, with the state that `right` had at the position (`index`, `term`) of
-   * its log.
+   * The partition takes over the buckets of the sealed partition `right`, up to bucket `last`. `index` and `term` are a position in the log of
+   * `right`. The state as of that position is taken over.
    */
   | { readonly kind: 'absorb', readonly right: PartitionId, readonly seal: Epoch, readonly last: Bucket, readonly index: LogIndex, readonly term: Term }
 )
@@ -27,8 +33,8 @@ export type CommandResult =
   | { readonly kind: 'set', readonly revision: Revision }
   | { readonly kind: 'delete', readonly deleted: boolean, readonly revision: Revision }
   /**
-   * It is no longer known whether the command was applied. Either its number is below `floor`, the lowest number for which the requesting node still
-   * expects an answer, or that node has been restarted and has written again since.
+   * It is no longer known whether the command was applied. Either its sequence number is below `floor` (the lowest number for which the requesting
+   * node still expects an answer), or that node has restarted and has made another write since then.
    */
   | { readonly kind: 'expired' }
 
@@ -50,10 +56,10 @@ export type KvRequestMessage = {
     readonly floor: number
     readonly command: Command
     /**
-     * The peer at which a client requested the write.
-     * - Absent: the sender, which expects the receiver to be the master.
-     * - The sender's own peer id: the sender, which cannot reach the master. The receiver should pass the write on to the master.
-     * - Another peer id: that peer, for which the sender passes the write on.
+     * The peer that received the write from a client.
+     * - If absent, the sender received the write, and expects the receiver to be the master.
+     * - If it is the sender's own id, the sender received the write but cannot reach the master. The receiver should relay the write to the master.
+     * - If it is another peer's id, the sender is relaying the write for that peer.
      */
     readonly origin?: PeerId | undefined
   }
@@ -61,7 +67,7 @@ export type KvRequestMessage = {
 
 /** Why a replica could not answer a forwarded request. */
 export type KvFailureCode =
-  /** Nothing was changed. The sender should retry at `master` (0: unknown). */
+  /** Nothing was changed. The sender should retry at `master`, which is 0 if the master is unknown. */
   | 'not_master'
   /** Nothing was changed. The sender's map is outdated, or the receiver has no replica of the partition. */
   | 'misrouted'

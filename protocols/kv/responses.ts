@@ -4,7 +4,7 @@ import { REASON_SIZE_BYTES_MAX } from '../limits.js'
 import { readValue, writeValue } from './commands.js'
 import type { KvFailureCode, KvMessage, KvResponseMessage } from './messages.js'
 
-/** 7 is reserved: earlier versions accept it for an unknown outcome, but no version sends it. */
+/** The number 7 is reserved: earlier versions read it as "outcome unknown", although no version sends it. */
 const numberByFailure = {
   not_master: 1, misrouted: 2, mastership_lost: 3, overloaded: 4, disk_full: 5, storage_failed: 6,
   read_timeout: 8, stopping: 9

@@ -6,8 +6,8 @@ import type { SliceCommand } from './messages.js'
 const fieldByKind = { split: 1, seal: 2, unseal: 3, absorb: 4 } as const satisfies Record<SliceCommand['kind'], number>
 
 /**
- * Returns what is wrong with a slice command (a split of a partition, or a step of a merge), as far as this can be checked without the partition.
- * Undefined: nothing.
+ * Returns what is wrong with a slice command (a split of a partition, or a step of a merge), or undefined if it is valid. Only checks that do not
+ * need the partition's state are made here.
  */
 function sliceCommandProblem (command: SliceCommand): string | undefined {
   if (command.mapEpoch === 0) return NO_MAP
@@ -42,7 +42,7 @@ export function encodeSliceCommand (command: SliceCommand): Buffer {
   return writer.end(mark).finish()
 }
 
-/** @throws {DecodeError} also if the kind is unknown, because a replica must understand its whole log */
+/** @throws {DecodeError} if the payload is malformed or its kind is unknown (a replica must understand its whole log) */
 export function decodeSliceCommand (payload: Uint8Array): SliceCommand {
   const command = decodeOneof(decoders, new Reader(payload))
   if (command === undefined) throw new DecodeError('slice command of an unknown kind')

@@ -41,9 +41,9 @@ export interface MemberVersion {
 export interface ProbeHeader {
   /** The number of the ping, repeated in its answer; unique per sender and generation. */
   readonly sequence: number
-  /** The sender's cluster-map epoch; 0 before it has a map. */
+  /** The epoch (version) of the sender's cluster map, or 0 if it has no map yet. */
   readonly epoch: Epoch
-  /** The sender's newest synced storage batch. If it is lower after a restart, the sender's disk was rolled back. */
+  /** The number of the sender's newest synced disk write. If this number is lower after a restart, the sender's disk was rolled back. */
   readonly durableBatch: BatchNumber
   /** Member records that are spread by gossip. */
   readonly updates: readonly MemberRecord[]
@@ -56,9 +56,10 @@ export type MembershipMessage =
   | ({ readonly kind: 'nack', readonly target: PeerId } & ProbeHeader)
   /**
    * Anti-entropy (Scuttlebutt, van Renesse et al. 2008): the versions of the sender's records. A digest with `reply` contains the versions of all
-   * records, and asks for an answer. The receiver answers with a `sync` of the records that are newer on its side, and with a digest without `reply`,
-   * which requests the records that are newer on the sender's side. `listed`: current members, whose records can be requested. `remembered`: former
-   * members, which are only named so that the receiver does not send their records again.
+   * records, and asks for an answer. The answer has two parts. A `sync` carries the records of which the receiver has a newer version. A digest
+   * without `reply` requests the records of which the original sender has a newer version.
+   * `listed` names current members, whose records can be requested. `remembered` names former members, only so that the receiver does not send their
+   * records again.
    */
   | { readonly kind: 'digest', readonly reply: boolean, readonly listed: readonly MemberVersion[], readonly remembered: readonly MemberVersion[] }
   /** Records that the receiver lacks according to its digest, or probably lacks because the two nodes have just connected. */

@@ -55,7 +55,7 @@ export function decodeConfiguration (payload: Uint8Array): Configuration {
   return readConfiguration(voters, learners)
 }
 
-/** Reads one of the two fields that `writeConfiguration` writes. @throws {DecodeError} if there are too many members, or they are not ascending */
+/** Reads one of the two fields that `writeConfiguration` writes. @throws {DecodeError} if there are too many members, or they are out of order */
 export function readMembers (reader: Reader, countMax: number): MemberId[] {
   const members: MemberId[] = []
   while (reader.remaining > 0) {

@@ -2,14 +2,18 @@ import { PARTITION_COUNT_MAX } from '../types/index.js'
 
 /** The libp2p protocol id. Nodes with another major version do not speak this protocol. */
 export const REPLICATION_PROTOCOL = '/gokeydb/replication/1.0.0'
-/** A second stream with the same frames, for small messages that must not wait behind large entries. Nodes that do not speak it get them on the first. */
+/**
+ * A second stream with the same frames, for small messages that must not wait behind large entries. A node that does not support this protocol gets
+ * these messages on the main stream.
+ */
 export const URGENT_REPLICATION_PROTOCOL = '/gokeydb/replication-urgent/1.0.0'
 
 const MIB = 1024 * 1024
 
 /**
- * Payload bytes of one log entry. A master adds no more writes to an entry that has 256 KiB, but the last write may add a value of 1 MiB. The limit
- * also leaves room for atomic batches, which are planned: 128 operations with keys of 1 KiB and values of 4 MiB in total take less than 4.2 MiB.
+ * Payload bytes of one log entry. A leader stops adding writes to an entry once it has 256 KiB, but the last write may add a value of 1 MiB. The
+ * limit also leaves room for atomic batches, which are planned: 128 operations with keys of 1 KiB and values of 4 MiB in total take less than 4.2
+ * MiB.
  */
 export const LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX = 5 * MIB
 
@@ -19,7 +23,7 @@ export const LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX = 5 * MIB
  */
 export const APPEND_PAYLOADS_SIZE_BYTES_MAX = 6 * MIB
 
-/** Entries in one append. This number of entries takes about 8 MiB of memory once they are decoded. */
+/** Maximum number of entries in one append. That many entries take about 8 MiB of memory once they are decoded. */
 export const APPEND_ENTRY_COUNT_MAX = 65_536
 
 /** Upper bound of the bytes that an entry takes in addition to its payload: tags, lengths, term and kind. */
@@ -39,7 +43,7 @@ export const CONFIGURATION_VOTER_COUNT_MAX = 14
 /** Learners of one group: the maximum number of replicas of a partition. */
 export const CONFIGURATION_LEARNER_COUNT_MAX = 7
 
-/** Groups that one `node-heartbeat` message may list: those of all partitions, and the system partition's. */
+/** Raft groups that one `node-heartbeat` message may list: one for each data partition, and the one that replicates the cluster map. */
 export const NODE_HEARTBEAT_WOKEN_COUNT_MAX = PARTITION_COUNT_MAX + 1
 
 /** Consecutive log entries in one record on disk: enough for sixteen full appends that were received together. */

@@ -37,7 +37,7 @@ export function writeEntries (writer: Writer, field: number, entries: readonly L
 
 const noPayload: Uint8Array = new Uint8Array(0)
 
-/** Reads the entry at `index`. `prevTerm` is the term of the entry before it. The payload is a view. */
+/** Reads the entry at `index`. `prevTerm` is the term of the entry before it. The payload is a view of the input, not a copy. */
 export function readEntry (reader: Reader, index: number, prevTerm: number): LogEntry {
   if (!Number.isSafeInteger(index)) throw new DecodeError('log index beyond 2^53 - 1')
   let seen = 0

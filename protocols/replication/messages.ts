@@ -14,7 +14,7 @@ export interface Configuration {
   readonly learners: readonly MemberId[]
 }
 
-/** A configuration and the index of the log entry that contains it; 0: the group was created with this configuration. */
+/** A configuration and the index of the log entry that contains it. The index is 0 if the group was created with this configuration. */
 export interface LoggedConfiguration extends Configuration {
   readonly index: LogIndex
 }
@@ -28,8 +28,8 @@ export interface LogEntry {
 }
 
 /**
- * Free space on a replica's disk. `short`: only a reserve is left, which is kept for deletions and for other work that frees space. `none`: the rest
- * is needed to start and to compact the database, so nothing should be written that can wait.
+ * Free space on a replica's disk. `short` means that only a reserve is left, which is kept for deletions and other work that frees space. `none`
+ * means that the remaining space is needed to start and compact the database, so every write that can wait should be postponed.
  */
 export type DiskRoom = 'ample' | 'short' | 'none'
 
@@ -43,26 +43,27 @@ export type ReplicationMessage =
     readonly prevTerm: Term
     readonly commitIndex: LogIndex
     /**
-     * A number that the leader raises, for example for each batch of reads. The answer repeats the number, which proves that the follower still
-     * followed this leader after the leader had raised it. ReadIndex and check-quorum depend on this proof.
+     * A number that the leader raises, for example for each batch of reads. The follower repeats the number in its answer. This proves that it still
+     * followed this leader after the number was raised. ReadIndex and check-quorum depend on this proof.
      */
     readonly round: number
-    /** Empty: a heartbeat. */
+    /** Empty in a heartbeat. */
     readonly entries: readonly LogEntry[]
     /**
-     * Not 0: the group has no work, and a receiver that has the whole log may become quiescent. Then the leader sends it no more heartbeats for this
-     * group. Instead, a `node-heartbeat` for all quiescent groups of the two nodes shows that the leader is alive. This number is the `session` of
-     * these node heartbeats. 0: the receiver must not become quiescent.
+     * If this is not 0, the group is idle, and a receiver that has the whole log may become quiescent. The leader sends a quiescent follower no
+     * heartbeats for this group. Instead, one `node-heartbeat` for all quiescent groups of the two nodes shows that the leader is alive. This number
+     * is the `session` of those node heartbeats. If it is 0, the receiver must not become quiescent.
      */
     readonly quiesceSession: number
     /**
-     * The newest `round` whose answer from the receiver has reached the leader; 0: not stated. The leader read `commitIndex` after that answer had
-     * arrived. So once the receiver has applied all entries up to `commitIndex`, its state is at most `quorumAgeMs` older than its answer.
+     * The newest `round` for which the leader has the receiver's answer, or 0 if the leader does not report one. The receiver uses this to bound the
+     * staleness of local reads. The leader read `commitIndex` after that answer had arrived. So once the receiver has applied all entries up to
+     * `commitIndex`, its state includes everything that was committed up to `quorumAgeMs` before it sent the answer.
      */
     readonly heardRound: number
     /**
-     * When the answer to `heardRound` arrived, the leader's last contact with a quorum was this many ms ago. 0: the leader also had contact with a
-     * quorum after that arrival.
+     * ms from the leader's last contact with a quorum until the answer to `heardRound` arrived. It is 0 if the leader has had contact with a quorum
+     * since that answer arrived.
      */
     readonly quorumAgeMs: number
   }
@@ -81,17 +82,21 @@ export type ReplicationMessage =
     readonly round: number
     /** The sender's log is intact, but its state is missing, so it needs a snapshot. */
     readonly snapshotWanted: boolean
-    /** Not 0: the sender is quiescent. From now on, its `node-heartbeat` messages with this `session` show that it still follows the leader. */
+    /**
+     * If this is not 0, the sender is quiescent. From now on, its `node-heartbeat` messages with this `session` show that it still follows the
+     * leader.
+     */
     readonly quiesceSession: number
     /**
-     * For leases: the sender promises not to help elect another leader for this many ms after it received `round`, by its own clock. 0: no promise.
+     * For leases: the sender promises not to help elect another leader for this many ms after it received `round`, by its own clock. A value of 0
+     * means that it makes no promise.
      */
     readonly promiseMs: number
-    /** The sender's node is stopping, or its disk or event loop is too slow for a leader, or was until recently. */
+    /** The sender should not become leader: its node is stopping, or its disk or event loop is too slow or was too slow until recently. */
     readonly unfit: boolean
-    /** Room on the sender's disk. */
+    /** Free space on the sender's disk. */
     readonly room: DiskRoom
-    /** The sender has no state, so it cannot compact its log, and the log has reached its size limit. */
+    /** The sender's log has reached its size limit, and cannot be compacted because the sender's state is missing. */
     readonly logFull: boolean
   }
   | {
@@ -139,8 +144,8 @@ export interface WokenGroup {
 }
 
 /**
- * One heartbeat between two nodes for all quiescent groups that both of them belong to. It says that the sender still leads or follows in each of
- * these groups, except those listed in `woken`, in the term in which the group became quiescent.
+ * One heartbeat between two nodes for all quiescent groups that both of them belong to. It says that the sender still has the same role and term in
+ * each of these groups as when the group became quiescent. The groups listed in `woken` are excluded.
  */
 export interface NodeHeartbeat {
   readonly kind: 'node-heartbeat'
@@ -149,7 +154,7 @@ export interface NodeHeartbeat {
    * with this number as their `quiesceSession`.
    */
   readonly session: number
-  /** The receiver's session; 0: the sender does not know it yet. */
+  /** The receiver's session, or 0 if the sender does not know it yet. */
   readonly peerSession: number
   /** Numbers the sender's heartbeats of this session. */
   readonly round: number
@@ -159,7 +164,10 @@ export interface NodeHeartbeat {
   readonly woken: readonly WokenGroup[]
 }
 
-/** Raft's persistent state besides the log. It is durable before any reply that depends on it is sent. `vote` 0: no vote. */
+/**
+ * Raft's persistent state besides the log. It is durable before any reply that depends on it is sent. `vote` is 0 if the replica has not voted in
+ * this term.
+ */
 export interface HardState {
   readonly term: Term
   readonly vote: MemberId | 0

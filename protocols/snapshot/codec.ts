@@ -69,7 +69,10 @@ function writeRecords (writer: Writer, records: readonly SnapshotRecord[]): void
   }
 }
 
-/** Decodes one frame. The keys and values of its records are views of the payload. @throws {DecodeError}, also if the kind is unknown */
+/**
+ * Decodes one frame. The keys and values of its records are views of the payload.
+ * @throws {DecodeError} if the frame is malformed or its kind is unknown
+ */
 export function decodeSnapshotFrame (payload: Uint8Array): SnapshotFrame {
   if (payload.length > SNAPSHOT_FRAME_SIZE_BYTES_MAX) throw new DecodeError(`a snapshot frame of ${payload.length} bytes, at most ${SNAPSHOT_FRAME_SIZE_BYTES_MAX} allowed`)
   const frame = decodeOneof(decoders, new Reader(payload))

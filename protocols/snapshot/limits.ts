@@ -13,5 +13,5 @@ export const SNAPSHOT_KEY_SIZE_BYTES_MAX = 2 * KIB
 export const SNAPSHOT_VALUE_SIZE_BYTES_MAX = MIB + 64 * KIB
 /** Bytes of a frame: enough for 256 KiB of records and one more record of the maximum size. Senders end a frame after about 48 KiB. */
 export const SNAPSHOT_FRAME_SIZE_BYTES_MAX = 1.5 * MIB
-/** Records in one frame. The smallest records have 16 bytes (prefix, key, checksum, revision), so this many of them have 1 MiB. */
+/** Records in one frame. The smallest records have 16 bytes (prefix, key, checksum, revision), so this many records take at least 1 MiB. */
 export const SNAPSHOT_RECORD_COUNT_MAX = 65_536

@@ -7,7 +7,7 @@ import { assert } from './assert.js'
  * and 5 are skipped, so that newer nodes can add fields.
  */
 
-/** Data from the network or a disk does not match its schema. The caller has to handle this: it is no bug in this program. */
+/** Data from the network or a disk does not match its schema. This is not a bug in this program, so the caller has to handle it. */
 export class DecodeError extends Error {
   override readonly name = 'DecodeError'
 }
@@ -90,7 +90,7 @@ export class Writer {
     return this
   }
 
-  /** A varint field. Zero is written too, since presence is explicit here. */
+  /** A varint field. Unlike in proto3's default encoding, zero is written too, because decoders check which fields are present. */
   uint (field: number, value: number): this {
     this.#tag(field, WIRE_VARINT)
     return this.varint(value)
@@ -128,8 +128,8 @@ export class Writer {
   /**
    * Begins a length-delimited sub-message without a closure: write its fields, then pass the returned mark to `end`. A message that begins inside
    * another message must end before the outer message.
-   * @param sizeGuess the expected size of the message in bytes. The size is written in front of the message as a varint, for which this call reserves
-   * space. If the varint of the actual size needs more or less space, `end` has to move the message
+   * @param sizeGuess the expected size of the message in bytes. This call reserves space for a varint of that size in front of the message. If the
+   * actual size needs a longer or shorter varint, `end` has to move the message
    */
   begin (field: number, sizeGuess = 0): number {
     this.#tag(field, WIRE_BYTES)
@@ -243,7 +243,7 @@ export class Reader {
     return start
   }
 
-  /** Returns a view: copy it if it is needed for longer than the frame. */
+  /** Returns a view of the input. Copy it if it must outlive the frame. */
   bytes (sizeMax = Number.MAX_SAFE_INTEGER): Uint8Array {
     const start = this.#span(sizeMax)
     return this.#bytes.subarray(start, this.#at)

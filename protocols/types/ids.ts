@@ -19,9 +19,12 @@ export type Bucket = Brand<number, 'Bucket'>
 export type Term = Brand<number, 'Term'>
 /** A position in one partition's log, from 1; 0 is the position before the first entry. */
 export type LogIndex = Brand<number, 'LogIndex'>
-/** The version of the cluster map; only grows, from 1. */
+/** The version of the cluster map. It starts at 1 and only grows. */
 export type Epoch = Brand<number, 'Epoch'>
-/** Each partition's counter of changes. Every change of a key raises it, and the new number is stored with the key. Below 2^53, never reused. */
+/**
+ * Each partition's counter of changes. Every change of a key raises it, and the new number is stored with the key. It stays below 2^53, and no number
+ * is reused.
+ */
 export type Revision = Brand<number, 'Revision'>
 /** How many times a node's process has started. The number is on disk before the process sends anything. */
 export type Generation = Brand<number, 'Generation'>
@@ -30,7 +33,9 @@ export type Incarnation = Brand<number, 'Incarnation'>
 /** The number of an atomic, synced write to a node's disk, from 1, without gaps. */
 export type BatchNumber = Brand<number, 'BatchNumber'>
 
-/** The id of the system partition, which replicates the cluster map. Its master is the cluster's coordinator. No other partition gets this id. */
+/**
+ * The id of the system partition, which replicates the cluster map. Its Raft leader is the cluster's coordinator. No other partition gets this id.
+ */
 export const SYSTEM_PARTITION = 0xffff as PartitionId
 /** Buckets in the key space, and so the maximum number of partitions. */
 export const BUCKET_COUNT = 1024
@@ -47,7 +52,7 @@ export interface BucketRange {
 
 const isCount = (value: number): boolean => Number.isSafeInteger(value) && value >= 0
 
-/** Checks a counter. Hot paths call this often, so it does not use `assert`, for which the message would have to be built on every call. */
+/** Checks a counter. This runs on hot paths, so it avoids `assert`, whose message would be built on every call. */
 function count<Id> (name: string, value: number): Id {
   if (!isCount(value)) throw new AssertionError(`${name} must be a safe non-negative integer, got ${value}`)
   return value as Id

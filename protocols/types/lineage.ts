@@ -8,9 +8,10 @@ export const LINEAGE_MARK_MAX = 2 ** 48
 
 /**
  * Distinguishes a disk from its copies and from its own older states. When a process starts, it adds a random number (a mark) to its disk before it
- * sends anything. It adds none if no peer has accepted a process on this disk since the last mark was added. All marks of a disk, in order, are its
- * lineage. So the lineages of a disk and its copy become different when a process next starts on either of them. A peer stores the newest mark of a
- * disk when it accepts the disk, but not when it refuses it: otherwise, a refused copy would be accepted at its next start.
+ * sends anything. All marks of a disk, in order, are its lineage. So the lineages of a disk and its copy diverge when a process next starts on either
+ * of them. There is one exception: after a mark has been added, later starts add another one only once a peer has accepted a process on this disk.
+ * A peer stores a disk's newest mark only when it accepts the disk. If it also stored the mark of a copy that it refuses, it would accept that copy
+ * at the copy's next start.
  */
 export interface Lineage {
   /** How many marks were ever added. */

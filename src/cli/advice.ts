@@ -6,7 +6,7 @@ export interface AdvisedMember {
   readonly peer: string
   readonly memberId?: number | null
   readonly leaving?: boolean
-  /** Whether the asked node is connected to this member; null if this is unknown, because the asked node does not connect to all members. */
+  /** Whether the queried node is connected to this member. Null if that is unknown: in a large cluster, a node does not connect to all members. */
   readonly reached?: boolean | null
   /** ms since the member's health last changed. */
   readonly sinceMs?: number
@@ -24,12 +24,12 @@ export interface AdvisedStatus {
 
 /** ms that a new member has to connect to the others before a missing connection is reported. */
 const CONNECT_GRACE_MS = 10_000
-/** Smallest number of members with which a cluster can lose one. */
+/** The smallest number of members with which a cluster survives the loss of one. */
 const MEMBERS_TO_LOSE_ONE = 3
 
 /**
  * What an operator should know about a cluster, and which commands to type next: one sentence each.
- * @param address of the node that was asked, as the command line takes it
+ * @param address the address of the queried node, as it is written on the command line
  */
 export function adviceOf (members: readonly AdvisedMember[], status: AdvisedStatus, address: string): readonly string[] {
   const { name = 'this node', reasons = [], failureTolerance, storage, partitions } = status
@@ -52,8 +52,8 @@ export function adviceOf (members: readonly AdvisedMember[], status: AdvisedStat
 }
 
 /**
- * What to do if partitions have no master: start a missing member, or else declare all missing ones lost together. Without a quorum, a single member
- * cannot be declared lost.
+ * Advice for when partitions have no master (Raft leader): start a missing member, or else declare all missing members lost with `gokeydb recover`.
+ * The usual way, declaring them lost one at a time, needs a quorum.
  * @param isAnyLeft whether at least one admitted member can still be reached, so that a recovery could continue from its copies
  */
 function masterlessAdvice (missing: readonly AdvisedMember[], address: string, isAnyLeft: boolean): readonly string[] {

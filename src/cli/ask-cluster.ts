@@ -37,8 +37,8 @@ export class ClusterClient {
   }
 
   /**
-   * Retries at other nodes until one answers. A change may be requested twice if the first answer was lost.
-   * @throws {Error} at once if the given node has never answered, otherwise after a minute without an answer
+   * Sends a request, and retries at other nodes until one answers. If an answer is lost, the cluster may receive the same request twice.
+   * @throws {Error} after a minute without an answer, or immediately if the node given to the constructor has never answered
    */
   async ask (path: string, method: 'GET' | 'POST' = 'GET'): Promise<NodeAnswer> {
     const untilMs = this.#io.nowMs() + PATIENCE_MS

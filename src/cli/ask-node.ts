@@ -15,8 +15,8 @@ export class NodeClient {
 
   /**
    * @param url `http://HOST:PORT`
-   * @param command the command's name, for errors that say how to give it another address
-   * @param flags what the command needs in order to mean the same at another address
+   * @param command the command's name. If the node does not answer, the error message suggests running this command with another address
+   * @param flags flags to include in that suggestion, so that the command has the same effect at the other address
    */
   constructor (url: string, command: string, flags: readonly string[] = []) {
     this.#url = url
@@ -57,7 +57,7 @@ export class NodeClient {
 
 export const isObject = (value: unknown): value is Readonly<Record<string, unknown>> => typeof value === 'object' && value !== null
 
-/** The reason that a node gave for refusing a request, as an error; undefined if the answer has none. */
+/** Returns an error with the reason that a node gave for refusing a request, or undefined if the answer gives no reason. */
 export function refusalOf (body: unknown): Error | undefined {
   const error = isObject(body) ? body['error'] : undefined
   return isObject(error) && typeof error['message'] === 'string' ? new Error(error['message']) : undefined

@@ -30,13 +30,13 @@ export interface Options {
 export type Command =
   | { readonly kind: 'start', readonly options: Options }
   | { readonly kind: 'local', readonly options: Options }
-  /** `url`: the HTTP address of the node to ask. */
+  /** `url` is the HTTP address of the node to ask. */
   | { readonly kind: 'members', readonly url: string }
-  /** `url`: the HTTP address of the node to ask; `member`: the name of the member that should leave, or undefined for the asked node. */
+  /** `member` is the name of the member that should leave. If it is undefined, the node at `url` itself leaves. */
   | { readonly kind: 'leave', readonly url: string, readonly member: string | undefined }
-  /** `url`: the HTTP address of the node to ask. */
+  /** `url` is the HTTP address of the node to ask. */
   | { readonly kind: 'scale', readonly url: string, readonly action: ScaleAction }
-  /** `url`: the HTTP address of the node to ask; `lost`: the names of the lost nodes. */
+  /** `url` is the HTTP address of the node to ask, and `lost` contains the names of the lost nodes. */
   | { readonly kind: 'recover', readonly url: string, readonly lost: readonly string[] }
   /** The simulator parses everything after `sim` itself. */
   | { readonly kind: 'sim', readonly args: readonly string[] }

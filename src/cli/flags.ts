@@ -7,7 +7,7 @@ export interface Flag {
   readonly value?: string
   /** The key of the configuration file that the flag overrides; the environment variable is named after this key. */
   readonly key?: SettingKey
-  /** The environment variable of a flag without a key. */
+  /** The environment variable that corresponds to the flag. Only set for flags without a `key`. */
   readonly variable?: string
   /** One sentence for `--help`. */
   readonly help: string

@@ -3,9 +3,14 @@ import { NodeClient, isObject, refusalOf } from './ask-node.js'
 
 /** ms between two checks of a leaving member's progress. */
 const POLL_INTERVAL_MS = 500
-/** How many checks in a row may show that the member is not leaving. After a successful request, the asked node's cluster map may lag behind. */
+/**
+ * How many checks in a row may show that the member is not leaving before the command fails. A few such checks are normal, because the queried node's
+ * copy of the cluster map may not show the accepted request yet.
+ */
 const STAYS_COUNT_MAX = 20
-/** After this many checks in a row without progress, the command makes sure that the cluster still has a coordinator. */
+/**
+ * After this many checks in a row without progress, the command makes sure that the cluster still has a coordinator (the node that moves replicas).
+ */
 const IDLE_COUNT_MAX = 20
 /** ms for the cluster to decide. If the member was killed a moment ago, the failure detector must notice that first. */
 const DECISION_MS_MAX = 20_000
@@ -70,22 +75,29 @@ export async function leaveCluster (url: string, name: string | undefined, io: L
   }
 }
 
-/** If the node does not answer, the error suggests another address. Without `-node`, that command would make the other node leave. */
+/**
+ * If the node does not answer, the error suggests repeating the command at another address. The suggestion must include `-node`, or else the node at
+ * that address would leave instead.
+ */
 const clientFor = (url: string, member: string): NodeClient => new NodeClient(url, 'leave', [`-node=${member}`])
 
-/** Names the other members that should have copies and cannot be reached: a leave may wait for them until they are replaced. Undefined: none. */
+/**
+ * Returns a message that names the other members that should hold replicas but are unreachable, or undefined if there are none. A leave may be
+ * blocked until these members return or are replaced.
+ */
 function absentText (member: string, others: readonly Member[]): string | undefined {
   const names = others.filter(({ health, replicas }) => isUnreachable(health ?? '') && (replicas ?? 0) > 0).map(({ name }) => name)
   return names.length === 0 ? undefined : `${member}: the moves may be waiting for ${names.join(', ')}, which cannot be reached; "gokeydb members" shows what to do`
 }
 
-/** The asked node cannot tell a large copy that takes its time from a partition that waits for a full disk, so this names both. */
+/** The message names two possible causes, a large copy and a full disk, because the queried node cannot tell them apart. */
 const slowLossText = (member: string): string =>
   `${member} is still being replaced: either large copies are being made, or a partition waits for a node with a full disk. ` +
   `"gokeydb members" at a node says if its disk is full. Then free space there, or run: gokeydb recover HOST:PORT --lost ${member}`
 
 /**
- * Only the coordinator can complete a leave or take it back. It is also the only node that answers questions about the plan.
+ * Checks that the cluster has a coordinator, because only the coordinator can complete or cancel a leave. The check requests the scaling plan, since
+ * no other node can answer that request.
  * @throws {Error} if no coordinator answers
  */
 async function checkCoordinator (node: NodeClient, member: string): Promise<void> {

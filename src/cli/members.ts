@@ -21,11 +21,11 @@ interface Member {
   readonly localHealth?: number | null
 }
 
-/** The address that is asked by default: `network.port` and `network.bind_ip` with their defaults. */
+/** The address to query if none is given. It consists of the defaults of `network.bind_ip` and `network.port`. */
 const ADDRESS_DEFAULT = `${SETTINGS['network.bind_ip'].default}:${SETTINGS['network.port'].default}`
 const COLUMN_NAMES = ['NAME', 'STATE', 'SINCE', 'GEN.INC', 'RTT MS', 'HEALTH', 'HTTP', 'ADDRESS', 'PEER'] as const
 
-/** Turns `HOST:PORT`, `PORT` or a URL into `http://HOST:PORT`; undefined if it is none of these. */
+/** Turns `HOST:PORT`, `PORT` or a URL into `http://HOST:PORT`. Returns undefined if the address is none of these. */
 export function nodeUrl (address = ADDRESS_DEFAULT): string | undefined {
   const text = /^\d+$/.test(address) ? `http://127.0.0.1:${address}` : address.includes('://') ? address : `http://${address}`
   const url = URL.canParse(text) ? new URL(text) : undefined
@@ -44,7 +44,7 @@ export async function membersTable (url: string): Promise<string> {
   return `${renderMembers(members)}${advice.length === 0 ? '' : `\n${advice.join('\n')}\n`}`
 }
 
-/** One line per member, the asked node first and marked. */
+/** Renders one line per member. The queried node comes first, and is marked with `*`. */
 export function renderMembers (members: readonly Member[]): string {
   const isMapKnown = members.some(({ memberId }) => typeof memberId === 'number')
   const rows = members.map((member) => [

@@ -1,7 +1,7 @@
 import { isObject } from './ask-node.js'
 import { alignedText, countText, durationText, sizeText } from './text.js'
 
-/** One step of a plan in `GET /v1/cluster/plan`. */
+/** One step in `GET /v1/cluster/plan`. A plan changes the number of partitions by splitting, moving and merging them. */
 interface Step {
   readonly kind: 'split' | 'move' | 'merge'
   readonly partition: number
@@ -58,7 +58,7 @@ export function progressOf (plan: Plan): string {
   return parts.join(', ')
 }
 
-/** Why a plan makes no progress, and when it will be cancelled for that; empty if it makes progress. */
+/** Says what a stalled plan is waiting for, and when it will be cancelled if it stays stalled. Returns an empty string if the plan is not stalled. */
 export function waitOf ({ waitingFor, stages }: Plan): string {
   if (waitingFor === '') return ''
   const deadlineMs = stages.find(({ state }) => state === 'running')?.deadlineMs
@@ -75,8 +75,8 @@ export function progressBar (plan: Plan): string {
 const percentOf = (plan: Plan): string => `${Math.floor(shareOf(plan) * 100)} %`
 
 /**
- * Progress from 0 to 1: the mean of the finished shares of steps and of bytes. Neither share is enough alone: splits copy nothing, and one of a
- * hundred moves may copy most of the bytes.
+ * Progress from 0 to 1: the mean of the fraction of steps done and the fraction of bytes copied. Either alone would be misleading: splits copy
+ * nothing, and one of a hundred moves may copy most of the bytes.
  */
 function shareOf ({ steps, bytes }: Plan): number {
   const shares = [steps, bytes].filter(({ total }) => total > 0).map(({ done, total }) => Math.min(1, done / total))
@@ -91,7 +91,7 @@ export function headlineOf (plan: Plan): string {
     case 'proposed': return summaryOf(plan)
     case 'running': return `scaling from ${from} to ${countText(to, 'partition')}: ${[progressOf(plan), waitOf(plan)].filter(Boolean).join('; ')}`
     case 'cancelling': return `cancelling, back to ${countText(from, 'partition')}: ${progressOf(plan)}${because(reason)}`
-    case 'done': return `${stateText(now)}: the plan from ${from} to ${to} is done` // without bytes: only the estimate from its start is known
+    case 'done': return `${stateText(now)}: the plan from ${from} to ${to} is done` // no byte count: only an estimate is known
     case 'cancelled': return `${stateText(now)}: the plan from ${from} to ${to} was cancelled${because(reason)}`
   }
 }
@@ -100,7 +100,7 @@ const stateText = (partitions: number): string => `there ${partitions === 1 ? 'i
 
 const because = (reason: string): string => reason === '' ? '' : `: ${reason}`
 
-/** Restarted stages, and the remaining steps as a table; empty if there are none. */
+/** Renders a line for each restarted stage, followed by a table of the remaining steps. Returns an empty string if there are neither. */
 export function stepsTable ({ left, stages }: Plan): string {
   const retries = stages.filter((stage) => stage.retries > 0).map((stage) => `${VERB_BY_KIND[stage.kind]} was restarted ${countText(stage.retries, 'time')}\n`).join('')
   if (left.length === 0) return retries

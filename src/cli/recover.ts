@@ -1,7 +1,7 @@
 import { NodeClient, isObject, refusalOf } from './ask-node.js'
 import type { LeaveIo } from './leave.js'
 
-/** ms between two checks whether every partition has a master again, and ms after which the command gives up. */
+/** ms between two checks whether every partition has a master (Raft leader) again, and ms after which the command gives up. */
 const POLL_INTERVAL_MS = 500
 const PATIENCE_MS = 60_000
 /** ms for the cluster to decide: it first has to find out which members cannot be reached, and which copies the others have. */
@@ -9,14 +9,14 @@ const DECISION_MS_MAX = 30_000
 /** ms for the decision to reach the asked node's copy of the cluster map. */
 const MAP_UPDATE_MS_MAX = 5000
 
-/** The map's record of a partition that was recovered without its quorum. Each recovery has a different term. */
+/** The cluster map's record of a partition that was recovered without its quorum. Each recovery has a different Raft term. */
 interface Recovery {
   readonly term: number
   readonly empty: boolean
 }
 
 /**
- * Declares members of a cluster lost for good, and waits until the partitions that had no quorum without them accept writes again.
+ * Declares members of a cluster permanently lost. Then waits until the partitions that lost their quorum accept writes again.
  * @throws {Error} if the cluster refuses, or partitions still have no master after `PATIENCE_MS`; the message says why, and what to do
  */
 export async function recoverCluster (url: string, lost: readonly string[], io: LeaveIo): Promise<void> {

@@ -15,7 +15,7 @@ export const LOG_LEVEL_DEFAULT: LogLevel = 'info'
 export interface StartSettings extends Omit<NodeSettings, 'secret'> {
   readonly secret: string | undefined
   readonly logLevel: LogLevel
-  /** On SIGTERM or SIGINT the node leaves its cluster for good instead of staying a member. */
+  /** On SIGTERM or SIGINT the node leaves its cluster permanently instead of staying a member. */
   readonly leave: boolean
 }
 
@@ -93,7 +93,7 @@ function withFile ({ node, name, environment, flags }: Options, file: string, re
   return parsed.ok && known !== undefined ? nodeSettings(parsed.config, known, overrides) : undefined
 }
 
-/** The text of a configuration file; undefined if it cannot be read, which is reported. */
+/** Returns the text of a configuration file. If the file cannot be read, reports the problem and returns undefined. */
 export function readConfigFile (file: string, readFile: ReadFile, report: Report): string | undefined {
   try {
     return readFile(file)

@@ -13,7 +13,7 @@ import type { Child, ChildEvents } from './supervisor.js'
  * `gokeydb local`: runs every node of a file until Ctrl-C or SIGTERM.
  *
  * @param main the program that runs one node
- * @returns the exit code: 0 stopped, 1 all nodes died, 2 the file is wrong and nothing was started
+ * @returns the exit code: 0 after a requested stop, 1 if all nodes died, or 2 if the configuration is invalid and nothing was started
  */
 export async function runLocal (options: Options, main: string): Promise<number> {
   const say = (line: string): void => { process.stdout.write(`${line}\n`) }
@@ -47,7 +47,7 @@ export async function runLocal (options: Options, main: string): Promise<number>
 
 /**
  * Starts a node as a child process. The child has its own process group, so that Ctrl-C at the terminal reaches it only through the supervisor. The
- * `ipc` channel closes when the supervisor ends for any reason, and the child then stops (`onSupervisorGone`).
+ * `ipc` channel closes when the supervisor exits for any reason, and the child then stops (`onSupervisorGone`).
  */
 function spawnNode (main: string, node: LocalNode, { onOutput, onLog, onExit }: ChildEvents): Child {
   const child = spawn(process.execPath, [main, ...node.args], { detached: true, stdio: ['ignore', 'pipe', 'pipe', 'ipc'] })
@@ -68,7 +68,7 @@ function spawnNode (main: string, node: LocalNode, { onOutput, onLog, onExit }: 
   return { kill: (signal) => { child.kill(signal) } }
 }
 
-/** Calls `stop` when the supervisor has ended, so that no node keeps running. Does nothing in a process that `local` did not start. */
+/** Calls `stop` when the supervisor has exited, so that no node keeps running. Does nothing in a process that `local` did not start. */
 export function onSupervisorGone (stop: () => void): void {
   if (process.connected === undefined) return // not a child of `local`
   if (!process.connected) {

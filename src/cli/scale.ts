@@ -4,7 +4,7 @@ import { refusalOf } from './ask-node.js'
 import { headlineOf, isPlan, isUnderWay, progressBar, progressOf, stepsTable, summaryOf, waitOf } from './plan.js'
 import type { Plan } from './plan.js'
 
-/** ms between two reads of the plan in a terminal, where one line is redrawn. */
+/** ms between two reads of the plan (the cluster's steps to a new number of partitions) if the output is a terminal. One line is then redrawn. */
 const REDRAW_EVERY_MS = 250
 /** ms between two reads of the plan if the output is not a terminal. Each change then gets a line of its own. */
 const PRINT_EVERY_MS = 1000
@@ -20,13 +20,13 @@ export type ScaleAction =
 
 /** Output and clock of `gokeydb scale`. */
 export interface ScaleIo extends CommandIo {
-  /** Draws a line over the previous one; undefined if the output is not a terminal. */
+  /** Draws a line over the previous one. Undefined if the output is not a terminal. */
   readonly redraw: ((line: string) => void) | undefined
 }
 
 /**
- * Shows, proposes, starts or cancels a change of the number of partitions, through the node at `url`. A plan that was started or cancelled is watched
- * to its end.
+ * Shows, proposes, starts or cancels a change of the number of partitions, through the node at `url`. After starting or cancelling a plan, it shows
+ * the progress until the plan has ended.
  * @throws {Error} if the request was refused, the plan was cancelled, or no node answers; the message says why
  */
 export async function scaleCluster (url: string, action: ScaleAction, io: ScaleIo): Promise<void> {
@@ -89,8 +89,8 @@ class Scaling {
 
   /**
    * Requests a change of the plan.
-   * @param isDone returns whether a plan shows that the change has taken effect. That is possible even if the request was refused: if the answer to
-   * a first attempt is lost, the request is sent again and then refused
+   * @param isDone returns whether a plan shows that the change has taken effect. It is called after a refusal, because the refused request may be the
+   * retry of an attempt that succeeded but whose answer was lost
    */
   async #change (request: string, isDone: (plan: Plan) => boolean): Promise<void> {
     const { status, body } = await this.#cluster.ask(`/v1/cluster/${request}`, 'POST')
@@ -99,8 +99,8 @@ class Scaling {
   }
 
   /**
-   * Shows the plan's progress until it ends, and returns its final state. A node may lag behind. For a while it may report the state from `before`,
-   * or a plan that `isMeant` rejects.
+   * Shows the plan's progress until it ends, and returns its final state. A node that lags behind may still report the old state (`before`), or a
+   * different plan (one for which `isMeant` returns false). Such reports are ignored for up to `PATIENCE_MS`.
    */
   async #watch (before: Plan, isMeant: (plan: Plan) => boolean): Promise<Plan> {
     const { redraw, say, nowMs, wait } = this.#io

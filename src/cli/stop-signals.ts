@@ -5,8 +5,9 @@ import { SETTINGS } from '../config/index.js'
 /** ms from the beginning of the stop until the process exits, even if the node has not finished stopping. */
 const STOP_MS_MAX = 10_000
 /**
- * ms for the cluster to decide whether a node may leave. This is longer than a failover. If all nodes are stopped together, the cluster never
- * decides, and each node must still have time for an ordinary stop: process managers such as Docker kill a process after ten seconds.
+ * ms for the cluster to decide whether a node may leave. This is longer than a failover, but well below the ten seconds after which process managers
+ * such as Docker kill a process. The margin is needed if all nodes are stopped together: the cluster then never decides, and each node still needs
+ * time for an ordinary stop.
  */
 export const DECISION_MS_MAX = 4000
 /**
@@ -24,18 +25,18 @@ export interface StoppableNode {
    * and with undefined if it agrees. In the second case, `StopSignals.departed` must be called when the node holds no data any more.
    */
   leave (decided: (failure: KvErrorDetail | undefined) => void): void
-  /** Checks whether the cluster still lets this node leave. If not, `problem` is the reason as text for people; otherwise it is undefined. */
+  /** Checks whether the cluster still lets this node leave. If not, `problem` is a human-readable reason; otherwise it is undefined. */
   checkLeaving (checked: (problem: string | undefined) => void): void
   /** From now on the node reports that it is not ready, but keeps serving. */
   drain (): void
   stop (): Promise<void>
 }
 
-/** How the process should end. */
+/** How the process should shut down. */
 export interface StopOptions {
-  /** On a signal the node leaves its cluster for good, if the cluster allows it, instead of staying a member. */
+  /** On a signal the node leaves its cluster permanently, if the cluster allows it, instead of staying a member. */
   readonly leaves: boolean
-  /** ms for which a stopping node keeps serving while it reports "not ready", so that load balancers notice. With 0, it stops at once. */
+  /** ms for which a stopping node keeps serving while it reports "not ready", so that load balancers notice. With 0, it stops immediately. */
   readonly drainMs: number
   /** Minimum ms for which a node keeps serving after it has left its cluster. */
   readonly departedMs: number
@@ -43,7 +44,7 @@ export interface StopOptions {
 
 /**
  * The `drainMs` of a node: as configured, or by default as long as load balancers need. If a person at a terminal started the node, the default is 0,
- * so that Ctrl-C stops it at once.
+ * so that Ctrl-C stops the node immediately.
  */
 export const drainMsOf = (configuredMs: number | undefined, isAtTerminal: boolean): number =>
   configuredMs ?? (isAtTerminal ? 0 : SETTINGS['network.drain'].default)
@@ -52,13 +53,13 @@ export const drainMsOf = (configuredMs: number | undefined, isAtTerminal: boolea
 export interface StopIo {
   readonly log: Logger
   after (ms: number, body: () => void): void
-  /** Ends the process at once, with success. */
+  /** Exits the process immediately, with the exit code for success. */
   exit (): void
-  /** Ends the process at once, with a failure. */
+  /** Exits the process immediately, with the exit code for failure. */
   fail (reason: string): void
 }
 
-/** How the process of a node ends: on a signal, or when the node has left its cluster. */
+/** Shuts down a node's process, either on a signal or when the node has left its cluster. */
 export class StopSignals {
   readonly #node: StoppableNode
   readonly #options: StopOptions
@@ -76,7 +77,7 @@ export class StopSignals {
 
   /**
    * Handles SIGTERM or SIGINT. The first signal makes the node leave or stop. While the node waits for load balancers to notice, a second signal ends
-   * that wait. In all other cases, a second signal ends the process at once.
+   * that wait. In all other cases, a second signal makes the process exit immediately.
    */
   signal (): void {
     if (this.#isStopping || (this.#isSignalled && !this.#isDraining)) {
@@ -93,8 +94,8 @@ export class StopSignals {
   }
 
   /**
-   * To be called when the node has left its cluster and holds no data any more, because of a signal or another request to leave. Stops the node after
-   * `departedMs` or `drainMs`, whichever is longer.
+   * To be called when the node has left its cluster and no longer holds any data, whether a signal or another request made it leave. Stops the node
+   * after `departedMs` or `drainMs`, whichever is longer.
    */
   departed (): void {
     this.#drain(Math.max(this.#options.departedMs, this.#options.drainMs))
@@ -136,7 +137,7 @@ export class StopSignals {
     after(LEAVE_MS_MAX, () => { this.#stayMember(`this node has not handed over all its data within ${LEAVE_MS_MAX / 60_000} minutes`) })
   }
 
-  /** Checks again and again whether the node can still leave. It cannot if, for example, the nodes that take over its data are stopped too. */
+  /** Checks periodically whether the node can still leave. Leaving becomes impossible if, for example, the nodes that take over its data stop too. */
   #watchLeaving (): void {
     this.#io.after(CHECK_EVERY_MS, () => {
       if (this.#isDraining) return

@@ -28,7 +28,7 @@ export interface SupervisorIo {
   readonly after: (delayMs: number, body: () => void) => { readonly cancel: () => void }
 }
 
-/** ms that a node may take to stop. It hands over its masterships first, which takes at most 2 s. */
+/** ms that a node may take to stop. It first hands over the leadership of its partitions, which takes at most 2 s. */
 export const STOP_LIMIT_MS = 5000
 /** This many ms after the start, the nodes that are not ready yet are listed. */
 export const START_PATIENCE_MS = 15_000
@@ -59,7 +59,7 @@ export class Supervisor {
     this.#runs = nodes.map((node) => ({ node, log: io.openLog(node), child: undefined, state: 'starting', http: undefined, lastError: undefined }))
   }
 
-  /** Starts every node. Resolves once all have ended, with the exit code: 0 after `stop`, 1 if all ended by themselves. */
+  /** Starts every node. Resolves once all have exited, with the exit code: 0 after `stop`, or 1 if all exited without being asked to. */
   start (): Promise<number> {
     this.#timers.push(this.#io.after(START_PATIENCE_MS, () => { this.#warnUnreadyNodes() }))
     for (const run of this.#runs) {
@@ -72,7 +72,7 @@ export class Supervisor {
     return this.#ended
   }
 
-  /** Asks all nodes to stop, and kills those that still run after `STOP_LIMIT_MS`. A second call kills them at once. */
+  /** Asks all nodes to stop, and kills those that still run after `STOP_LIMIT_MS`. A second call kills them immediately. */
   stop (): void {
     if (this.#stopping) {
       this.#signal('SIGKILL')
@@ -134,7 +134,7 @@ export class Supervisor {
     this.#end(this.#stopping ? 0 : 1)
   }
 
-  /** Once every node is ready or has ended, prints commands to try. */
+  /** Once every node is ready or has exited, prints commands to try. */
   #printSummary (): void {
     const ready = this.#runs.filter(({ state }) => state === 'ready')
     if (this.#summarised || this.#stopping || ready.length < this.#running().length) return

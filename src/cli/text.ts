@@ -9,14 +9,14 @@ export function durationText (ms: number): string {
 
 const SIZE_UNITS = ['KiB', 'MiB', 'GiB', 'TiB'] as const
 
-/** `1.5 MiB`. */
+/** A size with its unit, such as `1.5 MiB`. */
 export function sizeText (bytes: number): string {
   if (bytes < 1024) return `${bytes} B`
   const power = Math.min(SIZE_UNITS.length, Math.floor(Math.log2(bytes) / 10))
   return `${(bytes / 1024 ** power).toFixed(1)} ${SIZE_UNITS[power - 1]}`
 }
 
-/** `1 split`, `2 splits`. */
+/** A count with its noun in singular or plural: `1 split`, `2 splits`. */
 export const countText = (count: number, word: string): string => `${count} ${word}${count === 1 ? '' : 's'}`
 
 /** Rows of cells as lines with aligned columns. */

@@ -18,7 +18,7 @@ export interface NodeAddress {
   readonly multiaddr: Multiaddr
   /** The addresses at which the node listens for libp2p. */
   readonly listen: readonly Multiaddr[]
-  /** `network.announce`: addresses told to other nodes instead of the listen addresses; empty if not given. */
+  /** The addresses from `network.announce`, which other nodes are told instead of the listen addresses. Empty if that key is not set. */
   readonly announce: readonly Multiaddr[]
   /** The node's address from `network.hosts`; announced if `network.announce` is not given. */
   readonly addressInHosts: Multiaddr | undefined

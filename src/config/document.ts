@@ -21,7 +21,7 @@ const DEPTH_MAX = 16
 /** Maximum number of values after YAML aliases are expanded. A small file with nested aliases could otherwise exhaust the memory. */
 const NODES_MAX = 100_000
 
-/** Reads YAML 1.2; undefined if its syntax is too broken to check the values. */
+/** Parses YAML 1.2. Returns undefined if the file is too large, or its syntax is too broken for the values to be checked. */
 export function readDocument (text: string, file: string, report: Report): Located | undefined {
   const lines = new LineCounter()
   const start: Origin = { source: file, line: 1, column: 1 }

@@ -12,11 +12,11 @@ import { hostSchema, nodeNameSchema } from './schema.js'
 /** `network.hosts`: which machine each node runs on. */
 export interface HostsRead {
   readonly at: Origin
-  /** In order of appearance; the address is undefined if it is invalid (which is reported). */
+  /** The entries in order of appearance. An invalid address is reported as a problem, and is undefined here. */
   readonly entries: ReadonlyArray<{ readonly name: Field<NodeName>, readonly address: Field<TcpAddress> | undefined }>
 }
 
-/** Reads `network.hosts`; undefined if it is not a mapping of names. */
+/** Reads `network.hosts`. Returns undefined if it is not a mapping of names. */
 export function readHosts (located: Located, report: Report): HostsRead | undefined {
   if (located.kind !== 'mapping' || located.entries.length === 0) {
     report(located.at, `network.hosts must be a mapping such as {node1: 10.0.0.1}, found ${located.kind === 'mapping' ? 'an empty one' : show(toPlain(located))}`)

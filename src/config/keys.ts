@@ -12,7 +12,7 @@ import { SETTINGS } from './settings.js'
 import type { GivenSettings } from './settings.js'
 import { readTuning } from './tuning.js'
 
-/** Every key as given, each checked on its own; undefined if it was not given or is invalid. */
+/** The value of every key, each checked on its own. A value is undefined if it was not given or is invalid. */
 export interface ConfigKeys extends GivenSettings {
   /** Whether a partition count was given, valid or not. */
   readonly partitionsGiven: boolean
@@ -73,7 +73,7 @@ function readSettings (sections: ReadonlyMap<string, MappingReader>): GivenSetti
   return Object.fromEntries(given) as GivenSettings // each row's `read` returns the type that `GivenSettings` derives from it
 }
 
-/** `secret` and `secret_file` set the same value: if one source gives both, that is an error. */
+/** `secret` and `secret_file` set the same value. It is an error if one source (the file, the environment or the flags) gives both. */
 function chooseSecret ({ 'cluster.secret': text, 'cluster.secret_file': file }: GivenSettings, report: Report): Field<SecretSource> | undefined {
   if (text !== undefined && file !== undefined && text.rank === file.rank) {
     report(file.at, 'cluster.secret and cluster.secret_file are both given; keep one of them')

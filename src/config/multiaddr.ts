@@ -8,9 +8,9 @@ import { MULTIADDR_SIZE_BYTES_MAX } from '../../protocols/index.js'
 export interface TcpAddress {
   readonly protocol: 'ip4' | 'ip6' | 'dns' | 'dns4' | 'dns6'
   readonly host: string
-  /** 0 lets the system choose; undefined if the text ends after the host. */
+  /** With port 0, the system chooses a port. Undefined if the multiaddr ends after the host. */
   readonly port: number | undefined
-  /** The peer id after `/p2p/`; undefined if the address has none. */
+  /** The peer id after `/p2p/`, or undefined if the address has none. */
   readonly peer: string | undefined
 }
 
@@ -50,7 +50,7 @@ export function formatTcpAddress ({ protocol, host, port, peer }: TcpAddress): M
   return multiaddr(text).toString() as Multiaddr
 }
 
-/** An IP address or a host name as the beginning of a multiaddr; undefined if it is neither. */
+/** Converts an IP address or a host name to the beginning of a multiaddr. Returns undefined if `host` is neither. */
 export function hostAddress (host: string): TcpAddress | undefined {
   const version = isIP(host)
   if (version === 4) return { protocol: 'ip4', host, port: undefined, peer: undefined }
@@ -58,7 +58,10 @@ export function hostAddress (host: string): TcpAddress | undefined {
   return isHostName(host) ? { protocol: 'dns', host: host.toLowerCase(), port: undefined, peer: undefined } : undefined
 }
 
-/** Labels of letters, digits, `-` and `_`. The last label must not be a number, so that a mistyped IPv4 address is not taken for a name. */
+/**
+ * A host name consists of labels of letters, digits, `-` and `_`. The last label must not be a number, so that a mistyped IPv4 address is not taken
+ * for a name.
+ */
 function isHostName (text: string): boolean {
   const labels = text.split('.')
   return text.length <= 253 && labels.every((label) => /^[A-Za-z0-9_]([A-Za-z0-9_-]{0,61}[A-Za-z0-9_])?$/.test(label)) &&

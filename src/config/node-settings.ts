@@ -17,7 +17,7 @@ import { clusterSignature } from './signature.js'
 
 /** The settings of one node, merged from file, environment, flags and defaults. */
 export interface NodeSettings extends CommonSettings {
-  /** Undefined: the node keeps its stored name, or is named after the last characters of its peer id (`src/data-directory.ts`). */
+  /** If undefined, the node keeps its stored name, or is named after the last characters of its peer id (`src/data-directory.ts`). */
   readonly name: NodeName | undefined
   /** An absolute path. */
   readonly dataDirectory: string
@@ -29,13 +29,13 @@ export interface NodeSettings extends CommonSettings {
   readonly listen: readonly Multiaddr[]
   /** Addresses that are announced to other nodes; if empty, the addresses in `listen` are announced. */
   readonly announce: readonly Multiaddr[]
-  /** All nodes of the file, including this one, in the file's order; empty without a file. */
+  /** All nodes of the file, including this one, in the file's order. Empty if there is no file. */
   readonly nodes: ReadonlyArray<{ readonly name: NodeName, readonly multiaddr: Multiaddr }>
   /** Whether the file names this node first. The first node proposes the cluster id. */
   readonly isFirstListed: boolean
   readonly partitions: number
   readonly groups: readonly ReplicaGroup[] | undefined
-  /** The canonical `cluster` section; undefined without a file. */
+  /** The file's `cluster` section as canonical text (`clusterSignature`), or undefined if there is no file. */
   readonly signature: string | undefined
 }
 

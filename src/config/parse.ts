@@ -20,13 +20,13 @@ export interface CommonSettings {
   /** Replicas of each partition, if `cluster.master_slaves` does not place them. */
   readonly replicas: number
   readonly clusterName: string
-  /** The secret, or the file that holds it, which has not been read yet; undefined if the cluster has no secret. */
+  /** The secret itself, or the path of a file that holds it (the file has not been read yet). Undefined if the cluster has no secret. */
   readonly secret: Field<SecretSource> | undefined
   /** Nodes of an existing cluster. If any are given, the node never founds a cluster. */
   readonly join: readonly Multiaddr[]
-  /** ms that a stopping node keeps serving while it reports "not ready"; undefined if not given. */
+  /** ms that a stopping node keeps serving while it reports "not ready", or undefined if not given. */
   readonly drainMs: number | undefined
-  /** Web pages that may use the node from a browser, such as `https://shop.example`; `*`: all. */
+  /** Web pages that may use the node from a browser, such as `https://shop.example`. `*` allows all pages. */
   readonly origins: readonly string[]
   readonly tuning: Tuning
 }
@@ -36,7 +36,7 @@ export interface ClusterConfig extends CommonSettings {
   readonly file: string
   /** A power of two, 1–1024 (`cluster.nodes`). */
   readonly partitions: number
-  /** If undefined, the coordinator places `replicas` replicas of each partition. */
+  /** The nodes that hold the partitions (`cluster.master_slaves`). If undefined, the cluster itself chooses `replicas` nodes for each partition. */
   readonly groups: readonly ReplicaGroup[] | undefined
   /** Relative to the working directory. Each node stores its data in a subdirectory of its own name. */
   readonly storagePath: string

@@ -2,9 +2,9 @@
 export interface ConfigProblem {
   /** The file's path, the environment variable or the flag. */
   readonly source: string
-  /** From 1; undefined if the source is not a file. */
+  /** Counted from 1. Undefined if the source is not a file. */
   readonly line: number | undefined
-  /** From 1, in UTF-16 units; undefined if the source is not a file. */
+  /** Counted from 1, in UTF-16 units. Undefined if the source is not a file. */
   readonly column: number | undefined
   readonly message: string
 }
@@ -12,7 +12,7 @@ export interface ConfigProblem {
 /** Where a value came from. */
 export type Origin = Omit<ConfigProblem, 'message'>
 
-/** A flag or an environment variable: no line, no column. */
+/** The origin for a flag or an environment variable, which has no line or column. */
 export const originOf = (source: string): Origin => ({ source, line: undefined, column: undefined })
 
 /** Takes one problem. Checking continues, so that all problems are reported together. */

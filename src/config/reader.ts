@@ -23,7 +23,7 @@ export interface KeyOverride {
   readonly key: string
   /** The environment variable or flag, for messages. */
   readonly source: string
-  /** One text; several only for a key that holds a list. */
+  /** The value as text. There is more than one element only if the key holds a list. */
   readonly texts: readonly string[]
   readonly rank: 1 | 2
 }
@@ -40,7 +40,7 @@ export class MappingReader {
   readonly #report: Report
   readonly #knownKeys = new Set<string>()
 
-  /** @param name of the mapping in messages, e.g. `network`; empty for the whole file. */
+  /** @param name the mapping's name in messages, such as `network`, or an empty string for the whole file */
   constructor (name: string, located: Located, report: Report, overrides: readonly KeyOverride[] = []) {
     this.#name = name
     this.at = located.at
@@ -53,7 +53,7 @@ export class MappingReader {
     this.#entries = new Map(located.kind === 'mapping' ? located.entries.map((entry) => [entry.key, entry]) : [])
   }
 
-  /** A key's value in the file, unchecked; undefined if the file does not have the key. */
+  /** A key's unchecked value in the file, or undefined if the file does not have the key. */
   located (key: string): Located | undefined {
     this.#knownKeys.add(key)
     return this.#entries.get(key)?.value
@@ -64,7 +64,7 @@ export class MappingReader {
     return this.#entries.get(key)?.keyAt ?? this.at
   }
 
-  /** A key's value from the source with the highest rank; undefined if no source gives a valid one. Invalid values are reported. */
+  /** A key's value from the source with the highest rank, or undefined if no source gives a valid one. Invalid values are reported. */
   text<Value> (key: string, schema: ValueSchema<Value>): Field<Value> | undefined {
     return this.#scalar(key, schema, (text) => text)
   }

@@ -115,7 +115,7 @@ export function multiaddrSchema (use: MultiaddrUse): ValueSchema<TcpAddress> {
   }))
 }
 
-/** Why a well-formed address cannot be used in this way; undefined if it can. */
+/** Why a well-formed address cannot be used in this way, or undefined if it can. */
 function unfit ({ protocol, port, peer }: TcpAddress, use: MultiaddrUse): string | undefined {
   if (port === undefined) return 'has no /tcp/PORT'
   if (use === 'listen' && protocol.startsWith('dns')) return 'names a host; a node listens at an IP address'

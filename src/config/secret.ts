@@ -4,8 +4,8 @@ import type { Field } from './reader.js'
 import { SECRET_SIZE_MAX } from './schema.js'
 
 /**
- * The cluster's secret, from the configuration or from the file that it names; one line break at the end of that file is
- * not part of the secret. Undefined if there is none, or if it could not be read (which is reported).
+ * Returns the cluster's secret, either from the configuration itself or from the secret file. One line break at the end of that file is removed.
+ * Returns undefined if no secret is configured. If the file is unreadable or invalid, reports the problem and also returns undefined.
  */
 export function readSecret (source: Field<SecretSource> | undefined, readFile: (path: string) => string, report: Report): string | undefined {
   if (source === undefined) return undefined

@@ -31,10 +31,10 @@ const DRAIN_MINUTES_MAX = 10
 const DRAIN_SECONDS = 3
 
 /**
- * Every key of the configuration file except `tuning`, whose rows are in `src/ports/tuning.ts`: valid values, default, and a description for users.
- * The parser, the environment variables and the defaults in `--help` are made from these rows, and a test compares the comments with those in
- * config.yaml. `{default}` stands for the row's default. To find where a setting is used, search for its key: `keys['network.port']`. If a misspelt
- * key resembles two of these equally, the first one is suggested.
+ * One row for each key of the configuration file, with its valid values, its default, and a description for users (`comment`). The rows of the
+ * `tuning` section are in `src/ports/tuning.ts`. The parser, the environment variables and the defaults in `--help` are made from these rows, and a
+ * test compares the comments with those in config.yaml. `{default}` stands for the row's default. To find where a setting is used, search for its
+ * key: `keys['network.port']`. If a misspelt key resembles two of these equally, the first one is suggested.
  */
 export const SETTINGS = {
   'cluster.master_slaves': {
@@ -114,7 +114,7 @@ export const SETTINGS = {
 
 export type SettingKey = keyof typeof SETTINGS
 
-/** The valid value that was given for each key; undefined if there is none. */
+/** The valid value that was given for each key, or undefined if there is none. */
 export type GivenSettings = { readonly [Key in SettingKey]: ReturnType<(typeof SETTINGS)[Key]['read']> }
 
 /** The keys that an environment variable or a flag can set as well. */

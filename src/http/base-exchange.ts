@@ -23,9 +23,9 @@ export interface Answer {
 }
 
 /**
- * One request and its answer. Only the first answer is sent, and no answer if the client has already disconnected. Until the exchange is settled
- * (answered or abandoned), the request's body counts against the server's limit. The subclasses send the answers: `Exchange` for requests that
- * node:http has read, and `FastExchange` for those that the faster parser in `fast/` has read.
+ * One request and its answer. Only the first answer is sent. If the client has already disconnected, nothing is sent. Until the exchange is settled
+ * (answered or abandoned), the request's body counts against the server's memory limit for bodies. The subclasses send the answers: `Exchange` for
+ * requests that node:http has read, and `FastExchange` for those that the faster parser in `fast/` has read.
  */
 export abstract class BaseExchange implements OrderedRequest, OrderedReply, ArrivingRequest, AnsweredRequest {
   readonly method: string

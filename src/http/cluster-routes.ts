@@ -37,7 +37,7 @@ function changeMember (change: 'leave' | 'stay'): Route {
 }
 
 /**
- * `POST /v1/cluster/recover?lost=NAME,NAME`: removes members that are lost for good. Partitions without a quorum continue with the copies that are
+ * `POST /v1/cluster/recover?lost=NAME,NAME`: removes members that are permanently lost. Partitions without a quorum continue with the copies that are
  * left.
  */
 export function recover (exchange: Exchange, query: string): void {
@@ -91,7 +91,7 @@ export function plan (exchange: Exchange, query: string): void {
   }))
 }
 
-/** The callback that answers a change: with `done` if the change is in effect, otherwise with the error. */
+/** Returns the callback that answers a request for a change. It sends `done` as JSON if the change is in effect, and otherwise the error. */
 function answerChange (exchange: Exchange, done: object): (failure: KvErrorDetail | undefined) => void {
   return exchange.awaitAnswer((failure: KvErrorDetail | undefined) => {
     if (failure !== undefined) exchange.fail(failure)
@@ -100,8 +100,8 @@ function answerChange (exchange: Exchange, done: object): (failure: KvErrorDetai
 }
 
 /**
- * Reads the fields of a change from the query and from a form or JSON body, because users try both. If the body were ignored, `member` in it would
- * have no effect, and this node would leave instead.
+ * Reads the fields of a change from the query and from a form or JSON body, because users try both. Ignoring the body would be dangerous: a leave
+ * request that names another `member` in its body would make this node leave.
  */
 function readFields (exchange: Exchange, query: string, known: FormFields, use: (fields: ReadonlyArray<Buffer | undefined>) => void): void {
   const inQuery = parseQuery(query, known)

@@ -2,7 +2,7 @@ import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { RequestOrder } from './request-order.js'
 
-/** Maximum number of unanswered requests of one connection. Nothing more is read from it until one of them is answered. */
+/** Maximum number of unanswered requests of one connection. At this limit, reading from the connection pauses until one is answered. */
 export const PIPELINED_REQUESTS_MAX = 128
 
 /** A request whose body may still arrive. */
@@ -34,13 +34,13 @@ export interface Connection {
    */
   isIdle: () => boolean
   /**
-   * The socket's `bytesRead` at the last answer of node:http, or later if `forgetStrayBytes` has raised it. If `bytesRead` is higher now, another
+   * The socket's `bytesRead` when node:http sent its last answer. `forgetStrayBytes` may raise it later. If `bytesRead` is higher than this, another
    * request has begun to arrive.
    */
   bytesAnswered: number
-  /** The socket's `bytesRead` at the last check for stray bytes. */
+  /** The socket's `bytesRead` at the last call of `forgetStrayBytes`. */
   bytesSeen: number
-  /** The time since which `bytesSeen` has not changed and no request has waited for its answer, by `performance.now()`. */
+  /** When the connection became quiet, by `performance.now()`. Quiet means that no bytes arrive and no request is waiting for its answer. */
   quietSinceMs: number
   /** The time at which the connection last received a request or sent an answer, by `performance.now()`. */
   activeAtMs: number
@@ -49,7 +49,9 @@ export interface Connection {
   /** The timeout of each large answer that is being sent, until the kernel has all of it. */
   readonly largeAnswers: Set<NodeJS.Timeout>
   readonly order: RequestOrder
-  /** Called once when the connection closes. node:http does not report the close for an answer that waits for an earlier one. */
+  /**
+   * Called once when the connection closes. These are needed because node:http does not report the close to a response that is queued behind another.
+   */
   readonly onClose: Set<() => void>
   /** Called once when the client closes its sending side. */
   readonly onEnd: Set<() => void>
@@ -63,8 +65,8 @@ const FIRST_REQUEST_MS = 1000
 const TCP_KEEPALIVE_DELAY_MS = 120_000
 
 /**
- * Sets socket options that are only useful if more than one small answer is sent on the connection. They cost five system calls, and some clients
- * open a connection for each request.
+ * Sets socket options that are only useful if more than one small answer is sent on the connection. They are not set on every new connection, because
+ * they cost five system calls, and some clients open a connection for each request.
  */
 export function keepOpen (connection: Connection): void {
   if (connection.isKept) return
@@ -87,7 +89,7 @@ export class Connections {
       socket, requestCount: 0, unansweredCount: 0, newestRequest: undefined, afterAnswer: undefined, isKept: false, closing: false, isIdle: () => false, bytesAnswered: 0, bytesSeen: 0, quietSinceMs: 0, activeAtMs: performance.now(), unreadAnswers: undefined, largeAnswers: new Set(), order: new RequestOrder(), onClose: new Set(), onEnd: new Set()
     }
     this.#bySocket.set(socket, connection)
-    // An 'error' event without a listener ends the process, and node:http removes its own listener after a CONNECT.
+    // An 'error' event without a listener crashes the process, and node:http removes its own listener after a CONNECT.
     socket.on('error', () => {})
     socket.on('end', () => { for (const listener of connection.onEnd) listener() })
     socket.on('close', () => {
@@ -102,7 +104,7 @@ export class Connections {
     return this.#bySocket.size - this.#ending.size
   }
 
-  /** The connection of a socket; undefined once it is closed. */
+  /** The connection of a socket, or undefined once it is closed. */
   of (socket: Duplex): Connection | undefined {
     return this.#bySocket.get(socket)
   }
@@ -128,7 +130,7 @@ export class Connections {
     return this.#hasGivenUp
   }
 
-  /** Closes all connections at once, also those that node:http no longer manages after a CONNECT. */
+  /** Closes all connections immediately, including those that node:http no longer manages after a CONNECT. */
   destroyAll (): void {
     for (const { socket } of this.#bySocket.values()) socket.destroy()
   }
@@ -163,8 +165,9 @@ export class Connections {
   }
 
   /**
-   * Lets connections of node:http count as idle again if the bytes after their last answer began no request: a line end, or the body of a refused
-   * request. If they had begun a request, its headers would have timed out within `limitMs`.
+   * Makes a node:http connection count as idle again if the bytes that arrived after its last answer were not the start of a request. Such stray
+   * bytes can be a line break, or the body of a refused request. Bytes count as stray after `limitMs` of silence, because the headers of a real
+   * request would have timed out by then.
    */
   forgetStrayBytes (nowMs: number, limitMs: number): void {
     for (const connection of this.#bySocket.values()) {
@@ -176,7 +179,7 @@ export class Connections {
     }
   }
 
-  /** Finds the connection that has been idle longest; undefined if none is idle. */
+  /** Finds the connection that has been idle longest, or undefined if none is idle. */
   #longestIdle (): Connection | undefined {
     for (const isFresh of [false, true]) {
       if (isFresh) this.#findCandidates()

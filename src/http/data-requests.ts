@@ -29,7 +29,7 @@ export function parseGet (query: Buffer, timeoutMsDefault: number): GetRequest |
   return consistency instanceof Refusal ? consistency : { key, timeoutMs, consistency }
 }
 
-/** Parses the query of `/set`. @returns the timeout in ms */
+/** Parses the query of `/set`, and returns the timeout in ms. */
 export function parseSetQuery (query: Buffer, timeoutMsDefault: number): number | Refusal {
   return parseWriteQuery(query, setQueryFields, timeoutMsDefault)
 }
@@ -60,7 +60,7 @@ function parseFormSet (body: Buffer): SetRequest | Refusal {
   return checkSet(parseForm(body, setFields))
 }
 
-/** @param fields by their positions in `setFields` */
+/** Checks the fields of a request to `/set`, which must be in the order of `setFields`. */
 export function checkSet (fields: ReadonlyArray<Buffer | undefined> | Refusal): SetRequest | Refusal {
   if (fields instanceof Refusal) return fields
   const key = checkKey(fields[0])

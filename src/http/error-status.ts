@@ -27,7 +27,7 @@ export const statusByCode = {
   disk_full: 507
 } as const satisfies Record<KvErrorCode, number>
 
-/** Seconds for `Retry-After`; undefined if a retry alone does not help. */
+/** Seconds for `Retry-After`, or undefined if a retry alone does not help. */
 export function retryAfterSeconds (detail: KvErrorDetail): number | undefined {
   switch (detail.code) {
     case 'overloaded': return Math.max(1, Math.ceil(detail.retryAfterSeconds))

@@ -16,7 +16,7 @@ export class Exchange extends BaseExchange {
   /** Without its `?`. */
   readonly query: string
   readonly #number: number
-  /** Whether `continueBody` was called. If false, a client that waits for permission to send its body has not got it yet. */
+  /** Whether `continueBody` was called. Until then, a client that sent `Expect: 100-continue` has no permission to send its body. */
   #isContinued = false
   #isBodyRefused = false
   #onDisconnect: (() => void) | undefined
@@ -31,7 +31,7 @@ export class Exchange extends BaseExchange {
     this.response = response
     this.#number = ++connection.requestCount
     // Only the body of a POST is used, and `readBody` decides whether the client should send it. With other methods the client is always told to
-    // continue, because node:http closes the connection of a client that waits for `100 Continue` in vain.
+    // continue. Otherwise node:http would close the connection of a client that expects `100 Continue`.
     if (request.method !== 'POST') this.continueBody()
     connection.newestRequest = this
     if (++connection.unansweredCount >= PIPELINED_REQUESTS_MAX) request.socket.pause()
@@ -77,7 +77,8 @@ export class Exchange extends BaseExchange {
 
   /**
    * Sets what happens if the client disconnects before it has its answer.
-   * @param cancel ends the work for the request @param shorten called if the client has only closed its sending side, and may still read
+   * @param cancel called if the connection closes; it should stop the work for the request
+   * @param shorten called if the client has only closed its sending side and may still read; it should make the answer come sooner
    */
   whenDisconnected (cancel: () => void, shorten: () => void): void {
     if (this.settled) return
@@ -121,8 +122,8 @@ export class Exchange extends BaseExchange {
   }
 
   /**
-   * Sends the answer at once, but ends it only when the client has sent nothing for `lingerMs`, or after `requestTimeoutMs`. Many clients read
-   * nothing before they have sent everything, and would get a connection error if the answer ended earlier.
+   * Sends the answer immediately, but delays `response.end` until the client has sent nothing for `lingerMs`, or for at most `requestTimeoutMs`. Many
+   * clients start to read only after they have sent the whole request. They would get a connection error if the answer ended earlier.
    */
   #linger (body: string | Uint8Array): void {
     const { request, response, shared: { options } } = this

@@ -17,7 +17,7 @@ export function checkValue (value: Buffer | undefined): Buffer | Refusal {
   return problem === undefined ? value : new Refusal(problem)
 }
 
-/** The timeout of a request in ms, from `?timeout=`. Without it, `timeoutMsDefault`. */
+/** Parses `?timeout=`, the timeout of a request in ms. Returns `timeoutMsDefault` if the parameter is absent. */
 export function checkTimeout (text: Buffer | undefined, timeoutMsDefault: number): number | Refusal {
   if (text === undefined) return timeoutMsDefault
   const digits = text.toString('latin1', 0, 16)
@@ -28,7 +28,7 @@ export function checkTimeout (text: Buffer | undefined, timeoutMsDefault: number
   return timeoutMs
 }
 
-/** Parses `?after=`, an epoch of the cluster map. 0 is allowed, and is lower than every epoch. */
+/** Parses `?after=`, an epoch (version) of the cluster map. The value 0 is allowed, and is lower than every epoch. */
 export function checkEpoch (text: Buffer): number | Refusal {
   const epoch = /^[0-9]{1,16}$/.test(text.toString('latin1', 0, 17)) ? Number(text.toString('latin1')) : NaN
   return Number.isSafeInteger(epoch) ? epoch : badRequest('after', 'must be the epoch of a cluster map, a whole number')

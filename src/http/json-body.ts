@@ -115,6 +115,6 @@ function base64Bytes (text: unknown): Buffer | undefined | Refusal {
   if (text === undefined) return undefined
   if (typeof text !== 'string') return badRequest('value', 'must be a string')
   const bytes = Buffer.from(text, 'base64')
-  // `Buffer.from` skips invalid characters, so the text is valid only if its decoded bytes are encoded to the same text again.
+  // `Buffer.from` skips invalid characters, so the text is validated by encoding the bytes again and comparing.
   return bytes.toString('base64') === text ? bytes : badRequest('value', 'is not base64 (RFC 4648 section 4, with padding)')
 }

@@ -2,9 +2,9 @@ import type { Connection } from './connections.js'
 import type { HttpShared } from './shared.js'
 
 /**
- * Answers from this size on count against the limit for large answers. `response.end` is called only when the kernel has all bytes of such an
- * answer. Otherwise, node:http would treat the connection as idle too early, and close it when the server stops. Smaller answers fit into the
- * socket's buffers.
+ * Answers of this size or larger count against the server's memory limit for large answers. `response.end` is called only when the kernel has all
+ * bytes of such an answer. Otherwise, node:http would treat the connection as idle too early, and close it when the server stops. Smaller answers fit
+ * into the socket's buffers.
  */
 export const LARGE_ANSWER_BYTES_MIN = 16 * 1024
 
@@ -17,9 +17,9 @@ export interface LargeAnswer {
 }
 
 /**
- * Watches a large answer whose size the caller has counted against the limit. The size stops counting when the answer is sent or its connection
- * closes. The connection is closed if the client does not read the answer within `answerTimeoutMs`. This time starts again whenever the client has
- * read an earlier large answer.
+ * Tracks a large answer whose size the caller has reserved in `answers`. The reservation is released when the answer is sent or its connection
+ * closes. The connection is closed if the client does not read the answer within `answerTimeoutMs`. This timeout restarts whenever the client
+ * finishes reading an earlier large answer.
  */
 export function awaitLargeAnswer ({ largeAnswers, onClose, socket }: Connection, sizeBytes: number, { answers, options }: Pick<HttpShared, 'answers' | 'options'>): LargeAnswer {
   let timer: NodeJS.Timeout | undefined

@@ -15,9 +15,9 @@ const HALF_CLOSED_MS_MAX = 1000
 const mapFields = formFields('after', 'timeout')
 
 /**
- * `GET /v1/cluster/map`: the cluster map. With `?after=EPOCH`, the node waits until there are changes after this epoch, and then answers with all of
- * them: `{"epoch","changes","map"}`. The client should send `epoch` as the next `after`. `changes` is empty after a timeout. If the node no longer
- * has the changes, `changes` is null and `map` is the whole map; otherwise `map` is null.
+ * `GET /v1/cluster/map`: the cluster map. With `?after=EPOCH`, the node waits until there are changes after this epoch (version of the map), and then
+ * answers with all of them: `{"epoch","changes","map"}`. The client should send `epoch` as the next `after`. `changes` is empty after a timeout. If
+ * the node no longer has the changes, `changes` is null and `map` is the whole map; otherwise `map` is null.
  */
 export function map (exchange: Exchange, query: string): void {
   const fields = parseQuery(query, mapFields)

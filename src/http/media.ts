@@ -8,7 +8,7 @@ const FORM = 'application/x-www-form-urlencoded'
 const JSON_TYPE = 'application/json'
 const MULTIPART = 'multipart/form-data'
 const EXPECTED = `the header "Content-Type: ${FORM}", or ${JSON_TYPE}, in UTF-8`
-/** Ranges in `Accept` that match the plain value, whatever its bytes are. */
+/** Media ranges in `Accept` that request the raw value instead of JSON, whether the value is text or binary. */
 const RAW_RANGES = ['*/*', 'application/*', 'application/octet-stream', 'text/*', 'text/plain']
 
 /**
@@ -34,8 +34,9 @@ export function bodyFormat (contentType: string | undefined, contentEncoding: st
 const ESCAPED_BYTE = /%[89a-f]/i
 
 /**
- * Refuses a body in a charset other than UTF-8, because values are stored unchanged, and readers decode them as UTF-8. Undefined: the body is
- * accepted. A body of only ASCII characters is accepted, because it means the same in UTF-8, and REST-assured announces ISO-8859-1 for every form.
+ * Refuses a body in a charset other than UTF-8, because values are stored unchanged, and readers decode them as UTF-8. Returns undefined if the body
+ * is accepted. A pure ASCII body is accepted with any charset, because it means the same in UTF-8. The client library REST-assured needs this: it
+ * declares ISO-8859-1 for every form.
  */
 export function charsetProblem (contentType: string | undefined, format: BodyFormat, body: Buffer): Refusal | undefined {
   if (contentType === undefined || contentType === FORM || contentType === JSON_TYPE) return undefined
@@ -61,8 +62,8 @@ function unsupported (mediaType: string, expected: string): Refusal {
 }
 
 /**
- * Whether an `Accept` header gives `application/json` a higher weight than every range that matches the plain value (RFC 9110 section 12.5.1). The
- * order of the list does not count: axios lists JSON first, but expects the value.
+ * Whether an `Accept` header gives `application/json` a higher weight than every range that matches the raw value (RFC 9110 section 12.5.1). The
+ * order of the list does not count: axios lists JSON first, but expects the raw value.
  */
 export function wantsJson (accept: string | undefined): boolean {
   if (accept === undefined || accept === '*/*') return false

@@ -7,8 +7,8 @@ import { type Refusal, badRequest } from './refusal.js'
 /** Maximum bytes of the headers of one part. Browsers send a field name, a file name and a type. */
 const HEAD_BYTES_MAX = 8192
 /**
- * Maximum number of parts. No route has that many fields, so a body with too many parts is refused earlier, by an error that names an unknown or
- * repeated field.
+ * Maximum number of parts. In practice this limit is never reached, because no route has that many fields. A body with too many parts is refused
+ * earlier, at its first unknown or repeated field.
  */
 const PARTS_MAX = 8
 /**

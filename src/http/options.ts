@@ -5,8 +5,8 @@ import { TUNING } from '../ports/index.js'
 export interface HttpOptions {
   /**
    * Maximum number of open connections. For each new connection above the limit, an idle one is closed. If none is idle, 16 more are accepted, so
-   * that health checks get through, and further ones are closed at once. Default 4096, but at most two fifths of the process's file descriptor limit.
-   * A higher value allows more idle clients (about 20 KiB each); a lower one needs fewer descriptors.
+   * that health checks get through, and further ones are closed immediately. Default 4096, but at most two fifths of the process's file descriptor
+   * limit. A higher value allows more idle clients (about 20 KiB each); a lower one needs fewer descriptors.
    */
   readonly connectionsMax: number
   /**
@@ -32,14 +32,14 @@ export interface HttpOptions {
    */
   readonly requestTimeoutMs: number
   /**
-   * Milliseconds that a connection may be idle between requests. Default 10 minutes. A request fails if it is sent while the server closes the idle
-   * connection, and the agent of Node.js 20 does not avoid this, because it ignores the `Keep-Alive` header. With a lower value, this happens more
-   * often, but fewer descriptors are open.
+   * Milliseconds that a connection may be idle between requests. Default 10 minutes. A lower value keeps fewer descriptors open. But it also makes a
+   * race more likely: a request fails if it is sent just as the server closes the idle connection. The HTTP agent of Node.js 20 is exposed to this
+   * race, because it ignores the `Keep-Alive` header.
    */
   readonly keepAliveTimeoutMs: number
   /**
-   * Milliseconds between two checks of the timeouts above, which are exact only to this interval. Default 5000: node:http's default of 30 s is too
-   * coarse, but each check wakes an idle process.
+   * Milliseconds between two checks of the timeouts above, which may therefore fire late by up to this interval. Default 5000. That is a compromise:
+   * node:http's default of 30 s is too coarse, but each check wakes an idle process.
    */
   readonly checkIntervalMs: number
   /**
@@ -47,9 +47,9 @@ export interface HttpOptions {
    */
   readonly headersBytesMax: number
   /**
-   * Milliseconds without input after which the connection of a refused request is closed. Default 1000. Before that, input is read and discarded, but
-   * a body only for up to `requestTimeoutMs`. Without this delay, the connection would be reset, and the client would often lose the answer (RFC 9112
-   * section 9.6).
+   * Milliseconds without input after which the connection of a refused request is closed. Default 1000. Until then, input is read and discarded. A
+   * body that keeps arriving is cut off after `requestTimeoutMs`. Without the delay, the connection would be reset, and the client would often lose
+   * the answer (RFC 9112 section 9.6).
    */
   readonly lingerMs: number
   /**

@@ -2,7 +2,10 @@ import type { KvErrorDetail } from '../base/index.js'
 import type { Exchange } from './exchange.js'
 import { errorObject } from './error-status.js'
 
-/** `/status` waits until `failureTolerance` is known: it checks again up to `RECHECKS_MAX` times, every `RECHECK_EVERY_MS`. */
+/**
+ * `/status` waits until `failureTolerance` (how many nodes may fail now) is known. It checks again up to `RECHECKS_MAX` times, every
+ * `RECHECK_EVERY_MS`.
+ */
 const RECHECKS_MAX = 5
 const RECHECK_EVERY_MS = 100
 
@@ -10,8 +13,8 @@ const RECHECK_EVERY_MS = 100
 export const toJson = (report: unknown): string => JSON.stringify(report, (_name, value: unknown) => value === undefined ? null : value)
 
 /**
- * `GET /status`: the state of this node. In a large cluster the node may first have to ask the coordinator for the failure tolerance, which takes a
- * moment.
+ * `GET /status`: the state of this node. In a large cluster the node may first have to ask the coordinator (the node that manages the cluster map)
+ * for the failure tolerance, which takes a moment.
  */
 export function status (exchange: Exchange): void {
   const answer = (rechecks: number): void => {

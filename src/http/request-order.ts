@@ -2,8 +2,8 @@ import type { KvErrorDetail } from '../base/index.js'
 
 /**
  * A request on a connection that may have other unanswered ones. Such pipelined requests may run concurrently only if the client cannot notice (RFC
- * 9112 section 9.3.2): a read sees the writes before it, and of two writes the later one wins. Requests for different keys never wait for each other,
- * so a burst of writes still shares one Raft log entry and one fsync.
+ * 9112 section 9.3.2). That means that a read must see the writes before it, and that the later of two writes must win. Requests for different keys
+ * never wait for each other, so a burst of writes still shares one Raft log entry and one fsync.
  */
 export interface OrderedRequest {
   /** Whether the request changes nothing. */
@@ -12,7 +12,7 @@ export interface OrderedRequest {
   key: Uint8Array | undefined
   /** The work for the request, if it waits for earlier requests. */
   waiting: (() => void) | undefined
-  /** The nearest earlier request that prevented it from beginning at the last check. */
+  /** The nearest earlier request that prevented this request from beginning at the last check. */
   blocker: OrderedRequest | undefined
   /** Whether the node may have begun to work on the request. */
   isBegun: boolean
@@ -24,8 +24,8 @@ export interface OrderedRequest {
 }
 
 /**
- * Maximum number of requests of one connection that run concurrently. It limits the search after each answer, since node:http accepts any number of
- * pipelined requests.
+ * Maximum number of requests of one connection that run concurrently. This also bounds the search for runnable requests after each answer. A bound is
+ * needed because node:http accepts any number of pipelined requests.
  */
 const CONCURRENT_MAX = 128
 
@@ -39,7 +39,7 @@ export class RequestOrder {
     this.#unanswered.push(request)
   }
 
-  /** Runs the work for `key` as soon as no earlier request prevents it. Without pipelining, it runs at once. */
+  /** Runs the work for `key` as soon as no earlier request prevents it. Without pipelining, the work runs immediately. */
   begin (request: OrderedRequest, key: Uint8Array | undefined, step: () => void): void {
     request.key = key
     if (this.#mayBegin(request)) {
@@ -67,7 +67,10 @@ export class RequestOrder {
     if (this.#waitingCount > 0) this.#beginOthers()
   }
 
-  /** Answers all unanswered requests with an error, because the node stops. The newest is first, so that no waiting request begins. */
+  /**
+   * Answers all unanswered requests with an error, because the node stops. They are failed from newest to oldest, because failing an older request
+   * first would let the requests that wait for it begin.
+   */
   giveUp (): void {
     for (const request of this.#unanswered.toReversed()) request.fail(errorAtStop(request))
   }
@@ -90,7 +93,8 @@ export class RequestOrder {
     request.blocker = undefined
     const place = this.#unanswered.lastIndexOf(request)
     if (place >= CONCURRENT_MAX) return false
-    // The search begins with the newest earlier request, which is probably answered last. So few searches have to be repeated.
+    // The search begins with the newest earlier request, which is probably answered last. With that request as the blocker, the search rarely has to
+    // be repeated.
     for (let index = place - 1; index >= 0; index--) {
       const earlier = this.#unanswered[index]
       if (earlier === undefined || !mustWait(request, earlier)) continue
@@ -107,14 +111,14 @@ function errorAtStop ({ isBegun, isSafe, key }: OrderedRequest): KvErrorDetail {
   return { code: key === undefined ? 'change_unknown' : 'write_unknown', reason: 'this node stopped before the request was answered' }
 }
 
-/** Whether a request may begin only when an earlier one is settled. */
+/** Whether a request has to wait until `earlier` is settled. */
 function mustWait ({ isSafe, key }: OrderedRequest, earlier: OrderedRequest): boolean {
   if (isSafe && earlier.isSafe) return false
   const earlierKey = earlier.key
   return key === undefined || earlierKey === undefined || isSame(key, earlierKey)
 }
 
-/** Bytes at the end of two keys that are compared here. Most keys differ there, and a call of `Buffer.compare` costs more than these comparisons. */
+/** How many bytes at the end of two keys `isSame` compares in a loop first. Most keys differ there, and the loop is cheaper than `Buffer.compare`. */
 const END_BYTES = 16
 
 function isSame (a: Uint8Array, b: Uint8Array): boolean {

@@ -54,13 +54,13 @@ export function route (exchange: Exchange): void {
   }
 }
 
-/** Whether this is a preflight request. `WebPages` has already refused preflights from pages that may not use this node. */
+/** Whether this is a CORS preflight request. `WebPages` has already refused preflights from pages that may not use this node. */
 const isPreflight = ({ method, headers }: IncomingMessage): boolean =>
   method === 'OPTIONS' && headers.origin !== undefined && headers['access-control-request-method'] !== undefined
 
 /**
- * A valid `Host` header: a name, an IPv4 address or an IPv6 address in brackets, with or without a port. Clients of Node.js and older Pythons leave
- * the IPv6 zone (`%eth0`) in it.
+ * A valid `Host` header: a name, an IPv4 address or an IPv6 address in brackets, with or without a port. An IPv6 zone (`%eth0`) is allowed, because
+ * the HTTP clients of Node.js and of older Python versions send it.
  */
 const HOST = /^(?:[\w.~%!$&'()*+,;=-]*|\[[0-9a-f:.]+(?:%[\w.~%-]+)?\])(?::\d*)?$/i
 
@@ -111,7 +111,7 @@ function answerHealthCheck (exchange: Exchange): void {
   else readyz(exchange, '')
 }
 
-/** `GET /`: for people who open the bare address, and the default health check of cloud load balancers. */
+/** `GET /`: for people who open the bare address, and for cloud load balancers, which send their health checks here by default. */
 function home (exchange: Exchange): void {
   if (exchange.shared.api.readiness().ready) exchange.succeedJson(JSON.stringify({ name: 'GoKeyDB', ready: true, paths: [...routes.keys()] }))
   else readyz(exchange, '')

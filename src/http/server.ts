@@ -25,7 +25,7 @@ export class HttpListenError extends Error {
   override readonly name = 'HttpListenError'
   readonly host: string
   readonly port: number
-  /** The system's code, such as `EADDRINUSE`; empty if there is none. */
+  /** The system's code, such as `EADDRINUSE`, or empty if there is none. */
   readonly code: string
 
   constructor ({ host, port }: HttpAddress, cause: Error & { readonly code?: unknown }) {
@@ -165,8 +165,8 @@ export class HttpServer {
   }
 
   /**
-   * Drains for `forMs`. After that, connections are kept open again until the server stops, because clients that still use this node know no other
-   * one. If these clients had to reconnect for each request, a connection could arrive while the port closes.
+   * Drains for `forMs`, and then keeps connections open again until the server stops. Clients that still use this node by then have no other node to
+   * switch to. If they had to reconnect for each request, a connection attempt could fail just as the port closes.
    */
   drainFor (forMs: number): void {
     this.drain()

@@ -80,8 +80,9 @@ export function endWithError (socket: Duplex, { status, field, reason }: SocketE
 }
 
 /**
- * Restarts the timeout of a late request when all earlier requests are answered. Perhaps the client is not slow: while the earlier requests waited,
- * the server read nothing. The timeout is checked here, because node:http does not check a request a second time.
+ * Gives a request that has timed out a new timeout, which starts when all earlier requests are answered. The delay may not be the client's fault,
+ * because the server may have paused reading while the earlier requests were waiting. This function needs its own timer, because node:http reports
+ * each request's timeout only once.
  */
 function restartTimeout (connection: Connection, shared: HttpShared): void {
   const { socket, requestCount, newestRequest } = connection

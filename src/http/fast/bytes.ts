@@ -1,6 +1,6 @@
 /**
- * The result of parsing a request, or a part of it. `plain`: complete, and simple enough to be handled without node:http. `unfinished`: simple so
- * far, but incomplete. `unsupported`: left to node:http.
+ * The result of parsing a request, or a part of it. A `plain` request is complete, and simple enough to be handled without node:http. An `unfinished`
+ * one is simple so far, but incomplete. An `unsupported` one is left to node:http.
  */
 export type ParseResult = 'plain' | 'unfinished' | 'unsupported'
 
@@ -9,7 +9,7 @@ const DOT = 0x2e
 const COLON = 0x3a
 /** The bit that is set in lower-case letters, and in the hyphen. */
 const LOWER_CASE = 0x20
-/** A body whose length has more digits cannot arrive in one read, and is left to node:http. */
+/** Maximum number of digits in a `Content-Length`. A longer body cannot arrive in one read, and is left to node:http. */
 const LENGTH_DIGITS_MAX = 7
 
 const NAME = 1
@@ -35,7 +35,7 @@ export function isPlainHost (bytes: Buffer, start: number, end: number): boolean
   return at === end || (bytes[at] === COLON && readLength(bytes, at + 1, end) >= 0)
 }
 
-/** Parses a length. -1: it has other characters than digits, or too many digits. */
+/** Parses a decimal length. Returns -1 if it has too many digits, or contains a character that is not a digit. */
 export function readLength (bytes: Buffer, start: number, end: number): number {
   if (end - start > LENGTH_DIGITS_MAX) return -1
   let length = 0

@@ -19,7 +19,7 @@ const NO_QUERY = Buffer.alloc(0)
 const CR = 0x0d
 const LF = 0x0a
 
-/** What all connections here share. `FastFront` implements this interface. */
+/** What all `FastConnection`s of a server share. `FastFront` implements this interface. */
 export interface FastConnections {
   readonly shared: HttpShared
   readonly headReader: HeadReader
@@ -30,8 +30,8 @@ export interface FastConnections {
 }
 
 /**
- * A connection whose requests so far were all simple ones to `/get` and `/set`, which are parsed here. At the first other request the connection is
- * handed over to node:http, once all earlier requests are answered.
+ * A connection whose requests so far were all simple ones to `/get` and `/set`, which are parsed here. When any other request arrives, the earlier
+ * requests are answered first, and then the connection is handed over to node:http.
  */
 export class FastConnection {
   readonly record: Connection
@@ -45,8 +45,8 @@ export class FastConnection {
   /** Reading is paused until answers are sent. */
   #paused = false
   /**
-   * Whether the current request was incomplete at the last read. If it is still incomplete at the next read, the client is slow, and node:http takes
-   * over, because it has timeouts for slow clients.
+   * Whether the current request was incomplete at the last read. If it is still incomplete at the next read, the client counts as slow. The
+   * connection then goes to node:http, which has timeouts for slow clients.
    */
   #wasUnfinished = false
   /** Whether more input follows the request that is being handled. */
@@ -218,7 +218,7 @@ export class FastConnection {
     else socket.destroySoon()
   }
 
-  /** Combines everything that is sent in this turn into one write. */
+  /** Combines everything that is sent in this tick of the event loop into one write. */
   #cork (): void {
     this.#corked = true
     this.#socket.cork()

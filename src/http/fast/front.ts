@@ -8,14 +8,14 @@ import { HeadWriter } from './answer-text.js'
 import { HeadReader } from './head.js'
 
 /**
- * How many times longer a client may take to read its small answers than to read a large one. 128 small answers have up to 2 MiB, a large one up to 1
- * MiB.
+ * The timeout for reading a connection's pending small answers, as a multiple of the timeout for one large answer. Up to 128 small answers can be
+ * pending, with 2 MiB in total, whereas a large answer has at most 1 MiB.
  */
 const SMALL_ANSWERS_TIMEOUT_FACTOR = 2
 
 /**
- * Answers simple requests to `/get` and `/set` without node:http, which costs 20 µs per request. Every connection starts here. At the first
- * request of another kind, the connection is handed over to node:http, and stays there.
+ * Answers simple requests to `/get` and `/set` directly, to save the 20 µs that node:http needs per request. Every connection starts here. At the
+ * first request of another kind, the connection is handed over to node:http, and stays there.
  */
 export class FastFront implements FastConnections {
   readonly shared: HttpShared
@@ -54,15 +54,16 @@ export class FastFront implements FastConnections {
     socket.pause()
     socket.unshift(unread)
     this.#toNodeHttp(socket)
-    // node:http resumes reading after each request, so reading is paused again here. The limit can be exceeded by the requests in one chunk of input,
-    // about 1500 at most.
+    // node:http resumes reading after each request, even if too many requests are unanswered, so this listener pauses the socket again. The limit can
+    // still be exceeded by the requests in one chunk of input, about 1500 at most.
     socket.on('resume', () => { if (record.unansweredCount >= PIPELINED_REQUESTS_MAX) socket.pause() })
     socket.resume()
   }
 
   #tick (): void {
     const { connections, options } = this.shared
-    // The count is checked before `tick` closes idle connections, because such a connection stays open if a request has just arrived on it.
+    // This check must come before `connection.tick`, which removes idle connections from the count before they are closed. Such a connection stays
+    // open if a request has just arrived on it, and then still needs the timer.
     if (connections.count === 0) {
       clearInterval(this.#checkTimer)
       this.#checkTimer = undefined

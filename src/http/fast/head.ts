@@ -23,8 +23,8 @@ const LINE_END = Buffer.from('\r\n')
 
 /**
  * The headers that node:http, the handlers of `/get` and `/set`, or middleware read. All other headers are ignored, so every header that is read
- * anywhere needs a line here. `text`: any value is accepted. `unsupported`: the request is left to node:http. The same happens if one of these
- * headers comes twice.
+ * anywhere needs a line here. A `text` header may have any value. A request is left to node:http if it has an `unsupported` header, or has any of
+ * these headers twice.
  */
 const meanings = {
   host: 'host',
@@ -60,7 +60,7 @@ type ConnectionOption = 'keep' | 'close' | 'nothing'
 /** Options in `Connection` that only name other headers, which are ignored here. */
 const NAMES = new Set(['te', 'upgrade', 'http2-settings'])
 
-/** Parses the value of a `Connection` header, in lower case. Undefined: it has unknown or contradictory options. */
+/** Parses the value of a `Connection` header, in lower case. Returns undefined if it has unknown or contradictory options. */
 function connectionOptionOf (connection: string): ConnectionOption | undefined {
   if (connection === 'keep-alive') return 'keep'
   if (connection === 'close') return 'close'
@@ -86,7 +86,7 @@ interface KnownHeader {
 const indexes = Object.fromEntries(Object.keys(meanings).map((name, index) => [name, index])) as Readonly<Record<HeaderName, number>>
 const { 'host': HOST, 'accept-language': LANGUAGE, 'sec-fetch-mode': MODE } = indexes
 
-/** The headers in `meanings` by the length of their names, which excludes most other headers at once. */
+/** The headers in `meanings`, indexed by the length of their names. The length alone rules out most unknown headers. */
 const knownByLength: Array<KnownHeader[] | undefined> = Array.from({ length: 64 }, () => undefined)
 for (const [index, [name, meaning]] of Object.entries(meanings).entries()) (knownByLength[name.length] ??= []).push({ name: Buffer.from(name), meaning, index })
 
@@ -109,7 +109,7 @@ export class HeadReader {
   bodyEnd = 0
   /** Whether the client wants the connection closed after this answer. */
   isLast = false
-  /** HTTP/1.0: the connection is closed unless the client asks to keep it. */
+  /** Whether the request is HTTP/1.0. If so, the connection is closed unless the client asks to keep it. */
   #isHttp10 = false
   #connection: ConnectionOption | undefined
   #bodySizeBytes = -1
@@ -118,12 +118,12 @@ export class HeadReader {
   readonly #starts = new Uint32Array(Object.keys(meanings).length)
   readonly #ends = new Uint32Array(Object.keys(meanings).length)
 
-  /** @param sizeBytesMax heads from this size on are left to node:http, which counts slightly fewer bytes */
+  /** @param sizeBytesMax heads of this size or larger are left to node:http. It may still accept them, because it counts slightly fewer bytes */
   constructor (sizeBytesMax: number) {
     this.#sizeBytesMax = sizeBytesMax
   }
 
-  /** The value of a header in the last head; undefined if the head does not have it. */
+  /** The value of a header in the last head, or undefined if the head does not have it. */
   header (name: HeaderName): string | undefined {
     const index = indexes[name]
     const end = this.#ends[index]

@@ -8,8 +8,8 @@ type Take = (bytes: Buffer) => void
 /** The buffer into which all sockets are read, one after another. */
 let shared: Buffer | undefined
 /**
- * Bytes that are allocated at once for many small requests. A higher value needs fewer allocations; with a lower one, a request that waits for a long
- * time keeps less memory.
+ * Size of a slab, a buffer that holds many small requests. Larger slabs need fewer allocations, but a request that waits for a long time keeps its
+ * whole slab in memory.
  */
 const SLAB_BYTES = 16 * 1024
 /** Small inputs are copied here from `shared`. */
@@ -29,8 +29,8 @@ function copyOf (buffer: Buffer, size: number): Buffer {
 
 /**
  * Reads an accepted socket without 'data' events. For each event `net` allocates 64 KiB and shrinks the buffer again, which is a tenth of the cost of
- * a small request. The option `onread` avoids that, but a server cannot pass it for the sockets that it accepts, so it is set afterwards. If the
- * internals of Node.js have changed, 'data' events are used.
+ * a small request. The socket option `onread` avoids that, but a server cannot set this option for the sockets that it accepts. So this class sets
+ * the socket's internal fields directly. If a version of Node.js lacks those fields, the class falls back to 'data' events.
  */
 export class Incoming {
   readonly #socket: Socket
@@ -70,7 +70,7 @@ export class Incoming {
     return true
   }
 
-  /** @returns whether to read on */
+  /** Returns whether the socket should continue reading. */
   readonly #onread = (size: number, buffer: Buffer): boolean => {
     const bytes = copyOf(buffer, size)
     if (this.#isReleased) return this.#socket.push(bytes)

@@ -15,8 +15,8 @@ export interface RequestInfo {
 /** A request for which nothing has been done yet. */
 export interface ArrivingRequest extends RequestInfo {
   /**
-   * The value of a header, as node:http gives it; undefined if the request does not have the header. To read another header, add it to `meanings` in
-   * `src/http/fast/head.ts`.
+   * The value of a header, as node:http gives it, or undefined if the request does not have the header. To read another header, add it to `meanings`
+   * in `src/http/fast/head.ts`.
    */
   header (name: HeaderName): string | undefined
   /** Adds headers to the answer, even if it is an error. The list is flat: `addHeaders('Vary', 'Origin', 'Retry-After', 1)`. */
@@ -35,14 +35,14 @@ export interface AnsweredRequest extends RequestInfo {
   readonly durationMs: number
 }
 
-/** Code that runs for every request, such as authentication, limits, logs and metrics. `../DESIGN.md` describes how to add some. */
+/** Code that runs for every request, such as authentication, limits, logs and metrics. `../DESIGN.md` describes how to add middleware. */
 export interface Middleware {
   /**
    * Called before any work is done for a request. Returns the error if the request is refused, otherwise undefined. `onRequest` of later middleware
    * is not called for a refused request.
    */
   onRequest? (request: ArrivingRequest): KvErrorDetail | undefined
-  /** Called exactly once for each request when its answer is decided, also if it was refused or malformed. */
+  /** Called exactly once for each request when its answer is decided, even if the request was refused or malformed. */
   onAnswer? (request: AnsweredRequest): void
 }
 
@@ -56,7 +56,7 @@ export class MiddlewareChain {
     this.#onAnswer = middleware.filter((each): each is Required<Middleware> => each.onAnswer !== undefined)
   }
 
-  /** Why the request is refused; undefined if it is accepted. */
+  /** Why the request is refused, or undefined if it is accepted. */
   refusal (request: ArrivingRequest): KvErrorDetail | undefined {
     for (const each of this.#onRequest) {
       const detail = each.onRequest(request)

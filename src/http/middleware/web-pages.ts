@@ -20,7 +20,7 @@ export class WebPages implements Middleware {
 
   /**
    * @param origins origins of allowed pages, such as `https://shop.example`; `*` allows every page
-   * @param hosts host names of this node; those in `origins` are added, because a proxy may serve a page and the node under one name
+   * @param hosts host names of this node; the host names in `origins` are accepted too, because a proxy may serve a page and the node under one name
    */
   constructor (origins: readonly string[], hosts: readonly string[]) {
     this.#origins = new Set(origins)
@@ -39,8 +39,8 @@ export class WebPages implements Middleware {
   /** Adds the headers that let an allowed page's script read the answer. For a preflight request, they also list what the script may send. */
   #addCorsHeaders (request: ArrivingRequest, origin: string): void {
     request.addHeaders('Access-Control-Allow-Origin', origin, 'Access-Control-Expose-Headers', READABLE_HEADERS, 'Vary', 'Origin')
-    // Scripts need this header for requests with cookies, and `sendBeacon` always sends cookies. GoKeyDB ignores them, but a proxy in front of it may
-    // use them to authenticate visitors, so pages that are allowed only by `*` do not get the header.
+    // Scripts need this header for requests with cookies, and `sendBeacon` always sends cookies. Only pages that are listed by name get the header,
+    // not those allowed by `*`. GoKeyDB itself ignores cookies, but a proxy in front of it may use them to authenticate visitors.
     if (this.#origins.has(origin)) request.addHeaders('Access-Control-Allow-Credentials', 'true')
     const method = request.header('access-control-request-method')
     if (request.method !== 'OPTIONS' || method === undefined) return
@@ -57,8 +57,9 @@ export class WebPages implements Middleware {
   #refusal (request: ArrivingRequest, origin: string | undefined): KvErrorDetail | undefined {
     const host = request.header('host') ?? ''
     if (!this.#isOwnHost(host)) return { code: 'host_unknown', host: quote(host) }
-    // Browsers send no `Origin` for links and pictures, so only `Referer` names the page. `Host` is checked first, even if that page is allowed: its
-    // link may use another site's host name that leads to this node, and pages of that site could then read the answer.
+    // Browsers send no `Origin` for links and pictures, so only `Referer` names the page. Even an allowed `Referer` does not replace the check of
+    // `Host` above. An allowed page could link to a host name that another site has pointed at this node, and that site's pages could then read the
+    // answer.
     const referer = originOf(request.header('referer'))
     if (isFromOwnPage(request, host, origin) || (origin === undefined && this.#isAllowed(referer))) return undefined
     const from = origin ?? referer ?? 'null' // browsers send the text `null` for a page that hides its origin
@@ -77,8 +78,9 @@ export class WebPages implements Middleware {
 }
 
 /**
- * Whether a browser sent the request. `Origin` and `Sec-Fetch-Site` prove it, but browsers do not always send them: `Sec-Fetch-Site` only to HTTPS
- * and localhost, `Origin` not with every `GET`. They always send `Accept-Language`, and no script can remove that header.
+ * Whether a browser sent the request. `Origin` and `Sec-Fetch-Site` prove it, but browsers do not always send them. `Sec-Fetch-Site` is sent only to
+ * HTTPS addresses and localhost, and some `GET` requests have no `Origin`. However, browsers always send `Accept-Language`, and no script can remove
+ * that header.
  *
  * Two clients that are not browsers also send `Accept-Language`, and are recognised by other headers:
  * - The fetch of Node.js sends `Sec-Fetch-Mode` without `Sec-Fetch-Site`. Browsers send both or neither.
@@ -91,7 +93,7 @@ function isFromBrowser (request: ArrivingRequest): boolean {
   return !(/\bbr\b/.test(encodings) && !encodings.includes('deflate'))
 }
 
-/** The origin of a URL; undefined if the URL is missing or invalid. */
+/** The origin of a URL, or undefined if the URL is missing or invalid. */
 const originOf = (url: string | undefined): string | undefined => url !== undefined && URL.canParse(url) ? new URL(url).origin : undefined
 
 /**
