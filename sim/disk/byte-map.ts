@@ -3,7 +3,10 @@ import type { DiskEntry, DiskOperation, KeyRange } from '../../src/ports/index.j
 interface Table {
   /** The entries by the id of their key (`idOf`). */
   readonly entries: Map<string, DiskEntry>
-  /** The ids in byte order. Undefined after a key was added or removed, until a range is read. The array itself is never changed. */
+  /**
+   * The ids in byte order. Reset to undefined when a key is added or removed, and rebuilt when a range is next read. The array itself is never
+   * changed.
+   */
   order: readonly string[] | undefined
   /** Number of maps that use this table. The table is changed in place only if a single map uses it. */
   owners: number

@@ -26,7 +26,8 @@ export class Medium {
   readonly #hooks: MediumHooks
   #visible = new ByteMap()
   /**
-   * The data that remain after a power failure. Undefined if these are all visible data, because the disk has not lied since the last power failure.
+   * The data that remain after a power failure. Undefined if the disk has not lied since the last power failure, in which case all visible data
+   * remain.
    */
   #durable: ByteMap | undefined
   #lies = false
@@ -51,7 +52,7 @@ export class Medium {
   }
 
   /**
-   * Writes for a running process. If this write must fail, changes nothing and returns the error.
+   * Performs a write on behalf of a running process. If this write must fail, changes nothing and returns the error.
    * @param cleared the keys that `operations` deletes, if this is a part of deleting a range; undefined for a batch
    */
   write (operations: readonly DiskOperation[], cleared: readonly Uint8Array[] | undefined): DiskError | undefined {
@@ -95,7 +96,7 @@ export class Medium {
     if (written !== undefined) this.writeWithoutFault(written.operations, written.cleared)
   }
 
-  /** Simulates a power failure: data that the disk reported as flushed without flushing them are lost. */
+  /** Simulates a power failure: data that the disk falsely reported as flushed are lost. */
   losePower (): void {
     if (this.#durable === undefined) return
     this.#visible.release()

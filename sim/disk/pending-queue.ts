@@ -110,7 +110,7 @@ export class PendingQueue {
     if (error !== undefined) this.#fail(error, undefined)
   }
 
-  /** Lets everything that is pending fail, in the order of the calls. */
+  /** Fails everything that is pending, in the order of the calls. */
   #fail (error: DiskError, writing: Done | undefined): void {
     this.#failure = error
     const failed = [this.#clear?.done, writing, ...this.#jobs.map((job) => job.done)]

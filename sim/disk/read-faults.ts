@@ -3,9 +3,9 @@ import { idOf } from './byte-map.js'
 
 /** Faults of reads; the content of the disk does not change. */
 export class ReadFaults {
-  /** The error with which all reads fail; undefined: they do not fail. */
+  /** The error with which all reads fail, or undefined if reads succeed. */
   failure: DiskError | undefined
-  /** The number of bytes that reads return of a value, by the id of its key. */
+  /** How many bytes of a value a read returns, by the id of the value's key. */
   readonly #lengths = new Map<string, number>()
 
   /** From now on, reads of this key return only the first `length` bytes of its value. */

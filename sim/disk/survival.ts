@@ -11,7 +11,7 @@ export interface CrashOutcome {
   readonly keptCount: number
   /** Number of pending writes that were lost, including a torn one. */
   readonly lostCount: number
-  /** A torn batch: only its first `count` operations are on the disk. Undefined: there is none. */
+  /** A torn batch: only its first `count` operations are on the disk. Undefined if no batch was torn. */
   readonly torn: { readonly operations: readonly DiskOperation[], readonly count: number } | undefined
 }
 
@@ -20,8 +20,8 @@ export interface CrashOutcome {
  *
  * - `everything` is lost: the power fails before the drive has written any of them.
  * - `tail` is lost: the power fails while the drive writes. The first batches survive, because LevelDB's log is written in order.
- * - `subset` is lost: any of the batches may survive. This cannot happen with an intact write-ahead log, which never contains a
- *   later batch without the earlier ones. So it is only for scenarios that expect the node to notice the damage.
+ * - `subset` is lost: any of the batches may survive. This cannot happen with an intact write-ahead log, which never contains a later batch without
+ *   the earlier ones. This mode is therefore only for scenarios that expect the node to notice the damage.
  * - `nothing` is lost: only the process died, and the kernel still writes its data.
  *
  * A crash can also tear a batch, so that only some of its operations survive. This cannot happen with an intact log either, because its checksums

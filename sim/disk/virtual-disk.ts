@@ -22,7 +22,7 @@ import type { CrashOutcome } from './survival.js'
 import { VirtualSnapshot } from './virtual-snapshot.js'
 
 export interface VirtualDiskOptions extends MediumHooks {
-  /** Schedules the disk's steps, so that writes complete by themselves. Without it, the simulation has to call `completeNext`. */
+  /** Schedules the disk's steps, so that writes complete automatically. Without it, the simulation has to call `completeNext`. */
   readonly defer?: DeferStep | undefined
   /**
    * `clear` deletes a range in chunks of this many keys (default 64). With a lower value, there are more points at which a crash can interrupt it.
@@ -37,13 +37,13 @@ export const AVAILABLE_BYTES = 1024 ** 3
 export type DiskImage = ByteImage
 
 /**
- * A disk in memory that remains when its node's process ends, and has neither timers nor randomness of its own. It behaves like `LevelDisk`, the disk
- * of real nodes (test/storage/conformance.ts). Batches are written one at a time, and become visible when they are durable. Then their callbacks are
- * called. `clear` deletes a range in chunks, and writes outside the range may overtake it. After a failure nothing is written until `crash` is
- * called. Keys and values are stored by reference, so the caller must not change them.
+ * An in-memory disk that outlives its node's process. It has neither timers nor randomness of its own. It behaves like `LevelDisk`, the disk of real
+ * nodes (test/storage/conformance.ts). Batches are written one at a time, and become visible when they are durable. Then their callbacks are called.
+ * `clear` deletes a range in chunks, and writes outside the range may overtake it. After a failure nothing is written until `crash` is called. Keys
+ * and values are stored by reference, so the caller must not change them.
  *
- * Lasting faults (`stall`, `flushFactor`, `availableBytes`, `isFull`, `lie`, `failReads`, `shorten`) belong to the machine:
- * they remain when a process ends, until they are ended explicitly. A damaged record remains until it is written again.
+ * Lasting faults (`stall`, `flushFactor`, `availableBytes`, `isFull`, `lie`, `failReads`, `shorten`) belong to the machine: they remain when a
+ * process ends, until they are ended explicitly. A damaged record remains until it is written again.
  */
 export class VirtualDisk implements Disk {
   readonly batchBytesMax = 256 * 1024
@@ -51,7 +51,7 @@ export class VirtualDisk implements Disk {
   readonly #medium: Medium
   readonly #pending: PendingQueue
   readonly #reads = new ReadFaults()
-  /** The free space that `freeBytes` reports, unless `isFull` is set. Negative: `freeBytes` reports 0, and `room` reports `none`. */
+  /** The free space that `freeBytes` reports, unless `isFull` is set. If it is negative, `freeBytes` reports 0, and `room` reports `none`. */
   availableBytes = AVAILABLE_BYTES
   /** How many times slower than usual new flushes are; passed to `defer`. */
   flushFactor = 1
@@ -175,8 +175,8 @@ export class VirtualDisk implements Disk {
   }
 
   /**
-   * Ends the process and deletes the database, but keeps the file beside it that records that there was a database. Every later use then fails with
-   * `lost`, as in `openLevelDisk`, until `wipe` or `restore` is called. If the disk is empty, only the process is ended.
+   * Ends the process and deletes the database, but keeps the marker file which shows that a database existed. Every later use then fails with `lost`,
+   * as in `openLevelDisk`, until `wipe` or `restore` is called. If the disk is empty, only the process is ended.
    */
   loseDirectory (): void {
     this.crash()
@@ -193,8 +193,8 @@ export class VirtualDisk implements Disk {
 
   /**
    * While `on`, the disk lies: flushes are acknowledged and their data are visible, but the next crash loses these data (unless it loses `nothing`).
-   * Writes after the end of this fault are durable, although earlier ones are not. A real disk does the same after an ignored fsync error, when the
-   * kernel considers the pages clean (fsyncgate).
+   * Writes made after this fault has ended are durable, even though those made during it are not. A real disk does the same after an ignored fsync
+   * error, when the kernel considers the pages clean (fsyncgate).
    */
   lie (on: boolean): void {
     this.#medium.lie(on)

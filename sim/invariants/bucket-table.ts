@@ -7,9 +7,11 @@ import type { ReplicaModel } from './replica-model.js'
 
 /**
  * For each bucket (hash slot) of one disk: the number of its records, the sum of their hashes, and the replica to which the bucket belongs. There are
- * 1024 buckets, and each partition is a range of them. Which replica has a bucket is taken from the replicas' own records, not from a cluster map.
- * Each bucket has its own sum, so that a replica's sum can be computed again when its partition splits or absorbs another partition. A bucket has two
- * sides, of which only one counts (`BucketSides` in src/node).
+ * 1024 buckets, and each partition is a range of them. The owner of a bucket is taken from the replicas' own records, not from a cluster map. Each
+ * bucket has its own sum, so that a replica's sum can be computed again when its partition splits or absorbs another partition.
+ *
+ * On disk, a bucket has two key ranges, called its front and back sides (`BucketSides` in src/node). Only one side holds the current data. The other
+ * can receive a snapshot.
  */
 export class BucketTable {
   /** The hash that each record adds to its bucket's sum, by the hash of the record's key. */
@@ -20,7 +22,7 @@ export class BucketTable {
   #sides: Sides = ALL_FRONT
   readonly #holders = new Array<ReplicaModel | undefined>(BUCKET_COUNT).fill(undefined)
 
-  /** A record's hash; undefined: there is no such record. */
+  /** A record's hash, or undefined if there is no such record. */
   record (key: number): number | undefined {
     return this.#records.get(key)
   }
@@ -33,7 +35,7 @@ export class BucketTable {
     return isBack === true ? BUCKET_COUNT + bucket : bucket
   }
 
-  /** Changes which side of each bucket counts. @returns the replicas whose data have changed */
+  /** Changes which side of each bucket is current. @returns the replicas whose data have changed */
   turn (sides: Sides): ReadonlySet<ReplicaModel> {
     const changed = new Set<ReplicaModel>()
     for (const [bucket, isBack] of sides.entries()) {
@@ -45,12 +47,15 @@ export class BucketTable {
     return changed
   }
 
-  /** The replica that has a bucket; undefined: none, so any data in it are leftovers. */
+  /** The replica that owns a bucket. Undefined if no replica does, in which case any data in the bucket are leftovers. */
   holder (bucket: number): ReplicaModel | undefined {
     return this.#holders[bucket]
   }
 
-  /** @param hash 0: the record was deleted @returns the replica that the record belongs to */
+  /**
+   * @param hash the record's hash, or 0 if the record was deleted
+   * @returns the replica that the record belongs to
+   */
   put (bucket: number, key: number, hash: number, isBack: boolean): ReplicaModel | undefined {
     const before = this.#records.get(key)
     const holder = isBack === this.#sides[bucket] ? this.#holders[bucket] : undefined
@@ -73,7 +78,10 @@ export class BucketTable {
     return holder
   }
 
-  /** Assigns a range of buckets to a replica in place of its previous range. Other replicas lose these buckets. @param range undefined: no buckets */
+  /**
+   * Assigns a range of buckets to a replica in place of its previous range. Other replicas lose these buckets.
+   * @param range undefined if the replica gets no buckets
+   */
   hold (replica: ReplicaModel, range: BucketRange | undefined): void {
     const before = replica.range
     if (before?.first === range?.first && before?.last === range?.last) return
@@ -94,7 +102,7 @@ export class BucketTable {
     }
   }
 
-  /** Another replica that was later assigned a bucket in this replica's range; undefined: none. */
+  /** Another replica that was later assigned a bucket in this replica's range, or undefined if there is none. */
   rival (replica: ReplicaModel): ReplicaModel | undefined {
     const { range } = replica
     for (let bucket: number = range?.first ?? 0; range !== undefined && bucket <= range.last; bucket++) {

@@ -29,7 +29,10 @@ export class ClusterChecks implements ClusterHistory {
     this.messages = new MessageChecks(this, reporter)
   }
 
-  /** Takes the number of partitions at founding from a node's map. This number is the same in all maps, and known before any partition splits. */
+  /**
+   * Reads from a node's cluster map how many partitions the cluster was founded with. This number is the same in all maps, and known before any
+   * partition splits.
+   */
   learn (map: MapView): void {
     this.#foundingPartitionCount = map.foundingPartitionCount
   }
@@ -86,8 +89,8 @@ export class ClusterChecks implements ClusterHistory {
   }
 
   /**
-   * A replica marks its state as incomplete, because a snapshot will overwrite it. This is a violation if the state has keys: the snapshot must then
-   * be written beside the old state. Only a disk without room for both is an exception.
+   * A replica marks its state as incomplete, because a snapshot will overwrite it. If the state has keys, this is a violation: the snapshot should
+   * have been written beside the old state. The only exception is a disk that has no room for both.
    */
   installs ({ node, partition, installing, stateRecord, keyCount }: ReplicaModel): void {
     if (!installing && stateRecord !== undefined && keyCount > 0 && !this.shortOfRoom.has(node)) this.#reporter.report('copy-kept', node, partition, `it gives up a copy of ${keyCount} keys before it has a newer one`)
@@ -134,7 +137,7 @@ export class ClusterChecks implements ClusterHistory {
     if (history.states.isPruneDue) history.states.prune(this.#lowest(partition, (each) => each.appliedIndex))
   }
 
-  /** Term and vote of a replica were deleted, because its partition no longer exists. */
+  /** A replica's term and vote were deleted, because its partition no longer exists. */
   #gone (node: NodeModel, replica: ReplicaModel): void {
     const { partition, leftovers, log } = replica
     if (leftovers.length > 0) this.#reporter.report('nothing-left', node.name, partition, `it has deleted term and vote, but still has ${leftovers.join(', ')}`)
@@ -174,8 +177,8 @@ export class ClusterChecks implements ClusterHistory {
     if (first > before.last) return
     const lostTerm = before.termAt(first)
     const newTerm = runs.termAt(first)
-    // No violation: a master of `newTerm` replaced the entry in this replica's memory. Before the replacement reached this disk, a later master
-    // committed the old entry with the help of other replicas, which form a majority without this one.
+    // One case is not a violation. A master of `newTerm` replaced the entry in this replica's memory. Before the replacement reached this disk, a
+    // later master committed the old entry, using a majority that does not include this replica.
     const isLate = newTerm > lostTerm && replica.commitIndex < first && history.isOnMajority(first, lostTerm, map, this.nodes)
     if (history.committed.termAt(first) === lostTerm && !isLate) {
       this.#reporter.report('committed-kept', node, partition, `entry ${first} of term ${lostTerm} is committed, but was removed from the disk`)
@@ -185,7 +188,10 @@ export class ClusterChecks implements ClusterHistory {
     }
   }
 
-  /** Everything on a master's disk is part of its log. A node that is the only voter becomes master as soon as its own vote is durable. */
+  /**
+   * Adds the entries on a master's disk to the log that is recorded for its mastership. Also detects when the only voter of a group becomes master,
+   * which happens as soon as its own vote is durable.
+   */
   #follow (history: PartitionHistory, node: NodeModel, replica: ReplicaModel): void {
     const { term, vote } = replica
     const { map } = node
@@ -197,7 +203,7 @@ export class ClusterChecks implements ClusterHistory {
     if (newest !== undefined && newest.node === node.name && newest.term === term) newest.log.extendBy(replica.log.runs)
   }
 
-  /** A process has started with this state. If the node will refuse the state, it has noticed the damage, and no invariant is violated. */
+  /** A process has started with this state. Damage that makes the node refuse the state violates no invariant, because the node notices it. */
   begin (node: NodeModel, replica: ReplicaModel): void {
     replica.changes = 0
     if (bootProblem(replica) !== undefined || appliedBeyondCommit(replica)) {
@@ -242,7 +248,7 @@ export class ClusterChecks implements ClusterHistory {
     return lowest
   }
 
-  /** Compares a replica as a new process finds it on the disk with what was durable before. */
+  /** Compares the replica that a new process finds on the disk with what was durable before the restart. */
   restarted (before: ReplicaModel, found: ReplicaModel): void {
     this.hardState(before, found.term, found.vote, found.commitIndex, ' across a restart')
     const { committed } = this.history(found.partition)

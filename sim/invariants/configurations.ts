@@ -21,8 +21,8 @@ export class SeenConfigurations {
   }
 
   /**
-   * The voters in force at the entry `upTo` of a log, by member id; undefined: the group's initial voters. Entries that this log has
-   * compacted are looked up in `committed`.
+   * The voters in force at the entry `upTo` of a log, by member id. Undefined if the group's initial voters are still in force. Entries that this log
+   * has compacted are looked up in `committed`.
    */
   at (log: TermRuns, upTo: number, committed: TermRuns): readonly number[] | undefined {
     let found: readonly number[] | undefined
@@ -35,7 +35,7 @@ export class SeenConfigurations {
   }
 }
 
-/** The names of all members that were ever in a map: configurations may still contain members that have left. */
+/** The names of all members that were ever in a cluster map. Old names are kept because configurations may still contain members that have left. */
 export class MemberNames {
   readonly #names = new Map<number, string>()
   readonly #peers = new Map<number, PeerId>()
@@ -45,7 +45,7 @@ export class MemberNames {
     for (const [id, peer] of map.peers) this.#peers.set(id, peer)
   }
 
-  /** Undefined: the member's node has not joined yet. */
+  /** Returns undefined if the member's node has not joined yet. */
   peerOf (member: number): PeerId | undefined {
     return this.#peers.get(member)
   }

@@ -11,14 +11,14 @@ export interface LogRecord {
 }
 
 /**
- * One partition's log as a restart would read it from the disk. The records are read in order from the log start on. Each record replaces all
- * earlier entries at and after its own first index. Appending and compacting take constant time; after any other change the log is rebuilt from the
- * records.
+ * One partition's log as a restart would read it from the disk. The records are read in order, beginning at the start of the log. Each record
+ * replaces all earlier entries at and after its own first index. Appending and compacting take constant time; after any other change the log is
+ * rebuilt from the records.
  */
 export class DurableLog {
   /** The log that a restart would find. Valid after a call of `settle`. */
   runs = new TermRuns()
-  /** The index of a missing entry, without which the replica could not start; 0: none is missing. */
+  /** The index of a missing entry, without which the replica could not start, or 0 if no entry is missing. */
   gapAt = 0
   #records: LogRecord[] = []
   #start = 0

@@ -24,8 +24,8 @@ export class EntryTable {
   }
 
   /**
-   * @param previousTerm -1: not known
-   * @returns the difference from the entry that was seen first; undefined: none
+   * @param previousTerm the term of the preceding entry, or -1 if it is not known
+   * @returns how the entry differs from the first one seen with this index and term, or undefined if it does not differ
    */
   see (index: number, term: number, previousTerm: number, hash: number): string | undefined {
     const first = this.#byIndex.get(index)

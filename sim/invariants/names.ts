@@ -35,11 +35,11 @@ export const INVARIANTS = {
   'one-holder': 'a bucket belongs to one replica of a disk',
   /** All members create the right half of a split with the same state, the same voters, and a vote for the same first master. */
   'born-alike': 'a split creates the same partition on every node',
-  /** Nothing is written in a partition between its seal and its merge, unless the seal is removed. */
+  /** A partition is sealed (closed for reads and writes) before a merge. From then on nothing is written to it, unless the seal is removed. */
   'sealed-untouched': 'a sealed partition does not change',
-  /** The batch that deletes the term and vote of an absorbed partition's replica also deletes all other records of that replica. */
+  /** After a partition has been merged into another, the disk batch that deletes a replica's term and vote also deletes all its other records. */
   'nothing-left': 'a replica is deleted completely',
-  /** Batches are numbered from 1 without gaps, and every batch has a number. */
+  /** Disk batches are numbered from 1 without gaps, and every batch has a number. */
   'batch-sequence': 'batches are numbered without gaps',
   'bootable': 'a restart can continue from every durable state',
   'frame-readable': 'every frame sent can be decoded',
@@ -55,9 +55,9 @@ export const RUN_PROMISES = {
   'revision-order': 'the revision of a key never falls',
   /** A local read reports a maximum age. No acknowledged write may have replaced the returned value longer ago than that. */
   'stated-age': 'no answer is older than the node reported',
-  /** In a healed cluster an unknown age is a failure, because every slave is in contact with its master. */
+  /** In a healed cluster, a local read that reports an unknown age is a failure, because every slave is in contact with its master. */
   'vague-age': 'in a healed cluster every node reports a maximum age for its local reads',
-  /** A scaling plan is completed or reverted, and every node has the replicas that the map gives it. */
+  /** A plan (a change to the number of partitions) is completed or reverted, and every node has the replicas that the map gives it. */
   plan: 'a healed cluster completes or reverts its plans',
   /** The remaining nodes take over the copies and votes of lost machines, both for keys and for the map. */
   safety: 'a healed cluster tolerates as many further losses as its members allow',
@@ -70,7 +70,7 @@ export const RUN_PROMISES = {
   membership: 'in a healed cluster all running nodes consider each other alive',
   /** Applies to every process on a copy of a node's disk, wherever it runs and however often it starts. */
   'one-self': 'a copy of a node is never ready',
-  /** Covers the scenario's steps `check`, the answers that its requests must get, and its section `expect`. */
+  /** Covers the scenario's `check` steps, the answers that its requests must get, and its `expect` section. */
   expectation: 'the scenario has the result that it expects',
   /** No applied value stays only in memory for ever. */
   'all-stored': 'applied values reach the disk, or are dropped',

@@ -11,7 +11,7 @@ export interface MapView {
   readonly foundingPartitionCount: number
   /** In the order of their buckets. */
   readonly partitions: ReadonlyArray<Pick<MapPartition, 'id' | 'range' | 'merge'>>
-  /** The running plan (a change to another number of partitions), or the last one; undefined: there never was one. */
+  /** The running plan (a change to another number of partitions), or else the most recent one. Undefined if there has never been one. */
   readonly plan: ScalePlan | undefined
   nameOf (member: number): string | undefined
   readonly members: ReadonlyMap<number, string>
@@ -38,11 +38,11 @@ export class NodeModel {
    * when it acknowledged them.
    */
   readonly lostLogs = new Map<number, TermRuns>()
-  /** The virtual time at which the node's reports were last read, in µs. */
+  /** The virtual time at which the node's status reports about its replicas were last read, in µs. */
   reportsUs = -Infinity
   /** Whether the node's reports may have changed since they were last read. */
   isReportDue = false
-  /** Whether the node's reports should be read at once, because a term or a vote has changed. */
+  /** Whether the node's reports should be read immediately, because a term or a vote has changed. */
   isReportUrgent = false
   #newest: ReplicaModel | undefined
 
@@ -50,7 +50,7 @@ export class NodeModel {
     this.name = name
   }
 
-  /** Creates the model if it is missing. The model that was used last is cached, because nearly always several calls in a row need the same one. */
+  /** Creates the model if it is missing. The model that was used last is cached, because consecutive calls nearly always need the same one. */
   replica (partition: number): ReplicaModel {
     if (this.#newest?.partition === partition) return this.#newest
     let replica = this.replicas.get(partition)

@@ -21,7 +21,10 @@ export interface Leadership {
   claimedCommit: number
 }
 
-/** Index and term of the first entry of a partition that was created by a split, and its first master's term (src/node/replicas/replica-set.ts). */
+/**
+ * For a partition that was created by a split: the index and term of its first entry, and the term of its first master
+ * (src/node/replicas/replica-set.ts).
+ */
 const BIRTH = { index: 1, term: 1, firstTerm: 2 }
 
 /** The history of one partition in the whole cluster. */
@@ -35,7 +38,10 @@ export class PartitionHistory {
   /** The state in which the partition was sealed (closed for reads and writes before a merge), by the map epoch of the seal. */
   readonly #seals = new Map<number, { readonly node: string, readonly revision: number, readonly dataHash: number, readonly recordHash: number }>()
   readonly #isBornOfSplit: boolean
-  /** The initial voters of a partition that was created by a split, from the replicas' own records; undefined: the map names the initial voters. */
+  /**
+   * The initial voters of a partition that was created by a split, from the replicas' own records. Undefined if the cluster map names the initial
+   * voters.
+   */
   #bornVoters: readonly number[] | undefined
   #firstMaster = 0
   readonly #leaderships = new Map<number, Leadership>()
@@ -43,11 +49,11 @@ export class PartitionHistory {
   readonly #names: MemberNames
   #newest: Leadership | undefined
   /**
-   * A master has committed an entry that is not durable on a majority of the known voters. That may still be correct, if the master counted
-   * the voters of a configuration that is only in its memory so far.
+   * A doubtful commit: a master has committed an entry that is not durable on a majority of the known voters. That may still be correct, if the
+   * master counted the voters of a configuration that is only in its memory so far.
    */
   #doubt: { readonly node: string, readonly text: string, readonly holds: (voters: readonly string[]) => boolean } | undefined
-  /** The voters in the last configuration entry that the newest master has appended; undefined: it has appended none. */
+  /** The voters in the last configuration entry that the newest master has appended, or undefined if it has appended none. */
   #mastersVoters: readonly number[] | undefined
 
   /**
@@ -119,8 +125,8 @@ export class PartitionHistory {
   }
 
   /**
-   * The node acts as the master of a term. It must be the only master of that term, and have all committed entries. Its log at the election
-   * is already durable, because its vote for itself is in the same batch as the last entries or in a later one.
+   * Records that a node acts as the master of a term. It must be the only master of that term, and have all committed entries. The log that it had
+   * when it was elected is already on its disk, because its vote for itself is written with the last entries or after them.
    */
   leads (replica: ReplicaModel, term: number): Leadership {
     const known = this.leadership(term)

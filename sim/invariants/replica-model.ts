@@ -12,7 +12,7 @@ export class ReplicaModel {
   readonly partition: number
   // On the disk:
   term = 0
-  /** A member id; 0: no vote. */
+  /** The id of the member that it voted for, or 0 if it has not voted. */
   vote = 0
   commitIndex = 0
   appliedIndex = 0
@@ -26,13 +26,16 @@ export class ReplicaModel {
    */
   readonly records = new Map<number, number>()
   recordHash = 0
-  /** Its buckets (hash slots); undefined: none, or no record of them. Only `BucketTable` changes `range`, `dataHash` and `dataCount`. */
+  /**
+   * Its buckets (hash slots), or undefined if it has none or the disk has no record of them. Only `BucketTable` changes `range`, `dataHash` and
+   * `dataCount`.
+   */
   range: BucketRange | undefined
   dataHash = 0
   dataCount = 0
   /** Hash of the part of its state record that concerns its buckets. */
   sliceHash = 0
-  /** The map epoch in which its partition was sealed (closed for reads and writes before a merge); 0: it is not sealed. */
+  /** The map epoch in which its partition was sealed (closed for reads and writes before a merge), or 0 if it is not sealed. */
   sealed = 0
   /** Its state record on the disk. */
   stateRecord: Uint8Array | undefined
@@ -40,10 +43,7 @@ export class ReplicaModel {
   isStateDamaged = false
   /** Its group has removed the replica, and no new replica was created in its place. Only its term and vote are kept and checked. */
   isRetired = false
-  /**
-   * The replica must not vote before its log reaches this index, because an earlier replica on this disk may have acknowledged the entries up to
-   * this index.
-   */
+  /** The replica must not vote until its log reaches this index. An earlier replica on this disk may have acknowledged the entries up to there. */
   voteFloor = 0
   /** Whether the disk has a record of where its log starts. */
   hasStart = false
@@ -60,7 +60,7 @@ export class ReplicaModel {
   knownCommit = 0
   acknowledgedTerm = 0
   acknowledgedIndex = 0
-  /** The term in which it is known to be master; 0: it is not known to be master. */
+  /** The term in which it is known to be master, or 0 if it is not known to be master. */
   leads = 0
   /** The newest term in which it is known to have won an election. */
   wonTerm = 0
@@ -93,7 +93,7 @@ export class ReplicaModel {
     this.acknowledgedTerm = this.acknowledgedIndex = this.leads = 0
   }
 
-  /** Its remaining records on the disk except the data, as readable text; empty: none. */
+  /** Describes the records that it still has on the disk, other than the data. Empty if there are none. */
   get leftovers (): readonly string[] {
     return [
       this.hasStart ? 'the start of its log' : '', this.log.recordCount > 0 ? `${this.log.recordCount} records of its log` : '',
@@ -102,7 +102,7 @@ export class ReplicaModel {
     ].filter((each) => each !== '')
   }
 
-  /** @param added the record's hash; 0: it was deleted */
+  /** @param added the record's hash, or 0 if the record was deleted */
   putRecord (key: number, added: number): void {
     const before = this.records.get(key)
     if (before !== undefined) this.recordHash = subtract(this.recordHash, before)
@@ -128,7 +128,7 @@ export class ReplicaModel {
     return undefined
   }
 
-  /** Takes over the values that are not on the disk. @param before this replica's model from the time of the node's previous process */
+  /** Takes over the values that are not on the disk. @param before the model that this replica had under the node's previous process */
   follow (before: ReplicaModel): void {
     this.votes = before.votes
     this.wonTerm = before.wonTerm
@@ -136,7 +136,7 @@ export class ReplicaModel {
     this.checkedCommit = before.checkedCommit
   }
 
-  /** A new process has started. It must agree with what is on the disk, but not with what the previous process reported. */
+  /** A new process has started. It must agree with what is on the disk, but need not agree with what the previous process reported. */
   beginProcess (process: number): void {
     this.process = process
     this.commands.length = 0

@@ -80,8 +80,8 @@ function sidesOf (read: ReadDisk): Sides {
 }
 
 /**
- * The data of these buckets, each read from the side that this disk uses. All keys are returned as keys of the front side, so that replicas that use
- * different sides can be compared.
+ * The data of these buckets. On disk, each bucket has two key ranges, its front and back sides, and only one of them holds the current data. That
+ * side is read. All keys are returned as keys of the front side, so that replicas that use different sides can be compared.
  */
 const dataOf = (read: ReadDisk, range: BucketRange, sides = sidesOf(read)): DiskEntry[] =>
   sideRuns(range, sides).flatMap((run) => read(dataRange(run, run.isBack)).map(({ key, value }) => ({ key: dataKeyOn(false, key), value })))

@@ -12,7 +12,7 @@ export class ViolationReporter {
   readonly #enabled: ReadonlySet<InvariantName> | undefined
   readonly #said = new Set<string>()
 
-  /** @param enabled undefined: all */
+  /** @param enabled the invariants to report, or undefined to report all of them */
   constructor (onViolation: (violation: Violation) => void, enabled: ReadonlySet<InvariantName> | undefined) {
     this.#onViolation = onViolation
     this.#enabled = enabled

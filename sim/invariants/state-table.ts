@@ -26,7 +26,7 @@ export class StateTable {
     return this.#byApplied.size
   }
 
-  /** @returns how the state differs from the first one at this index; undefined: it does not */
+  /** @returns how the state differs from the first one at this index, or undefined if they are equal */
   see (applied: number, state: ReplicaStateDigest): string | undefined {
     const first = this.#byApplied.get(applied)
     if (first === undefined) {

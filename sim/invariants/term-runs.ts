@@ -47,7 +47,7 @@ export class TermRuns {
     return run < 0 ? this.#base : (this.#firsts[run + 1] ?? this.#last + 1) - 1
   }
 
-  /** Searches from the end, because nearly always recent entries are needed. */
+  /** Searches from the end, because most lookups are for recent entries. */
   #runOf (index: number): number {
     let run = this.#firsts.length - 1
     while (run >= 0 && (this.#firsts[run] as number) > index) run--

@@ -4,9 +4,11 @@ import type { ChannelLimits, ChannelName } from '../../src/ports/index.js'
 
 /** An item of a `ChannelQueue`. */
 export interface Queued {
-  /** Undefined: the item is no frame, but other data of a connection, such as a part of a snapshot. The queue's limits do not apply to it. */
+  /**
+   * Undefined if the item is not a frame but other data on a connection, such as part of a snapshot. The queue's limits do not apply to such items.
+   */
   readonly channel: ChannelName | undefined
-  /** The frame's content; undefined if the item is no frame. */
+  /** The frame's content; undefined if the item is not a frame. */
   readonly payload: Uint8Array | undefined
 }
 
@@ -102,7 +104,10 @@ export class ChannelQueue<Item extends Queued> {
     return count < waitingFramesMax && bytes + sizeBytes <= waitingBytesMax
   }
 
-  /** Drops the oldest frame of the channel. Frames that the limits' `keeps` selects are dropped only if the channel has no other frames. */
+  /**
+   * Drops the oldest frame of the channel. Frames for which `keeps` in the channel's limits returns true are dropped only if the channel has no other
+   * frames.
+   */
   #dropOldest (channel: ChannelName): void {
     const { keeps } = this.#limits[channel]
     let oldest: number | undefined

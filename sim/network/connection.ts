@@ -22,15 +22,17 @@ export class Peer {
   /** Connections that this side considers open, the oldest first. The oldest one is used for sending. */
   readonly ends: End[] = []
   connectionCount = 0
-  /** For each channel, which connection is the newest that has delivered a frame. Connections are numbered from 1 as they open; 0: none. */
+  /**
+   * For each channel, the number of the newest connection that has delivered a frame, or 0 if none has. Connections are numbered from 1 as they open.
+   */
   readonly newest: Record<ChannelName, number> = { cluster: 0, membership: 0, replication: 0, urgent: 0, kv: 0 }
   /** Frames for the peer that wait for a dial. */
   waiting: ChannelQueue<WaitingFrame> | undefined
-  /** Whether the node trusts the peer. Snapshots and frames of more than 64 KiB from untrusted peers are refused. */
+  /** Whether the node trusts the peer. An untrusted peer may send neither snapshots nor frames of more than 64 KiB. */
   isTrusted = false
   /**
-   * Whether the peer refuses this process, because the peer is connected to another process with this process's identity. The peer will soon close
-   * the connection.
+   * Whether the peer refuses this process, because it is already connected to another process with the same identity. The peer will soon close the
+   * connection.
    */
   isRefusing = false
 
@@ -127,7 +129,7 @@ export class End implements LinkEnd {
     this.owner.receive(this.peer.id, channel, payload)
   }
 
-  /** Lets the owner notice after `delayUs` that the connection is closed, unless it notices sooner. */
+  /** Makes the owner notice after `delayUs` that the connection is closed, unless it notices sooner. */
   noticeIn (delayUs: number, reason: string): void {
     const { events } = this.owner
     const atUs = events.nowUs + delayUs

@@ -17,7 +17,7 @@ export interface LinkOptions {
   readonly reorderOneIn: number
   /** A bit of the frame flips. The encryption (libp2p's noise) detects this, and the connection is closed. */
   readonly corruptOneIn: number
-  /** Bytes per second; 0: unlimited. */
+  /** Bytes per second, or 0 for no limit. */
   readonly bandwidth: number
   /** µs until a process notices that one of its connections no longer gets through, because the link was cut. */
   readonly cutNoticedUs: number

@@ -21,11 +21,14 @@ export interface LinkHost {
   inject (link: Link, from: PeerId, to: PeerId, channel: ChannelName, payload: Uint8Array): void
 }
 
-/** The numbers of the random choices for a frame. New ones must be added at the end, because all runs change if an existing number changes. */
+/**
+ * Each random choice about a frame is identified by one of these numbers. New ones must be added at the end, because all runs change if an existing
+ * number changes.
+ */
 const PURPOSE = { jitter: 0, tail: 1, tailLength: 2, loss: 3, drop: 4, duplicate: 5, duplicateDelay: 6, reorder: 7, reorderDelay: 8, corrupt: 9 } as const
 /**
- * Random choices for frames are numbered from 0. Choices for dials and closed connections are numbered from here, so that neither influences the
- * other.
+ * Random choices for frames are numbered from 0. Choices for dials and closed connections are numbered from here, so that the two sequences do not
+ * influence each other.
  */
 const CONTROLS_FROM = 2 ** 31
 
@@ -54,8 +57,9 @@ export class Link {
   /** Frames that wait until the limited bandwidth allows their transmission. */
   readonly #waiting: StreamTurns
   /**
-   * Frames that were sent at the current time without a bandwidth limit. They are only counted here. The real transport queues frames until the
-   * sender's turn (a pass of its main loop) has ended, and drops the frames above its limits. So the same limits apply here.
+   * Frames that were sent at the current instant on a link without a bandwidth limit. This queue does not delay them, but only enforces the real
+   * transport's limits. The real transport queues frames until the sender's turn (a pass of its main loop) has ended, and drops those that exceed its
+   * limits.
    */
   readonly #turn: ChannelQueue<Frame>
   /** The time at which the frames in `#turn` were sent. */
@@ -106,9 +110,7 @@ export class Link {
     this.#enqueue(new Frame(end, channel, payload, payload.length + FRAME_OVERHEAD_BYTES, undefined))
   }
 
-  /**
-   * Sends data that are no frames, in order with the frames. No queue limits apply, so the sender must wait for each arrival before it sends more.
-   */
+  /** Sends data other than frames, in order with the frames. No queue limits apply, so the sender must wait for each arrival before it sends more. */
   carry (end: LinkEnd, sizeBytes: number, onArrival: () => void): void {
     this.#enqueue(new Frame(end, undefined, undefined, sizeBytes + FRAME_OVERHEAD_BYTES, onArrival))
   }

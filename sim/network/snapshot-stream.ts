@@ -70,7 +70,7 @@ export class SnapshotStream implements EndStream {
     this.#endSender(reason)
   }
 
-  /** Ends the stream from the receiver's side. @param error why the receiver gives up; undefined: it has received everything */
+  /** Ends the stream from the receiver's side. @param error why the receiver gives up, or undefined if it has received everything */
   answer (error: string | undefined): void {
     if (this.#isReceiverOver) return
     this.#isReceiverOver = true
@@ -78,7 +78,7 @@ export class SnapshotStream implements EndStream {
     this.#forgetIfOver()
   }
 
-  /** The other side notices by itself that the connection has closed. */
+  /** Ends the stream only at this end of the connection. The other side will notice the closed connection on its own. */
   endClosed (end: End): void {
     const reason = 'the connection closed before the end'
     if (end === this.sender) this.#endSender(reason)

@@ -14,7 +14,7 @@ export interface Piece {
 
 interface Stream {
   readonly queue: ChannelQueue<Frame>
-  /** The frame of which some pieces were taken already, and the bytes that are left of it. */
+  /** The frame that has been partly sent. `leftBytes` of it remain. */
   begun: Frame | undefined
   leftBytes: number
   /** Bytes that the stream may still send in its turn. */
@@ -22,8 +22,9 @@ interface Stream {
 }
 
 /**
- * The frames that wait for a link with limited bandwidth. Each channel is a stream of its own, and all snapshots together are another one. The streams
- * take turns of `PIECE_BYTES`. So a frame waits for the earlier frames of its channel, but not for all the large frames of other channels.
+ * The frames that wait for a link with limited bandwidth. Each channel is a stream of its own, and all snapshots together are another one. The
+ * streams take turns, and each sends up to `PIECE_BYTES` per turn. So a frame waits for the earlier frames of its channel, but not for all the large
+ * frames of other channels.
  */
 export class StreamTurns {
   readonly #limits: ChannelLimits
@@ -40,7 +41,7 @@ export class StreamTurns {
     stream.queue.push(frame)
   }
 
-  /** Removes and returns the next piece; undefined: no frame waits. Frames of closed connections are dropped. */
+  /** Removes and returns the next piece, or undefined if no frame is waiting. Frames of closed connections are dropped. */
   nextPiece (): Piece | undefined {
     for (const [channel, stream] of this.#streams) {
       while (stream.begun?.end.isOpen !== true && stream.queue.count > 0) {

@@ -55,7 +55,7 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
     this.limits = limits
   }
 
-  /** Number of unsettled promises of snapshot streams: while there are any, the simulation lets them settle before the next event. */
+  /** Number of promises of snapshot streams that have not settled yet. While there are any, the simulation lets them settle before the next event. */
   get unsettledCount (): number {
     return this.#unsettledCount
   }
@@ -123,7 +123,7 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
     for (const link of this.#allLinks()) link.rebase(options)
   }
 
-  /** Changes options of one direction, in addition to earlier changes; undefined: resets them to the defaults. */
+  /** Changes options of one direction, in addition to earlier changes. Passing undefined resets them to the defaults. */
   setLink (from: string, to: string, options: Partial<LinkOptions> | undefined): void {
     this.link(from, to).configure(this.#common, options)
   }
@@ -243,7 +243,7 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
     })
   }
 
-  /** Notifies `by` of a second process with the identity of one of its peers. `by` can then send one frame to that process. */
+  /** Tells the process `by` that a second process has the identity of one of its peers. `by` can then send one frame to that process. */
   #refuse (by: VirtualTransport, rival: VirtualTransport): void {
     const back = this.link(by.address, rival.address)
     by.notify({

@@ -31,7 +31,7 @@ export interface TransportNetwork {
   detach (endpoint: VirtualTransport): void
   /** The running process at an address; undefined if there is none. */
   at (address: string): VirtualTransport | undefined
-  /** Whether nothing at an address answers, not even with a refusal, because no machine that others can reach has it. */
+  /** Whether dials to an address get no answer at all, not even a refusal, because no reachable machine has that address. */
   isUnreachable (address: string): boolean
   /** A running process with this peer id; undefined if there is none. */
   byPeer (peer: PeerId): VirtualTransport | undefined
@@ -48,8 +48,9 @@ export interface TransportNetwork {
 }
 
 /**
- * One process's access to the virtual network. It passes the same tests as the real transport (`test/transport/conformance`). These tests do not
- * cover three differences: there is no pause after a failed dial, `discover` finds no peers, and a stream is not reset if the peer does not read it.
+ * One process's access to the virtual network. It passes the same tests as the real transport (`test/transport/conformance`). It differs in three
+ * ways that these tests do not cover: there is no pause after a failed dial, `discover` finds no peers, and a stream is not reset if the peer does
+ * not read it.
  */
 export class VirtualTransport implements Transport, EndOwner {
   readonly self: PeerId
@@ -121,7 +122,7 @@ export class VirtualTransport implements Transport, EndOwner {
 
   /**
    * To be called when a connection is open. Sends the frames that have waited for it.
-   * @param isNews whether to notify the node, because this is its only connection with the peer, or because it requested the dial
+   * @param isNews whether to notify the node. True if this is its only connection with the peer, or if it requested the dial.
    */
   connected (peer: Peer, remote: string, isNews: boolean): void {
     peer.isRefusing = false
@@ -213,7 +214,7 @@ export class VirtualTransport implements Transport, EndOwner {
     else this.#dial(peer.addresses, peer.id, failed, (other) => { this.#network.connect(this, other, false) })
   }
 
-  /** Dials all addresses side by side. The first one that leads to the expected peer is used. */
+  /** Dials all addresses in parallel. The first one that leads to the expected peer is used. */
   #dial (addresses: readonly string[], expected: PeerId, failed: DialFailed, reached: (other: VirtualTransport) => void): void {
     const reasons: string[] = []
     let isReached = false

@@ -51,7 +51,7 @@ export class BatchChecker extends ModelWriter implements RecordVisitor {
 
   override hardState (partition: number, term: number, vote: number, commitIndex: number): ReturnType<ModelWriter['hardState']> {
     const replica = this.node.replica(partition)
-    // A retired replica keeps only its term and vote, so its commit index may fall.
+    // A retired replica keeps only its term and vote, so its commit index may decrease.
     this.#checks.hardState(replica, term, vote, this.#retiring.has(partition) ? Math.max(commitIndex, replica.commitIndex) : commitIndex)
     if (term !== replica.term || vote !== replica.vote) this.node.isReportUrgent = true
     return super.hardState(partition, term, vote, commitIndex)

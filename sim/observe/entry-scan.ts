@@ -27,7 +27,7 @@ export class EntryScan {
 
   /**
    * @param reader positioned at the entry, which ends at `end` of `bytes`
-   * @param previousTerm the term of the preceding entry; an entry of the same term does not contain its term
+   * @param previousTerm the term of the preceding entry; an entry omits its own term if the two are equal
    * @throws {DecodeError}
    */
   scan (reader: Reader, bytes: Uint8Array, end: number, previousTerm: number): void {

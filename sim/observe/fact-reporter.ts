@@ -7,7 +7,7 @@ import type { ScannedState } from './record-scan.js'
 export class FactReporter {
   readonly #report: ((fact: Fact) => void) | undefined
 
-  /** @param report undefined: no facts are needed, and none are created */
+  /** @param report receives the facts. If it is undefined, no facts are created. */
   constructor (report: ((fact: Fact) => void) | undefined) {
     this.#report = report
   }
@@ -37,7 +37,7 @@ export class FactReporter {
     this.#report?.({ kind: 'appended', atUs, node, partition, term, first, last })
   }
 
-  /** An entry that changes a partition's buckets or the map was passed to the disk. */
+  /** An entry that changes a partition's buckets (hash slots) or the cluster map was passed to the disk. */
   command (atUs: number, replica: ReplicaModel, index: number, command: CommandName): void {
     const { node, partition, commands } = replica
     if (this.#report === undefined) return
@@ -56,7 +56,7 @@ export class FactReporter {
     if (command !== undefined) this.#report({ kind: 'command', atUs, node, partition, command, stage: 'applied' })
   }
 
-  /** The marker of a snapshot's installation was passed to the disk. */
+  /** The marker that a snapshot is being installed was passed to the disk. */
   installing (atUs: number, { node, partition }: ReplicaModel): void {
     this.#report?.({ kind: 'installing', atUs, node, partition })
   }

@@ -4,7 +4,7 @@ import type { SliceCommand } from '../../protocols/kv/index.js'
 /** Commands that change a partition's buckets (hash slots), or the cluster map. */
 export type CommandName = SliceCommand['kind'] | `map-${MapCommand['kind']}`
 
-/** `appended`: the command is in a node's log; `committed`: that node knows it as committed; `applied`: its effects were passed to the disk. */
+/** `appended`: the command is in a node's log; `committed`: that node knows that it is committed; `applied`: its effects were passed to the disk. */
 export type CommandStage = 'appended' | 'committed' | 'applied'
 
 /** An event on a node, derived from its disk batches, frames and reports, without hooks in the node. */
@@ -13,7 +13,7 @@ export type Fact =
   | { readonly kind: 'crashed', readonly atUs: number, readonly node: string }
   /** A new term or vote was passed to the disk. */
   | { readonly kind: 'term', readonly atUs: number, readonly node: string, readonly partition: number, readonly term: number, readonly vote: number }
-  /** A granted vote (no pre-vote) was sent to `peer`. */
+  /** A granted vote (not a pre-vote) was sent to `peer`. */
   | { readonly kind: 'voted', readonly atUs: number, readonly node: string, readonly partition: number, readonly term: number, readonly peer: string }
   | { readonly kind: 'won', readonly atUs: number, readonly node: string, readonly partition: number, readonly term: number }
   | { readonly kind: 'deposed', readonly atUs: number, readonly node: string, readonly partition: number, readonly term: number }

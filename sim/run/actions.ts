@@ -25,14 +25,14 @@ export interface ActionContext {
   readonly clients: Clients
   readonly observer: Observer
   readonly commands: Commands
-  /** The node that last became master of the system partition, which replicates the cluster map; undefined: there was no master yet. */
+  /** The node that last became master of the system partition, which replicates the cluster map. Undefined if there has been no master yet. */
   coordinator (): string | undefined
   violate (invariant: string, text: string, node?: string): void
   /** Records what a step did, for the trace and the HTML report. */
   note (step: number, text: string, nodes: readonly string[]): void
 }
 
-/** Disk faults after which a node is allowed to stop by itself. */
+/** Disk faults after which a node is allowed to exit on its own. */
 const DAMAGE: ReadonlySet<DiskFault> = new Set(['fsync-error', 'fsync-error-lands', 'read-error', 'full', 'out-of-room', 'bit-rot-log', 'bit-rot-data', 'bit-rot-meta', 'lies'])
 /** Virtual µs between two checks of a condition. */
 const CHECK_EVERY_US = 10_000
@@ -49,11 +49,11 @@ type RequestAction = Extract<Action, { readonly do: 'set' | 'delete' | 'get' }>
 export class Actions {
   /** Number of steps carried out, by action. */
   readonly counts = new Map<string, number>()
-  /** Nodes that need not run any more: their machine was lost, they have left the cluster, or the scenario allows them to be missing. */
+  /** Nodes that are no longer expected to run: their machine was lost, they have left the cluster, or the scenario allows them to be missing. */
   readonly lost: Set<string>
   readonly #context: ActionContext
   readonly #images = new Map<string, DiskImage>()
-  /** Nodes that are allowed to stop by themselves, because their disk was damaged or restored to an earlier state. */
+  /** Nodes that are allowed to exit on their own, because their disk was damaged or restored to an earlier state. */
   readonly #excused = new Set<string>()
   readonly #lasting: LastingFaults
   readonly #network: NetworkFaults
@@ -65,7 +65,7 @@ export class Actions {
     this.#network = new NetworkFaults(context.world, this.#lasting)
   }
 
-  /** Whether a node is allowed to stop by itself, because its disk was damaged or restored to an earlier state. */
+  /** Whether a node is allowed to exit on its own, because its disk was damaged or restored to an earlier state. */
   isExcused (node: VirtualNode): boolean {
     return this.#excused.has(node.name)
   }
@@ -75,7 +75,7 @@ export class Actions {
     this.#lasting.endAll()
   }
 
-  /** @param triggerNode the node on which the step's trigger occurred; undefined: the step has a fixed time */
+  /** @param triggerNode the node on which the step's trigger occurred, or undefined if the step has a fixed time */
   carryOut (step: Step, triggerNode: string | undefined): void {
     const { action } = step
     const { world, seed } = this.#context
@@ -218,7 +218,7 @@ export class Actions {
       case 'copy': {
         const image = action.from === undefined ? node.disk.image() : this.#images.get(action.from)
         if (image === undefined) return
-        // Until members know a new node, they cannot tell which of the two processes is the original.
+        // Until the members have learned of a new node, they cannot tell which of the two processes is the original.
         if (action.from === undefined && node.driver?.status().admitted === false) return note(`${name} is not copied, because it is not a member yet`)
         note(`a copy of ${name} is started${action.from === undefined ? '' : ` from ${action.from}`}`)
         this.#watchCopy(world.copy(name, image), world.events.nowUs)
@@ -229,7 +229,8 @@ export class Actions {
   }
 
   /**
-   * Removes a machine for good if the cluster can continue without it. With `replacedUs`, an empty machine with the same name starts after that time.
+   * Removes a machine permanently, provided that the cluster can continue without it. With `replacedUs`, an empty machine with the same name starts
+   * after that time.
    */
   #lose ({ replacedUs, declaredUs }: LoseAction, node: VirtualNode, note: (text: string) => void): void {
     const { world, commands, observer } = this.#context

@@ -4,8 +4,8 @@ import type { World } from '../world/world.js'
 import type { Clients } from './clients.js'
 
 /**
- * The answer to a local read states the maximum age of its data. While every master can be reached, that age must be below this limit, in ms.
- * In a quiescent group (a group without requests, whose master sends no heartbeats), the age is up to two seconds.
+ * The answer to a local read states the maximum age of its data. This is the limit for that age, in ms, as long as every master can be reached. It
+ * allows for a quiescent Raft group, which has no requests and whose master sends no heartbeats. There, the age is up to two seconds.
  */
 const QUIET_AGE_MS_MAX = 5000
 /** Virtual ms without any request before the first reads. Without this pause, a node could state a low age only because of an earlier request. */
@@ -24,9 +24,9 @@ export function keyIn (partition: number, partitions: number, name: string): str
 }
 
 /**
- * Checks that in a healthy and idle cluster, every node states a useful age for local reads of each partition. Without this check, nodes could
- * always answer "age unknown".
- * @returns a node that still states no useful age after `limitMs`, and its answer, as readable text; undefined: all nodes state one
+ * Checks that in a healthy and idle cluster, every node states a useful age for local reads of each partition. Without this check, nodes could always
+ * answer "age unknown".
+ * @returns a description of a node that still states no useful age after `limitMs`, with its answer, or undefined if all nodes state a useful age
  */
 export async function vagueAge (world: World, clients: Clients, names: readonly string[], limitMs: number): Promise<string | undefined> {
   await world.run(QUIET_MS)
@@ -57,7 +57,7 @@ async function vagueAgeNow (world: World, clients: Clients, names: readonly stri
   return waiting === 0 ? problems[0] : `${waiting} local reads were not answered`
 }
 
-/** The useless age, or the error, in an answer to a local read, as readable text; undefined: the answer states a useful age. */
+/** Describes the error or the excessive age in an answer to a local read. Returns undefined if the answer states a useful age. */
 function vaguenessOf (answer: KvAnswer): string | undefined {
   if (answer.kind === 'failed') return JSON.stringify(answer.detail)
   if (!('ageMsMax' in answer) || answer.ageMsMax < QUIET_AGE_MS_MAX) return undefined

@@ -10,7 +10,7 @@ export function patienceUs (check: Check): number {
   return check.kind === 'running' ? 0 : check.withinUs
 }
 
-/** Why a check's condition does not hold, as readable text; undefined: it holds. */
+/** Describes why a check's condition does not hold. Returns undefined if it holds. */
 export function problemOf (check: Check, { world, observer }: { readonly world: World, readonly observer: Observer }, context: SelectionContext): string | undefined {
   switch (check.kind) {
     case 'one-master': {
@@ -43,8 +43,8 @@ function mastersOf (world: World, partition: number): string[] {
 }
 
 /**
- * How the replicas of a partition differ in their indexes, revisions or numbers of keys; undefined: they are equal. For the system partition, which
- * replicates the cluster map, every node must be ready and have the same version of the map, whether it is a voter or not.
+ * Describes how the replicas of a partition differ in their indexes, revisions or numbers of keys. Returns undefined if they are equal. The system
+ * partition, which replicates the cluster map, is checked differently: every node, voter or not, must be ready and have the same version of the map.
  * @param except nodes that are ignored
  */
 export function lag (world: World, partition: number, except: ReadonlySet<string> = new Set()): string | undefined {

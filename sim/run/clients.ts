@@ -44,7 +44,7 @@ export class Clients {
     return this.#waiting.size
   }
 
-  /** Sends the load's operations for `durationUs` from now on. Time, kind and key of each are random. */
+  /** Sends the load's operations for `durationUs` from now on. The time, kind and key of each operation are random. */
   run (load: ClientLoad, durationUs: number): void {
     if (load.operationsPerSecond <= 0) return
     const gaps = new Prng(`${this.#seed}/clients`)

@@ -7,8 +7,8 @@ const DONE = 'done'
 /** Timeout of every command, virtual ms. */
 const TIMEOUT_MS = 5000
 /**
- * Virtual µs between two requests to remove the same lost machine. Also the time in which an accepted plan (a change of the number of partitions)
- * must appear in a node's cluster map.
+ * Virtual µs between two requests to remove the same lost machine. This is also the time within which an accepted plan (a change to the number of
+ * partitions) must appear in a node's cluster map.
  */
 const ASK_AGAIN_US = 2_000_000
 /** Virtual µs between two checks of the nodes' maps. */
@@ -19,11 +19,11 @@ type Member = MapReport['members'][number]
 /** A command that an operator gave to change the cluster. */
 interface Command {
   readonly text: string
-  /** `DONE`, or the reason why the cluster refused; undefined: no answer yet. */
+  /** `DONE`, or the reason why the cluster refused. Undefined until the answer arrives. */
   answer: string | undefined
-  /** Whether the cluster has accepted the command, and undone it later. */
+  /** Whether the cluster accepted the command but later undid it. */
   isRevoked: boolean
-  /** Checks whether the answer "done" is true for these nodes. Returns a contradiction, as readable text; undefined: there is none. */
+  /** Checks whether the answer "done" is true for these nodes. Describes a contradiction, or returns undefined if there is none. */
   readonly broken: (nodes: readonly VirtualNode[]) => string | undefined
   /** The node that was asked. */
   readonly through: VirtualNode
@@ -80,7 +80,7 @@ export class Commands {
   scale (partitions: number, through: VirtualNode): void {
     let hasBegun = false
     const command = this.#ask(`scale ${partitions}`, through, () => hasBegun ? undefined : 'no node\'s map ever had such a plan')
-    /** Looks for the plan in the maps of all nodes: the coordinator's map has it at once, and the others soon. */
+    /** Looks for the plan in the maps of all nodes: it appears in the coordinator's map immediately, and in the others soon after. */
     const check = (leftUs: number): void => {
       hasBegun = this.#world.running().some(({ driver }) => driver?.map()?.partitions.length === partitions || driver?.map()?.plan?.partitions.to === partitions)
       if (!hasBegun && leftUs > 0) this.#world.events.after(CHECK_EVERY_US, () => { check(leftUs - CHECK_EVERY_US) })
@@ -96,7 +96,7 @@ export class Commands {
     through.driver?.cancelPlan({ timeoutMs: TIMEOUT_MS }, (failure) => { settle(command, failure) })
   }
 
-  /** A machine is lost for good: the operators ask for its removal again and again until the cluster has removed it. */
+  /** Called for a machine that is permanently lost. The operators keep asking for its removal until the cluster has removed it. */
   declareGone (name: string, peer: PeerId): void {
     this.#declared.set(peer, name)
     const random = new Prng(`${this.#seed}/gone ${peer}`)
@@ -111,8 +111,8 @@ export class Commands {
   }
 
   /**
-   * Finds a lost machine that is still a member, a command that was never answered, or an answer "done" that is not true for these nodes.
-   * Undefined: there is none.
+   * Finds a lost machine that is still a member, a command that was never answered, or an answer "done" that is not true for these nodes. Returns
+   * undefined if there is no such problem.
    */
   problem (nodes: readonly VirtualNode[]): string | undefined {
     for (const [peer, name] of this.#declared) {

@@ -21,15 +21,15 @@ interface Entry {
   returnedUs: number | undefined
   answer: string
   value: string | undefined
-  /** The revision of the key, or of its partition if the key was missing; undefined: the answer had none. */
+  /** The revision of the key, or of its partition if the key was missing. Undefined if the answer had no revision. */
   revision: number | undefined
   /** For a local read: the maximum age of the value, as reported by the node; otherwise 0. */
   ageMsMax: number
 }
 
-/** Ages are measured with the nodes' clocks: this is the greatest assumed difference between the rates of two clocks, as a fraction. */
+/** The greatest assumed difference between the rates of two clocks, as a fraction. It matters because nodes measure ages with their own clocks. */
 const CLOCK_DRIFT_MAX = 0.25
-/** If a node reports a greater age than this, in ms, it does not know the age. No run is that long. */
+/** A reported age above this many ms means that the node does not know the age. No run lasts that long. */
 const AGE_MS_MAX = 1e9
 
 /**
@@ -98,8 +98,8 @@ export class History {
   }
 
   /**
-   * Checks that the revision of a key never falls, even if its partition is split or merged, and that every set raises it. An operation is
-   * compared with the operations that were answered before it was sent. Returns the first pair that breaks the rule; undefined: there is none.
+   * Checks that the revision of a key never falls, even if its partition is split or merged, and that every set raises it. An operation is compared
+   * with the operations that were answered before it was sent. Returns the first pair that breaks the rule, or undefined if there is none.
    */
   revisionProblem (): string | undefined {
     const told = new Map<string, Entry[]>()
@@ -160,13 +160,13 @@ export class History {
       ({ number, kind: request.kind, key: request.key, value, through: request.through, calledUs, returnedUs, answer }))
   }
 
-  /** All requests in the order in which they were sent, for the shrinker. */
+  /** All requests in the order in which they were sent, for the shrinker, which reduces a failing scenario to a smaller one. */
   requests (): Array<{ readonly number: number, readonly calledUs: number, readonly request: Request }> {
     return this.#entries.map(({ number, calledUs, request }) => ({ number, calledUs, request }))
   }
 }
 
-/** `ok`, `missing`, `unknown` (a write may have taken effect or not) or `unavailable` (nothing was changed). */
+/** `ok`, `missing`, `unknown` (a write may or may not have taken effect) or `unavailable` (nothing was changed). */
 export function answerText (result: KvAnswer): string {
   switch (result.kind) {
     case 'set':

@@ -1,6 +1,6 @@
 import type { World } from '../world/world.js'
 
-/** Faults that last for a while. Each is stored as the function that ends it, which is called when its time is over or all faults end. */
+/** Faults that last for a while. Each is stored as the function that ends it, which is called when the fault expires or all faults end. */
 export class LastingFaults {
   readonly #world: World
   readonly #ends = new Set<() => void>()
@@ -14,7 +14,7 @@ export class LastingFaults {
     this.#ends.add(end)
   }
 
-  /** Whether a fault still lasts. */
+  /** Whether a fault is still active. */
   has (end: () => void): boolean {
     return this.#ends.has(end)
   }

@@ -1,14 +1,15 @@
 import type { PlanReport } from '../../src/ports/index.js'
 import type { World } from '../world/world.js'
 
-/** Virtual ms between two requests for the plan. */
+/** Virtual ms between two requests for the status of the plan (a change to the number of partitions). */
 const ASK_EVERY_MS = 1000
 /**
- * Virtual ms after which a plan that has made no progress has to say what it waits for. Copying a replica takes less time than this in the simulator.
+ * Virtual ms after which a plan that has made no progress must report what it is waiting for. Copying a replica takes less time than this in the
+ * simulator.
  */
 const EXPLAINED_AFTER_MS = 10_000
 
-/** Finds plans (changes to another number of partitions) that make no progress for long, and do not say what they wait for. */
+/** Finds plans (changes to another number of partitions) that make no progress for a long time and do not report what they are waiting for. */
 export class PlanWatch {
   readonly #world: World
   readonly #through: () => string | undefined
@@ -17,13 +18,13 @@ export class PlanWatch {
   #sinceMs = 0
   #problem: string | undefined
 
-  /** @param through the name of the node to ask; undefined: none */
+  /** @param through returns the name of the node to ask, or undefined if there is none */
   constructor (world: World, through: () => string | undefined) {
     this.#world = world
     this.#through = through
   }
 
-  /** What was wrong at any time; undefined: nothing. */
+  /** The first problem that was found, or undefined if there has been none. */
   get problem (): string | undefined {
     return this.#problem
   }

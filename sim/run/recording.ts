@@ -6,11 +6,11 @@ export interface RecordedOperation {
   readonly number: number
   readonly kind: 'set' | 'delete' | 'get'
   readonly key: string
-  /** The value that was set, or that a get returned; undefined: a delete, a missing key, or a get without a successful answer. */
+  /** The value that was set, or that a get returned. Undefined for a delete, a missing key, or a get without a successful answer. */
   readonly value: string | undefined
   readonly through: string
   readonly calledUs: number
-  /** undefined: never answered, or answered with an error. */
+  /** Undefined if the operation was never answered, or was answered with an error. */
   readonly returnedUs: number | undefined
   /** `ok`, `missing`, `unavailable` (nothing was changed), `unknown`, `open` (not answered yet) or `lost` (the node's process ended). */
   readonly answer: string
@@ -18,7 +18,7 @@ export interface RecordedOperation {
 
 export interface RecordedMessage {
   readonly sentUs: number
-  /** undefined: lost. */
+  /** Undefined if the frame was lost. */
   readonly deliveredUs: number | undefined
   readonly from: string
   readonly to: string
@@ -33,7 +33,7 @@ export interface RecordedFault {
   /** The step that caused it. */
   readonly step: number
   readonly text: string
-  /** The nodes that it affects; empty: all. */
+  /** The nodes that it affects. An empty list means all nodes. */
   readonly nodes: readonly string[]
 }
 
@@ -49,12 +49,12 @@ export interface Recording {
   readonly faults: readonly RecordedFault[]
   readonly operations: readonly RecordedOperation[]
   /**
-   * For each key: the checker's verdict, and the numbers of the key's operations in a valid order. If no valid order contains all operations, this is
-   * the longest one that was found.
+   * For each key: the linearizability checker's verdict, and the numbers of the key's operations in a valid order. If no valid order contains all
+   * operations, `order` is the longest valid order that was found.
    */
   readonly linearizations: ReadonlyMap<string, { readonly verdict: 'ok' | 'illegal' | 'unknown', readonly order: readonly number[] }>
   readonly warmUpEndUs: number
-  /** The time at which the faults ended; undefined: they never ended. */
+  /** The time at which the faults ended, or undefined if they never ended. */
   readonly healedUs: number | undefined
   readonly endUs: number
   /** Number of frames and facts that were dropped because of the recorder's limit. */

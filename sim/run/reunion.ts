@@ -1,8 +1,8 @@
 import type { World } from '../world/world.js'
 
 /**
- * Virtual ms after healing within which all running nodes must begin to consider each other alive. That is enough for several attempts to
- * reconnect to members that are considered dead, and to exchange membership lists with them.
+ * Once the faults have ended, all running nodes must begin to consider each other alive within this many virtual ms. That is enough for several
+ * attempts to reconnect to members that are considered dead, and to exchange membership lists with them.
  */
 const REUNION_MS = 60_000
 /**
@@ -15,15 +15,15 @@ const CHECK_EVERY_MS = 100
 
 export interface ReunionContext {
   readonly world: World
-  /** Nodes that need not run any more: lost machines, and nodes that have left the cluster. */
+  /** Nodes that are no longer expected to run: lost machines, and nodes that have left the cluster. */
   readonly lost: ReadonlySet<string>
 }
 
 /**
- * Checks that after healing, all running nodes consider each other alive, and continue to do so for `CALM_MS`. Clients would not notice
- * if membership never reached that state. Earlier faults may still cause suspicions (an old probe, or a connection whose end is noticed
- * seconds later). A suspicion does not fail the check, but the period of `CALM_MS` starts again.
- * @returns what is wrong, as readable text; undefined: nothing
+ * Checks that after healing, all running nodes consider each other alive, and continue to do so for `CALM_MS`. This needs a check of its own, because
+ * clients would not notice such a failure. Earlier faults may still cause suspicions (an old probe, or a connection whose end is noticed seconds
+ * later). A suspicion does not fail the check, but the period of `CALM_MS` starts again.
+ * @returns a description of the problem, or undefined if there is none
  */
 export async function findReunionProblem (context: ReunionContext): Promise<string | undefined> {
   const { world } = context

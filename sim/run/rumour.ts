@@ -6,14 +6,17 @@ import type { VirtualNode, World } from '../world/world.js'
 
 /** The sequence number of the forged acknowledgement. It answers no probe. */
 const UNASKED_SEQUENCE = 0
-/** The forged frame claims no durable batch. With too high a number, the receiver would later conclude that the sender's disk was rolled back. */
+/**
+ * The forged frame claims that the sender has written no batch to its disk. If it claimed too high a batch number, the receiver would later conclude
+ * that the sender's disk was rolled back.
+ */
 const NOTHING_DURABLE = toBatchNumber(0)
 
 /**
- * A frame in which `from` tells `to` something false about the node `about`. `to` accepts the report, because it is signed and not older than
- * what `to` knows. "Left" is an announcement that `about` never made, forged with its key; so is "alive" if `about` is stopped.
- * `to` treats "dead" only as a suspicion, but believes "left" at once.
- * Undefined if `from` or `to` is not running, or `to` does not know `about`.
+ * Builds a frame in which `from` tells `to` something false about the node `about`. `to` accepts the report, because it is signed and not older than
+ * what `to` knows. A report of "left" is an announcement that `about` never made, forged with `about`'s key. The same goes for "alive" if `about` is
+ * stopped. `to` treats "dead" only as a suspicion, but believes "left" immediately.
+ * @returns the frame, or undefined if `from` or `to` is not running, or if `to` does not know `about`
  */
 export function rumourFrame (world: World, from: VirtualNode, to: VirtualNode, about: VirtualNode, says: MemberHealth): Buffer | undefined {
   const status = from.driver?.status()

@@ -34,7 +34,7 @@ export interface RunOptions {
 export interface RunResult {
   readonly seed: string
   readonly scenario: Scenario
-  /** Unexpected violations, in the order in which they were found; empty: the run passed. */
+  /** Unexpected violations, in the order in which they were found. Empty if the run passed. */
   readonly violations: readonly Violation[]
   readonly traceHash: string
   readonly virtualUs: number
@@ -45,7 +45,7 @@ export interface RunResult {
   readonly history: History
   readonly linearizations: Linearizations
   readonly warmUpEndUs: number
-  /** The time at which all faults were ended; undefined if the scenario does not end them, or if the run was over before. */
+  /** The time at which all faults were ended. Undefined if the scenario does not end them, or if the run finished before that point. */
   readonly healedUs: number | undefined
 }
 
@@ -54,12 +54,12 @@ const US_PER_MS = 1000
 const WARM_UP_MS = 120_000
 /** Maximum number of violations that are kept for one run. */
 const VIOLATIONS_MAX = 1000
-/** Virtual µs after which a node that stopped by itself is started again, as a process supervisor would do. */
+/** Virtual µs after which a node that exited on its own is started again, as a process supervisor would do. */
 const SUPERVISOR_US = 500_000
 
 /**
- * Runs a scenario: the nodes start, clients send requests, faults happen, and everything heals. The invariants are checked
- * throughout the run and at its end. The result depends only on scenario and seed.
+ * Runs a scenario: the nodes start, clients send requests, faults happen, and everything heals. The invariants are checked throughout the run and at
+ * its end. The result depends only on the scenario and the seed.
  */
 export async function runScenario (scenario: Scenario, options: RunOptions): Promise<RunResult> {
   const run = new Run(scenario, options)
@@ -252,8 +252,8 @@ class Run {
   }
 
   /**
-   * A process has ended, and its open requests are never answered. If it stopped by itself, that is a violation, unless a disk fault
-   * may have caused it or the scenario expects it.
+   * A process has ended, and its open requests are never answered. If it exited on its own, that is a violation, unless a disk fault may have caused
+   * it or the scenario expects it.
    */
   #ended (node: VirtualNode): void {
     this.#clients.nodeEnded(node)
@@ -277,7 +277,7 @@ class Run {
 
   /**
    * Removes the violations that the scenario expects. Adds a violation if none of the expected ones occurred, and one for each node that should have
-   * stopped by itself but did not.
+   * exited on its own but did not.
    */
   #expectViolations (): void {
     const { violated, ended } = this.#scenario.expect

@@ -12,7 +12,7 @@ export interface SafetyContext {
 
 const quorumOf = (voters: number): number => Math.floor(voters / 2) + 1
 
-/** The newest map of the given nodes. */
+/** The newest cluster map that any of the given nodes has. */
 function newestMap (nodes: readonly VirtualNode[]): MapReport | undefined {
   const maps = nodes.flatMap(({ driver }) => driver?.map() ?? [])
   return maps.find(({ epoch }) => maps.every((other) => other.epoch <= epoch))
@@ -28,7 +28,7 @@ export function groupsOf (nodes: readonly VirtualNode[]): number[] {
 }
 
 /**
- * The number of present voters that a group can lose, whichever they are, and still have a majority. Negative: it has no majority now.
+ * How many of its present voters a group can lose, in the worst case, and still have a majority. Negative if the group has no majority now.
  * @param isPresent whether a node runs and can take part
  * @param countsAsVoter whether a present node's replica can vote; without this parameter, all of them can
  */
@@ -46,9 +46,9 @@ export function hasWholeReplica ({ driver }: VirtualNode, partition: number): bo
 }
 
 /**
- * Whether the cluster can continue without a machine. In every configuration that may be in force, each group must keep a majority of voters that
- * are not lost and have their data. A replica that stopped after an error or is receiving a snapshot does not count. Neither does a node that
- * was declared lost, even if its process still runs: the other members ignore its messages.
+ * Whether the cluster can continue without a machine. Each Raft group must keep a majority of voters that are not lost and have their data. This must
+ * hold in every configuration that may be in force. A replica that stopped after an error or is receiving a snapshot does not count. Neither does a
+ * node that was declared lost, even if its process still runs: the other members ignore its messages.
  */
 export function canSpare ({ world, observer }: SafetyContext, lost: VirtualNode): boolean {
   const left = [...world.nodes.values()].filter((node) => node !== lost && !node.isGone && node.processNumber > 0)
@@ -66,8 +66,9 @@ const SYSTEM_VOTERS_MAX = 5
 
 /**
  * Finds a group that tolerates fewer further losses, or has fewer copies, than would be possible with the present members.
- * @param replicas the number of copies of each partition; 0: the configuration file names the nodes for them, and no other nodes can have them
- * @returns the group and its weakness, as readable text; undefined: there is none
+ * @param replicas the number of copies of each partition, or 0 if the configuration file assigns the copies to specific nodes, so that no other node
+ * can hold one
+ * @returns the group and its weakness, as readable text, or undefined if there is no such group
  */
 export function weakness (context: SafetyContext, replicas: number, isPresent: (node: VirtualNode) => boolean): string | undefined {
   const present = [...context.world.nodes.values()].filter(isPresent)

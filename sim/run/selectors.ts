@@ -5,15 +5,15 @@ import type { VirtualNode, World } from '../world/world.js'
 export interface SelectionContext {
   /** The node on which the step's trigger occurred; undefined if the step has no trigger. */
   readonly it: string | undefined
-  /** The node that last became master of the system partition, which replicates the cluster map; undefined: there was no master yet. */
+  /** The node that last became master of the system partition, which replicates the cluster map. Undefined if there has been no master yet. */
   readonly coordinator: string | undefined
   /** Chooses one of several matching nodes. */
   readonly random: Prng
 }
 
 /**
- * The node that a selector matches at this moment: a name, `it`, `any`, `any running`, `any stopped`,
- * `master of P`, `slave of P` or `coordinator`; undefined if there is none.
+ * The node that a selector matches at this moment, or undefined if there is none. A selector is a node's name, `it`, `any`, `any running`,
+ * `any stopped`, `master of P`, `slave of P` or `coordinator`.
  */
 export function selectNode (world: World, selector: string, context: SelectionContext): VirtualNode | undefined {
   const { it, random } = context
@@ -30,7 +30,7 @@ export function selectNode (world: World, selector: string, context: SelectionCo
   return draw(holders(world, Number(partition), role === 'master' ? 'master' : 'slave'), random)
 }
 
-/** The running nodes whose replicas of the partition report this role. Of several masters, only the one with the newest term. */
+/** The running nodes whose replicas of the partition report this role. If there are several masters, only the one with the newest term counts. */
 function holders (world: World, partition: number, role: 'master' | 'slave'): VirtualNode[] {
   const found: VirtualNode[] = []
   let newestTerm = -1

@@ -14,8 +14,8 @@ import { findReunionProblem } from './reunion.js'
 import { groupsOf, hasWholeReplica, toleranceOf, weakness } from './safety.js'
 
 /**
- * For each key: the checker's verdict, and the numbers of the key's operations in a valid order. If no valid order contains all operations, this is
- * the longest one that was found.
+ * For each key: the linearizability checker's verdict, and the numbers of the key's operations in a valid order. If no valid order contains all
+ * operations, `order` is the longest valid order that was found.
  */
 export type Linearizations = ReadonlyMap<string, { readonly verdict: 'ok' | 'illegal' | 'unknown', readonly order: readonly number[] }>
 
@@ -25,17 +25,20 @@ export interface VerifyContext {
   readonly clients: Clients
   readonly observer: Observer
   readonly commands: Commands
-  /** Nodes that need not run any more: lost machines, and nodes that have left the cluster. */
+  /** Nodes that are no longer expected to run: lost machines, and nodes that have left the cluster. */
   readonly lost: ReadonlySet<string>
   readonly masterChanges: number
   violate (invariant: string, text: string, node?: string): void
 }
 
-/** Parts per million: if a clock drifts more, the ages that nodes report are not checked. */
+/** If a clock drifts by more than this many parts per million, the ages that nodes report are not checked. */
 const DRIFT_PPM_MAX = 100_000
 /** After healing, a write must succeed within this many election timeouts plus `RECONNECT_MS`. */
 const LIVENESS_ELECTIONS = 10
-/** ms after which a node whose map lists no other running member accepts a newer map from any peer (`src/node/cluster/map-trust.ts`), and some more. */
+/**
+ * If a node's cluster map lists no other running member, the node eventually accepts a newer map from any peer (`src/node/cluster/map-trust.ts`).
+ * This is that delay in ms, plus a margin.
+ */
 const OUTDATED_MAP_MS = 65_000
 /** Maximum number of times that a failed read of a key is retried after healing. */
 const READ_RETRIES_MAX = 10
@@ -45,7 +48,9 @@ const CATCH_UP_MS = 60_000
 const PLAN_MS = 120_000
 /** Virtual ms between two requests about plans, and the timeout of each. */
 const ASK_EVERY_MS = 5000
-/** Virtual ms, in addition to the tuning's `replaceAfterMs`, until lost copies and voters must be replaced, and leaving members must have left. */
+/**
+ * Virtual ms, in addition to the tuning's `replaceAfterMs`, within which lost copies and voters must be replaced, and leaving members must have left.
+ */
 const WHOLE_MS = 60_000
 /** Virtual ms, in addition to the elections, for a node to notice a silently broken connection and to redial. */
 const RECONNECT_MS = 15_000
@@ -104,13 +109,13 @@ const clocksAreWild = ({ clocks, steps }: Scenario): boolean =>
   [...Object.values(clocks).map(({ driftPpm }) => driftPpm), ...steps.map(({ action }) => action.do === 'clock-drift' ? action.ppm : 0)].some((ppm) => Math.abs(ppm) > DRIFT_PPM_MAX)
 
 /**
- * Whether the scenario replays replication frames. Reported ages are then not checked: a replayed frame for one process may reach the next
- * process of the same node, which takes it for an answer to its own message (seed 800115). Real connections never deliver a frame to a later
- * process. Scenarios replay such frames only to test the logs.
+ * Whether the scenario replays replication frames. If so, the ages that nodes report for local reads are not checked. A frame that was meant for one
+ * process may be replayed to the same node's next process, which mistakes it for an answer to its own message (seed 800115). Real connections never
+ * deliver a frame to a later process. Scenarios replay such frames only to test the logs.
  */
 const replaysReplication = ({ steps }: Scenario): boolean => steps.some(({ action }) => action.do === 'replay' && action.channel === 'replication')
 
-/** Finds a node whose reported failure tolerance or master is wrong although the cluster is idle. Undefined: there is none. */
+/** Finds a node whose reported failure tolerance or master is wrong although the cluster is idle. Returns undefined if there is none. */
 function statusProblem ({ world, observer }: VerifyContext, compared: readonly string[]): string | undefined {
   const isPresent = ({ driver }: VirtualNode): boolean => driver !== undefined
   const nodes = compared.map((name) => world.node(name))
@@ -126,7 +131,9 @@ function statusProblem ({ world, observer }: VerifyContext, compared: readonly s
   return undefined
 }
 
-/** Lists the data that a node still keeps for finished requests, or for more peers than it knows; empty: none. */
+/**
+ * Lists the data that a node still keeps for finished requests, or for more peers than it knows. Returns an empty string if there is no such data.
+ */
 export function leftBehind (counts: NodeCounts | undefined): string {
   if (counts === undefined) return ''
   const { underWay, perPeer, peers } = counts
@@ -137,8 +144,8 @@ export function leftBehind (counts: NodeCounts | undefined): string {
 }
 
 /**
- * Checks that the scenario's plans were completed or reverted despite all faults, that every running node knows this, and that a new plan works. A plan
- * that makes no progress has to say what it waits for.
+ * Checks that the scenario's plans were completed or reverted despite all faults, that every running node knows this, and that a new plan works. A
+ * plan that makes no progress must report what it is waiting for.
  */
 async function checkPlanEnds ({ world, scenario, observer, lost, violate }: VerifyContext): Promise<void> {
   if (!scenario.steps.some(({ action }) => action.do === 'scale')) return
@@ -176,13 +183,14 @@ async function checkPlanEnds ({ world, scenario, observer, lost, violate }: Veri
   }
   // A merge may have to wait for a lost member until, after `replaceAfterMs`, the cluster places that member's copies on other nodes.
   const nextMs = limitMs + (lost.size === 0 ? 0 : scenario.tuning.replaceAfterMs ?? defaultTuning.replaceAfterMs)
-  // Not checked if a member is lost and the configuration file places the copies (`replicas` 0): without a replacement node, the plan is reverted.
+  // The check is skipped if a member is lost and the configuration file places the copies (`replicas` is 0). In that case no other node can replace
+  // the member, and the plan is reverted.
   if ((lost.size === 0 || scenario.replicas > 0) && !await settles(world, isDone, nextMs)) violate('plan', `${nextMs / 1000} s after a healed cluster was asked for ${goal} partitions (${answer}), ${problem() ?? 'it has others'}`)
 }
 
 /**
- * Asks a node about plans while none is running. Returns its answer if that is an error or reports a running plan. Undefined: the node reports no
- * running plan, or has stopped or left in the meantime.
+ * Asks a node about plans while none is running. Returns its answer if that is an error or reports a running plan. Returns undefined if the node
+ * reports no running plan, or has stopped or left in the meantime.
  */
 async function planReportedBy (world: World, node: VirtualNode): Promise<string | undefined> {
   const answers: PlanAnswer[] = []
@@ -209,7 +217,10 @@ async function checkFaultTolerance ({ world, scenario, observer, commands, lost,
   if (!await settles(world, () => broken() === undefined, limitMs)) violate('commands', `${limitMs / 1000} s after healing, ${broken()}`)
 }
 
-/** Whether all other members in a node's map were replaced while it was away. It then believes the new members only after a minute, on purpose. */
+/**
+ * Whether all other members in a node's map were replaced while it was away. Such a node deliberately waits a minute before it trusts the new
+ * members.
+ */
 function knowsOnlyLostMembers (world: World, { peer, driver }: VirtualNode): boolean {
   const map = driver?.map()
   const others = world.running().filter((other) => other.peer !== peer)

@@ -4,7 +4,7 @@ import type { NodeOrigin } from '../../src/ports/index.js'
 
 /**
  * A valid peer id that contains the node's name. The characters 0, O, I and l are replaced, because base58 does not have them.
- * @param life distinguishes the node's identities: a node gets a new identity when its data directory is lost. 0: the first identity
+ * @param life distinguishes the node's identities: a node gets a new identity when its data directory is lost. The first identity is 0.
  */
 export function peerOf (name: string, life = 0): PeerId {
   const text = `${name}Life${life}`.replace(/[^1-9A-HJ-NP-Za-km-z]/g, 'x')
@@ -14,7 +14,7 @@ export function peerOf (name: string, life = 0): PeerId {
 /** The address of a node. @param index its position among all nodes of the simulation, from 0 */
 export const addressAt = (index: number): Multiaddr => `/ip4/10.0.0.${index + 1}/tcp/9080` as Multiaddr
 
-/** The address of a node after its address has changed. @param change the number of this change among those of all nodes, from 1 */
+/** The address of a node after its address has changed. @param change counts the address changes of all nodes, from 1 */
 export const newAddressAt = (index: number, change: number): Multiaddr => `/ip4/10.0.${change}.${index + 1}/tcp/9080` as Multiaddr
 
 /** Addresses of a node in networks that contain no other node, such as those of containers on its machine. */
@@ -24,13 +24,13 @@ export const unreachableAddressesAt = (index: number, count: number): Multiaddr[
 /** The settings that matter in a simulation, from a configuration file that lists the cluster's nodes. */
 export interface NamedFile {
   readonly partitions: number
-  /** The nodes of each replica group, the master first; undefined: the coordinator places the replicas. */
+  /** The nodes of each replica group, the master first. Undefined if the coordinator places the replicas. */
   readonly groups?: ReadonlyArray<readonly string[]> | undefined
-  /** How many replicas of each partition the coordinator places. Default: 0 if there are groups, otherwise 3. */
+  /** How many replicas of each partition the coordinator places. The default is 0 if there are groups, otherwise 3. */
   readonly replicas?: number
   /** Stands for the text of the file's `cluster` section, which nodes compare. */
   readonly configuration?: string
-  /** All nodes of the simulation in the order in which they are added, if the file does not name all of them. */
+  /** All nodes of the simulation, in the order in which they are added. Only needed if the file does not name all of them. */
   readonly world?: readonly string[]
 }
 

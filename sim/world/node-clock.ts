@@ -11,12 +11,12 @@ export class NodeClock {
     this.#driftPpm = driftPpm
   }
 
-  /** ms that the clock shows at virtual time `trueUs`. */
+  /** The clock's reading, in ms, at virtual time `trueUs`. */
   nowMs (trueUs: number): number {
     return this.#localUs(trueUs) / 1000
   }
 
-  /** Virtual µs from `trueUs` until the clock shows `atMs`: at least 0. */
+  /** Virtual µs from `trueUs` until the clock shows `atMs`. Never negative. */
   delayUs (atMs: number, trueUs: number): number {
     const leftUs = atMs * 1000 - this.#localUs(trueUs)
     if (leftUs <= 0) return 0

@@ -5,15 +5,15 @@ import type { NodeClock } from './node-clock.js'
 /** On a slow machine, each turn (a pass of the node's main loop) takes this many µs, multiplied by `Machine.slowness`. */
 const TURN_COST_US = 50
 /**
- * When a turn ends, the node's next deadline should be in the future. If the deadline is in the past after more consecutive turns than this, the node
- * is in a busy loop, which would use a whole core of a real machine.
+ * When a turn ends, the node's next deadline should be in the future. If more than this many turns in a row leave it in the past, the node is in a
+ * busy loop. On a real machine, that would use a whole core.
  */
 const OVERDUE_TURNS_MAX = 200
 
 /** The state of a node's machine, which affects all its processes. */
 export interface Machine {
   readonly clock: NodeClock
-  /** How many times slower than normal the machine is. 1: a normal machine, on which turns take no virtual time. */
+  /** How many times slower than normal the machine is. On a normal machine this is 1, and turns take no virtual time. */
   slowness: number
   /** The process does not run before this virtual time. */
   pausedUntilUs: number
@@ -50,7 +50,7 @@ export class ProcessTiming implements Scheduler {
     this.#events.after(Math.max(nowUs + this.#turnUs, this.#busyUntilUs, this.#machine.pausedUntilUs) - nowUs, this.#turn)
   }
 
-  /** Calls back at once, because the simulated transport sends frames without delay. */
+  /** Calls back immediately, because the simulated transport sends frames without delay. */
   whenSent (call: () => void): void {
     call()
   }

@@ -30,7 +30,7 @@ export interface NodeSurroundings {
   readonly turnUs: number
   readonly log: ((node: string) => Logger) | undefined
   watcher: Watcher | undefined
-  /** Called when a process must end at once, because it has reported a fatal error or has used up its `EffectBudget`. */
+  /** Called when a process must be terminated immediately, because it has reported a fatal error or has used up its `EffectBudget`. */
   ended (node: VirtualNode): void
   /** Called when a node has left its cluster and holds no data any more. */
   departed (node: VirtualNode): void
@@ -61,11 +61,11 @@ export class VirtualNode implements Machine {
   peer: PeerId
   slowness = 1
   pausedUntilUs = 0
-  /** Which unflushed writes are lost if the process stops by itself. */
+  /** Which unflushed writes are lost if the process exits on its own. */
   endLoses: CrashLoss = 'tail'
-  /** Why the process stopped by itself, if it did. */
+  /** Why the process exited on its own, if it did. */
   fatal: string | undefined
-  /** Whether the machine is lost for good, so that the node cannot be started any more. */
+  /** Whether the machine is permanently lost, so that the node cannot be started any more. */
   isGone = false
   /** Whether the node has left its cluster and holds no data any more. */
   hasDeparted = false
@@ -107,7 +107,7 @@ export class VirtualNode implements Machine {
     return this.#process?.transport
   }
 
-  /** Starts a process with the disk's current content. It may stop at once with a fatal error (`fatal`). */
+  /** Starts a process with the disk's current content. It may exit immediately with a fatal error (`fatal`). */
   start (): void {
     const { events, seed, tuning, log } = this.#surroundings
     const processNumber = ++this.processNumber

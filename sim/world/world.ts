@@ -50,13 +50,13 @@ export class World {
   /** Processes on copies of nodes' disks, in the order of their start. They are not among `nodes`, although they have the same names. */
   readonly copies: VirtualNode[] = []
   /**
-   * One function for each copy. It ends the copy if no running node knows the original any more, because no node could then tell the copy from the
-   * original.
+   * One function for each copy. It terminates the copy once all nodes that knew the original have stopped. The remaining nodes could not tell the
+   * copy from the original.
    */
   readonly #copyEnds: Array<() => void> = []
   /** Called when a process has ended for any reason. */
   onEnd: (node: VirtualNode) => void = () => {}
-  /** Called when a node has left its cluster, so that its process can be ended for good. */
+  /** Called when a node has left its cluster, so that its process can be shut down permanently. */
   onDeparted: (node: VirtualNode) => void = () => {}
   readonly #options: WorldOptions
   readonly #surroundings: NodeSurroundings
@@ -125,9 +125,9 @@ export class World {
 
   /**
    * Starts a process on a copy of a node's disk at another address. The same name and identity then exist twice, as after a restored backup or on a
-   * cloned machine. The copy is restarted whenever it ends, as long as a node is running that knew the original when the copy was made. Other nodes
-   * could not tell the copy from the original (`../../src/node/DESIGN.md`, "Identity of a disk"). Watchers do not see the copy, and network
-   * cuts do not affect it.
+   * cloned machine. The copy is restarted whenever it exits, but only while one of the nodes that knew the original at the time of copying is
+   * running. Other nodes could not tell the copy from the original (`../../src/node/DESIGN.md`, "Identity of a disk"). Watchers do not see the copy,
+   * and network cuts do not affect it.
    */
   copy (name: string, image: DiskImage): VirtualNode {
     const { peer, origin, join } = this.node(name)
@@ -193,7 +193,7 @@ export class World {
     this.node(name).stop(() => { this.crash(name, 'nothing') })
   }
 
-  /** Removes a machine and its disk for good. */
+  /** Removes a machine and its disk permanently. */
   lose (name: string): void {
     const node = this.node(name)
     if (node.isUp) this.crash(name, 'everything')
@@ -215,7 +215,10 @@ export class World {
     node.pausedUntilUs = Math.max(node.pausedUntilUs, this.events.nowUs + forUs)
   }
 
-  /** Gives a node a new address, as a router or another network does. Its connections die silently, and nothing answers at the old address. */
+  /**
+   * Gives a node a new address, as if a router had reassigned it or the node had moved to another network. Its connections die silently, and nothing
+   * answers at the old address.
+   */
   readdress (name: string): void {
     const node = this.node(name)
     const from = node.address
@@ -224,7 +227,7 @@ export class World {
     this.network.readdress(from, node.address)
   }
 
-  /** Makes signatures of the given node, to forge its messages. */
+  /** Returns a signer with the given node's key, for forging its messages. */
   signaturesOf (name: string): Signatures {
     return simulatedSignatures(this.#surroundings.seed, this.node(name).peer)
   }
@@ -259,8 +262,8 @@ export class World {
   }
 
   /**
-   * Runs the simulation until the condition holds, for at most `ms` of virtual time. Returns whether the condition holds. While events run, the real
-   * clock, random numbers and timers throw.
+   * Runs the simulation until the condition holds, for at most `ms` of virtual time. Returns whether the condition holds. While events run, any use
+   * of the real clock, real random numbers or real timers throws an error.
    */
   async until (condition: () => boolean, ms: number): Promise<boolean> {
     const endUs = this.events.nowUs + Math.round(ms * 1000)
