@@ -1,9 +1,9 @@
 import { Prng } from '../../src/base/index.js'
 
 /**
- * Random numbers that are not drawn from a sequence. Each depends only on the seed, the number of an event and the purpose of
- * the choice, not on earlier draws. So adding or removing an event or a kind of fault does not change any other choice.
- * The computation uses only integers: murmur3's finaliser is applied twice, each time with another word from the seed.
+ * Random numbers that are not drawn from a sequence. Each depends only on the seed, the number of an event and the purpose of the choice, not on
+ * earlier draws. So adding or removing an event or a kind of fault does not change any other choice. The computation uses only integers: murmur3's
+ * finaliser is applied twice, each time with a different word from the seed.
  */
 export class KeyedChance {
   readonly #a: number

@@ -21,7 +21,8 @@ const GUARDED: readonly Guarded[] = [
 ]
 
 /**
- * Runs `step` synchronously. Meanwhile the real clock, random numbers and timers throw, because the step may depend only on the seed.
+ * Runs `step` synchronously. While it runs, any use of the real clock, random numbers or timers throws an error, because the step must depend only on
+ * the seed.
  * @throws {LeakError} if `step` uses one of them
  */
 export function guarded<Result> (step: () => Result): Result {

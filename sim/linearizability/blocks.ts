@@ -10,13 +10,13 @@ export interface Block {
   /** The time of the latest call in the block. A block with a return before this time must come before this block. */
   readonly lastCall: number
   /**
-   * The time of the earliest return in the block. A block with a call after this time must come after this block. Infinity: a delete with unknown
-   * outcome, which may be left out.
+   * The time of the earliest return in the block. A block with a call after this time must come after this block. It is Infinity for a delete with an
+   * unknown outcome, which may be left out.
    */
   readonly firstReturn: number
   /** Positions in the history, in an order that respects time. The set comes first. */
   readonly positions: readonly number[]
-  /** false: the value was never set, or a get returned it before it was set. */
+  /** False if the value was never set, or if a get returned it before it was set. */
   readonly isPossible: boolean
   isPlaced: boolean
 }

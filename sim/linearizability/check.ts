@@ -30,10 +30,10 @@ export function checkRegister (history: readonly RegisterOperation[]): Verdict {
 }
 
 /**
- * Whether every key's history is linearizable, which is equivalent to the whole history being linearizable (Herlihy and Wing,
- * "Linearizability", 1990, theorem 1). Histories with unique values are always decided, in O(n log n). The others are
- * searched in rounds with an increasing number of steps until one is found to be illegal, so that a hard key does not delay finding an easy
- * violation. An operation without an answer counts as one with unknown outcome.
+ * Whether every key's history is linearizable, which is equivalent to the whole history being linearizable (Herlihy and Wing, "Linearizability",
+ * 1990, theorem 1). Histories with unique values are always decided, in O(n log n). The others are searched in rounds, with more steps in each round,
+ * until one is found to be illegal. This way, a hard key does not delay finding an easy violation. An operation without an answer counts as one with
+ * unknown outcome.
  */
 export function checkByKey (histories: ReadonlyMap<string, readonly RegisterOperation[]>, limits: CheckLimits = DEFAULT_CHECK_LIMITS): KeysResult {
   const decided = new Map<string, CheckResult>()

@@ -5,9 +5,10 @@ const SLOTS_PER_ROW = 2
 const WORD_BYTES = 4
 
 /**
- * The configurations that a search has visited. A configuration is the set of placed operations, stored as bits, and the state after them. The set's
- * hash is the exclusive or of one fixed number per operation (Zobrist hashing), so that a placement updates it with one instruction. Sets with equal
- * hashes are compared bit by bit. The state's number is mixed into the hash by a bijection, so equal bits and equal hashes imply equal states.
+ * The configurations that a search has visited. A configuration is the set of operations that have been placed in the order so far, stored as bits,
+ * together with the state after them. The set's hash is the exclusive or of one fixed number per operation (Zobrist hashing), so that a placement
+ * updates it with one instruction. Sets with equal hashes are compared bit by bit. The state's number is mixed into the hash by a bijection, so equal
+ * bits and equal hashes imply equal states.
  */
 export class Configurations {
   readonly #bits: Uint32Array

@@ -1,7 +1,7 @@
 /** Call and return of an operation, on one clock. One operation precedes another only if it returned before the other was called. */
 export interface Interval {
   readonly calledAt: number
-  /** Infinity: the outcome is unknown, and the operation may take effect at any later time, or never. */
+  /** Infinity if the outcome is unknown. The operation may then take effect at any later time, or never. */
   readonly returnedAt: number
 }
 
@@ -17,26 +17,31 @@ export interface Model<State extends string | number | undefined, Operation exte
   isRead (operation: Operation): boolean
 }
 
-/** `unknown`: the search reached a limit. */
+/** `unknown` means that the search reached a limit. */
 export type Verdict = 'ok' | 'illegal' | 'unknown'
 
 export interface CheckResult {
   readonly verdict: Verdict
   /**
-   * Positions in the history. If the verdict is `ok`: a linearization of all operations that returned, and of the operations with unknown outcome
-   * that must have taken effect. Otherwise: the longest beginning of a linearization that was found.
+   * Positions in the history. If the verdict is `ok`, they form a linearization of all operations that returned, and of the operations with unknown
+   * outcome that must have taken effect. Otherwise they form the longest prefix of a linearization that was found.
    */
   readonly order: readonly number[]
-  /** If there is no linearization: the position of an operation that returned, but that cannot be placed after `order`. */
+  /** If there is no linearization, this is the position of an operation that returned, but that cannot be placed after `order`. */
   readonly offender: number | undefined
   /** The limit that was reached, if the verdict is `unknown`. */
   readonly exhausted: 'steps' | 'memory' | undefined
 }
 
 export interface CheckLimits {
-  /** Maximum number of attempts to place an operation, per history. Raising it decides harder histories; a million take about a second. */
+  /**
+   * Maximum number of attempts to place an operation, per history. A higher limit lets the search decide harder histories. A million attempts take
+   * about a second.
+   */
   readonly stepsMax: number
-  /** Maximum memory of the search in bytes, estimated. Raising it decides harder histories. The memory is freed after the search. */
+  /**
+   * Maximum memory of the search in bytes, estimated. A higher limit lets the search decide harder histories. The memory is freed after the search.
+   */
   readonly memoryBytesMax: number
 }
 

@@ -3,9 +3,9 @@ import type { Interval, Model } from './model.js'
 
 /** One operation on a compare-and-set register, as in Jepsen's tests of etcd. */
 export type CasOperation = Interval & (
-  | { readonly kind: 'read', /** undefined: never written. */ readonly value: number | undefined }
+  | { readonly kind: 'read', /** Undefined if never written. */ readonly value: number | undefined }
   | { readonly kind: 'write', readonly value: number }
-  | { readonly kind: 'cas', readonly from: number, readonly to: number, /** false: the register certainly did not hold `from`. True also if the outcome is unknown. */ readonly swapped: boolean }
+  | { readonly kind: 'cas', readonly from: number, readonly to: number, /** False only if the register certainly did not hold `from`. True if the outcome is unknown. */ readonly swapped: boolean }
 )
 
 /** A compare-and-set register, which is unwritten at first. */

@@ -4,7 +4,7 @@ import type { Interval, Model } from './model.js'
 /** One client operation on one key. */
 export interface RegisterOperation extends Interval {
   readonly kind: 'set' | 'delete' | 'get'
-  /** The value that was set, or that a get returned; undefined: the key is missing. */
+  /** The value that was set, or that a get returned. Undefined if the key is missing. */
   readonly value: string | undefined
 }
 

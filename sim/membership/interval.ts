@@ -2,7 +2,7 @@ import type { Mode } from './modes.js'
 import { LIFEGUARD_SIZE } from './threshold.js'
 import { drawMembers, quietWorld, sentBytes, sentCount } from './workload.js'
 
-/** A run ends with the first anomaly that lasts until this time or longer, virtual ms. */
+/** A run ends after the first anomaly (a period in which members are blocked) that lasts until this virtual time, in ms, or beyond. */
 const END_MS = 120_000
 
 export interface IntervalCell {

@@ -8,11 +8,11 @@ export const LOOPBACK_US = 250
  * The class `Streams` keeps the order, whatever the delays are.
  */
 export interface Links {
-  /** µs until a message that is sent now arrives; undefined: the message never arrives, and its stream is reset. */
+  /** µs until a message that is sent now arrives. Undefined if the message never arrives, in which case its stream is reset. */
   delayUs (from: number, to: number, nowUs: number): number | undefined
   /** µs from sending a message that never arrives until both sides know that the stream is broken. */
   readonly resetAfterUs: number
-  /** µs until a dial succeeds; undefined: it fails, and the member that dials is not notified. */
+  /** µs until a dial succeeds, or undefined if it fails. The member that dials is not notified of a failure. */
   dialUs (from: number, to: number, nowUs: number): number | undefined
 }
 

@@ -18,7 +18,7 @@ export interface Row {
   readonly published: string
   readonly target: string
   readonly measured: string
-  /** Whether the target is met; undefined: there is no target, and the figure is only for comparison. */
+  /** Whether the target is met. Undefined if there is no target and the figure is only for comparison. */
   readonly isMet: boolean | undefined
 }
 

@@ -2,13 +2,13 @@ import { defaultMembershipOptions } from '../../src/membership/index.js'
 import type { MembershipOptions } from '../../src/membership/index.js'
 
 /**
- * The configurations of the Lifeguard paper's Table IV, built with our own implementation, and `gokeydb`: our implementation as it ships. Only
- * `gokeydb` has stall detection, which the paper does not have. So the other modes show the effect of the paper's components in our implementation.
+ * All modes but the last are the configurations in Table IV of the Lifeguard paper, built with our own implementation. They show what effect the
+ * paper's components have in it. `gokeydb` is our implementation as it ships. Only that mode has stall detection, which is not in the paper.
  */
 export const MODES = ['swim', 'lha-probe', 'lha-suspicion', 'buddy', 'lifeguard', 'gokeydb'] as const
 export type ModeName = typeof MODES[number]
 
-/** How the cores of a simulation are configured. */
+/** How the membership protocol is configured in a simulation. */
 export interface Mode {
   readonly name: string
   readonly options: MembershipOptions
@@ -18,7 +18,7 @@ export interface Mode {
 
 /** Lifeguard's S: the maximum of a member's local health score. */
 const LOCAL_HEALTH_MAX = 8
-/** Longer than any run: nothing counts as a stall. */
+/** Longer than any run, so that nothing counts as a stall. */
 const NEVER_STALLED_MS = 1_000_000_000
 
 /** @param tuning α and β in place of the mode's own values, which are 5 and 6 as published, or 4 and 6 for `gokeydb` */

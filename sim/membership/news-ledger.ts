@@ -24,7 +24,10 @@ export class NewsLedger {
     this.#options = options
   }
 
-  /** Returns the message without these suspicions. @param memberCount the number of members that the sending core knows */
+  /**
+   * Returns the message without the suspicions that only the buddy system would have attached.
+   * @param memberCount the number of members that the sender knows
+   */
   strip (to: PeerId, message: MembershipMessage, memberCount: number): MembershipMessage {
     if (message.kind === 'sync' || message.kind === 'digest' || message.updates.length === 0) return message
     const limit = this.#options.retransmitMultiplier * Math.ceil(Math.log10(memberCount + 1))

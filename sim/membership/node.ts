@@ -14,17 +14,19 @@ export class MemberNode {
   readonly peer: PeerId
   /** Undefined before it starts and once it has crashed. */
   core: Membership | undefined
-  /** Set while the member is anomalous. */
+  /** Set while the member is blocked, and can neither send nor handle messages. */
   anomaly: Anomaly | undefined
   /** Virtual time in ms at which the core is ticked next. */
   wakeMs = Infinity
-  /** Whether the host still runs after the process has stopped. If so, the host refuses connections at once; otherwise dials are never answered. */
+  /**
+   * Whether the host still runs after the process has stopped. If so, the host refuses connections immediately; otherwise dials are never answered.
+   */
   isHostUp = true
   /** The member through which it joins the cluster. */
   seed: MemberNode | undefined
-  /** For each other member: the number of the open connection; 0: none. */
+  /** For each other member, the number of the open connection, or 0 if there is none. */
   readonly sessions: Uint32Array
-  /** For each other member: the earliest arrival time of the next message, µs; Infinity: the stream is broken. */
+  /** For each other member, the earliest arrival time of the next message in µs, or Infinity if the stream is broken. */
   readonly arrivalsUs: Float64Array
   /** Messages that wait for a dial, by the other member's index. */
   readonly dialling = new Map<number, MembershipMessage[]>()

@@ -5,7 +5,9 @@ import type { MembershipWorld } from './world.js'
 export interface Removals {
   /** How often a healthy member considered another healthy member dead. */
   healthyRemoved: number
-  /** How often a faulty member considered a healthy one dead. This is no error, because a member that receives nothing considers all others dead. */
+  /**
+   * How often a faulty member considered a healthy one dead. This is not an error, because a member that receives nothing considers all others dead.
+   */
   healthyRemovedAtFaulty: number
   /** Number of faulty members that were removed: at some time, all healthy members considered them dead. */
   faultyRemoved: number

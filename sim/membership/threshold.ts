@@ -20,9 +20,9 @@ export interface ThresholdCell {
 }
 
 export interface Latencies {
-  /** For each blocked member: s from the start of the anomaly until the first other member considers it dead. */
+  /** For each blocked member, the seconds from when it blocks until the first other member considers it dead. */
   readonly firstS: number[]
-  /** For each blocked member: s from the start of the anomaly until all healthy members consider it dead. */
+  /** For each blocked member, the seconds from when it blocks until all healthy members consider it dead. */
   readonly fullS: number[]
   virtualS: number
 }

@@ -8,13 +8,13 @@ import type { WorldSettings } from './world.js'
 /** The options of a workload. */
 export interface WorkloadRequest {
   readonly seed: string
-  /** Runs per parameter combination; undefined: the workload's default. */
+  /** Runs per parameter combination. If undefined, the workload's default is used. */
   readonly seeds?: number | undefined
   /** Whether to run all parameter combinations of the published experiments, however long that takes. */
   readonly isFull?: boolean
-  /** Undefined: all modes that the workload compares. */
+  /** If undefined, all modes that the workload compares are run. */
   readonly mode?: ModeName | undefined
-  /** Lifeguard's α, β; undefined: the mode's own. */
+  /** Lifeguard's α and β. If undefined, the mode's own values are used. */
   readonly alpha?: number | undefined
   readonly beta?: number | undefined
 }

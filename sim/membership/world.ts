@@ -16,7 +16,7 @@ export interface WorldSettings {
   readonly seed: string
   readonly size: number
   readonly mode: Mode
-  /** Default: `SteadyLinks`. */
+  /** Defaults to `SteadyLinks`. */
   readonly links?: Links
   /** Whether every message is encoded to determine its size; otherwise sizes are 0. */
   readonly measuresBytes?: boolean
@@ -127,7 +127,7 @@ export class MembershipWorld {
     while (this.#queue.step(untilUs)) { /* until time is up */ }
   }
 
-  /** Runs until the condition holds, checking it every `stepMs`; false if it does not within the limit. */
+  /** Runs until the condition holds, checking it every `stepMs`. Returns false if it still does not hold after `limitMs`. */
   runUntil (condition: () => boolean, limitMs: number, stepMs: number): boolean {
     const untilMs = this.nowMs + limitMs
     while (!condition()) {

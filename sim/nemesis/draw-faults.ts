@@ -80,7 +80,7 @@ const REACTIONS: ReadonlyArray<(random: Prng, setting: FaultSetting) => { event:
 /**
  * Draws the faults of one scenario. Only some kinds are used, at a random rate. Some faults occur at random times, others right after critical
  * events. None of them destroys durable data, so the cluster must recover completely in the end.
- * @param only the kinds to use; undefined: a random selection
+ * @param only the kinds to use. By default, they are chosen at random.
  */
 export function drawFaults (random: Prng, setting: FaultSetting, only?: readonly string[]): { steps: Drawn[], lost: string[] } {
   const kinds = Object.entries(KINDS).filter(([name]) => only?.includes(name) ?? (random.chance(2, 5) || name === 'heal' || name === 'start-all'))
@@ -113,8 +113,8 @@ export function drawFaults (random: Prng, setting: FaultSetting, only?: readonly
 }
 
 /**
- * Draws connections that a firewall forgets, in a third of the scenarios. They are not in `KINDS`, because another row there would change all other
- * faults of every seed.
+ * In a third of the scenarios, draws faults in which a firewall forgets connections. This kind is not in `KINDS`, because adding a row there would
+ * change the faults of every existing seed.
  */
 export function drawForgottenFlows (random: Prng, durationUs: number): Drawn[] {
   const count = random.chance(1, 3) ? random.between(1, 2 + Math.ceil(durationUs / 2_000_000)) : 0
@@ -166,7 +166,7 @@ export const drawRumour = (random: Prng): Action =>
 /** Draws which unflushed writes a crash loses. It is never a random subset, because LevelDB writes its log in order. */
 const drawLoss = (random: Prng): CrashLoss => pick(random, ['everything', 'tail', 'tail', 'nothing'])
 
-/** Draws µs until a crashed node is restarted, from 100 µs to 9 s. Undefined: it is only restarted by a later step. */
+/** Draws µs until a crashed node is restarted, from 100 µs to 9 s. Returns undefined if the restart is left to a later step. */
 const drawRestart = (random: Prng): number | undefined =>
   random.chance(1, 4) ? undefined : pick(random, [100, 1000, 10_000, 100_000, 1_000_000]) * random.between(1, 9)
 

@@ -8,9 +8,9 @@ import { DRIFT_PPM_MAX, drawFaults, drawForgottenFlows, drawRumour, drawScalingF
 export interface DrawOptions {
   /** Virtual µs in which faults occur. */
   readonly durationUs: number
-  /** Undefined: drawn at random. */
+  /** If undefined, the value is drawn at random. */
   readonly operationsPerSecond?: number | undefined
-  /** Undefined: drawn at random. */
+  /** If undefined, the value is drawn at random. */
   readonly nodes?: number | undefined
 }
 
@@ -73,8 +73,8 @@ export function lyingScenario (seed: string, { durationUs, operationsPerSecond }
 }
 
 /**
- * The coordinator places the replicas on three to six nodes, some of which start late, and soon moves them away from
- * unreachable nodes. So the voters of the Raft groups change all the time.
+ * A cluster of three to six nodes, some of which start late. The coordinator (the node that decides where replicas go) quickly moves replicas away
+ * from unreachable nodes. As a result, the voters of the Raft groups change all the time.
  */
 export function movingScenario (seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/moving`)
@@ -90,8 +90,8 @@ const FEW_PARTITIONS = [1, 1, 2, 2, 4]
 const MANY_PARTITIONS = [4, 8, 8, 16]
 
 /**
- * Partitions split and merge during all kinds of faults. Plans (changes of the number of partitions) start, are cancelled, wait
- * for missing nodes, or are given up. The replicas are placed by the coordinator, or by groups.
+ * Partitions split and merge during all kinds of faults. Plans (changes of the number of partitions) start, are cancelled, wait for missing nodes, or
+ * are given up. The replicas are placed by the coordinator, or by the groups in the configuration file.
  */
 export function scalingScenario (seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/scaling`)
@@ -119,9 +119,10 @@ export function scalingScenario (seed: string, options: DrawOptions): Scenario {
 }
 
 /**
- * Masters answer reads under leases, without asking their slaves. Clocks drift as far as the tuning allows: by half of the allowed difference in each
- * direction. The faults are those of another kind of scenario, and in addition masters are cut off repeatedly. To make stale reads likely if leases
- * do not work, cuts are noticed quickly, leases are long, and few keys are used. Clocks do not jump, because leases do not allow that.
+ * Masters answer reads under leases, without asking their slaves. Clocks drift as far apart as the tuning allows: each runs fast or slow by up to
+ * half of the allowed difference. The faults are those of another kind of scenario, and in addition masters are cut off repeatedly. To make stale
+ * reads likely if leases do not work, cuts are noticed quickly, leases are long, and few keys are used. Clocks do not jump, because leases do not
+ * allow that.
  */
 export function leasingScenario (seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/leases`)
@@ -186,7 +187,7 @@ function drawTuning (random: Prng): Scenario['tuning'] {
     commitDelayMsMax: { 0: 0, 1: 1, 200: 50 }[drawn.lazyFlushMs] ?? 4,
     thriftyDelayMs: { 1: 0, 2: 10 }[drawn.appendEntriesMax] ?? heartbeatMs / 2,
     valueCacheBytes: { 1: 0, 2: 1500, 64: 1024 * 1024 }[drawn.inflightAppendsMax] ?? 0,
-    // With so few bytes, even the simulator's small values back up a stream, and votes and heartbeats overtake them.
+    // With such a low limit, even the simulator's small values queue up on a stream, so that votes and heartbeats overtake them.
     ...(drawn.lazyFlushMs === 1 ? { inflightBytesMax: 50 } : {})
   }
 }
@@ -213,7 +214,7 @@ function drawClock (random: Prng): Clock {
 }
 
 /**
- * Draws nodes that start late. They occur in a third of the scenarios in which the cluster can be founded without some nodes. A majority of each
+ * Draws nodes that start late. If the cluster can be founded without some of its nodes, a third of the scenarios have such nodes. A majority of each
  * group starts in the warm-up. Half of the late nodes start during the faults, the others when all faults are repaired at the end.
  */
 function drawLate (random: Prng, names: readonly string[], groups: ReadonlyArray<readonly string[]>, durationUs: number): { readonly names: readonly string[], readonly starts: ReadonlyArray<Omit<Step, 'id'>> } {

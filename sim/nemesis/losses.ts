@@ -26,7 +26,7 @@ interface Beginning {
   readonly named: number
   /** Nodes that join later. */
   readonly joiners: number
-  /** How many replicas of each partition the coordinator places; 0: the configuration file places them. */
+  /** How many replicas of each partition the coordinator places, or 0 if the configuration file places them. */
   readonly replicas: number
 }
 
@@ -58,10 +58,12 @@ const KINDS: readonly Kind[] = [
 ]
 
 /**
- * Machines are lost for good, one after another, as long as the others can continue without them. Some are replaced by a new machine with the same
- * name, some by another joining node, and some never. Operators declare some of them lost, before or after the replacement, and others never.
- * Meanwhile partitions split, merge and move, members leave, copies of running nodes' disks are started elsewhere, disks cannot be read, and disks,
- * links and processors are slow. In half of the lives all partitions count as large: they move one at a time, and do not fit on a disk that gets full.
+ * Machines are lost permanently, one after another, as long as the rest can continue without them. A lost machine may be replaced by a new one with
+ * the same name, by another joining node, or not at all. Operators may declare it lost, before or after the replacement, or never do so.
+ *
+ * Meanwhile, partitions split, merge and move, members leave, and copies of running nodes are started elsewhere. Disks become unreadable, and disks,
+ * links and processors slow down. In half of the runs, all partitions count as large: they move one at a time, and do not fit on a disk that is
+ * filling up.
  */
 export function losingScenario (seed: string, { durationUs, operationsPerSecond }: DrawOptions): Scenario {
   const random = new Prng(`${seed}/losses`)
@@ -85,7 +87,7 @@ export function losingScenario (seed: string, { durationUs, operationsPerSecond 
     at(atUs, ...actions)
     if (actions.some((action) => action.do === 'isolate')) at(atUs + drawTime(random), { do: 'heal' })
   }
-  const sizes = new Prng(`${seed}/sizes`) // a generator of its own, so that the draws above and below stay as they were for each seed
+  const sizes = new Prng(`${seed}/sizes`) // a separate generator, so that these draws do not change the other draws of a seed
   const isLarge = sizes.chance(1, 2)
   if (isLarge && sizes.chance(2, 3)) {
     const fault = pick(sizes, ['full', 'out-of-room'] as const)

@@ -9,7 +9,7 @@ import { hashBytes } from './record-hash.js'
 /**
  * Builds a node's model from the content of its disk when a process starts. A damaged record is the disk's fault, not a violation by the node. The
  * model then uses the last known value of that record, if there is one.
- * @param before the model of the previous process; undefined: the disk was replaced since then
+ * @param before the model of the previous process, or undefined if the disk has been replaced since then
  */
 export function loadDisk (name: string, entries: (range: KeyRange) => DiskEntry[], before: NodeModel | undefined): NodeModel {
   const node = new NodeModel(name)

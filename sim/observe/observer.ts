@@ -19,8 +19,8 @@ import { ScannedLogs, scanRecord, scanSubmitted } from './record-scan.js'
 import type { ScannedLog, SubmittedVisitor } from './record-scan.js'
 
 /**
- * Virtual µs between two reads of a node's reports, unless an event requires a read at once. Reading reports is expensive. They show only one
- * thing that frames and batches do not show: that a master has stepped down without a newer term.
+ * Virtual µs between two reads of a node's status reports, unless an event requires an immediate read. Reading reports is expensive. They show only
+ * one thing that frames and batches do not show: that a master has stepped down without a newer term.
  */
 const REPORTS_EVERY_US = 200_000
 
@@ -29,7 +29,7 @@ export interface ObserverOptions {
   readonly onFact?: (fact: Fact) => void
   /** Called for every violated invariant, once per node and partition. */
   readonly onViolation: (violation: Violation) => void
-  /** The invariants that are reported; undefined: all. */
+  /** The invariants that are reported. If undefined, all of them are. */
   readonly invariants?: ReadonlySet<InvariantName>
 }
 
@@ -257,8 +257,9 @@ export class Observer implements Watcher {
   }
 
   /**
-   * Finds a problem in these nodes' maps after all plans (changes to another number of partitions) have ended; undefined: none.
-   * @param count the expected number of partitions; undefined: that of the last plan
+   * Finds a problem in these nodes' cluster maps after all plans (changes to the number of partitions) have ended. Returns undefined if there is
+   * none.
+   * @param count the expected number of partitions. By default, the number that the last plan led to.
    */
   planProblem (nodes: readonly string[], count?: number): string | undefined {
     for (const node of nodes) {
@@ -272,8 +273,8 @@ export class Observer implements Watcher {
   }
 
   /**
-   * The voters of a partition's Raft group, by peer id (undefined: the member's node has not joined yet). The first list has the voters of the
-   * committed configuration. The other lists have the voters that are in force at the end of each of these nodes' logs.
+   * The voters of a partition's Raft group, by peer id. An id is undefined if the member's node has not joined yet. The first list has the voters of
+   * the committed configuration. The other lists have the voters that are in force at the end of each of these nodes' logs.
    */
   votersOf (partition: number, nodes: readonly string[]): ReadonlyArray<ReadonlyArray<PeerId | undefined>> {
     return this.#checks.votersOf(partition, nodes).map((voters) => voters.map((member) => this.#checks.memberNames.peerOf(member)))

@@ -38,29 +38,37 @@ export interface RecordVisitor {
   batch (number: number): void
   map (map: MapView): void
   hardState (partition: number, term: number, vote: number, commitIndex: number): void
-  /** Term and vote were deleted: no other record of the replica may remain. */
+  /** The replica's term and vote were deleted. No other record of the replica may remain. */
   gone (partition: number): void
-  /** `hashes`: the hashes of the entries, in the record's order. */
+  /** `hashes` are the hashes of the entries, in the record's order. */
   log (partition: number, record: LogRecord, hashes: readonly number[], configurations: readonly SeenConfiguration[]): void
   logGone (partition: number, first: number): void
-  /** `voters`: the group's initial voters, for which there is no log entry; undefined: a log entry names the voters. */
+  /** `voters` are the group's initial voters, which have no log entry of their own. It is undefined if a log entry names the voters. */
   logStart (partition: number, index: number, term: number, voters: readonly number[] | undefined): void
   logStartGone (partition: number): void
   replicaState (partition: number, state: ScannedState): void
   replicaStateGone (partition: number): void
-  /** `range`: the replica's buckets (hash slots) until the snapshot is complete; undefined: none. */
+  /** A snapshot is being installed. `range` gives the replica's buckets (hash slots) until that is complete, and is undefined if it has none. */
   installing (partition: number, range: BucketRange | undefined): void
   installingGone (partition: number): void
-  /** A replica is retired: its group has removed it, and only the records that the same batch writes remain of it. */
+  /** A replica is retired: its group has removed it, and nothing remains of it except the records written in the same batch. */
   retired (partition: number, index: number): void
   retiredGone (partition: number): void
-  /** A record of a replica's state that is not client data: a session, or the system partition's cluster map; `hash` 0: it was deleted. */
+  /**
+   * A record of a replica's state that is not client data: a session, or the system partition's cluster map. `hash` is 0 if the record was deleted.
+   */
   state (partition: number, key: number, hash: number): void
-  /** Some buckets have changed sides: each keeps its data on a front or a back side (`BucketSides` in src/node). */
+  /**
+   * Some buckets have switched sides. Each bucket has two key ranges on disk, its front and back sides, and only one holds the current data
+   * (`BucketSides` in src/node).
+   */
   sides (sides: Sides): void
   /** A snapshot begins to replace a partition's data, or has replaced them. */
   draft (partition: number, isReplaced: boolean): void
-  /** A client's key and its value on one side of its bucket; `hash` 0: it was deleted. Both sides give the same `hash`, but not the same `key`. */
+  /**
+   * A client's key and its value on one side of its bucket. `hash` is 0 if the key was deleted. The same record has the same `hash` on either side,
+   * but a different `key`.
+   */
   data (bucket: number, key: number, hash: number, isBack: boolean): void
 }
 
@@ -70,9 +78,9 @@ export interface ScannedState {
   readonly appliedTerm: number
   readonly revision: number
   readonly keyCount: number
-  /** The replica's buckets; undefined: it has none. */
+  /** The replica's buckets, or undefined if it has none. */
   readonly range: BucketRange | undefined
-  /** The map epoch in which the partition was sealed (closed for reads and writes before a merge); 0: it is not sealed. */
+  /** The map epoch in which the partition was sealed (closed for reads and writes before a merge), or 0 if it is not sealed. */
   readonly sealed: number
   /** Hash of everything that the record contains about the buckets. */
   readonly sliceHash: number
@@ -83,8 +91,8 @@ const entryScan = new EntryScan()
 const numbers = [0, 0, 0, 0, 0, 0, 0, 0, 0]
 
 /**
- * Reports the content of a record that was written or deleted (`value` undefined). Checksums are not verified, because the
- * node has just computed them. Records that do not matter for the checks are skipped.
+ * Reports the content of a record that was written or deleted. For a deletion, `value` is undefined. Checksums are not verified, because the node has
+ * just computed them. Records that do not matter for the checks are skipped.
  * @param logs the log records of the same batch, scanned when it was passed to the disk
  * @throws {DecodeError}
  */
@@ -156,7 +164,10 @@ export function scanRecord (key: Uint8Array, value: Uint8Array | undefined, visi
   }
 }
 
-/** The partition that a record belongs to, and whether it is part of the replica's state; undefined: client data, or a record of no replica. */
+/**
+ * The partition that a record belongs to, and whether it is part of the replica's state. Undefined for client data and for records that belong to no
+ * replica.
+ */
 export function placeOf (key: Uint8Array): { readonly partition: number, readonly isState: boolean } | undefined {
   switch (key[0]) {
     case SYSTEM_MAP: return { partition: SYSTEM_PARTITION, isState: true }
@@ -272,7 +283,7 @@ function scanLog (partition: number, first: number, value: Uint8Array): ScannedL
   return { partition, record: { first, last: index - 1, runs }, hashes, configurations, commands }
 }
 
-/** Receives the records from which facts are derived, as soon as they are passed to the disk. */
+/** Receives the records from which facts (events such as a new term) are derived, as soon as they are passed to the disk. */
 export interface SubmittedVisitor {
   hardState (partition: number, term: number, vote: number, commitIndex: number): void
   log (log: ScannedLog): void

@@ -10,8 +10,8 @@ export type Action =
   /** Through a node, an operator cancels the running plan (the change of the number of partitions). */
   | { readonly do: 'cancel-plan', readonly through: NodeSelector }
   /**
-   * Through a node, an operator asks the cluster to remove a member. The member then hands over its data and stops. It stays if the coordinator
-   * refuses.
+   * Through a node, an operator asks the cluster to remove a member. The member then hands over its data and stops. The member stays if the cluster
+   * refuses the request.
    */
   | { readonly do: 'leave', readonly node: NodeSelector, readonly through: NodeSelector }
   | { readonly do: 'set', readonly key: string, readonly value: string, readonly through: NodeSelector, readonly timeoutUs: number, readonly answer: AnswerExpectation | undefined }

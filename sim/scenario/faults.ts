@@ -25,9 +25,9 @@ export type Fault =
   /** Deletes the data directory, and with it the node's identity. The node starts again with a new peer id. */
   | { readonly do: 'wipe', readonly node: NodeSelector }
   /**
-   * Removes a machine for good. The step is skipped if a group would lose its majority of voters. After `replacedUs`, an empty machine with the same
-   * name starts (undefined: never). After `declaredUs`, operators ask the cluster to remove the old machine, and repeat this until the cluster has
-   * done so (undefined: never).
+   * Removes a machine permanently. The step is skipped if a Raft group would lose its majority of voters. If `replacedUs` is given, an empty machine
+   * with the same name starts after that time. If `declaredUs` is given, operators ask the cluster to remove the old machine after that time, and
+   * repeat this until the cluster has done so.
    */
   | { readonly do: 'lose', readonly node: NodeSelector, readonly replacedUs: number | undefined, readonly declaredUs: number | undefined }
   | { readonly do: 'pause', readonly node: NodeSelector, readonly forUs: number }
@@ -40,7 +40,7 @@ export type Fault =
   | { readonly do: 'isolate', readonly node: NodeSelector, readonly direction: 'both' | 'in' | 'out' }
   /** Cuts the cluster into two halves that are connected only through `node`. */
   | { readonly do: 'bridge', readonly node: NodeSelector }
-  /** Every node reaches only its nearest neighbours in a ring. Each node reaches a majority, but each node a different one. */
+  /** Every node reaches only its nearest neighbours in a ring. Each node reaches a different majority. */
   | { readonly do: 'ring' }
   | { readonly do: 'chain' }
   /** All other nodes reach only `node`. */
@@ -50,20 +50,20 @@ export type Fault =
   | { readonly do: 'heal' }
   /** The node gets a new address. Nothing answers at the old one, and all its connections die silently. */
   | { readonly do: 'readdress', readonly node: NodeSelector }
-  /** Changes options of links for a while; `forUs` undefined: until all faults are repaired at the end of the scenario. */
+  /** Changes options of links for `forUs`. If `forUs` is undefined, the change lasts until all faults are repaired at the end of the scenario. */
   | { readonly do: 'link', readonly from: NodeSelector, readonly to: NodeSelector, readonly set: Partial<LinkOptions>, readonly forUs: number | undefined }
   /** Breaks the connections between two nodes. Frames in flight are lost. */
   | { readonly do: 'reset', readonly from: NodeSelector, readonly to: NodeSelector }
   /** Simulates a firewall that forgets the connections. Nothing gets through them, and both ends notice this only after a quarter of an hour. */
   | { readonly do: 'forget-flows', readonly from: NodeSelector, readonly to: NodeSelector }
-  /** `to` closes the connection at once, but `from` notices this only after `forUs`. Frames that `from` sends until then are lost. */
+  /** `to` closes the connection immediately, but `from` notices this only after `forUs`. Frames that `from` sends until then are lost. */
   | { readonly do: 'half-open', readonly from: NodeSelector, readonly to: NodeSelector, readonly forUs: number }
   /** All frames that are sent on the channel within `forUs` are delivered a second time, `delayUs` after they were sent. */
   | { readonly do: 'replay', readonly from: NodeSelector, readonly to: NodeSelector, readonly channel: ChannelName, readonly forUs: number, readonly delayUs: number }
   /** Delivers a frame of random bytes that seems to come from `from`. */
   | { readonly do: 'garble', readonly from: NodeSelector, readonly to: NodeSelector, readonly channel: ChannelName }
   /**
-   * False gossip: `from` tells `to`, with valid signatures, that `about` is dead, suspect, alive or has left. No invariant may be violated by this,
+   * False gossip: `from` tells `to`, with valid signatures, that `about` is dead, suspect, alive or has left. This must not violate any invariant,
    * because the cluster's promises must not depend on the failure detector.
    */
   | { readonly do: 'rumour', readonly from: NodeSelector, readonly to: NodeSelector, readonly about: NodeSelector, readonly says: 'alive' | 'suspect' | 'dead' | 'left' }
@@ -73,9 +73,9 @@ export type Fault =
   /** Crashes the node, replaces the content of its disk with the image, and starts the node again. */
   | { readonly do: 'restore', readonly node: NodeSelector, readonly from: string }
   /**
-   * Starts another process on a copy of the node's disk (its current content, or the image `from`), at another address. This
-   * happens with restored backups and cloned machines. The process is restarted whenever it ends. It must never become ready,
-   * because the cluster must notice that it runs on a copy.
+   * Starts another process on a copy of the node's disk (its current content, or the image `from`), at another address. This happens with restored
+   * backups and cloned machines. The process is restarted whenever it exits. It must never become ready, because the cluster must notice that it runs
+   * on a copy.
    */
   | { readonly do: 'copy', readonly node: NodeSelector, readonly from: string | undefined }
 

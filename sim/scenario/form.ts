@@ -8,7 +8,7 @@ import type { Located, LocatedEntry } from './yaml-tree.js'
 export interface Field<Value> {
   readonly key: string
   readonly kind: Kind<Value>
-  /** Undefined: the key is required. */
+  /** Undefined if the key is required. */
   readonly fallback: { readonly value: Value } | undefined
 }
 
@@ -18,7 +18,7 @@ export type Fields<Value> = { readonly [Property in keyof Value]-?: Field<Value[
 export const required = <Value>(key: string, kind: Kind<Value>): Field<Value> => ({ key, kind, fallback: undefined })
 export const defaulted = <Value>(key: string, kind: Kind<Value>, value: Value): Field<Value> => ({ key, kind, fallback: { value } })
 
-/** Reads the keys of one YAML mapping. `finish` reports the keys that were not read as unknown. */
+/** Reads the keys of one YAML mapping. Any key that has not been read is reported as unknown by `finish`. */
 export class Mapping {
   readonly name: string
   readonly located: Located
@@ -27,7 +27,7 @@ export class Mapping {
 
   /**
    * @param name the mapping's name in messages; empty for the whole file
-   * @param shorthand the file may contain a plain value instead of a mapping. The value then belongs to this key
+   * @param shorthand if given, the file may contain a plain value instead of the mapping, and that value is read as the value of this key
    */
   constructor (name: string, located: Located, report: Context['report'], shorthand?: string) {
     this.name = name

@@ -13,7 +13,7 @@ export interface Context {
   readonly hasIt: boolean
 }
 
-/** A value that was read; undefined if it is invalid. The problem has then been reported. */
+/** A value that was read, or undefined if it is invalid. In that case, the problem has already been reported. */
 export type Read<Value> = { readonly value: Value } | undefined
 
 /** How one kind of value is read from a file and written to it. Reading a written value returns an equal one. */

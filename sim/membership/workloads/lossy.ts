@@ -23,7 +23,7 @@ export interface LossyCase {
    */
   readonly loss: Loss
   readonly published: string
-  /** Whether all faulty members must be removed for good. */
+  /** Whether all faulty members must be removed permanently. */
   readonly owesRemoval: boolean
 }
 

@@ -8,7 +8,7 @@ import type { Workload, WorkloadRequest } from '../workload.js'
 
 const ANOMALOUS = [1, 4, 8, 12, 16, 20, 24, 28, 32]
 const DURATIONS_MS = [128, 512, 2048, 8192, 16_384, 32_768]
-/** ms: shorter anomalies end before a member can be declared dead at α = 5, which takes 10.54 s and a probe. */
+/** A member that blocks for a shorter time than this, in ms, recovers before it can be declared dead. At α = 5, that takes 10.54 s plus a probe. */
 const DETECTABLE_MS = 16_384
 const SEEDS = 3
 const SEEDS_FULL = 10

@@ -2,7 +2,7 @@ import type { Workload } from '../workload.js'
 import { FAULTY, RAPID_SIZE, runLossy } from './lossy.js'
 
 const DURATION_MS = 300_000
-/** µs for which the faulty members receive nothing, and then everything for the same time. */
+/** The faulty members alternate between receiving nothing and receiving everything. Each phase lasts this many µs. */
 const PHASE_US = 20_000_000
 
 /** Rapid's Figure 9: one per cent of the members repeatedly receive nothing for 20 s. */

@@ -26,8 +26,8 @@ const published: Record<ModeName, readonly [number, number, number, number] | un
 }
 
 /**
- * Sums over all parameter combinations of one mode. Bytes are only measured in the first seed's runs, because encoding every message takes
- * most of the time. `deal` selects a share of the combinations: every `parts`th one, beginning with number `part`.
+ * Sums over all parameter combinations of one mode. Bytes are only measured in the first seed's runs, because encoding every message takes most of
+ * the time. `deal` selects a share of the combinations: one in every `parts`, beginning with number `part`.
  */
 export function measureInterval (name: ModeName, request: WorkloadRequest, deal = { part: 0, parts: 1 }): IntervalTotals & { runs: number } {
   const mode = modeOf(name, request)

@@ -7,7 +7,7 @@ import { quietWorld } from '../workload.js'
 import type { Workload } from '../workload.js'
 
 const SIZES = [8, 40, 128, 512]
-/** For each size, the expected mean of result (a) if probe targets are random: how many rounds it takes until the crashed member is probed. */
+/** Result (a) is the number of rounds until the crashed member is probed. This is its expected mean for each size, if probe targets are random. */
 const ROUNDS = [1.47, 1.55, 1.56, 1.58]
 /** Likewise for result (b): the time from the crash until that probe begins, in periods. */
 const WAITS = [0.89, 0.97, 0.98, 1.00]
@@ -25,9 +25,9 @@ const HINTED_SIZE_MAX = 128
 const HINTED_GAP_MS = 30_000
 
 /**
- * For `crashes` random times, each with a random member: the wait until the next probe of that member begins, in periods. No member has to
- * crash for this, because until that probe begins, the others behave the same whether the member is alive or not. Each member begins exactly
- * one probe per period. So the wait, rounded up, is the number of the round that finds the crash, which is result (a).
+ * Picks `crashes` random times, each with a random member, and measures the wait until the next probe of that member begins, in periods. No member
+ * really has to crash: until that probe begins, the others behave the same whether it is alive or not. Each member begins exactly one probe per
+ * period. So the wait, rounded up, is the number of the round that finds the crash, which is result (a).
  */
 function waits (mode: Mode, size: number, crashes: number, seed: string): { readonly waits: readonly number[], readonly virtualS: number } {
   const periodMs = mode.options.probeIntervalMs
