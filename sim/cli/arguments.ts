@@ -2,15 +2,15 @@ import type { ScenarioKind } from './jobs.js'
 
 /** The options of the command line. */
 export interface SimArguments {
-  /** Seeds to run, in order; empty: the default. */
+  /** Seeds to run, in order. If empty, the default seeds are run. */
   readonly seeds: readonly string[]
-  /** Virtual µs for which faults happen; undefined: the scenario file's own duration, or the default. */
+  /** Virtual µs for which faults happen. If undefined, the scenario file's own duration or the default is used. */
   readonly timeUs: number | undefined
   readonly scenario: string | undefined
   readonly list: boolean
   readonly trace: boolean
   readonly report: string | undefined
-  /** The file for the shrunken failure; undefined: failures are not shrunk. */
+  /** The file to which a failing scenario is written after it has been shrunk. If undefined, failures are not shrunk. */
   readonly shrink: string | undefined
   readonly firstFailure: boolean
   readonly jobs: number
@@ -110,7 +110,10 @@ export function parseArguments (args: readonly string[]): SimArguments | { reado
 const FLAGS: ReadonlySet<string> = new Set(['--list', '--trace', '--first-failure', '--kept', '--steady', '--lies', '--moving', '--scaling', '--leases', '--losses', '--keep', '--progress', '--no-progress', '--help'])
 const VALUES: ReadonlySet<string> = new Set(['--seed', '--seeds', '--from', '--time', '--scenario', '--report', '--shrink', '--jobs', '--fresh', '--ops', '--nodes'])
 
-/** The duration in µs; null if the text is not a duration of at most a day, undefined if there is no text. A number without a unit means seconds. */
+/**
+ * Parses a duration into µs. Returns null if the text is not a duration of at most a day, and undefined if there is no text. A number without a unit
+ * means seconds.
+ */
 function duration (text: string | undefined): number | null | undefined {
   if (text === undefined) return undefined
   const [, number, unit = 's'] = /^(\d+(?:\.\d+)?)(us|ms|s|m)?$/.exec(text) ?? []

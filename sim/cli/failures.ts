@@ -12,7 +12,7 @@ import type { Job } from './jobs.js'
 const SHRINK_RUNS_MAX = 2000
 
 /**
- * Writes the scenario of a failed seed to a file, because later versions of the simulator may draw another scenario from the same seed.
+ * Writes the scenario of a failed seed to a file, because later versions of the simulator may draw a different scenario from the same seed.
  * @returns the file's path
  */
 export function keepFailure (job: Job): string {

@@ -10,15 +10,21 @@ import { TraceSink } from './trace-sink.js'
 export const TIME_US_DEFAULT = 10_000_000
 
 /**
- * Kinds of random scenarios. `drawn`: all kinds of faults; `steady`: no faults, for measuring speed; `lies`: false gossip; `moving`: replicas
- * move; `scaling`: partitions split and merge; `leases`: masters read under leases; `losses`: machines are lost for good.
+ * Kinds of random scenarios:
+ * - `drawn`: all kinds of faults.
+ * - `steady`: no faults, for measuring speed.
+ * - `lies`: false gossip.
+ * - `moving`: replicas move between nodes.
+ * - `scaling`: partitions split and merge.
+ * - `leases`: masters read under leases.
+ * - `losses`: machines are lost permanently.
  */
 export type ScenarioKind = 'drawn' | 'steady' | 'lies' | 'moving' | 'scaling' | 'leases' | 'losses'
 
 /** The options of one run. */
 export interface Job {
   readonly seed: string
-  /** A scenario file; undefined: the scenario is drawn from the seed. */
+  /** A scenario file, or undefined if the scenario is drawn from the seed. */
   readonly file: string | undefined
   /** The kind of random scenario, if there is no file. */
   readonly scenarioKind: ScenarioKind

@@ -13,7 +13,7 @@ export class Progress {
   #virtualUs = 0
   #drawnMs = -Infinity
 
-  /** @param stream the terminal for the bar; undefined: no bar */
+  /** @param stream the terminal for the bar, or undefined to draw no bar */
   constructor (total: number, stream: { write (text: string): unknown } | undefined) {
     this.#total = total
     this.#stream = stream

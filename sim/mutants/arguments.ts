@@ -1,6 +1,6 @@
 /** The options of `npm run sim:mutants`, which plants bugs (mutants) in the program, and tests whether the simulator finds them. */
 export interface MutantArguments {
-  /** Mutants to try; undefined: all. */
+  /** Mutants to try, or undefined for all of them. */
   readonly only: readonly string[] | undefined
   /** Maximum number of seeds that are tried for each mutant, even if its own limit is higher. */
   readonly seedsMax: number

@@ -1,7 +1,7 @@
 /** Width of the bar, in characters. */
 const WIDTH = 24
 
-/** A progress bar in one line: the number of finished mutants, and the current ones. Other output is printed above it. */
+/** A progress bar in one line: how many mutants (planted bugs) are finished, and which ones are being tried. Other output is printed above it. */
 export class Bar {
   readonly #total: number
   readonly #stream: NodeJS.WriteStream | undefined
@@ -9,7 +9,7 @@ export class Bar {
   #done = 0
   #alive = 0
 
-  /** @param stream the output for the bar; undefined or not a terminal: no bar */
+  /** @param stream the output for the bar. No bar is drawn if it is undefined or not a terminal. */
   constructor (total: number, stream: NodeJS.WriteStream | undefined) {
     this.#total = total
     this.#stream = stream?.isTTY === true ? stream : undefined

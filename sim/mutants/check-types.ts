@@ -6,7 +6,7 @@ import { editedFiles } from './edits.js'
 import { editsOf } from './mutant.js'
 import type { Mutant } from './mutant.js'
 
-/** A type error that a mutant causes. */
+/** A type error that a mutant (a planted bug) causes. */
 export interface TypeProblem {
   readonly mutant: Mutant
   readonly text: string
@@ -45,7 +45,7 @@ export async function checkTypes (root: string, mutants: readonly Mutant[], done
   return problems
 }
 
-/** Groups mutants into rounds in which all change different files, so that each error belongs to one mutant. */
+/** Groups mutants into rounds. No two mutants in a round change the same file, so that each error belongs to one mutant. */
 function roundsOf (mutants: readonly Mutant[]): Mutant[][] {
   const rounds: Array<{ readonly mutants: Mutant[], readonly files: Set<string> }> = []
   for (const mutant of mutants) {

@@ -6,7 +6,7 @@ import { simulate } from './simulator.js'
 import type { Runs, Verdict } from './simulator.js'
 import { scenarioFile } from './scenario-file.js'
 
-/** The result for one mutant. */
+/** The result for one mutant (a planted bug). */
 export interface Outcome {
   readonly mutant: Mutant
   readonly result:
@@ -22,7 +22,7 @@ const SCENARIO_SEEDS = 10
 const GROUP_SEEDS_MIN = 5
 const GROUP_SEEDS_MAX = 80
 
-/** The unmodified program, for comparison: if it fails in the same run, the failure does not show the mutant. */
+/** The unmodified program, for comparison. If it fails the same run, then that failure is no evidence that the mutant was detected. */
 export class Control {
   readonly #simulator: string
   readonly #verdicts = new Map<string, Promise<Verdict>>()
@@ -77,7 +77,7 @@ export interface HuntOptions {
   readonly survived: (mutant: Mutant, seeds: number) => void
 }
 
-/** Applies a mutant, and searches for the first run that shows it. */
+/** Applies a mutant, and searches for the first run that detects it. */
 export async function hunt (mutant: Mutant, options: HuntOptions): Promise<Outcome> {
   const startMs = performance.now()
   const planted = await plant(options.checkout, editsOf(mutant))
@@ -107,7 +107,7 @@ async function search (mutant: Mutant, simulator: string, { checkout, control, s
   return { kind: 'survived', seeds }
 }
 
-/** Searches a range of runs for one that fails, but passes with the unmodified program. Undefined: there is none. */
+/** Searches a range of runs for one that fails with the mutant but passes without it. Returns undefined if there is none. */
 async function searchRange (mutant: Mutant, simulator: string, control: Control, runs: Runs): Promise<Outcome['result'] | undefined> {
   const end = runs.from + runs.count
   for (let from = runs.from; from < end;) {
@@ -123,7 +123,7 @@ async function searchRange (mutant: Mutant, simulator: string, control: Control,
   return undefined
 }
 
-/** Another process runs the same seeds: its trace must be the same. */
+/** Runs the same seeds in a second process. If its trace differs, the mutant has been detected. */
 async function compareTraces (simulator: string, control: Control, runs: Runs, traceHash: string): Promise<Outcome['result'] | undefined> {
   const again = await simulate(simulator, runs)
   if (again.kind === 'unfinished') return { kind: 'unclear', reason: again.reason }

@@ -4,7 +4,7 @@ export type MutantArea =
 
 /** One change of one source file. */
 export interface Edit {
-  /** From the package's root: `src/replication/quorum.ts`. */
+  /** The path from the package's root, such as `src/replication/quorum.ts`. */
   readonly file: string
   /** Text that the file contains exactly once. */
   readonly find: string
@@ -24,17 +24,17 @@ export interface Mutant extends Edit {
   /** The promise that the bug breaks. */
   readonly breaks: string
   /**
-   * One of the seeds 1 to this number must fail. Bugs that few scenarios show need a higher number. The lower the number, the sooner this test
-   * notices that the simulator finds fewer bugs than before.
+   * At least one seed from 1 to this number must fail. Bugs that show up in few scenarios need a higher number. The lower the number, the sooner this
+   * test notices that the simulator finds fewer bugs than before.
    */
   readonly seedsMax: number
-  /** The kind of random scenario; undefined: the default of `npm run sim`. */
+  /** The kind of random scenario. If undefined, the default of `npm run sim` is used. */
   readonly scenarioKind?: 'scaling' | 'leases' | 'moving' | 'losses'
   /** Set for liveness bugs: no false result is returned, but something that should happen does not. */
   readonly liveness?: true
   /** The file `NAME.yaml` in sim/scenarios or sim/mutants/scenarios that shows the bug. It is run before any random scenario. */
   readonly scenario?: string
-  /** Set if the bug may make no run fail, but two processes that run the same seeds have different traces. */
+  /** Set if the bug need not make any run fail, but causes two processes that run the same seeds to produce different traces. */
   readonly twice?: true
   /** Further changes, without which an assertion or a redundant check would catch the bug. */
   readonly more?: readonly Edit[]

@@ -3,9 +3,9 @@ import type { Mutant } from './mutant.js'
 
 /** A range of runs: random scenarios, or a scenario file with different seeds. */
 export interface Runs {
-  /** undefined: random scenarios. */
+  /** A scenario file, or undefined for random scenarios. */
   readonly scenario: string | undefined
-  /** The kind of random scenarios; undefined: the default. */
+  /** The kind of random scenarios, or undefined for the default kind. */
   readonly scenarioKind?: Mutant['scenarioKind'] | undefined
   readonly from: number
   readonly count: number
@@ -15,7 +15,7 @@ export interface Runs {
 export type Verdict =
   | { readonly kind: 'passed', readonly traceHash: string }
   | { readonly kind: 'failed', readonly seed: number, readonly after: number, readonly invariant: string, readonly text: string }
-  /** The simulator was killed after its time limit, or ended without a result. */
+  /** The simulator was killed after its time limit, or exited without a result. */
   | { readonly kind: 'unfinished', readonly reason: string }
 
 /** Real ms that one run may take: about twenty times the usual time. */

@@ -7,7 +7,7 @@ const HEAD = '| mutant | area | first run that shows it | what fired | seconds |
 
 /**
  * Updates the table of results in a document (sim/README.md): replaces the rows of the given mutants between two markers.
- * @param control the new row of the unmodified program; undefined: its old row is kept
+ * @param control the new row of the unmodified program, or undefined to keep its old row
  * @returns undefined if the document has no markers
  */
 export function withRows (document: string, outcomes: readonly Outcome[], order: readonly string[], control: string | undefined): string | undefined {
@@ -39,7 +39,7 @@ function cellsOf (result: Outcome['result']): string {
   }
 }
 
-/** The row of the unmodified program, with its number of alarms. */
+/** The row of the unmodified program, with its number of alarms (runs that failed without any planted bug). */
 export function controlRow (alarms: number, runs: number, seconds: number): string {
   return `| *unmodified* | | ${alarms} alarms in ${runs} | | ${seconds.toFixed(0)} |`
 }

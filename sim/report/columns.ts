@@ -42,7 +42,7 @@ function details (fact: Fact, textOf: Intern): readonly [number, number] {
   }
 }
 
-/** The fact at position `i`. @param atUs its time: the columns have only the differences between times */
+/** The fact at position `i`. @param atUs its absolute time, which the caller must supply because the columns store only differences */
 export function decodeFact (columns: FactColumns, i: number, atUs: number, nodes: readonly string[], texts: readonly string[]): Fact {
   const at = (column: readonly number[]): number => column[i] ?? 0
   const node = nodes[at(columns.node)] ?? '?'

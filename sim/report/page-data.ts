@@ -6,7 +6,7 @@ export interface PageData {
   /** For each node, its partitions, the system partition first. The page draws one band for each. */
   readonly replicas: readonly (readonly number[])[]
   readonly warmUpEndUs: number
-  /** -1: never healed. */
+  /** When all faults were repaired, or -1 if they never were. */
   readonly healedUs: number
   readonly endUs: number
   readonly texts: readonly string[]
@@ -25,7 +25,7 @@ export interface PageViolation {
   readonly invariant: string
   readonly node: number
   readonly partition: number
-  /** The number of the operation that violates linearizability; -1: it is another kind of violation. */
+  /** The number of the operation that violates linearizability, or -1 for any other kind of violation. */
   readonly operation: number
   readonly text: string
 }
@@ -55,11 +55,14 @@ export interface FaultSpan {
   readonly toUs: number
   readonly step: number
   readonly text: string
-  /** Empty: all. */
+  /** The affected nodes. An empty list means all nodes. */
   readonly nodes: readonly number[]
 }
 
-/** Facts by column. Each time is the difference from the time of the previous fact. The meaning of `a` and `b` depends on the kind (`columns.ts`). */
+/**
+ * Facts (events on nodes), stored by column. Each time is the difference from the time of the previous fact. The meaning of `a` and `b` depends on
+ * the kind (`columns.ts`).
+ */
 export interface FactColumns {
   readonly kind: readonly number[]
   readonly atUs: readonly number[]
@@ -74,7 +77,7 @@ export interface FactColumns {
 export interface MessageColumns {
   /** µs from the sending of the previous frame to the sending of this one. */
   readonly sentUs: readonly number[]
-  /** µs until delivery; -1: lost. */
+  /** µs until delivery, or -1 if the frame was lost. */
   readonly tookUs: readonly number[]
   readonly from: readonly number[]
   readonly to: readonly number[]
@@ -85,11 +88,11 @@ export interface MessageColumns {
 /** The linearizability checker's result for one key. */
 export interface KeyStory {
   readonly key: string
-  /** `unchecked`: the run ended before the histories were checked. */
+  /** `unchecked` means that the run ended before the histories were checked. */
   readonly verdict: 'ok' | 'illegal' | 'unknown' | 'unchecked'
   /** Numbers of the key's operations in a valid order. If no valid order contains all operations, this is the longest one that was found. */
   readonly order: readonly number[]
-  /** The number of the first operation that cannot follow the operations in `order`; -1: none. */
+  /** The number of the first operation that cannot follow the operations in `order`, or -1 if there is none. */
   readonly blocked: number
   /** The reason for the verdict, as readable text; empty if no problem was found. */
   readonly text: string

@@ -6,13 +6,19 @@ import { Window } from './window.js'
 export interface RecorderOptions {
   /** Describes a frame as readable text; called only for frames that are kept. */
   readonly describe: (channel: ChannelName, payload: Uint8Array) => string
-  /** Maximum number of frames. Default 200,000: 80 virtual seconds of five busy nodes, and a page of some 20 MB. */
+  /** Maximum number of frames. The default of 200,000 covers 80 virtual seconds of five busy nodes, and gives a page of about 20 MB. */
   readonly messagesMax?: number
-  /** Maximum number of facts about log entries. The same limit applies separately to all other facts (about roles and processes). Default 200,000. */
+  /**
+   * Maximum number of facts (events on nodes) about log entries. The same limit applies separately to all other facts (about roles and processes).
+   * Default 200,000.
+   */
   readonly factsMax?: number
   /** Maximum number of operations. Default 200,000. If there are more, the first ones are kept. */
   readonly operationsMax?: number
-  /** The virtual time, µs, around which frames and facts are kept. Default: the first violation. Another value shows another part of the run. */
+  /**
+   * The virtual time, µs, around which frames and facts are kept. Defaults to the time of the first violation. Set it to see a different part of the
+   * run.
+   */
   readonly focusUs?: number
 }
 
@@ -24,7 +30,7 @@ const FACTS_MAX = 200_000
 const OPERATIONS_MAX = 200_000
 const FAULTS_MAX = 20_000
 const VIOLATIONS_MAX = 1000
-/** To save memory, larger payloads are described at once instead of being kept. A frame usually has 100 bytes. */
+/** To save memory, larger payloads are described immediately instead of being kept. A frame usually has 100 bytes. */
 const PAYLOAD_HELD_BYTES_MAX = 2048
 
 /** A frame that was sent, and may have been delivered. */
@@ -49,9 +55,9 @@ interface Numbered {
 }
 
 /**
- * Collects a run for a report, as plain data of bounded size. If there are too many frames and facts, it keeps the last ones
- * before the first violation, because they explain it better than the beginning of the run. Facts about roles and processes
- * are rare and have a limit of their own, so that the bands in the report are complete.
+ * Collects a run for a report, as plain data of bounded size. If there are too many frames and facts, it keeps the last ones before the first
+ * violation, because they explain it better than the beginning of the run. Facts about roles and processes are rare and have a limit of their own, so
+ * that the report shows each replica's role for the whole run.
  */
 export class Recorder {
   readonly #describe: RecorderOptions['describe']
@@ -91,7 +97,7 @@ export class Recorder {
     }
   }
 
-  /** A frame is sent. @param payload `delivered` is called with the same array object, and recognizes the frame by it */
+  /** A frame is sent. @param payload identifies the frame: `delivered` is later called with the same array object */
   sent (atUs: number, from: string, to: string, channel: ChannelName, payload: Uint8Array): void {
     this.#checkFocus(atUs)
     const entry = this.#keep({ sentUs: atUs, deliveredUs: undefined, from, to, channel, remark: '', other: this.#byPayload.get(payload) }, payload)

@@ -23,9 +23,9 @@ export function processSpans (facts: readonly Fact[], nodeOf: Intern, endUs: num
 }
 
 /**
- * The spans of time in which replicas were master, candidate, or installing a snapshot. A candidate is a node that votes for itself. Votes are
- * member ids, and facts do not say which node has which id. So two ids count as a node's own: the one that it voted for when it won an
- * election, and its position among the nodes, which is the right id for all nodes that were there from the start.
+ * The spans of time in which replicas were master, candidate, or installing a snapshot. A candidate is a node that votes for itself. Votes are member
+ * ids, and facts do not say which node has which id. Two ids therefore count as a node's own. One is the id that it voted for when it won an
+ * election. The other is its position among the nodes, which is the right id for every node that was there from the start.
  */
 export function roleSpans (facts: readonly Fact[], nodeOf: Intern, endUs: number): RoleSpan[] {
   const spans: RoleSpan[] = []

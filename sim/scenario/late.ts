@@ -6,7 +6,7 @@ import type { Scenario } from './scenario.js'
  */
 export const lateMax = (nodes: number): number => Math.max(0, nodes - 2 - Math.floor((nodes - 1) / 2))
 
-/** Reports late nodes if the cluster could not be founded without them. */
+/** Reports a problem if the cluster could not be founded without the nodes that start late. */
 export function reportLate ({ nodes, late, joiners }: Scenario, report: (message: string) => void): void {
   const twice = late.find((name, index) => late.indexOf(name) < index)
   const named = nodes - joiners.length

@@ -1,8 +1,8 @@
 /** One error in a scenario file. */
 export interface Problem {
-  /** From 1. */
+  /** Counted from 1. */
   readonly line: number
-  /** From 1, in UTF-16 units. */
+  /** Counted from 1, in UTF-16 units. */
   readonly column: number
   /** What is wrong, and what is expected. */
   readonly message: string

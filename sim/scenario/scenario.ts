@@ -16,9 +16,14 @@ export interface Scenario {
   readonly nodes: number
   /** A power of two. */
   readonly partitions: number
-  /** Replica groups, the preferred master first. Partition i belongs to group i modulo the number of groups. Undefined: one group of all nodes. */
+  /**
+   * Replica groups, the preferred master first. Partition i belongs to group i modulo the number of groups. If undefined, all nodes form one group.
+   */
   readonly groups: readonly (readonly string[])[] | undefined
-  /** Number of replicas of each partition if the coordinator chooses their nodes. 0: `groups` names the nodes, and the replicas are never moved. */
+  /**
+   * Number of replicas of each partition if the coordinator (the node that manages the cluster map) places them. If it is 0, `groups` names the
+   * nodes, and the replicas are never moved.
+   */
   readonly replicas: number
   readonly tuning: Partial<NodeTuning>
   /** How many addresses each node announces. Other nodes can only reach it at the last one. */
@@ -32,15 +37,15 @@ export interface Scenario {
   readonly clocks: Readonly<Record<string, Clock>>
   /** How many times slower than normal each node computes. It is 1 for a node that is missing here. */
   readonly slowness: Readonly<Record<string, number>>
-  /** The requests of simulated clients. Undefined: there are none, except for those in the steps. */
+  /** The requests of simulated clients. If undefined, the only requests are those in the steps. */
   readonly clients: ClientLoad | undefined
   /** The time for the steps: from the end of the warm-up, in which the cluster starts, until all faults are repaired at the end. */
   readonly durationUs: number
   /** Nodes that are not started in the warm-up. A step can start them later. Otherwise they are started when all faults are repaired at the end. */
   readonly late: readonly string[]
   /**
-   * Nodes that are not in the configuration file. They join the cluster with the addresses of all other nodes, and are not started in the warm-up
-   * either. If there is only one other node, that node founds the cluster alone.
+   * Nodes that are not in the configuration file. They join the cluster using the addresses of all other nodes. Like late nodes, they are not started
+   * in the warm-up. If only one node is not a joiner, it founds the cluster alone.
    */
   readonly joiners: readonly string[]
   readonly steps: readonly Step[]
@@ -56,7 +61,7 @@ export interface DiskSpeed {
 export interface Clock {
   /** The clock's value at the start of the simulation. */
   readonly offsetUs: number
-  /** How much too fast the clock runs, in parts per million. Negative: too slow. */
+  /** How much the clock gains, in parts per million. Negative if it runs slow. */
   readonly driftPpm: number
 }
 
@@ -82,15 +87,15 @@ export interface ClientLoad {
 export interface Expectation {
   /** Names of invariants. At least one of them must be violated. This is for scenarios that test whether violations are detected. */
   readonly violated: readonly string[]
-  /** Nodes that must stop by themselves because they detect damage, each with a text that its reason must contain. Other nodes must not stop. */
+  /** Nodes that must detect damage and exit on their own. Each is mapped to a text that its exit reason must contain. Other nodes must not stop. */
   readonly ended: Readonly<Record<string, string>>
   /** Nodes that may be missing or stopped at the end, and whose replicas are not compared. */
   readonly lost: readonly string[]
-  /** False: the faults are not repaired at the end, and the cluster need not make progress then. */
+  /** If false, the faults are not repaired at the end, and the cluster need not make progress then. */
   readonly heals: boolean
   /** Minimum number of acknowledged client writes. */
   readonly acknowledgedMin: number
-  /** Maximum number of changes of master after the warm-up; undefined: any number. */
+  /** Maximum number of changes of master after the warm-up, or undefined for no limit. */
   readonly masterChangesMax: number | undefined
 }
 
@@ -108,16 +113,20 @@ export type When =
   | {
     readonly kind: 'on'
     readonly event: TriggerEvent
-    /** Counts only events of this partition, and events that concern no partition. Undefined: counts all events. */
+    /** Counts only events of this partition, and events that concern no partition. If undefined, all events count. */
     readonly partition: number | undefined
-    /** Counts only events on this node. Undefined: on any node. In the action, `it` stands for the node where the event has occurred. */
+    /**
+     * Counts only events on this node. If undefined, events on any node count. In the action, `it` stands for the node where the event has occurred.
+     */
     readonly node: string | undefined
     readonly nth: number
     readonly fromUs: number
     readonly delayUs: number
   }
 
-/** The events that a step can wait for. `answered`: a client's write was acknowledged. The others are described in `sim/observe/facts.ts`. */
+/**
+ * The events that a step can wait for. `answered` means that a client's write was acknowledged. The others are described in `sim/observe/facts.ts`.
+ */
 export type TriggerEvent =
   | 'started' | 'voted' | 'won' | 'deposed' | 'appended' | 'acknowledged' | 'committed'
   | 'installing' | 'installed' | 'answered' | `${CommandName}-${CommandStage}`

@@ -70,7 +70,7 @@ export async function shrink (scenario: Scenario, first: RunResult, options: Shr
   return { scenario: { ...best, name, about }, invariant, eventsBefore, eventsAfter: best.steps.length + (best.clients === undefined ? 0 : first.operations), runs }
 }
 
-/** Returns the scenario with a step for each client operation that the first run sent at random, and without random operations. */
+/** Returns the scenario with its random client load replaced by explicit steps, one for each operation that the first run sent. */
 function withOperations (scenario: Scenario, first: RunResult): Scenario {
   const operations = first.history.requests().filter(({ calledUs }) => calledUs >= first.warmUpEndUs && calledUs < (first.healedUs ?? Infinity))
   const steps = operations.map(({ number, calledUs, request }): Step => {

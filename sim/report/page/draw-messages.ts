@@ -8,12 +8,14 @@ export const ARROWS_MAX = 800
 const STRONG_ARROWS_MAX = 150
 /** Arrows have texts if there are at most this many. */
 const ARROW_TEXTS_MAX = 40
-/** Share of the way to the receiver for which a lost message is drawn. */
+/** A lost message's arrow covers this fraction of the way to the receiver. */
 const LOST_SHARE = 0.4
 /** Width of a lost message's arrow along the time axis, px. */
 const LOST_PX = 24
 
-/** Counts the messages that pass the filter and are in flight during the visible time. `first` has the first `ARROWS_MAX` of them. */
+/**
+ * Counts the messages that pass the filter and are in flight during the visible time. In the result, `first` lists the first `ARROWS_MAX` of them.
+ */
 export function messagesInView ({ model, view }: Pick<NodesScene, 'model' | 'view'>, shown: Uint8Array): { readonly count: number, readonly first: readonly number[] } {
   const first: number[] = []
   let count = 0

@@ -135,14 +135,14 @@ function drawRole ({ surface, model, view, colours, rows }: NodesScene, role: Ro
   surface.addBox(x0, y, x0 + width, y + height, -1, `${where} ${role.kind}${role.term === 0 ? '' : ` of term ${role.term}`}\nfrom ${msText(role.fromUs)} to ${msText(role.toUs)} ms`)
 }
 
-/** Minimum distance between marks on a band, px. */
+/** Minimum distance between marks on a band (a replica's row within a lane), px. */
 const MARK_PX = 2.5
 /** Appends, acknowledgements and commits are only drawn if at most this many are visible. */
 const ENTRY_MARKS_MAX = 6000
 /** The kinds of facts that are drawn, as positions in `FACT_KINDS` (../columns.ts). */
 const [TERM, VOTED, WON, APPENDED, ACKNOWLEDGED, COMMITTED] = [2, 3, 4, 6, 7, 8]
 
-/** Draws facts on the bands: terms and votes, and when zoomed in also appends, acknowledgements and commits. */
+/** Draws facts (events on nodes) on the replicas' bands: terms and votes, and when zoomed in also appends, acknowledgements and commits. */
 export function drawFacts ({ surface, model, view, colours, rows }: NodesScene): void {
   const { context } = surface
   const { facts } = model.data

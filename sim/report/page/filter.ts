@@ -5,9 +5,9 @@ import type { EventKind, Model } from './model.js'
 /** The user's filter. */
 export class Filter {
   text = ''
-  /** -1: all. */
+  /** -1 selects all of them. */
   partition = -1
-  /** -1: all. */
+  /** -1 selects all of them. */
   node = -1
   readonly channels: Set<string>
   readonly kinds: Set<EventKind> = new Set(['violation', 'fault', 'fact', 'operation'])

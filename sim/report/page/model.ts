@@ -28,7 +28,7 @@ export class Model {
   /** All events, sorted by time. */
   readonly events: Float64Array<ArrayBuffer>
   readonly operationByNumber: ReadonlyMap<number, number>
-  /** For each operation: its position in the valid order that was found for its key; -1: none. */
+  /** For each operation: its position in the valid order that was found for its key, or -1 if it is not in that order. */
   readonly placeInOrder: Int32Array
   /** For each key, the position of the first operation that does not fit into a valid order (`KeyStory.blocked`), if there is one. */
   readonly blocked: ReadonlySet<number>
@@ -84,7 +84,7 @@ export class Model {
     }
   }
 
-  /** The event's node; `*`: all. */
+  /** The name of the event's node, or `*` if the event concerns all nodes. */
   nodeText (id: number): string {
     const { kind, i } = eventOf(id)
     const name = (node: number | undefined): string => this.data.nodes[node ?? -1] ?? '*'

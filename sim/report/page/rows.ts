@@ -1,7 +1,7 @@
 import type { FaultSpan, PageData } from '../page-data.js'
 import type { RecordedOperation } from '../../run/recording.js'
 
-/** A node's lane contains one band for each of its replicas. */
+/** Each node is drawn as a horizontal lane, which contains one band (a row) for each of its replicas. */
 export interface BandRow {
   readonly node: number
   readonly partition: number
@@ -30,12 +30,12 @@ const FAULT_ROWS_MAX = 6
 const TEXTS_ACROSS = 8
 const PAD = 6
 const LANE_GAP = 12
-/** Pairs: up to this total number of bands, each band has this height in px. */
+/** Each pair gives a maximum total number of bands, and the height in px that a band has up to that number. */
 const BAND_HEIGHTS: ReadonlyArray<readonly [number, number]> = [[24, 13], [60, 11], [150, 9], [Infinity, 7]]
 
 export const bandKey = (node: number, partition: number): number => node * 65_536 + partition
 
-/** Lays out the lanes. @param partition the only partition to show; -1: all */
+/** Lays out the lanes. @param partition the only partition to show, or -1 to show all */
 export function layOutNodes (data: PageData, partition: number): NodeRows {
   const { nodes, replicas, faults } = data
   const shown = replicas.map((list) => partition < 0 ? list : list.filter((each) => each === partition))

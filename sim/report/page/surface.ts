@@ -13,7 +13,7 @@ export interface Hit {
   readonly x1: number
   readonly y1: number
   readonly isLine: boolean
-  /** The event; -1: only a text. */
+  /** The event's id, or -1 if the element has only a text and no event. */
   readonly id: number
   readonly text: string
 }

@@ -44,7 +44,10 @@ export class View {
     this.show(0, this.endUs)
   }
 
-  /** @param factor above 1: zooms in @param atUs the time that keeps its position */
+  /**
+   * @param factor a value above 1 zooms in
+   * @param atUs the time that stays at the same place on the screen
+   */
   zoom (factor: number, atUs: number): void {
     const spanUs = Math.min(Math.max(this.spanUs / factor, SPAN_US_MIN), this.endUs)
     const startUs = atUs - (atUs - this.startUs) * spanUs / this.spanUs
