@@ -16,7 +16,7 @@ export interface Flag {
 export const FLAGS = {
   config: { value: 'FILE', help: 'the configuration file of a cluster; without it one node starts alone or joins' },
   node: { value: 'NAME', variable: 'GOKEYDB_NODE', help: 'which of the file\'s nodes this is (with --config)' },
-  name: { value: 'NAME', variable: 'GOKEYDB_NAME', help: 'this node\'s name (without --config); a prefix of its peer id if left out' },
+  name: { value: 'NAME', variable: 'GOKEYDB_NAME', help: 'this node\'s name (without --config); "node-" and the end of its peer id if left out' },
   data: { value: 'DIR', key: 'storage.path', help: `where data is stored; with --config in DIR/<node> (${SETTINGS['storage.path'].default})` },
   port: { value: 'PORT', key: 'network.port', help: `the HTTP port; 0 lets the system choose (${SETTINGS['network.port'].default})` },
   bind: { value: 'IP', key: 'network.bind_ip', help: `the address HTTP is bound to, 0.0.0.0 for all (${SETTINGS['network.bind_ip'].default})` },
