@@ -31,8 +31,6 @@ export interface NodeSettings extends CommonSettings {
   readonly announce: readonly Multiaddr[]
   /** All nodes of the file, including this one, in the file's order. Empty if there is no file. */
   readonly nodes: ReadonlyArray<{ readonly name: NodeName, readonly multiaddr: Multiaddr }>
-  /** Whether the file names this node first. The first node proposes the cluster id. */
-  readonly isFirstListed: boolean
   readonly partitions: number
   readonly groups: readonly ReplicaGroup[] | undefined
   /** The file's `cluster` section as canonical text (`clusterSignature`), or undefined if there is no file. */
@@ -85,7 +83,6 @@ export function nodeSettings (config: ClusterConfig, name: NodeName, overrides: 
     listen: overrides.listen ?? node.listen,
     announce: overrides.announce ?? (node.announce.length > 0 ? node.announce : hosted),
     nodes: nodes.map((each) => ({ name: each.name, multiaddr: each.multiaddr })),
-    isFirstListed: nodes[0]?.name === name,
     signature: clusterSignature(config)
   }
 }
@@ -108,7 +105,6 @@ export function standaloneSettings (
     listen: baseListen(keys).map(formatTcpAddress),
     announce: keys['network.announce']?.value.map(({ value }) => formatTcpAddress(value)) ?? [],
     nodes: [],
-    isFirstListed: false,
     partitions: keys['cluster.nodes']?.value ?? SETTINGS['cluster.nodes'].default,
     groups: undefined,
     signature: undefined

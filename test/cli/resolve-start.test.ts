@@ -101,7 +101,7 @@ suite('precedence', ({ test }) => {
 suite('the node to start', ({ test }) => {
   test('is one node of the file', () => {
     const settings = right('-config=c.yaml -node=node4')
-    expect.equal([settings.name, settings.httpPort, settings.partitions, settings.isFirstListed], ['node4', 8083, 4, false])
+    expect.equal([settings.name, settings.httpPort, settings.partitions], ['node4', 8083, 4])
     expect.equal(settings.nodes.length, 6)
   })
 

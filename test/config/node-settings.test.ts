@@ -54,9 +54,7 @@ suite('the settings of one node of a file', ({ test }) => {
     expect.equal(settings.announce, [])
     expect.equal(settings.nodes.map(({ name }) => name), ['node1', 'node2', 'node3', 'node4', 'node5', 'node6'])
     expect.is(settings.nodes[0]?.multiaddr, '/ip4/127.0.0.1/tcp/9080')
-    expect.is(settings.isFirstListed, false)
     expect.is(settings.signature, clusterSignature(parseRight(SAMPLE)))
-    expect.is(settingsOf(SAMPLE, 'node1').isFirstListed, true)
   })
 
   test('put relative data below the working directory', () => {
@@ -94,7 +92,7 @@ suite('the settings of a node without a file', ({ test }) => {
     const settings = of({})
     expect.equal([settings.name, settings.dataDirectory, settings.httpHost, settings.httpPort, settings.partitions, settings.replicas], [undefined, resolve('data'), '127.0.0.1', 8080, 16, 3])
     expect.equal([settings.listen, settings.announce, settings.join, settings.nodes], [['/ip4/127.0.0.1/tcp/9080'], [], [], []])
-    expect.equal([settings.groups, settings.signature, settings.isFirstListed], [undefined, undefined, false])
+    expect.equal([settings.groups, settings.signature], [undefined, undefined])
   })
 
   test('are the given values', () => {
