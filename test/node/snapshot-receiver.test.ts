@@ -67,6 +67,14 @@ class Receiving {
 }
 
 suite('the receiver of a snapshot', ({ test }) => {
+  test('offers a free slot to the next waiting stream if the first one is refused', () => {
+    const receiving = new Receiving()
+    for (let stream = 2; stream <= 10; stream++) receiving.receiver.opened(stream, peerOf(2)) // two more than there are slots
+    receiving.isAccepted = false
+    receiving.receiver.closed(2, 'reset')
+    expect.equal(receiving.closed, ['the sender is not a member here', 'the sender is not a member here'])
+  })
+
   test('refuses a member whose handshake was not accepted: it may run on a copied or an old disk', () => {
     const receiving = new Receiving()
     receiving.isAccepted = false

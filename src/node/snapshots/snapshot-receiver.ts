@@ -369,8 +369,7 @@ export class SnapshotReceiver {
 
   #end ({ stream }: Install): void {
     this.#installs.delete(stream)
-    const next = this.#waiting.shift()
-    if (next !== undefined) this.opened(next.stream, next.peer)
+    for (const next of this.#waiting.splice(0)) this.opened(next.stream, next.peer) // those that find no free place wait again, in the same order
   }
 
   #forget (install: Install, reason: string): void {
