@@ -17,8 +17,8 @@ import { Processes } from './processes.js'
 
 const FLUSH_POLL_MS = 5
 /**
- * Peers without a link are removed from libp2p's peer store in batches, this many ms after the first peer of a batch lost its link. The delay is
- * needed because, after the disconnection, libp2p still reads the peer's protocols from the store, in order to notify the services that use them.
+ * A peer stays in libp2p's peer store for at least this many ms after it has lost its link, and at most twice as long. The delay is needed because
+ * libp2p reads the peer's protocols from the store after the disconnection, in order to notify the services that use them.
  */
 const FORGET_STORED_AFTER_MS = 5000
 
@@ -41,8 +41,8 @@ export class PeerLinks implements LinkHost {
   readonly deliver: (input: TransportInput) => void
   readonly #node: Node
   readonly #links = new Map<string, PeerLink>()
-  /** Peers without a link that are still in libp2p's peer store. */
-  readonly #unlinked = new Set<PeerId>()
+  /** Peers without a link that are still in libp2p's peer store, and the time at which each may be removed from it. */
+  readonly #unlinked = new Map<PeerId, number>()
   #unlinkedTimer: NodeJS.Timeout | undefined
   #announcements = 0
   #hasWarned = false
@@ -122,7 +122,7 @@ export class PeerLinks implements LinkHost {
 
   drop (): void {
     for (const link of this.#links.values()) link.drop()
-    clearTimeout(this.#unlinkedTimer)
+    clearInterval(this.#unlinkedTimer)
   }
 
   forget (link: PeerLink): void {
@@ -136,12 +136,16 @@ export class PeerLinks implements LinkHost {
    * ever connected.
    */
   #forgetStored (peer: PeerId): void {
-    this.#unlinked.add(peer)
-    this.#unlinkedTimer ??= setTimeout(() => {
+    this.#unlinked.set(peer, performance.now() + FORGET_STORED_AFTER_MS)
+    this.#unlinkedTimer ??= setInterval(() => {
+      for (const [each, dueMs] of this.#unlinked) {
+        if (dueMs > performance.now()) continue
+        this.#unlinked.delete(each)
+        if (!this.#links.has(each)) void this.#deleteStored(each)
+      }
+      if (this.#unlinked.size > 0) return
+      clearInterval(this.#unlinkedTimer)
       this.#unlinkedTimer = undefined
-      const unlinked = [...this.#unlinked]
-      this.#unlinked.clear()
-      for (const each of unlinked) if (!this.#links.has(each)) void this.#deleteStored(each)
     }, FORGET_STORED_AFTER_MS).unref()
   }
 
