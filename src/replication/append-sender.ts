@@ -8,7 +8,7 @@ import type { ReplicaState } from './replica-state.js'
 import type { Rounds } from './rounds.js'
 import type { SendWindow } from './send-windows.js'
 
-const noEntries: readonly LogEntry[] = Object.freeze([])
+const noEntries: readonly LogEntry[] = []
 /** The position before the first entry. Every follower accepts an append that follows it. */
 const LOG_BEGINNING: LogPosition = { index: toLogIndex(0), term: toTerm(0) }
 

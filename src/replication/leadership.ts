@@ -485,7 +485,7 @@ export class Leadership {
     this.#mustSendToAwake = false
     this.#mustNotifyCommit = false
     this.handover.collect()
-    this.#confirmReads() // a single voter needs no answers
+    if (mustAsk) this.#confirmReads() // a single voter needs no answers
   }
 
   #confirmReads (): void {

@@ -372,7 +372,7 @@ export class Replica {
     }
     for (const id of effects.readsRefused) this.#listener.readRefused(id)
     for (const to of effects.snapshotsWanted) this.#parts.owner.snapshotWanted(this.partition, to)
-    const [reason] = effects.anomalies
+    const reason = effects.anomalies.at(0)
     if (reason === undefined || this.#nowMs < this.#anomalyAtMs) return
     this.#anomalyAtMs = this.#nowMs + WARN_EVERY_MS // such a message may come with each heartbeat, e.g. from a master whose disk was rolled back
     this.#parts.log.warn('ignored a message that no correct peer sends', { partition: this.partition, reason })

@@ -88,6 +88,11 @@ export class RequestQueue implements ReplicaListener {
     return this.#writes.length
   }
 
+  /** Number of reads for which no read index has been requested yet. */
+  get readsWaiting (): number {
+    return this.#reads.length
+  }
+
   /** Queues a write. If this replica is not the master, the write is refused at the end of the turn. */
   write (work: WriteWork): void {
     this.#writes.push(work)

@@ -74,8 +74,9 @@ export class RequestQueues implements RequestQueueOwner {
     const submitsWrites = !this.#delay.holds(writesWaiting, this.#commit.flushingSinceMs, nowMs) && writesWaiting > 0
     if (submitsWrites) this.#delay.begin(writesWaiting)
     for (const queue of this.#busy) {
-      queue.replica.tick(nowMs) // an idle replica's clock is out of date
-      if (submitsWrites && queue.writesWaiting > 0) {
+      const hasWrites = submitsWrites && queue.writesWaiting > 0
+      if (hasWrites || queue.readsWaiting > 0) queue.replica.tick(nowMs) // an idle replica's clock is out of date
+      if (hasWrites) {
         queue.submitWrites(nowMs)
         this.#delay.proposed(queue.replica)
       }
