@@ -11,6 +11,8 @@ const EQUALS = 0x3d
 const PERCENT = 0x25
 const PLUS = 0x2b
 const SPACE = 0x20
+/** A loop searches this many bytes in the time that one call of `Buffer.indexOf` takes. */
+const SEARCHED_BYTES_MAX = 32
 
 const NO_DIGIT = 0xff
 
@@ -41,10 +43,10 @@ export function parseForm (form: Buffer, fields: FormFields): Array<Buffer | und
   for (let index = 0; index < fields.names.length; index++) values.push(undefined)
   let end = 0
   for (let start = 0; start < form.length; start = end + 1) {
-    end = form.indexOf(AMPERSAND, start)
+    end = indexOf(form, AMPERSAND, start)
     if (end < 0) end = form.length
     if (end === start) continue
-    const equals = form.indexOf(EQUALS, start)
+    const equals = indexOf(form, EQUALS, start)
     if (equals < 0 || equals >= end) return badRequest(form.toString('utf8', start, Math.min(end, start + 256)), 'has no "="')
     const index = findField(form, start, equals, fields)
     if (index instanceof Refusal) return index
@@ -86,8 +88,8 @@ function isAt (bytes: Buffer, start: number, end: number, name: Buffer): boolean
 
 /** Decodes one name or value. Returns `raw` itself if it has no escapes, otherwise a new buffer. */
 export function unescapeForm (raw: Buffer, field: string): Buffer | Refusal {
-  const firstPercent = raw.indexOf(PERCENT)
-  if (firstPercent < 0 && raw.indexOf(PLUS) < 0) return raw
+  const firstPercent = indexOf(raw, PERCENT, 0)
+  if (firstPercent < 0 && indexOf(raw, PLUS, 0) < 0) return raw
   const size = raw.length
   let percents = 0
   for (let at = firstPercent < 0 ? size : firstPercent; at < size; at++) if (raw[at] === PERCENT) percents++
@@ -109,4 +111,11 @@ export function unescapeForm (raw: Buffer, field: string): Buffer | Refusal {
     }
   }
   return decoded
+}
+
+/** Like `Buffer.indexOf`, but quicker if the byte is near or the buffer is short, as with names and keys. */
+function indexOf (bytes: Buffer, byte: number, start: number): number {
+  const end = Math.min(bytes.length, start + SEARCHED_BYTES_MAX)
+  for (let at = start; at < end; at++) if (bytes[at] === byte) return at
+  return end === bytes.length ? -1 : bytes.indexOf(byte, end)
 }

@@ -137,7 +137,7 @@ export class HeadReader {
 
   #read (bytes: Buffer, start: number): ParseResult {
     this.#bytes = bytes
-    this.#ends.fill(0)
+    for (let index = 0; index < this.#ends.length; index++) this.#ends[index] = 0 // quicker than `fill`, which calls into C++
     this.#bodySizeBytes = -1
     this.#connection = undefined
     this.bodyEnd = 0
