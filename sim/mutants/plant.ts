@@ -15,7 +15,7 @@ export interface Checkout {
 
 /** A copy of the compiled program in its own directory, with the edits applied. */
 export interface Planted {
-  /** A `Checkout` without sources: `package.json`, `node_modules`, `dist`. */
+  /** The directory of the copy. It contains `package.json`, `node_modules` and `dist`, but no sources. */
   readonly root: string
   readonly simulator: string
   /** Deletes the copy. Remaining copies are deleted when the process exits. */

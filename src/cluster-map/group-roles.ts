@@ -15,7 +15,7 @@ export interface GroupRoles {
 export const rolesOf = (replicas: readonly MemberId[]): GroupRoles =>
   replicas.length % 2 === 1 ? { voters: replicas, learners: [] } : { voters: replicas.slice(0, -1), learners: replicas.slice(-1) }
 
-/** The fewest desired replicas of which more than one votes, so that a write is on two disks when it is acknowledged. */
+/** With at least this many replicas, every acknowledged write is on two disks. A group of two replicas has only one voter. */
 export const SAFE_VOTER_COUNT = 3
 
 /** Whether two lists have the same members in the same order. In a desired placement, the first member is the preferred master. */
@@ -27,6 +27,6 @@ export const hasSameReplicas = (a: readonly MemberId[], b: readonly MemberId[]):
 /** Whether two groups have the same voters and the same learners. */
 export const hasSameRoles = (a: GroupRoles, b: GroupRoles): boolean => hasSameReplicas(a.voters, b.voters) && hasSameReplicas(a.learners, b.learners)
 
-/** Whether a member has its desired role in a group. A member that should be a learner may also be a voter. */
+/** Whether a member has its desired role in a group. For a member that should be a learner, being a voter counts as well. */
 export const hasDesiredRole = ({ voters, learners }: GroupRoles, desired: GroupRoles, member: MemberId): boolean =>
   desired.voters.includes(member) ? voters.includes(member) : desired.learners.includes(member) && (learners.includes(member) || voters.includes(member))

@@ -8,8 +8,8 @@ export interface ClusterOwner {
   /** A peer of the same cluster has connected. */
   peerAccepted (peer: PeerId, hello: Hello): void
   /**
-   * A member's disk has a newer mark, which should be stored with the member's other data. A mark is a random number that distinguishes a disk from
-   * copies of it.
+   * A node adds a random number (a mark) to its disk when it starts, so copies of a disk soon have different marks. Called when a member reports a
+   * new mark, which this node then has to store.
    */
   memberMarked (peer: PeerId): void
   /** This map is durable here. There may be a newer one that is not durable yet. */
