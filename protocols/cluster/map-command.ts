@@ -42,6 +42,7 @@ export function writeMapCommand (writer: Writer, command: MapCommand): void {
     case 'scale':
       writer.uint(1, command.partitionCount).uint(2, command.stepCount).uint(3, command.sizeBytes)
       if (command.placement !== undefined) writePlacement(writer, 4, command.placement)
+      if (command.keepsPartitionCount === true) writer.bool(5, true)
       break
     case 'cancel':
       writer.uint(1, command.epoch ?? 0)
@@ -157,9 +158,11 @@ function readScale (reader: Reader): MapCommand {
   const numbers = [0, 0, 0, 0]
   let seen = 0
   let placement: ConfiguredPlacement | undefined
+  let keepsCount = false
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     if (field <= 3) numbers[field] = reader.uint()
     else if (field === 4) placement = readPlacement(reader.message())
+    else if (field === 5) keepsCount = reader.bool()
     else {
       reader.skip()
       continue
@@ -167,7 +170,7 @@ function readScale (reader: Reader): MapCommand {
     seen = markSeen(seen, field)
   }
   requireFields('scaling', seen, SCALE_REQUIRED)
-  return { kind: 'scale', partitionCount: numbers[1] ?? 0, stepCount: numbers[2] ?? 0, sizeBytes: numbers[3] ?? 0, placement }
+  return { kind: 'scale', partitionCount: numbers[1] ?? 0, stepCount: numbers[2] ?? 0, sizeBytes: numbers[3] ?? 0, placement, ...(keepsCount ? { keepsPartitionCount: true } : {}) }
 }
 
 function readCancel (reader: Reader): MapCommand {

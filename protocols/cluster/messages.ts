@@ -129,6 +129,11 @@ export type MapCommand =
     /** A power of two. */
     readonly partitionCount: number
     readonly placement: ConfiguredPlacement | undefined
+    /**
+     * Set in a request that only changes the placement. The coordinator then replaces `partitionCount` with the cluster's current number, which the
+     * requesting node may not know yet. The flag is never in the log.
+     */
+    readonly keepsPartitionCount?: true
     /** `stepCount` and `sizeBytes` are estimates of the coordinator; both are 0 in a request. */
     readonly stepCount: number
     readonly sizeBytes: number

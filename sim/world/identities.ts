@@ -28,7 +28,7 @@ export interface NamedFile {
   readonly groups?: ReadonlyArray<readonly string[]> | undefined
   /** How many replicas of each partition the coordinator places. The default is 0 if there are groups, otherwise 3. */
   readonly replicas?: number
-  /** Stands for the text of the file's `cluster` section, which nodes compare. */
+  /** Stands for the rest of the file's `cluster` section, apart from the number of partitions. Nodes compare the section. */
   readonly configuration?: string
   /** All nodes of the simulation, in the order in which they are added. Only needed if the file does not name all of them. */
   readonly world?: readonly string[]
@@ -42,6 +42,6 @@ export function namedOrigin (names: readonly string[], { partitions, groups, rep
     partitions,
     groups: groups?.map(([master = '', ...slaves]) => ({ master: toNodeName(master), slaves: slaves.map(toNodeName) })),
     replicas,
-    configuration
+    configuration: JSON.stringify({ nodes: partitions, rest: configuration })
   }
 }

@@ -29,6 +29,10 @@ async function founded (seed: string, tuning: Partial<NodeTuning> = {}): Promise
 /** The partitions that each node itself reports to hold. */
 const held = (world: World): string[] => world.running().map((node) => `${node.name}: ${(node.driver?.partitions() ?? []).filter(({ role }) => role === 'master' || role === 'slave').map(({ partition }) => partition).join(' ')}`)
 
+/** Whether the last plan is done, and every partition is on these nodes, in this order. */
+const isPlaced = (world: World, names: string): boolean =>
+  mapOn(world, 'n1').plan?.state === 'done' && world.node('n1').driver?.map()?.partitions.every(({ replicas }) => replicas.join() === names) === true
+
 async function restart (world: World, name: string, origin: NodeOrigin): Promise<void> {
   world.stop(name)
   expect.ok(await world.until(() => !world.node(name).isUp, 20_000))
@@ -59,6 +63,35 @@ suite('a configuration file that has changed', ({ test }) => {
     await ends(world)
     expect.ok(await world.until(() => held(world).join() === 'n1: 0 1,n2: 0 1,n3: 0 1,n4: ,n5: ,n6: ', 20_000), held(world).join())
     await complete(world, 'n5', 40)
+  }, { limitMs: 60_000 })
+
+  test('does not undo a command that changed the number of partitions, unless that number is edited', async () => {
+    const world = await founded('file and command')
+    expect.is(await ask(world, 'n1', 8), undefined)
+    await ends(world)
+    await restart(world, 'n2', file(world, 2, LEFT, [['n1', 'n3', 'n2']]))
+    expect.ok(await world.until(() => isPlaced(world, 'n1,n3,n2'), 60_000))
+    expect.is(mapOn(world, 'n1').partitions.length, 8)
+    await restart(world, 'n2', file(world, 4, LEFT, [['n1', 'n3', 'n2']]))
+    expect.ok(await world.until(() => mapOn(world, 'n1').partitions.length === 4 && isPlaced(world, 'n1,n3,n2'), 60_000))
+    await complete(world, 'n3', 40)
+  }, { limitMs: 60_000 })
+
+  test('does not undo such a command if its node was away then, and proposes the file with an outdated map', async () => {
+    for (let seed = 0; seed < 5; seed++) {
+      const names = [...LEFT, 'n4']
+      const world = new World({ seed: `away ${seed}` })
+      for (const name of names) world.add(name, namedOrigin(names, { partitions: 2, groups: [LEFT] }))
+      for (const name of names) world.start(name)
+      for (const name of names) await isReady(world, name)
+      world.crash('n4', 'nothing')
+      expect.is(await ask(world, 'n1', 8), undefined)
+      await ends(world)
+      world.node('n4').origin = namedOrigin(names, { partitions: 2, groups: [['n1', 'n2', 'n4']], configuration: 'two' })
+      world.start('n4')
+      expect.ok(await world.until(() => isPlaced(world, 'n1,n2,n4'), 60_000))
+      expect.is(mapOn(world, 'n1').partitions.length, 8)
+    }
   }, { limitMs: 60_000 })
 
   test('is refused while another plan is running, and the node says so', async () => {

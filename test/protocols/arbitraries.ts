@@ -285,7 +285,7 @@ export const mapCommand: fc.Arbitrary<MapCommand> = fc.oneof(
   fc.record({ kind: fc.constant('place' as const), partition, from: someMembers, to: someMembers }),
   fc.record({ kind: fc.constantFrom('lose', 'stay', 'remove'), member }),
   fc.record({ kind: fc.constant('leave' as const), member, generation: process }, { requiredKeys: ['kind', 'member'] }),
-  fc.record({ kind: fc.constant('scale' as const), partitionCount, stepCount: count, sizeBytes: count, placement: fc.option(placement, { nil: undefined }) }),
+  fc.record({ kind: fc.constant('scale' as const), partitionCount, stepCount: count, sizeBytes: count, placement: fc.option(placement, { nil: undefined }), keepsPartitionCount: fc.constant(true as const) }, { requiredKeys: ['kind', 'partitionCount', 'stepCount', 'sizeBytes', 'placement'] }),
   fc.record({ kind: fc.constant('cancel' as const), epoch: fc.option(mapEpoch, { nil: undefined }), reason: text(200), byOperator: fc.constant(true as const) }, { requiredKeys: ['kind', 'epoch', 'reason'] }),
   fc.record({ kind: fc.constant('finish' as const), epoch: mapEpoch }),
   fc.record({ kind: fc.constant('split' as const), partitionCount }),

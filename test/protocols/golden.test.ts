@@ -53,6 +53,7 @@ suite('the golden bytes', ({ test, after }) => {
   golden('cluster copies-reply of a copy that was split', [{ kind: 'copies-reply', id: 7, epoch: toEpoch(9), copies: [splitCopy] }], encodeClusterFrame, decodeClusterFrame)
   golden('map command recover from before a split', { kind: 'recover', lost: [toMemberId(2)], groups: [{ partition: toPartitionId(1), recovery: { member: toMemberId(1), term: toTerm(9), isEmpty: false, lastBucket: toBucket(511) } }] }, encodeMapCommand, decodeMapCommand)
   golden('map command scale alone', { kind: 'scale', partitionCount: 8, stepCount: 0, sizeBytes: 0, placement: undefined }, encodeMapCommand, decodeMapCommand)
+  golden('map command scale that keeps the count', { kind: 'scale', partitionCount: 8, stepCount: 0, sizeBytes: 0, placement: undefined, keepsPartitionCount: true }, encodeMapCommand, decodeMapCommand)
   golden('log run', entries, encodeLogEntries, decodeLogEntries)
   golden('hard state', { term: toTerm(11), vote: toMemberId(2), commitIndex: toLogIndex(303) }, encodeHardState, decodeHardState)
   golden('origin commands', origins, encodeOriginCommands, decodeOriginCommands)

@@ -218,7 +218,7 @@ export function mapCommandPlain (command: MapCommand): Plain {
   if (command.kind === 'cancel') return { cancel: { epoch: command.epoch ?? 0, reason: command.reason, ...optional('byOperator', command.byOperator) } }
   if (command.kind !== 'scale') return { [camelCase(kind)]: rest }
   const { partitionCount, stepCount, sizeBytes, placement } = command
-  return { scale: { partitionCount, stepCount, sizeBytes, ...optional('placement', placement === undefined ? undefined : placementPlain(placement)) } }
+  return { scale: { partitionCount, stepCount, sizeBytes, ...optional('keepsPartitionCount', command.keepsPartitionCount), ...optional('placement', placement === undefined ? undefined : placementPlain(placement)) } }
 }
 
 function groupPlacementPlain ({ learners, slice, mapEpoch, ...others }: GroupPlacement): Plain {

@@ -11,6 +11,8 @@ export interface ConfiguredChange {
   readonly command: MapCommand & { readonly kind: 'scale' }
   /** Whether the configuration differs from the one that the cluster last adopted, as far as this node knows. */
   readonly differsFromAdopted: boolean
+  /** Whether that difference includes the number of partitions. If not, the cluster keeps its number, which a command may have changed since. */
+  readonly changesPartitionCount: boolean
 }
 
 /** The change that this node's configuration requests; undefined if the node has no cluster, or if its configuration lists no nodes. */
@@ -19,7 +21,16 @@ export function configuredChange (origin: NodeOptions['origin'], node: NodeRecor
   const names = origin.peers.map(({ name }) => name)
   const groups = (origin.groups ?? []).map(({ master, slaves }) => [master, ...slaves].map((name) => names.indexOf(name)))
   const placement = { replicaCount: origin.groups === undefined ? origin.replicas : PLACED_BY_FILE, names, groups }
-  return { command: { kind: 'scale', partitionCount: origin.partitions, placement, stepCount: 0, sizeBytes: 0 }, differsFromAdopted: origin.configuration !== node.configuration }
+  return {
+    command: { kind: 'scale', partitionCount: origin.partitions, placement, stepCount: 0, sizeBytes: 0 },
+    differsFromAdopted: origin.configuration !== node.configuration,
+    changesPartitionCount: origin.partitions !== partitionCountIn(node.configuration)
+  }
+}
+
+/** The number of partitions in a stored configuration, or undefined if the node was started without a file until now. */
+function partitionCountIn (configuration: string): number | undefined {
+  return configuration.startsWith('{') ? (JSON.parse(configuration) as { readonly nodes?: number }).nodes : undefined
 }
 
 /** How this node was started, in the form that the founding functions need. */

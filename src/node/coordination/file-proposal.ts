@@ -1,5 +1,6 @@
 import type { Logger } from '../../base/index.js'
-import { applyMapCommand, wasGivenUp } from '../../cluster-map/index.js'
+import { applyMapCommand, desiredShapeOf, wasGivenUp } from '../../cluster-map/index.js'
+import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import type { NodeRecord } from '../../disk-format/index.js'
 import type { NodeOptions } from '../../ports/index.js'
 import type { Cluster } from '../cluster/cluster.js'
@@ -15,6 +16,8 @@ const RETRY_MS = 1000
 /** ms until the next attempt if the change was refused or cancelled because members are missing: these may return. */
 const RETRY_REFUSED_MS = 60_000
 
+type Scale = ConfiguredChange['command']
+
 /** The parts of the node that a proposal needs. */
 export interface FileProposalParts {
   readonly cluster: Cluster
@@ -28,6 +31,8 @@ export interface FileProposalParts {
  * started with the same file make the same proposal. A refused change is proposed again at the next start. If it was refused because members are
  * missing, it is also retried every minute. A change that the cluster began and then cancelled because members were missing is proposed again once no
  * member is missing.
+ *
+ * The number of partitions is proposed only if it has changed in the file. Otherwise any small edit would undo an earlier `gokeydb scale`.
  */
 export class FileProposal {
   readonly #parts: FileProposalParts
@@ -67,22 +72,25 @@ export class FileProposal {
     const { cluster, changes, log } = this.#parts
     if (nowMs < this.#askAtMs || change === undefined) return
     this.#askAtMs = nowMs + RETRY_MS
-    if (cluster.selfMember === undefined) return
-    if (this.#isRefused && !this.#isFollowed(change.command)) {
+    const { map } = cluster
+    if (cluster.selfMember === undefined || map === undefined) return
+    const command = commandOf(change, map)
+    const isFollowed = applyMapCommand(map, command).outcome === 'unchanged' // another node may have proposed the same file
+    if (this.#isRefused && !isFollowed) {
       this.#askAtMs = nowMs + RETRY_REFUSED_MS
       return
     }
-    const cancelled = this.#isAdopted ? this.#cancelled(change.command) : undefined
+    const cancelled = this.#isAdopted ? this.#cancelled(map, command) : undefined
     if (this.#isAdopted && cancelled?.isAnyMissing !== false) {
       this.#refusal = cancelled && `${cancelled.reason}; it is proposed again once no member is missing`
       this.#askAtMs = nowMs + RETRY_REFUSED_MS
       return
     }
     this.#askAtMs = Infinity
-    changes.ask(change.command, PATIENCE_MS, nowMs, (answer) => {
+    changes.ask(command, PATIENCE_MS, nowMs, (answer) => {
       switch (answer.kind) {
         case 'done':
-          log.info('the cluster follows the changed configuration', { partitions: change.command.partitionCount })
+          this.#logAdopted(command, map)
           this.#refusal = undefined
           this.#isAdopted = true
           this.#isRefused = false
@@ -101,16 +109,25 @@ export class FileProposal {
     })
   }
 
-  /** Whether the cluster follows this change by now, because another node has proposed the same file. */
-  #isFollowed (command: ConfiguredChange['command']): boolean {
-    const { map } = this.#parts.cluster
-    return map !== undefined && applyMapCommand(map, command).outcome === 'unchanged'
+  /** @param before this node's map when it made the proposal */
+  #logAdopted ({ partitionCount, keepsPartitionCount }: Scale, before: ClusterMap): void {
+    const { log } = this.#parts
+    if (keepsPartitionCount === true) log.info('the cluster follows the changed configuration, and keeps its number of partitions, because cluster.nodes has not changed in the file')
+    else log.info('the cluster follows the changed configuration', { partitions: partitionCount, partitionsBefore: desiredShapeOf(before).partitionCount })
   }
 
-  /** Why the cluster cancelled the change after it had begun, and whether members are missing now. Undefined if it was not cancelled. */
-  #cancelled (command: ConfiguredChange['command']): { readonly reason: string, readonly isAnyMissing: boolean } | undefined {
-    const { cluster: { map }, health } = this.#parts
-    if (map?.plan === undefined || !wasGivenUp(map, command)) return undefined
-    return { reason: map.plan.reason, isAnyMissing: map.members.some(({ id }) => !health.isPresent(id)) }
+  /** If the cluster began the change and then cancelled it, returns the reason and whether any member is missing now. */
+  #cancelled (map: ClusterMap, command: Scale): { readonly reason: string, readonly isAnyMissing: boolean } | undefined {
+    if (map.plan === undefined || !wasGivenUp(map, command)) return undefined
+    return { reason: map.plan.reason, isAnyMissing: map.members.some(({ id }) => !this.#parts.health.isPresent(id)) }
   }
+}
+
+/**
+ * The command that proposes a change. It has the file's number of partitions if that number was edited, or if the cluster accepted it before a restart
+ * of this node and then gave up the plan. Otherwise it keeps the cluster's number.
+ */
+function commandOf ({ command, changesPartitionCount }: ConfiguredChange, map: ClusterMap): Scale {
+  if (changesPartitionCount || wasGivenUp(map, command)) return command
+  return { ...command, partitionCount: desiredShapeOf(map).partitionCount, keepsPartitionCount: true }
 }

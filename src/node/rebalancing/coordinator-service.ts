@@ -1,4 +1,5 @@
 import type { MemberId, NodeName, PeerId } from '../../base/index.js'
+import { desiredShapeOf } from '../../cluster-map/index.js'
 import type { ClusterMap, MapCommand } from '../../../protocols/cluster/index.js'
 import { admissionOf } from '../cluster/admission.js'
 import type { Admission, Presence } from '../cluster/admission.js'
@@ -74,7 +75,10 @@ export class CoordinatorService implements ChangeReview, PlanSource {
         const admission = this.admissionOf(map, command, nowMs)
         return admission.kind === 'refuse' ? { ...admission, kind: 'refused' } : admission.kind === 'propose' ? admission.command : command
       }
-      case 'scale': return { ...command, ...coordinator.estimate(map, command.partitionCount, nowMs) }
+      case 'scale': {
+        const partitionCount = command.keepsPartitionCount === true ? desiredShapeOf(map).partitionCount : command.partitionCount
+        return { kind: 'scale', partitionCount, placement: command.placement, ...coordinator.estimate(map, partitionCount, nowMs) }
+      }
       case 'recover': return recovery.complete(map, command)
       case 'leave':
         if (health.isPresent(command.member)) return command

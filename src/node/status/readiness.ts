@@ -78,5 +78,5 @@ function fileNotes ({ rebalancer: { fileRefusal }, options: { origin, name }, cl
     return ['the file places copies on this node, and the cluster follows an older one: restart a member with this file, and the copies move here']
   }
   if (map.partitions.length === origin.partitions) return []
-  return [`the file says ${origin.partitions} partitions and the cluster has ${map.partitions.length}: a node proposes its file to the cluster when it is started with a changed one`]
+  return [`the file says ${origin.partitions} partitions and the cluster has ${map.partitions.length}: cluster.nodes is only proposed to the cluster after it has been edited; "gokeydb scale ${origin.partitions}" changes the number now`]
 }
