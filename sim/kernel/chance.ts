@@ -42,7 +42,7 @@ const UNIT = 65_536
 
 /** -ln(1 - i / 256) in units of 2^-16, up to i = 255: the quantiles of the exponential distribution. */
 const EXPONENTIAL: Int32Array = quantiles()
-/** ln 256, the end of the table. The exponential distribution is memoryless, so a greater value is this number plus another value from the table. */
+/** ln 256, the end of the table. The exponential distribution is memoryless, so a sample beyond it is this number plus a new sample. */
 const BEYOND = EXPONENTIAL[STEPS - 1] as number
 
 /** Turns a uniform random number of 32 bits into an exponentially distributed one. `mean` must be below 2^31, so that the result is exact. */
@@ -85,7 +85,7 @@ function quantiles (): Int32Array {
 
 /**
  * ln(above / below) for integers: the sum of ln(k / (k - 1)), each computed by its series in 1 / (2k - 1). It uses only
- * additions and divisions, which every engine rounds in the same way, unlike `Math.log`.
+ * basic arithmetic, which every engine rounds in the same way, unlike `Math.log`.
  */
 function logOfRatio (above: number, below: number): number {
   let sum = 0

@@ -22,9 +22,9 @@ export { VirtualNode } from './virtual-node.js'
 
 /** A turn (a pass of a node's main loop) begins this many µs after it was requested. It also handles the inputs that arrive in the meantime. */
 const TURN_US = 20
-/** Maximum µs for one flush of a slow disk; longer flushes are simulated by a stalled disk. */
+/** A flush of a slow disk takes at most this many µs. To simulate a longer flush, stall the disk. */
 const FLUSH_US_MAX = 2_000_000
-/** Virtual µs from the end of a process on a copied disk until it is started again, as a supervisor would do. */
+/** When a process that runs on a copy of a node's disk exits, it is restarted after this many virtual µs. */
 const SUPERVISOR_US = 1_000_000
 /** Number of events after which the simulation yields to Node's event loop, so that promises of snapshot streams can settle. */
 const EVENTS_PER_YIELD = 20_000
@@ -50,8 +50,8 @@ export class World {
   /** Processes on copies of nodes' disks, in the order of their start. They are not among `nodes`, although they have the same names. */
   readonly copies: VirtualNode[] = []
   /**
-   * One function for each copy. It terminates the copy once all nodes that knew the original have stopped. The remaining nodes could not tell the
-   * copy from the original.
+   * One function for each copy. It terminates the copy once all nodes that knew the original have stopped, because the remaining nodes would be
+   * unable to tell the copy from the original.
    */
   readonly #copyEnds: Array<() => void> = []
   /** Called when a process has ended for any reason. */

@@ -24,13 +24,13 @@ export interface LivenessEffects {
 
 /**
  * Number of node heartbeats within the shortest election timeout. There are fewer if `heartbeatMs` is too long to allow this many. With this number,
- * no group wakes because a single heartbeat is late or an event loop stalls for a moment. Also, a leader always gets the echo of one of its last two
+ * a single late heartbeat or a brief stall of an event loop does not wake any group. Also, a leader always gets the echo of one of its last two
  * heartbeats within the timeout.
  */
 const NODE_HEARTBEATS_PER_TIMEOUT = 2.5
 
 /**
- * Heartbeats are due at multiples of the interval, and at least this share of an interval after the last one. The share is below 1, so that a
+ * The shortest gap between two heartbeats, as a share of the interval. Heartbeats are due at multiples of the interval. The share is below 1, so a
  * heartbeat that was sent a little late does not delay the next one. In each pair of nodes, one sends first and the other answers. The answering node
  * waits half an interval longer, because its answer usually makes a separate heartbeat unnecessary.
  */
@@ -196,7 +196,7 @@ export class NodeLiveness {
     for (const [partition, { round }] of link.woken) if (round <= heartbeat.echo) link.woken.delete(partition)
     link.heardMs = nowMs
     link.contactMs = Math.max(link.contactMs, link.rounds.beganMs(heartbeat.echo))
-    // This answer replaces the heartbeat that this node would otherwise send soon, so that an idle process is woken once and not twice.
+    // Replies now instead of sending the next heartbeat on a timer, so that an idle process runs once per interval and not twice.
     if (link.isNeeded && nowMs - link.sentMs >= this.#intervalMs / 2) this.#send(from, link, nowMs)
   }
 

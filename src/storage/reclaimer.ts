@@ -20,8 +20,8 @@ const SEARCH_INTERVAL_MS_MAX_SHORT = 60_000
 const QUIET_BYTES_MAX = MEBIBYTE
 
 /**
- * If nothing was written since the last search, the next search comes after this many intervals. The searches never stop, because LevelDB moves the
- * last writes to tables only later.
+ * If nothing was written since the last search, the next search comes after this many intervals. Searches continue even without writes: a search
+ * sees only data in tables, and LevelDB may have moved more data there since the previous search.
  */
 const IDLE_FACTOR = 6
 

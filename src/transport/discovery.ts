@@ -186,7 +186,7 @@ export class Discovery {
         if (event.name === 'PEER_RESPONSE' && event.messageName === 'ADD_PROVIDER') isAccepted = true
       }
     } catch (error) {
-      this.#host.log.debug('this node could not be provided in the DHT', { reason: messageOf(error) })
+      this.#host.log.debug('the provider record of this node could not be published in the DHT', { reason: messageOf(error) })
     }
     return isAccepted
   }

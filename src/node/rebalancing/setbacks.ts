@@ -1,6 +1,6 @@
 /**
- * ms for which a reported problem counts. After that, the failed operation is tried again, because only a trial can show whether the problem has
- * ended.
+ * How long a reported problem counts (is assumed to still exist), in ms. After that, the failed operation is tried again, because only a trial can
+ * show whether the problem has ended.
  */
 const COUNTS_MS = 60_000
 /**
