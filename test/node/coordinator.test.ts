@@ -257,7 +257,7 @@ suite('the coordinator', ({ test }) => {
     expect.not(fixture.map.members.some(({ id }) => id === leaver))
   })
 
-  test('removes an absent member only after ten times the usual waiting time if no master has reported a partition: the member may have a vote that the partition lacks', () => {
+  test('does not remove an absent member while no master has reported a partition: the member may have a vote that the partition lacks', () => {
     const before = new CoordinatorFixture(5, 1)
     const nowMs = before.settle(0)
     const fixture = new CoordinatorFixture(5, 1)
@@ -271,7 +271,10 @@ suite('the coordinator', ({ test }) => {
       fixture.report([toPartitionId(0)])
       fixture.commands(atMs += 500)
     }
-    expect.ok(atMs >= nowMs + 10 * REPLACE_AFTER_MS && atMs < nowMs + 11 * REPLACE_AFTER_MS, `${atMs - nowMs} ms`)
+    expect.ok(fixture.map.members.some(({ id }) => id === leaver), `removed after ${atMs - nowMs} ms`)
+    for (const member of lost) fixture.goneSince.delete(member)
+    fixture.settle(atMs + 500)
+    expect.not(fixture.map.members.some(({ id }) => id === leaver))
   })
 
   test('does not replace a member that has just returned although masters still report it as silent, even if another node coordinated while it was away', () => {

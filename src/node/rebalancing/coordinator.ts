@@ -24,11 +24,6 @@ import { Setbacks } from './setbacks.js'
 const CHECK_EVERY_MS = 500
 /** ms between two checks while there is nothing to do and no master sends reports. These checks find members that have been gone for too long. */
 const CHECK_AT_REST_EVERY_MS = 2000
-/**
- * An absent member may hold the vote that a partition needs to regain its quorum. Such a member is removed from the map only after it has been absent
- * for this many times `replaceAfterMs`.
- */
-const UNKNOWN_VOTE_FACTOR = 10
 /** ms until the next check if this node's log has a change of the map that is not applied yet. */
 const RECHECK_MS = 20
 
@@ -54,6 +49,8 @@ const REMOVALS_MAX = 16
  * to leave right afterwards.
  */
 const LEAVING_PAUSE_MS = 1000
+/** A running member needs at most this many ms to become the master of a partition that has a quorum, and to report that partition. */
+const REPORT_WAIT_MS = 5000
 
 /** The parts of the node that the coordinator works with. */
 export interface CoordinatorParts {
@@ -346,15 +343,17 @@ export class Coordinator {
    * map that places no replica on the member. An older report may be from before the member got its replica.
    *
    * The exception is a partition that has lost its quorum permanently. It has no master, so its last report counts, however old it is. If there is no
-   * report from such a partition, an absent member may hold the vote that the partition needs, and is given more time to return.
+   * report from such a partition, an absent member may hold the vote that the partition needs. It stays a member until the partition has a master
+   * again, because members return or an operator runs `gokeydb recover`.
    */
   #isEmpty (map: ClusterMap, member: MemberId, nowMs: number): boolean {
     const since = this.#undesiredSince.get(member) ?? map.epoch
     this.#undesiredSince.set(member, since)
-    const mayBeForgotten = this.#attendance.isPresent(member) || this.#attendance.goneMs(member, nowMs) >= UNKNOWN_VOTE_FACTOR * this.#replaceAfterMs
+    // A member may count as present although it has just failed, or may have returned so recently that its reports are still to come.
+    const wouldHaveReported = this.#parts.health.isRunning(member) && nowMs - (this.#presentSinceMs.get(member) ?? nowMs) >= REPORT_WAIT_MS
     const isFree = (partition: PartitionId, mustReport: boolean): boolean => {
       const placement = this.#reports.of(partition)
-      if (placement === undefined) return !mustReport && mayBeForgotten
+      if (placement === undefined) return !mustReport && wouldHaveReported
       return (!mustReport || placement.mapEpoch >= since) && !placement.voters.includes(member) && !placement.learners.includes(member)
     }
     return isFree(SYSTEM_PARTITION, true) && map.partitions.every((partition) => isFree(partition.id, !this.problems.isBeyondRepair(map, partition, nowMs)))
