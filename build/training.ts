@@ -35,7 +35,7 @@ export async function trainCodeCache (): Promise<void> {
       return node
     }
     const trained = start(TRAINED, 'node1')
-    const urls = await Promise.all([trained, start(MAIN, 'node2'), start(MAIN, 'node3')].map((node) => readyUrl(node, limit)))
+    const urls = await Promise.all([trained, start(MAIN, 'node2'), start(MAIN, 'node3')].map((node) => listeningUrl(node, limit)))
     for (const url of urls.slice(0, 2)) {
       while (!(await fetch(`${url}/readyz`, { signal: limit })).ok) await pause(50)
       for (let i = 0; i < REQUEST_COUNT; i++) {
@@ -69,11 +69,11 @@ network:
 `
 }
 
-/** Waits for the `ready` line that a node prints, and returns the HTTP address in it. */
-async function readyUrl (node: ChildProcess, signal: AbortSignal): Promise<string> {
+/** Waits for the `listening` line that a node prints, and returns the HTTP address in it. */
+async function listeningUrl (node: ChildProcess, signal: AbortSignal): Promise<string> {
   if (node.stdout === null) throw new Error('a node has no output')
   const line = String(await once(createInterface({ input: node.stdout }), 'line', { signal }))
-  const url = /^ready \S+ (\S+)/.exec(line)?.[1]
+  const url = /^listening \S+ (\S+)/.exec(line)?.[1]
   if (url === undefined) throw new Error(`a node said ${line}`)
   return url
 }

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { isatty } from 'node:tty'
-import { DECISION_MS_MAX, drainMsOf, StopSignals, helpText, leaveCluster, membersTable, onSupervisorGone, parseCommandLine, recoverCluster, resolveStart, runLocal, scaleCluster, Terminal } from './cli/index.js'
+import { DECISION_MS_MAX, drainMsOf, StopSignals, helpText, leaveCluster, membersTable, onSupervisorGone, parseCommandLine, printStartLines, recoverCluster, resolveStart, runLocal, scaleCluster, surviveClosedOutput, Terminal } from './cli/index.js'
 import type { Options, ScaleAction } from './cli/index.js'
 import { formatProblem } from './config/index.js'
 import { DEPARTED_MS } from './ports/index.js'
@@ -92,6 +92,9 @@ async function runSimulator (program: string, args: readonly string[]): Promise<
 /** Whether a person at a terminal started this process. */
 const isAtTerminal = (): boolean => [0, 1, 2].some((descriptor) => isatty(descriptor))
 
+/** Sets a timer that does not keep the process running. */
+const after = (ms: number, body: () => void): void => { setTimeout(body, ms).unref() }
+
 async function start (options: Options): Promise<void> {
   const resolved = resolveStart(options, (path) => readFileSync(path, 'utf8'))
   if (!resolved.ok) {
@@ -110,6 +113,7 @@ async function start (options: Options): Promise<void> {
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => { onSignal() })
   process.on('uncaughtException', (error) => { fail(error.stack ?? String(error)) })
   process.on('unhandledRejection', (reason) => { fail(reason instanceof Error ? reason.stack ?? reason.message : String(reason)) })
+  surviveClosedOutput([process.stdout])
   try {
     const { startNode } = await import('./start-node.js') // loaded only here, because libp2p and level take long to load and no other command needs them
     const node = await startNode(settings, log, fail, () => { stopSignals.departed() })
@@ -118,10 +122,10 @@ async function start (options: Options): Promise<void> {
       checkLeaving: leavingCheck(node),
       drain: () => { node.drain() },
       stop: () => node.stop()
-    }, { leaves: settings.leave, drainMs: drainMsOf(settings.drainMs, isAtTerminal()), departedMs: DEPARTED_MS }, { log, after: (ms, body) => { setTimeout(body, ms).unref() }, exit: () => process.exit(STOPPED), fail })
+    }, { leaves: settings.leave, drainMs: drainMsOf(settings.drainMs, isAtTerminal()), departedMs: DEPARTED_MS }, { log, after, exit: () => process.exit(STOPPED), fail })
     onSignal = () => { stopSignals.signal() }
     onSupervisorGone(() => { stopSignals.stop() })
-    process.stdout.write(`ready ${node.name} ${node.http} ${node.multiaddrs[0] ?? ''}\n`)
+    printStartLines({ ...node, isReady: () => node.api.readiness().ready }, { say: (line) => { process.stdout.write(`${line}\n`) }, after })
   } catch (error) {
     fail(error instanceof Error ? error.message : String(error))
   }

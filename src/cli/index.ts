@@ -1,3 +1,4 @@
+export { surviveClosedOutput } from './closed-output.js'
 export { parseCommandLine } from './command-line.js'
 export type { Command, GivenValue, Options, UsageError } from './command-line.js'
 export { DECISION_MS_MAX, drainMsOf, StopSignals } from './stop-signals.js'
@@ -12,4 +13,5 @@ export type { LogLevel, ReadFile, StartResult, StartSettings } from './resolve-s
 export { recoverCluster } from './recover.js'
 export { scaleCluster } from './scale.js'
 export type { ScaleAction, ScaleIo } from './scale.js'
+export { printStartLines } from './start-lines.js'
 export { Terminal } from './terminal.js'

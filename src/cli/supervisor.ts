@@ -37,7 +37,7 @@ interface Run {
   readonly node: LocalNode
   readonly log: LogFile
   child: Child | undefined
-  state: 'starting' | 'ready' | 'stopped'
+  state: 'starting' | 'listening' | 'ready' | 'stopped'
   http: string | undefined
   lastError: string | undefined
 }
@@ -96,13 +96,13 @@ export class Supervisor {
   }
 
   #onOutput (run: Run, line: string): void {
-    const ready = /^ready \S+ (http:\/\/\S+)( \/\S+)*$/.exec(line)
-    if (ready === null || run.state !== 'starting') {
+    const [, word, http] = /^(listening|ready) \S+ (http:\/\/\S+)( \/\S+)*$/.exec(line) ?? []
+    if (word === undefined || run.state === 'ready') {
       run.log.append(line)
       return
     }
-    run.state = 'ready'
-    run.http = ready[1]
+    run.state = word === 'ready' ? 'ready' : 'listening'
+    run.http = http
     this.#io.say(line)
     this.#printSummary()
   }
@@ -148,6 +148,7 @@ export class Supervisor {
   #warnUnreadyNodes (): void {
     for (const run of this.#runs) {
       if (run.state === 'starting') this.#io.warn(`${run.node.name} is not ready yet; see ${logPath(run)}`)
+      if (run.state === 'listening') this.#io.warn(`${run.node.name} is not ready yet; ${run.http ?? ''}/readyz?verbose says why`)
     }
   }
 }

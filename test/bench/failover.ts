@@ -19,7 +19,7 @@ export async function measureFailover (fault: Fault, rounds: number): Promise<nu
   const start = async (name: string): Promise<NodeProcess> => {
     const node = new NodeProcess([`-config=${config}`, `-node=${name}`, '--log-level=error'])
     nodes.set(name, node)
-    await node.ready()
+    await node.listening()
     return node
   }
   let master: NodeProcess | undefined

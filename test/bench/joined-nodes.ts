@@ -51,7 +51,7 @@ export class JoinedNodes {
     const doors = this.names.slice(0, DOORS_MAX).flatMap((member) => ['--join', this.#node(member).multiaddr])
     const origin = doors.length === 0 ? ['--partitions', String(this.#partitions)] : doors
     const process = new NodeProcess(['start', '--name', name, '--data', join(this.#directory, name), '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0', '--log-level', 'warn', ...origin], this.#environment)
-    const { http, multiaddr } = await process.ready()
+    const { http, multiaddr } = await process.listening()
     await eventually(`${name} is admitted`, async () => (await json(http, '/status') as { admitted: boolean }).admitted, 60_000, CHECK_EVERY_MS)
     this.#nodes.set(name, { process, http, multiaddr })
   }

@@ -29,7 +29,7 @@ export async function startGoKeyDb (directory: string, { nodes: nodeCount, parti
   const names = Array.from({ length: nodeCount }, (_, i) => `node${i + 1}`)
   writeFileSync(config, `cluster:\n  nodes: ${partitions}\n  master_slaves:\n    - master: node1\n      slaves: [${names.slice(1).join(', ')}]\nstorage:\n  path: ${join(directory, 'data')}\nnetwork:\n  port: ${port}\n  p2p_port: ${port + nodeCount}\n  bind_ip: 127.0.0.1\n${leases ? 'tuning:\n  clock_drift_percent_max: 20\n' : ''}`)
   const nodes = names.map((name) => new NodeProcess([`-config=${config}`, `-node=${name}`, '--log-level=warn']))
-  const urls = (await Promise.all(nodes.map((node) => node.ready()))).map(({ http }) => http)
+  const urls = (await Promise.all(nodes.map((node) => node.listening()))).map(({ http }) => http)
   const master = urls[0] as string
   const base = via === 'master' ? master : urls[1] as string
   await eventually('the cluster writes', async () => (await setKey(base, 'key-0', 'value')).status === 200, 60_000)

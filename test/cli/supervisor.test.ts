@@ -78,6 +78,16 @@ suite('the supervisor', ({ test }) => {
     expect.equal(stage.logs.get('a'), ['something else'])
   })
 
+  test('prints the "listening" lines too, but suggests no commands before the nodes are ready', () => {
+    const stage = new Stage('a')
+    const line = 'listening a http://127.0.0.1:8080 /ip4/127.0.0.1/tcp/9080/p2p/ID'
+    stage.child('a').onOutput(line)
+    stage.advance(START_PATIENCE_MS)
+    expect.equal([stage.said, stage.warned], [[line], ['a is not ready yet; http://127.0.0.1:8080/readyz?verbose says why']])
+    stage.ready('a', 8080)
+    expect.match(stage.said[2] ?? '', /^1 of 1 nodes are running/)
+  })
+
   test('logs every line, and shows warnings and errors, each at most once a minute', () => {
     const stage = new Stage('a', 'b')
     const lines = ['{"time":"t","level":"info","msg":"started"}', '{"time":"t","level":"warn","msg":"no secret","port":1}', '{"time":"t","level":"error","msg":"disk full"}']

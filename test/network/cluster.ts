@@ -21,9 +21,9 @@ export class Cluster {
   async start (): Promise<void> {
     const [first = 0, ...others] = MACHINES
     this.run(first)
-    await of(this.#nodes, first).ready()
+    await of(this.#nodes, first).listening()
     for (const machine of others) this.run(machine)
-    for (const machine of others) await of(this.#nodes, machine).ready()
+    for (const machine of others) await of(this.#nodes, machine).listening()
   }
 
   /** Starts a machine's node, with the data from earlier runs if there are any. */

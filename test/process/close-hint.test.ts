@@ -74,7 +74,7 @@ suite('a closed connection, in real processes', ({ before, test, after }) => {
     await pair.make()
     pair.start('a')
     pair.start('b')
-    for (const name of ['a', 'b']) await pair.node(name).ready()
+    for (const name of ['a', 'b']) await pair.node(name).listening()
     await pair.believes('a', 'b', 'alive', 20_000)
     await pair.believes('b', 'a', 'alive', 20_000)
   })
@@ -118,7 +118,7 @@ suite('a closed connection, in real processes', ({ before, test, after }) => {
   test('[M23] close is only a hint, in real processes: (c) if a link drops everything, a member is suspected only after a probe, and dead only after the suspicion ends', async () => {
     await pair.link('b').listen()
     pair.start('b')
-    await pair.node('b').ready()
+    await pair.node('b').listening()
     await pair.believes('a', 'b', 'alive', 20_000)
     await eventually('the local health of a is good again', async () => (await pair.belief('a', 'a')).localHealth === 0)
     for (const link of pair.links.values()) link.swallow()

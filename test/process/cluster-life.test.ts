@@ -22,7 +22,7 @@ class Three {
 
   async start (...names: string[]): Promise<void> {
     for (const name of names) this.nodes.set(name, new NodeProcess([`-config=${this.#config}`, `-node=${name}`]))
-    for (const name of names) this.http.set(name, (await this.node(name).ready()).http)
+    for (const name of names) this.http.set(name, (await this.node(name).listening()).http)
   }
 
   node (name: string): NodeProcess {
@@ -145,10 +145,10 @@ suite('cluster.secret', ({ test, after }) => {
     await cluster.configure('  secret: open sesame and more\n')
     await cluster.start('a', 'b', 'c')
     await cluster.writable('a')
-    const { multiaddr } = await cluster.node('a').ready()
+    const { multiaddr } = await cluster.node('a').listening()
     const stranger = new NodeProcess(['--data', join(cluster.directory, 'stranger'), '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0', '--join', multiaddr])
     strangers.push(stranger)
-    const { http } = await stranger.ready()
+    const { http } = await stranger.listening()
     await eventually('the node without the secret logs the reason', () => /secret/.test(stranger.err.split('\n').filter((line) => line.includes('cannot be reached')).join('\n')))
     expect.match((await ask(http, 'GET', '/readyz?verbose')).body, /secret/)
     expect.is((await getKey(http, 'probe', '&timeout=300')).status, 503)
@@ -157,7 +157,7 @@ suite('cluster.secret', ({ test, after }) => {
     writeFileSync(secretFile, 'open sesame and more\n')
     const friend = new NodeProcess(['--data', join(cluster.directory, 'friend'), '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0', '--join', multiaddr, '--secret-file', secretFile])
     strangers.push(friend)
-    const ready = await friend.ready()
+    const ready = await friend.listening()
     await eventually('the node with the secret answers', async () => (await getKey(ready.http, 'probe')).body === 'x')
   }, { limitMs: 60_000 })
 })

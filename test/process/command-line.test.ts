@@ -37,7 +37,7 @@ suite('the command line, in real processes', ({ test }) => {
   test('a second node on the same data directory reports that and exits with 1; the first one continues', async () => {
     const directory = join(temporaryDirectory(), 'data')
     const first = lone(directory)
-    const { http } = await first.ready()
+    const { http } = await first.listening()
     const second = lone(directory)
     expect.equal(await second.exited, { code: 1, signal: null })
     expect.match(second.err, /in use by/)
@@ -45,6 +45,20 @@ suite('the command line, in real processes', ({ test }) => {
     await eventually('a write succeeds', async () => (await setKey(http, 'a', '1')).status === 200)
     first.signal('SIGTERM')
     expect.equal(await first.exited, { code: 0, signal: null })
+  })
+
+  test('a node says "listening" while it waits for its cluster, and "ready" once it is admitted, even if nobody reads that any more', async () => {
+    const address = `/ip4/127.0.0.1/tcp/${await freePorts(1)}`
+    const joiner = lone(join(temporaryDirectory(), 'data'), '--join', address)
+    const listening = await joiner.listening()
+    expect.is((await ask(listening.http, 'GET', '/readyz')).status, 503)
+    expect.not.match(joiner.out, /^ready/m)
+    const founder = new NodeProcess(['--data', join(temporaryDirectory(), 'data'), '--port', '0', '--listen', address])
+    founder.child.stdout?.destroy()
+    expect.equal(await joiner.ready(), listening)
+    expect.is((await ask(listening.http, 'GET', '/readyz')).status, 200)
+    expect.is(founder.exit, undefined, founder.err)
+    await Promise.all([joiner.kill(), founder.kill()])
   })
 
   test('a port in use is named, for HTTP and for libp2p; the exit code is 1', async () => {
@@ -63,12 +77,12 @@ suite('the command line, in real processes', ({ test }) => {
   test('the identity is readable by its owner only, and survives a restart', async () => {
     const directory = join(temporaryDirectory(), 'data')
     const first = lone(directory)
-    const before = await first.ready()
+    const before = await first.listening()
     await eventually('a write succeeds', async () => (await setKey(before.http, 'a', '1')).status === 200)
     await first.kill()
     expect.is(statSync(join(directory, 'identity.key')).mode & 0o777, 0o600)
     const second = lone(directory)
-    const after = await second.ready()
+    const after = await second.listening()
     expect.is(after.multiaddr.split('/p2p/')[1], before.multiaddr.split('/p2p/')[1])
     expect.is(after.name, before.name)
     await eventually('the value is there', async () => (await getKey(after.http, 'a')).body === '1')
@@ -78,7 +92,7 @@ suite('the command line, in real processes', ({ test }) => {
   test('a node whose database is lost reports that and does not rejoin', async () => {
     const directory = join(temporaryDirectory(), 'data')
     const first = lone(directory)
-    await first.ready()
+    await first.listening()
     await eventually('the cluster is founded', () => first.err.includes('belongs to a cluster'))
     await first.kill()
     for (const name of readdirSync(directory)) if (name !== 'identity.key') rmSync(join(directory, name), { recursive: true })
@@ -89,7 +103,7 @@ suite('the command line, in real processes', ({ test }) => {
 
   test('a node refuses the requests of web pages, except of those that --origin allows', async () => {
     const node = lone(join(temporaryDirectory(), 'data'), '--origin', 'https://shop.example')
-    const { port } = new URL((await node.ready()).http)
+    const { port } = new URL((await node.listening()).http)
     for (const [origin, status] of [['http://evil.example', 403], ['https://shop.example', 200]] as const) {
       const client = new RawClient(Number(port)).send(`GET /livez HTTP/1.1\r\nHost: 127.0.0.1:${port}\r\nOrigin: ${origin}\r\n\r\n`)
       expect.is((await client.answer()).status, status, origin)
@@ -101,7 +115,7 @@ suite('the command line, in real processes', ({ test }) => {
   test('a stopping node reports that it is not ready but keeps serving; a second SIGTERM ends that wait', async () => {
     const node = new NodeProcess(['--data', join(temporaryDirectory(), 'data'), '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0', '--drain', '10m'])
     const { http } = await node.ready()
-    await eventually('it is ready', async () => (await ask(http, 'GET', '/readyz')).status === 200)
+    expect.is((await ask(http, 'GET', '/readyz')).status, 200)
     node.signal('SIGTERM')
     await eventually('it says that it stops', async () => (await ask(http, 'GET', '/readyz')).status === 503)
     const set = await setKey(http, 'a', '1')
@@ -121,7 +135,7 @@ suite('the command line, in real processes', ({ test }) => {
 
   test('a second SIGTERM ends the process at once', async () => {
     const node = lone(join(temporaryDirectory(), 'data'))
-    const { http } = await node.ready()
+    const { http } = await node.listening()
     const { port } = new URL(http)
     // Half a request keeps the graceful stop waiting.
     const socket = connect(Number(port), '127.0.0.1')
@@ -139,7 +153,7 @@ suite('the command line, in real processes', ({ test }) => {
 
   test('random bytes on both ports do no harm', async () => {
     const node = lone(join(temporaryDirectory(), 'data'))
-    const { http, multiaddr } = await node.ready()
+    const { http, multiaddr } = await node.listening()
     const ports = [Number(new URL(http).port), Number(multiaddr.split('/')[4])]
     for (const port of ports) {
       for (const bytes of [Buffer.alloc(100_000, 0x41), Buffer.from('\u0000\u0001\r\n\r\n'), Buffer.from(`GET / HTTP/1.1\r\nX: ${'y'.repeat(1_000_000)}\r\n\r\n`)]) {
@@ -161,7 +175,7 @@ suite('the command line, in real processes', ({ test }) => {
     const [filesMax, clientCount] = [512, 700]
     const limited = ['/bin/sh', '-c', `ulimit -n ${filesMax} && exec "$0" "$@"`]
     const node = new NodeProcess(['--data', join(temporaryDirectory(), 'data'), '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0'], {}, undefined, limited)
-    const { http } = await node.ready()
+    const { http } = await node.listening()
     await eventually('a write succeeds', async () => (await setKey(http, 'a', '1')).status === 200)
     let answeredCount = 0
     await each(Array.from({ length: clientCount }), 50, () => new Promise((resolve) => {

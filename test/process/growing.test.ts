@@ -20,7 +20,7 @@ suite('a cluster that grows and shrinks, in real processes', ({ before, test, af
   async function start (name: string): Promise<void> {
     const node = new NodeProcess([`-config=${config}`, `-node=${name}`], environment)
     nodes.set(name, node)
-    http.set(name, (await node.ready()).http)
+    http.set(name, (await node.listening()).http)
   }
   const isServing = (name: string): Promise<void> => eventually(`${name} is ready`, async () => (await ask(at(name), 'GET', '/readyz')).status === 200)
   async function restart (name: string): Promise<void> {

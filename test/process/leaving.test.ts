@@ -13,7 +13,7 @@ suite('nodes that leave when they are stopped, in real processes', ({ test, afte
   const start = async (name: string, ...more: string[]): Promise<string> => {
     const node = new NodeProcess(['start', '--name', name, '--data', join(directory, name), '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0', ...more])
     nodes.set(name, node)
-    const ready = await node.ready()
+    const ready = await node.listening()
     http.set(name, ready.http)
     return ready.multiaddr
   }

@@ -24,7 +24,7 @@ class Eight {
       this.nodes.set(name, new NodeProcess(['start', '--name', name, '--data', join(this.directory, name), '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0', '--partitions', '4', ...join_]))
     }
     for (const name of names) {
-      const { http, multiaddr } = await this.node(name).ready(60_000)
+      const { http, multiaddr } = await this.node(name).listening(60_000)
       this.http.set(name, http)
       this.#joinAt ??= multiaddr
     }

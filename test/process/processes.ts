@@ -31,6 +31,13 @@ export function temporaryDirectory (): string {
   return directory
 }
 
+/** The fields of the lines `listening` and `ready`. */
+export interface StartLine {
+  readonly name: string
+  readonly http: string
+  readonly multiaddr: string
+}
+
 /** One `gokeydb` process. */
 export class NodeProcess {
   readonly child: ChildProcess
@@ -62,14 +69,23 @@ export class NodeProcess {
     })
   }
 
-  /** Waits for the ready line. */
-  async ready (limitMs = 90_000): Promise<{ readonly name: string, readonly http: string, readonly multiaddr: string }> {
-    await eventually(`the node is ready; stderr: ${this.err.slice(-2000)}`, () => {
+  /** Waits until the node's ports listen. It may still be waiting for other nodes. */
+  listening (limitMs = 90_000): Promise<StartLine> {
+    return this.#startLine('listening', 0, limitMs)
+  }
+
+  /** Waits until the node says that `/readyz` answers 200. For that, enough other nodes of its cluster must be running. */
+  ready (limitMs = 90_000): Promise<StartLine> {
+    return this.#startLine('ready', 1, limitMs)
+  }
+
+  async #startLine (expected: string, index: number, limitMs: number): Promise<StartLine> {
+    await eventually(`the node is ${expected}; stderr: ${this.err.slice(-2000)}`, () => {
       if (this.exit !== undefined) throw new Stop(`the node ended with ${JSON.stringify(this.exit)}: ${this.err.slice(-2000)}`)
-      return this.out.includes('\n')
+      return this.out.split('\n').length > index + 1
     }, limitMs)
-    const [word, name, http, multiaddr] = (this.out.split('\n')[0] ?? '').split(' ')
-    if (word !== 'ready' || name === undefined || http === undefined || multiaddr === undefined) throw new Error(`not a ready line: ${this.out}`)
+    const [word, name, http, multiaddr] = (this.out.split('\n')[index] ?? '').split(' ')
+    if (word !== expected || name === undefined || http === undefined || multiaddr === undefined) throw new Error(`not a ${expected} line: ${this.out}`)
     return { name, http, multiaddr }
   }
 

@@ -17,7 +17,7 @@ class Joined {
     const join_ = this.#seed === '' ? [] : ['--join', this.#seed]
     const node = new NodeProcess(['start', '--name', name, '--data', join(this.directory, name), '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0', ...join_, ...more])
     this.nodes.set(name, node)
-    const { http, multiaddr } = await node.ready()
+    const { http, multiaddr } = await node.listening()
     this.http.set(name, http)
     this.#seed = multiaddr // that of the newest node: the first ones may have left
   }

@@ -23,7 +23,7 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
   async function start (...names: string[]): Promise<void> {
     for (const name of names) nodes.set(name, new NodeProcess([`-config=${config}`, `-node=${name}`], environment))
     for (const name of names) {
-      const ready = await (nodes.get(name) as NodeProcess).ready()
+      const ready = await (nodes.get(name) as NodeProcess).listening()
       http.set(name, ready.http)
       multiaddrs.set(name, ready.multiaddr)
     }
@@ -123,7 +123,7 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
   let joined: NodeProcess | undefined
   test('a seventh node joins by multiaddr alone and answers for every key', async () => {
     const seventh = joined = new NodeProcess(['--data', join(directory, 'seventh'), '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0', '--name', 'seventh', '--join', (multiaddrs.get('node3') as string).replace(/\/p2p\/.*/, '')])
-    const ready = await seventh.ready()
+    const ready = await seventh.listening()
     http.set('seventh', ready.http)
     await eventually('the seventh is ready', async () => (await ask(ready.http, 'GET', '/readyz')).status === 200, 30_000)
     await allThere(['seventh'])
@@ -141,7 +141,7 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
     // It returns without --join, because it remembers the addresses of the others.
     await seventh.kill()
     const again = new NodeProcess(['--data', join(directory, 'seventh'), '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0'])
-    const back = await again.ready()
+    const back = await again.listening()
     expect.is(back.name, 'seventh')
     http.set('seventh', back.http)
     await eventually('the seventh is ready again', async () => (await ask(back.http, 'GET', '/readyz')).status === 200, 30_000)

@@ -87,12 +87,12 @@ suite('A small disk', ({ test, afterEach }) => {
   testNodes('that is full accepts deletions, also after a crash, and is nearly empty some time later', async () => {
     const directory = disk(192 * MEBIBYTE)
     const before = start(directory, '--partitions', '1')
-    const { count, refusal } = await fill((await before.ready()).http)
+    const { count, refusal } = await fill((await before.listening()).http)
     expect.is(refusal.status, 507, refusal.body)
     expect.ok(count > 40, `${count} values`)
     await before.kill()
     const giveBack = takeAll(directory)
-    const { http } = await start(directory).ready()
+    const { http } = await start(directory).listening()
     expect.is((await ask(http, 'GET', '/get?key=k0')).status, 200)
     giveBack()
     await deleteAll(http, count)
@@ -102,7 +102,7 @@ suite('A small disk', ({ test, afterEach }) => {
 
   testNodes('that is filled by other programs stops no node: existing data can be read, and everything works again once there is space', async () => {
     const directory = disk(160 * MEBIBYTE)
-    const { http } = await start(directory, '--partitions', '1').ready()
+    const { http } = await start(directory, '--partitions', '1').listening()
     const value = randomText()
     for (let index = 0; index < 20; index++) await post(http, '/set', `key=k${index}&value=${index}${value}`)
     const giveBack = takeAll(directory)
@@ -120,11 +120,11 @@ suite('A small disk', ({ test, afterEach }) => {
 
   testNodes('of one slave does not delay the others, and the slave catches up once there is space', async () => {
     const first = start(disk(512 * MEBIBYTE), '--partitions', '4')
-    const { http, multiaddr } = await first.ready()
+    const { http, multiaddr } = await first.listening()
     const second = start(disk(512 * MEBIBYTE), '--join', multiaddr)
     const small = start(disk(160 * MEBIBYTE), '--join', multiaddr)
-    await second.ready()
-    const { http: smallHttp } = await small.ready()
+    await second.listening()
+    const { http: smallHttp } = await small.listening()
     const room = async (): Promise<string> => (await json(smallHttp, '/status') as { storage: { room: string } }).storage.room
     await eventually('all three have copies of everything', async () => (await json(http, '/status') as { failureTolerance: number }).failureTolerance === 1, 60_000)
     let count = 0

@@ -54,7 +54,7 @@ ${hosts}tuning:
 
   async start (names: readonly string[]): Promise<void> {
     for (const name of names) this.nodes.set(name, new NodeProcess([`-config=${this.#config}`, `-node=${name}`], {}, undefined, this.machineOf(name).prefix))
-    for (const name of names) await this.node(name).ready(60_000)
+    for (const name of names) await this.node(name).listening(60_000)
   }
 
   node (name: string): NodeProcess {

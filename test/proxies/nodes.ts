@@ -47,7 +47,7 @@ network:
   }
 
   async #ready (port: number): Promise<void> {
-    await this.#running.get(port)?.ready()
+    await this.#running.get(port)?.listening()
     await eventually(`${this.#nameOf(port)} is ready`, async () => (await ask(urlOf(port), 'GET', '/readyz')).status === 200, READY_MS_MAX)
   }
 

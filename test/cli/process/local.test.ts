@@ -17,7 +17,7 @@ process.on('SIGINT', () => { console.log('got SIGINT') })
 onSupervisorGone(() => process.exit(0))
 console.error(JSON.stringify({ level: 'info', msg: 'pid', pid: process.pid, args: process.argv.slice(2) }))
 if (name === 'dying') { console.error('{"level":"error","msg":"port 1 is taken"}'); process.exit(1) }
-console.log('ready ' + name + ' http://127.0.0.1:1 /ip4/127.0.0.1/tcp/1/p2p/ID')
+for (const word of ['listening', 'ready']) console.log(word + ' ' + name + ' http://127.0.0.1:1 /ip4/127.0.0.1/tcp/1/p2p/ID')
 setInterval(() => {}, 1000)
 `
 const PARENT = `
