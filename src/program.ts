@@ -3,8 +3,8 @@ import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { isatty } from 'node:tty'
-import { DECISION_MS_MAX, drainMsOf, StopSignals, helpText, leaveCluster, membersTable, onSupervisorGone, parseCommandLine, printStartLines, recoverCluster, resolveStart, runLocal, scaleCluster, surviveClosedOutput, Terminal } from './cli/index.js'
-import type { Options, ScaleAction } from './cli/index.js'
+import { DECISION_MS_MAX, drainMsOf, STOP_SIGNALS, StopSignals, helpText, leaveCluster, membersTable, onSupervisorGone, parseCommandLine, printStartLines, recoverCluster, resolveStart, runLocal, scaleCluster, surviveClosedOutput, Terminal } from './cli/index.js'
+import type { Options, ScaleAction, StopSignal } from './cli/index.js'
 import { formatProblem } from './config/index.js'
 import { DEPARTED_MS } from './ports/index.js'
 import { createLogger, stderrStream } from './runtime/index.js'
@@ -109,8 +109,11 @@ async function start (options: Options): Promise<void> {
     process.exit(FAILED)
   }
   // These handlers are set before the node starts, because the first process of a container ignores every signal for which it has no handler.
-  let onSignal = (): void => { process.exit(STOPPED) }
-  for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => { onSignal() })
+  let onSignal = (signal: StopSignal): void => {
+    log.info('stopped before the start was complete', { reason: signal })
+    process.exit(STOPPED)
+  }
+  for (const signal of STOP_SIGNALS) process.on(signal, () => { onSignal(signal) })
   process.on('uncaughtException', (error) => { fail(error.stack ?? String(error)) })
   process.on('unhandledRejection', (reason) => { fail(reason instanceof Error ? reason.stack ?? reason.message : String(reason)) })
   surviveClosedOutput([process.stdout])
@@ -123,8 +126,8 @@ async function start (options: Options): Promise<void> {
       drain: () => { node.drain() },
       stop: () => node.stop()
     }, { leaves: settings.leave, drainMs: drainMsOf(settings.drainMs, isAtTerminal()), departedMs: DEPARTED_MS }, { log, after, exit: () => process.exit(STOPPED), fail })
-    onSignal = () => { stopSignals.signal() }
-    onSupervisorGone(() => { stopSignals.stop() })
+    onSignal = (signal) => { stopSignals.signal(signal) }
+    onSupervisorGone(() => { stopSignals.stop('"gokeydb local", which started this node, has ended') })
     printStartLines({ ...node, isReady: () => node.api.readiness().ready }, { say: (line) => { process.stdout.write(`${line}\n`) }, after })
   } catch (error) {
     fail(error instanceof Error ? error.message : String(error))

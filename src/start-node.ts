@@ -114,7 +114,7 @@ async function open (settings: StartSettings, log: Logger, ends: Pick<NodePorts,
       httpServer.drainFor(CLOSE_CONNECTIONS_MS)
     },
     stop: () => {
-      stopping ??= stopNode(started, httpServer, isDraining, undo)
+      stopping ??= stopNode(started, httpServer, isDraining, undo, log)
       return stopping
     }
   }
@@ -144,16 +144,18 @@ const nodeOptionsOf = (settings: StartSettings, own: Pick<NodeOptions, 'peer' | 
 })
 
 /** Stops the node gracefully (`Shutdown`), and then closes its ports and its disk. */
-async function stopNode (driver: NodeDriver, http: HttpServer, isDraining: boolean, undo: Array<() => Promise<void>>): Promise<void> {
+async function stopNode (driver: NodeDriver, http: HttpServer, isDraining: boolean, undo: Array<() => Promise<void>>, log: Logger): Promise<void> {
+  const logStep = (name: string): void => { log.info(`stopping: ${name}`) }
   if (!isDraining) http.drain()
   let stopped: Promise<void> | undefined
   let isStopped = false
   const shutdown = new Shutdown(driver, () => {
     stopped = http.stop(LAST_REQUESTS_MS_MAX, isDraining ? LAST_ANSWER_MS : undefined).finally(() => { isStopped = true })
     return () => isStopped
-  }, nowMs())
+  }, nowMs(), logStep)
   while (!shutdown.proceed(nowMs())) await delay(SHUTDOWN_CHECK_MS)
   await stopped
+  logStep('closing the ports and the database')
   for (const step of undo.reverse()) await step()
 }
 

@@ -1,7 +1,21 @@
+import { closeSync, fstatSync } from 'node:fs'
+import { isatty } from 'node:tty'
+
 /**
- * Lets the process continue when nobody reads its output any more, because the terminal was closed or the other end of a pipe has exited. The lines
- * that are written afterwards are lost.
+ * Lets the process continue, and exit normally, when nobody reads its output any more because the terminal was closed or the other end of a pipe has
+ * exited. The lines that are written afterwards are lost.
  */
 export function surviveClosedOutput (streams: readonly NodeJS.WriteStream[]): void {
   for (const stream of streams) stream.on('error', () => {}) // there is no place left to report the error
+  process.once('exit', releaseClosedTerminal)
+}
+
+/**
+ * When Node.js exits, it restores the settings of its terminal, and aborts if that terminal has been closed (measured with 20.20: exit code 134). It
+ * skips descriptors that are no longer open. A closed terminal is still a character device, but `isatty` is false for it.
+ */
+function releaseClosedTerminal (): void {
+  for (const descriptor of [0, 1, 2]) {
+    if (fstatSync(descriptor).isCharacterDevice() && !isatty(descriptor)) closeSync(descriptor)
+  }
 }

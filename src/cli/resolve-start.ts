@@ -15,7 +15,7 @@ export const LOG_LEVEL_DEFAULT: LogLevel = 'info'
 export interface StartSettings extends Omit<NodeSettings, 'secret'> {
   readonly secret: string | undefined
   readonly logLevel: LogLevel
-  /** On SIGTERM or SIGINT the node leaves its cluster permanently instead of staying a member. */
+  /** When a signal stops the node, it leaves its cluster permanently instead of staying a member. */
   readonly leave: boolean
 }
 

@@ -1,16 +1,18 @@
 import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { formatProblem } from '../config/index.js'
+import { surviveClosedOutput } from './closed-output.js'
 import type { Options } from './command-line.js'
 import { LineSplitter } from './lines.js'
 import { resolveLocal } from './local.js'
 import type { LocalNode } from './local.js'
 import { RotatingLogFile } from './log-file.js'
+import { STOP_SIGNALS } from './stop-signals.js'
 import { Supervisor } from './supervisor.js'
 import type { Child, ChildEvents } from './supervisor.js'
 
 /**
- * `gokeydb local`: runs every node of a file until Ctrl-C or SIGTERM.
+ * `gokeydb local`: runs every node of a file until Ctrl-C, SIGTERM or SIGHUP.
  *
  * @param main the program that runs one node
  * @returns the exit code: 0 after a requested stop, 1 if all nodes died, or 2 if the configuration is invalid and nothing was started
@@ -34,14 +36,16 @@ export async function runLocal (options: Options, main: string): Promise<number>
       return { cancel: () => { clearTimeout(timer) } }
     }
   })
-  const stop = (): void => { supervisor.stop() }
-  process.on('SIGINT', stop)
-  process.on('SIGTERM', stop)
+  const stop = (signal: NodeJS.Signals): void => {
+    // A terminal that is closed may cause two SIGHUPs, and the second one must not kill the nodes.
+    if (signal !== 'SIGHUP' || !supervisor.isStopping) supervisor.stop()
+  }
+  surviveClosedOutput([process.stdout, process.stderr])
+  for (const signal of STOP_SIGNALS) process.on(signal, stop)
   try {
     return await supervisor.start()
   } finally {
-    process.off('SIGINT', stop)
-    process.off('SIGTERM', stop)
+    for (const signal of STOP_SIGNALS) process.off(signal, stop)
   }
 }
 

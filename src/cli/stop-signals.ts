@@ -18,6 +18,10 @@ const LEAVE_MS_MAX = 30 * 60_000
 /** ms between two checks whether the cluster still lets a leaving node leave. */
 const CHECK_EVERY_MS = 1000
 
+/** The signals that stop a node, and `gokeydb local`. A process gets SIGHUP when its terminal is closed. */
+export const STOP_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const
+export type StopSignal = typeof STOP_SIGNALS[number]
+
 /** What `StopSignals` needs from the node. */
 export interface StoppableNode {
   /**
@@ -65,6 +69,8 @@ export class StopSignals {
   readonly #options: StopOptions
   readonly #io: StopIo
   #isSignalled = false
+  /** Why the node stops. It is undefined until something asks the node to stop. */
+  #reason: string | undefined
   /** The node keeps serving until load balancers have noticed that it is stopping, and then stops. It no longer tries to leave. */
   #isDraining = false
   #isStopping = false
@@ -76,21 +82,26 @@ export class StopSignals {
   }
 
   /**
-   * Handles SIGTERM or SIGINT. The first signal makes the node leave or stop. While the node waits for load balancers to notice, a second signal ends
-   * that wait. In all other cases, a second signal makes the process exit immediately.
+   * The first signal makes the node leave or stop. While the node waits for load balancers to notice, a second signal ends that wait. In all other
+   * cases, a second signal makes the process exit immediately. SIGHUP never counts as a second signal, because a terminal that is closed may cause
+   * two of them: one from the shell and one from the kernel.
    */
-  signal (): void {
+  signal (signal: StopSignal): void {
+    if (signal === 'SIGHUP' && this.#reason !== undefined) return
     if (this.#isStopping || (this.#isSignalled && !this.#isDraining)) {
+      this.#io.log.warn('stopped at once, without the remaining steps', { reason: `${signal} while the node was already stopping` })
       this.#io.exit()
       return
     }
     if (this.#isSignalled) {
+      this.#io.log.info('stopping: no longer waiting for load balancers', { reason: signal })
       this.#stopNow()
       return
     }
     this.#isSignalled = true
+    this.#begin(signal)
     if (this.#options.leaves && !this.#isDraining) this.#leave()
-    else this.stop()
+    else this.#stopAsMember()
   }
 
   /**
@@ -98,11 +109,24 @@ export class StopSignals {
    * after `departedMs` or `drainMs`, whichever is longer.
    */
   departed (): void {
+    this.#begin('this node has left its cluster')
     this.#drain(Math.max(this.#options.departedMs, this.#options.drainMs))
   }
 
   /** Stops the node after load balancers have had time to notice. If it is a member, it stays one. */
-  stop (): void {
+  stop (reason: string): void {
+    this.#begin(reason)
+    this.#stopAsMember()
+  }
+
+  /** Logs the first reason to stop. */
+  #begin (reason: string): void {
+    if (this.#reason !== undefined) return
+    this.#reason = reason
+    this.#io.log.info('stopping', { reason })
+  }
+
+  #stopAsMember (): void {
     const { drainMs } = this.#options
     if (drainMs > 0 && !this.#isDraining) this.#io.log.info('this node is stopping, but keeps serving until load balancers have had time to notice; a second signal ends the wait', { drainMs })
     this.#drain(drainMs)
@@ -122,9 +146,12 @@ export class StopSignals {
   #stopNow (): void {
     if (this.#isStopping) return
     this.#isStopping = true
-    const { after, exit, fail } = this.#io
+    const { log, after, exit, fail } = this.#io
     after(STOP_MS_MAX, () => { fail(`stopping took longer than ${STOP_MS_MAX} ms`) })
-    this.#node.stop().then(exit, (error: unknown) => { fail(String(error)) })
+    this.#node.stop().then(() => {
+      log.info('stopped', { reason: this.#reason ?? '' })
+      exit()
+    }, (error: unknown) => { fail(String(error)) })
   }
 
   #leave (): void {
@@ -152,6 +179,6 @@ export class StopSignals {
   #stayMember (reason: string): void {
     if (this.#isDraining) return
     this.#io.log.warn('this node stops without having left its cluster: it stays a member', { reason })
-    this.stop()
+    this.#stopAsMember()
   }
 }

@@ -87,6 +87,11 @@ export class Supervisor {
     }))
   }
 
+  /** Whether `stop` has been called. */
+  get isStopping (): boolean {
+    return this.#stopping
+  }
+
   #running (): readonly Run[] {
     return this.#runs.filter(({ state }) => state !== 'stopped')
   }

@@ -16,6 +16,8 @@ export interface StoppingNode {
 }
 
 interface Step {
+  /** What the node does in this step, for the log. */
+  readonly name: string
   begin (): void
   isOver (elapsedMs: number): boolean
 }
@@ -26,24 +28,27 @@ interface Step {
  */
 export class Shutdown {
   readonly #steps: Step[]
+  readonly #onStep: (name: string) => void
   #stepSinceMs: number
 
   /**
    * @param closeClients stops accepting clients, and returns a function that tells whether all client connections are closed. The caller must enforce
    * its own time limit, because `Shutdown` waits indefinitely.
+   * @param onStep is called with the name of each step when that step begins
    */
-  constructor (node: StoppingNode, closeClients: () => () => boolean, nowMs: number) {
+  constructor (node: StoppingNode, closeClients: () => () => boolean, nowMs: number, onStep: (name: string) => void = () => {}) {
     let areClientsGone = (): boolean => false
     const nothing = (): void => {}
     this.#steps = [
-      { begin: nothing, isOver: (elapsedMs) => !node.canHandOver || elapsedMs >= HAND_OVER_MS_MAX },
-      { begin: () => { areClientsGone = closeClients() }, isOver: () => areClientsGone() },
-      { begin: nothing, isOver: (elapsedMs) => node.settled || elapsedMs >= FINISH_MS_MAX },
-      { begin: () => { node.announceStop() }, isOver: (elapsedMs) => elapsedMs >= ANNOUNCE_MS },
-      { begin: nothing, isOver: (elapsedMs) => node.settled || elapsedMs >= FINISH_MS_MAX }
+      { name: 'handing over masterships', begin: () => { node.handOver() }, isOver: (elapsedMs) => !node.canHandOver || elapsedMs >= HAND_OVER_MS_MAX },
+      { name: 'closing the connections of clients', begin: () => { areClientsGone = closeClients() }, isOver: () => areClientsGone() },
+      { name: 'finishing requests', begin: nothing, isOver: (elapsedMs) => node.settled || elapsedMs >= FINISH_MS_MAX },
+      { name: 'telling the other members', begin: () => { node.announceStop() }, isOver: (elapsedMs) => elapsedMs >= ANNOUNCE_MS },
+      { name: 'flushing the disk', begin: nothing, isOver: (elapsedMs) => node.settled || elapsedMs >= FINISH_MS_MAX }
     ]
     this.#stepSinceMs = nowMs
-    node.handOver()
+    this.#onStep = onStep
+    this.#beginStep()
   }
 
   /** Starts the next step whenever the current one is over. Returns true once the last step is over and the process may exit. */
@@ -52,8 +57,15 @@ export class Shutdown {
       if (!step.isOver(nowMs - this.#stepSinceMs)) return false
       this.#steps.shift()
       this.#stepSinceMs = nowMs
-      this.#steps[0]?.begin()
+      this.#beginStep()
     }
     return true
+  }
+
+  #beginStep (): void {
+    const [step] = this.#steps
+    if (step === undefined) return
+    this.#onStep(step.name)
+    step.begin()
   }
 }

@@ -1,5 +1,5 @@
 import { toPeerId } from '../../src/base/index.js'
-import type { KvErrorDetail, Logger } from '../../src/base/index.js'
+import type { KvErrorDetail, LogFields, Logger } from '../../src/base/index.js'
 import { drainMsOf, StopSignals } from '../../src/cli/index.js'
 import { leavingCheck } from '../../src/leaving-check.js'
 import type { MapReport } from '../../src/ports/index.js'
@@ -11,6 +11,8 @@ const MINUTE_MS = 60_000
 /** A node that is being stopped: it records every step, and its time passes only when the test says so. */
 class Process {
   readonly events: string[] = []
+  /** The lines of the log that say why the stop began, and how it ended. They are not among the `events`. */
+  readonly reasons: string[] = []
   decide: (failure: KvErrorDetail | undefined) => void = () => {}
   stopped: () => void = () => {}
   /** Why the cluster does not let the node leave. */
@@ -20,7 +22,10 @@ class Process {
   #timers: Array<{ readonly atMs: number, readonly body: () => void }> = []
 
   constructor (leaves: boolean, drainMs = 0) {
-    const note = (level: string) => (message: string): void => { this.events.push(`${level}: ${message}`) }
+    const note = (level: string) => (message: string, fields?: LogFields): void => {
+      if (message.startsWith('stop')) this.reasons.push(`${message} (${String(fields?.['reason'])})`)
+      else this.events.push(`${level}: ${message}`)
+    }
     const log: Logger = { debug: note('debug'), info: note('info'), warn: note('warn'), error: note('error') }
     this.stopSignals = new StopSignals({
       leave: (decided) => { this.events.push('leave'); this.decide = decided },
@@ -50,33 +55,46 @@ const STAYS = 'warn: this node stops without having left its cluster: it stays a
 suite('the end of a node', ({ test }) => {
   test('is a graceful stop, and then the exit of the process', async () => {
     const it = new Process(false)
-    it.stopSignals.signal()
+    it.stopSignals.signal('SIGTERM')
     expect.equal(it.events, ['stop'])
     it.stopped()
     await Promise.resolve()
     expect.equal(it.events, ['stop', 'exit'])
+    expect.equal(it.reasons, ['stopping (SIGTERM)', 'stopped (SIGTERM)'])
+  })
+
+  test('begins with SIGHUP too, but is never hurried by it', () => {
+    for (const [leaves, drainMs, events] of [[false, 0, ['stop']], [false, 3000, [DRAINS, 'drain']], [true, 0, [LEAVES, 'leave']]] as const) {
+      const it = new Process(leaves, drainMs)
+      it.stopSignals.signal('SIGHUP')
+      it.stopSignals.signal('SIGHUP')
+      expect.equal([it.events, it.reasons], [events, ['stopping (SIGHUP)']])
+    }
   })
 
   test('comes at once with a second signal, both while stopping and while leaving', () => {
     for (const leaves of [false, true]) {
       const it = new Process(leaves)
-      it.stopSignals.signal()
-      it.stopSignals.signal()
+      it.stopSignals.signal('SIGTERM')
+      it.stopSignals.signal('SIGTERM')
       expect.is(it.events.pop(), 'exit')
     }
   })
 
   test('gives load balancers time to notice; a second signal ends that wait, and a third one the process', async () => {
     const patient = new Process(false, 3000)
-    patient.stopSignals.signal()
+    patient.stopSignals.signal('SIGTERM')
     patient.pass(2999)
     expect.equal(patient.events, [DRAINS, 'drain'])
     patient.pass(1)
     expect.equal(patient.events, [DRAINS, 'drain', 'stop'])
     const hurried = new Process(false, 3000)
-    for (let i = 0; i < 3; i++) hurried.stopSignals.signal()
+    for (let i = 0; i < 3; i++) hurried.stopSignals.signal('SIGTERM')
     hurried.pass(3000)
     expect.equal(hurried.events, [DRAINS, 'drain', 'stop', 'exit'])
+    expect.equal(hurried.reasons, [
+      'stopping (SIGTERM)', 'stopping: no longer waiting for load balancers (SIGTERM)', 'stopped at once, without the remaining steps (SIGTERM while the node was already stopping)'
+    ])
   })
 
   test('gives load balancers three seconds by default, but none if a person at a terminal started the node', () => {
@@ -85,7 +103,7 @@ suite('the end of a node', ({ test }) => {
 
   test('gives load balancers the same time if the node has left its cluster', () => {
     const it = new Process(true, 5000)
-    it.stopSignals.signal()
+    it.stopSignals.signal('SIGTERM')
     it.stopSignals.departed()
     it.pass(4999)
     expect.equal(it.events, [LEAVES, 'leave', 'drain'])
@@ -95,14 +113,14 @@ suite('the end of a node', ({ test }) => {
 
   test('does not wait for a stop that hangs', () => {
     const it = new Process(false)
-    it.stopSignals.signal()
+    it.stopSignals.signal('SIGTERM')
     it.pass(10_000)
     expect.equal(it.events, ['stop', 'fail: stopping took longer than 10000 ms'])
   })
 
   test('waits for a leaving node to hand over its data, longer than a stop may take', () => {
     const it = new Process(true)
-    it.stopSignals.signal()
+    it.stopSignals.signal('SIGTERM')
     it.decide(undefined)
     for (let seconds = 0; seconds < 600; seconds++) it.pass(1000)
     expect.equal(it.events, [LEAVES, 'leave'])
@@ -115,14 +133,14 @@ suite('the end of a node', ({ test }) => {
 
   test('is an ordinary stop if the cluster does not let the node leave', () => {
     const it = new Process(true)
-    it.stopSignals.signal()
+    it.stopSignals.signal('SIGTERM')
     it.decide({ code: 'change_refused', reason: 'too few' })
     expect.equal(it.events, [LEAVES, 'leave', STAYS, 'stop'])
   })
 
   test('comes after half an hour, even if the node has not finished leaving', () => {
     const it = new Process(true)
-    it.stopSignals.signal()
+    it.stopSignals.signal('SIGTERM')
     it.decide(undefined)
     it.pass(30 * MINUTE_MS)
     expect.equal(it.events.slice(2), [STAYS, 'stop'])
@@ -130,7 +148,7 @@ suite('the end of a node', ({ test }) => {
 
   test('does not wait for other nodes that are being stopped as well', () => {
     const it = new Process(true)
-    it.stopSignals.signal()
+    it.stopSignals.signal('SIGTERM')
     it.decide(undefined)
     it.pass(1000)
     expect.equal(it.events.slice(2), [])
@@ -144,9 +162,10 @@ suite('the end of a node', ({ test }) => {
   test('does not request to leave again if the node has already left', () => {
     const it = new Process(true)
     it.stopSignals.departed()
-    it.stopSignals.signal()
+    it.stopSignals.signal('SIGTERM')
     it.pass(2000)
     expect.equal(it.events, ['drain', 'stop'])
+    expect.equal(it.reasons, ['stopping (this node has left its cluster)'])
   })
 })
 

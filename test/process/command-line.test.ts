@@ -1,13 +1,21 @@
-import { existsSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { expect, skipped, suite } from '../harness.js'
 import { RawClient } from '../http/fixture.js'
 import { slowness } from '../slowness.js'
-import { ask, each, eventually, freePorts, getKey, json, NodeProcess, setKey, temporaryDirectory } from './processes.js'
+import { ask, each, eventually, freePorts, getKey, json, MAIN, NodeProcess, setKey, temporaryDirectory } from './processes.js'
+import { hasTerminals, InTerminal } from './terminal.js'
 
 const lone = (directory: string, ...more: string[]): NodeProcess =>
   new NodeProcess(['--data', directory, '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0', ...more])
+
+/** The messages of a log that are about the stop, each with its reason if it has one. */
+const stopLines = (log: string): string[] => log.split('\n').filter((line) => line.includes('"msg":"stop'))
+  .map((line) => JSON.parse(line) as { msg: string, reason?: string }).map(({ msg, reason }) => reason === undefined ? msg : `${msg} (${reason})`)
+
+const STOP_STEPS = ['handing over masterships', 'closing the connections of clients', 'finishing requests', 'telling the other members', 'flushing the disk', 'closing the ports and the database']
+const stopLinesAfter = (signal: string): string[] => [`stopping (${signal})`, ...STOP_STEPS.map((step) => `stopping: ${step}`), `stopped (${signal})`]
 
 suite('the command line, in real processes', ({ test }) => {
   test('all errors of a configuration are reported, with line and column; the exit code is 2, and nothing is created', async () => {
@@ -45,6 +53,7 @@ suite('the command line, in real processes', ({ test }) => {
     await eventually('a write succeeds', async () => (await setKey(http, 'a', '1')).status === 200)
     first.signal('SIGTERM')
     expect.equal(await first.exited, { code: 0, signal: null })
+    expect.equal(stopLines(first.err), stopLinesAfter('SIGTERM'))
   })
 
   test('a node says "listening" while it waits for its cluster, and "ready" once it is admitted, even if nobody reads that any more', async () => {
@@ -123,6 +132,15 @@ suite('the command line, in real processes', ({ test }) => {
     expect.is((await json(http, '/status') as { ready: boolean }).ready, false)
     node.signal('SIGTERM')
     expect.equal(await node.exited, { code: 0, signal: null })
+  })
+
+  test('a node whose terminal is closed stops in all its steps, and exits with 0', async () => {
+    if (!hasTerminals()) return skipped('the program "script" of util-linux provides the terminal')
+    const directory = temporaryDirectory()
+    const terminal = new InTerminal(directory, `${process.execPath} ${MAIN} --data data --port 0 --listen /ip4/127.0.0.1/tcp/0 2> log`)
+    await eventually('it is ready', () => /^ready /m.test(terminal.screen))
+    expect.is(await terminal.close(), 0)
+    expect.equal(stopLines(readFileSync(join(directory, 'log'), 'utf8')), stopLinesAfter('SIGHUP'))
   })
 
   test('SIGTERM also ends a node that is still starting', async () => {

@@ -3,7 +3,8 @@ import type { ChildProcess } from 'node:child_process'
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, suite } from '../../harness.js'
+import { expect, skipped, suite } from '../../harness.js'
+import { hasTerminals, InTerminal } from '../../process/terminal.js'
 import { until } from '../../waiting.js'
 
 const CLI = new URL('../../../src/cli/index.js', import.meta.url).href
@@ -43,10 +44,14 @@ suite('gokeydb local', ({ test, beforeEach, afterEach }) => {
     rmSync(root, { recursive: true })
   })
 
-  function local (names: string, more = ''): Local {
+  function writeFiles (names: string): void {
     writeFileSync(join(root, 'fake.mjs'), FAKE)
     writeFileSync(join(root, 'parent.mjs'), PARENT)
-    writeFileSync(join(root, 'c.yaml'), `cluster: {nodes: 1, master_slaves: [{master: a, slaves: [${names}]}]}\nstorage: {path: d}\n${more}`)
+    writeFileSync(join(root, 'c.yaml'), `cluster: {nodes: 1, master_slaves: [{master: a, slaves: [${names}]}]}\nstorage: {path: d}\n`)
+  }
+
+  function local (names: string): Local {
+    writeFiles(names)
     const child = spawn(process.execPath, ['parent.mjs', join(root, 'fake.mjs')], { cwd: root, stdio: ['ignore', 'pipe', 'pipe'] })
     running = child
     let output = ''
@@ -67,6 +72,15 @@ suite('gokeydb local', ({ test, beforeEach, afterEach }) => {
     run.process.kill('SIGINT')
     expect.is(await run.ended, 0, run.output())
     expect.match(log('a'), '"msg":"stopped"')
+  })
+
+  test('stops all nodes with exit code 0 when its terminal is closed', async () => {
+    if (!hasTerminals()) return skipped('the program "script" of util-linux provides the terminal')
+    writeFiles('b')
+    const terminal = new InTerminal(root, `${process.execPath} parent.mjs ${join(root, 'fake.mjs')}`)
+    await until(() => terminal.screen, () => terminal.screen.includes('/get?key=mykey'))
+    expect.is(await terminal.close(), 0)
+    for (const name of ['a', 'b']) expect.match(log(name), '"msg":"stopped"')
   })
 
   test('continues when a node dies, and says why it died', async () => {
