@@ -3,8 +3,9 @@ import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { isatty } from 'node:tty'
-import { DECISION_MS_MAX, drainMsOf, STOP_SIGNALS, StopSignals, helpText, leaveCluster, membersTable, onSupervisorGone, parseCommandLine, printStartLines, recoverCluster, resolveStart, runLocal, scaleCluster, surviveClosedOutput, Terminal } from './cli/index.js'
+import { DECISION_MS_MAX, drainMsOf, firstWords, STOP_SIGNALS, StopSignals, helpText, leaveCluster, membersTable, onSupervisorGone, parseCommandLine, printStartLines, recoverCluster, resolveStart, runLocal, scaleCluster, surviveClosedOutput, Terminal } from './cli/index.js'
 import type { Options, ScaleAction, StopSignal } from './cli/index.js'
+import type { Logger } from './base/index.js'
 import { formatProblem } from './config/index.js'
 import { DEPARTED_MS } from './ports/index.js'
 import { createLogger, stderrStream } from './runtime/index.js'
@@ -95,6 +96,12 @@ const isAtTerminal = (): boolean => [0, 1, 2].some((descriptor) => isatty(descri
 /** Sets a timer that does not keep the process running. */
 const after = (ms: number, body: () => void): void => { setTimeout(body, ms).unref() }
 
+/** Writes sentences to stderr: as plain text at a terminal, and otherwise as a line of the log, whose readers expect nothing but JSON. */
+function tell (sentences: readonly string[], log: Logger): void {
+  if (isatty(2)) stderrStream.write(`${sentences.join('\n')}\n`)
+  else log.info(sentences.join(' '))
+}
+
 async function start (options: Options): Promise<void> {
   const resolved = resolveStart(options, (path) => readFileSync(path, 'utf8'))
   if (!resolved.ok) {
@@ -128,6 +135,7 @@ async function start (options: Options): Promise<void> {
     }, { leaves: settings.leave, drainMs: drainMsOf(settings.drainMs, isAtTerminal()), departedMs: DEPARTED_MS }, { log, after, exit: () => process.exit(STOPPED), fail })
     onSignal = (signal) => { stopSignals.signal(signal) }
     onSupervisorGone(() => { stopSignals.stop('"gokeydb local", which started this node, has ended') })
+    if (process.argv.length === 2) tell(firstWords({ ...node, dataDirectory: settings.dataDirectory, joins: settings.join.length > 0 }), log)
     printStartLines({ ...node, isReady: () => node.api.readiness().ready }, { say: (line) => { process.stdout.write(`${line}\n`) }, after })
   } catch (error) {
     fail(error instanceof Error ? error.message : String(error))

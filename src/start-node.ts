@@ -27,6 +27,8 @@ const LAST_ANSWER_MS = 1000
 export interface RunningNode {
   readonly name: NodeName
   readonly peer: PeerId
+  /** Whether this is the first start of the node. */
+  readonly isNew: boolean
   /** For programs that embed a node: the same requests as over HTTP. */
   readonly api: NodeApi
   /** `http://HOST:PORT`, at which clients reach this node. */
@@ -105,6 +107,7 @@ async function open (settings: StartSettings, log: Logger, ends: Pick<NodePorts,
   return {
     name,
     peer: identity.peer,
+    isNew: configurationBefore === undefined,
     api,
     http,
     multiaddrs: transport.multiaddrs(),

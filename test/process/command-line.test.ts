@@ -54,6 +54,7 @@ suite('the command line, in real processes', ({ test }) => {
     first.signal('SIGTERM')
     expect.equal(await first.exited, { code: 0, signal: null })
     expect.equal(stopLines(first.err), stopLinesAfter('SIGTERM'))
+    expect.not.match(first.err, /--help/, 'only a start without arguments mentions the help')
   })
 
   test('a node says "listening" while it waits for its cluster, and "ready" once it is admitted, even if nobody reads that any more', async () => {
@@ -83,19 +84,23 @@ suite('the command line, in real processes', ({ test }) => {
     holder.close()
   })
 
-  test('the identity is readable by its owner only, and survives a restart', async () => {
-    const directory = join(temporaryDirectory(), 'data')
-    const first = lone(directory)
+  test('gokeydb alone says what it has started; the identity is readable by its owner only, and survives a restart', async () => {
+    const cwd = temporaryDirectory()
+    const directory = join(cwd, 'data')
+    const bare = (): NodeProcess => new NodeProcess([], { GOKEYDB_NETWORK_PORT: '0', GOKEYDB_NETWORK_LISTEN: '/ip4/127.0.0.1/tcp/0' }, cwd)
+    const first = bare()
     const before = await first.listening()
     await eventually('a write succeeds', async () => (await setKey(before.http, 'a', '1')).status === 200)
     await first.kill()
     expect.is(statSync(join(directory, 'identity.key')).mode & 0o777, 0o600)
-    const second = lone(directory)
+    expect.match(first.err, /"msg":"gokeydb founded a new cluster of one node, with data in \S*data, at http.*gokeydb --help/)
+    const second = bare()
     const after = await second.listening()
     expect.is(after.multiaddr.split('/p2p/')[1], before.multiaddr.split('/p2p/')[1])
     expect.is(after.name, before.name)
     await eventually('the value is there', async () => (await getKey(after.http, 'a')).body === '1')
     await second.kill()
+    expect.match(second.err, /gokeydb started its node again/)
   })
 
   test('a node whose database is lost reports that and does not rejoin', async () => {

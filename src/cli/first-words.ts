@@ -1,0 +1,15 @@
+/** What `gokeydb` has started, as far as a person who gave no arguments needs to know it. */
+export interface Started {
+  readonly dataDirectory: string
+  readonly http: string
+  /** Whether the data directory held no node before. */
+  readonly isNew: boolean
+  /** Whether the node was given addresses to join. Without arguments, they can still come from the environment. */
+  readonly joins: boolean
+}
+
+/** The sentences for a person who typed `gokeydb` alone, and who may have expected help instead of a running node. */
+export function firstWords ({ dataDirectory, http, isNew, joins }: Started): readonly string[] {
+  const what = !isNew ? 'started its node again' : joins ? 'started a new node that joins a cluster' : 'founded a new cluster of one node'
+  return [`gokeydb ${what}, with data in ${dataDirectory}, at ${http}.`, 'Ctrl-C stops it, and "gokeydb --help" shows what else it can do.']
+}
