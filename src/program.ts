@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { isatty } from 'node:tty'
-import { DECISION_MS_MAX, drainMsOf, firstWords, STOP_SIGNALS, StopSignals, helpText, leaveCluster, membersTable, onSupervisorGone, parseCommandLine, printStartLines, recoverCluster, resolveStart, runLocal, scaleCluster, surviveClosedOutput, Terminal } from './cli/index.js'
+import { completionScript, DECISION_MS_MAX, drainMsOf, firstWords, STOP_SIGNALS, StopSignals, helpText, leaveCluster, membersTable, onSupervisorGone, parseCommandLine, printStartLines, recoverCluster, resolveStart, runLocal, scaleCluster, surviveClosedOutput, Terminal } from './cli/index.js'
 import type { Options, ScaleAction, StopSignal } from './cli/index.js'
 import type { Logger } from './base/index.js'
 import { formatProblem } from './config/index.js'
@@ -26,11 +26,14 @@ export async function run (main: string): Promise<void> {
   switch (command.kind) {
     case 'usage-error':
       for (const problem of command.problems) process.stderr.write(`${formatProblem(problem)}\n`)
-      process.stderr.write('gokeydb --help lists the options\n')
+      process.stderr.write('gokeydb --help lists the commands, and gokeydb COMMAND --help the options of one\n')
       process.exitCode = BAD_USAGE
       return
     case 'help':
-      process.stdout.write(helpText())
+      process.stdout.write(helpText(command.command))
+      return
+    case 'completion':
+      process.stdout.write(completionScript(command.shell))
       return
     case 'version':
       process.stdout.write(`gokeydb ${VERSION}\n`)

@@ -2,10 +2,13 @@ import { parseArgs } from 'node:util'
 import { closest, didYouMean, partitionCountProblem } from '../base/index.js'
 import { originOf } from '../config/index.js'
 import type { ConfigProblem, KeyOverride } from '../config/index.js'
+import { COMMAND_DEFAULT, COMMAND_NAMES, commandInfo, isCommandName, SHELLS } from './commands.js'
+import type { CommandName, Shell } from './commands.js'
 import { flagTable, isRepeatable, overridableKeys } from './flags.js'
 import type { Environment, FlagName } from './flags.js'
 import { nodeUrl } from './members.js'
 import type { ScaleAction } from './scale.js'
+import { listText } from './text.js'
 
 /** A value and the flag or environment variable that gave it. */
 export interface GivenValue {
@@ -40,7 +43,9 @@ export type Command =
   | { readonly kind: 'recover', readonly url: string, readonly lost: readonly string[] }
   /** The simulator parses everything after `sim` itself. */
   | { readonly kind: 'sim', readonly args: readonly string[] }
-  | { readonly kind: 'help' }
+  | { readonly kind: 'completion', readonly shell: Shell }
+  /** Without a command, the help is about the whole program. */
+  | { readonly kind: 'help', readonly command: CommandName | undefined }
   | { readonly kind: 'version' }
 
 /** The command line is invalid: show the problems and exit with 2. */
@@ -49,37 +54,46 @@ export interface UsageError {
   readonly problems: readonly ConfigProblem[]
 }
 
-/** `src/program.ts` runs these commands, and `help.ts` describes them. */
-const COMMANDS = ['start', 'local', 'members', 'scale', 'leave', 'recover', 'sim'] as const
-/** Flags that `local` passes on to all nodes; the others apply to a single node. */
-const LOCAL_FLAGS: readonly string[] = ['config', 'data', 'partitions', 'bind', 'secret-file', 'log-level', 'help', 'version']
+type GivenFlags = ReadonlyMap<string, readonly string[]>
+
+/** Reads the words after a command, and the flags, which are already known to be its own. It adds what is wrong with them to `problems`. */
+type Reader = (given: GivenFlags, words: readonly string[], problems: ConfigProblem[], env: Environment) => Command | UsageError
+
+const READERS: Readonly<Record<CommandName, Reader>> = {
+  start: nodesReader('start'),
+  local: nodesReader('local'),
+  members: readMembers,
+  scale: readScale,
+  leave: readLeave,
+  recover: readRecover,
+  sim: (_given, _words, problems) => usageError([...problems, problem('sim', 'comes first: gokeydb sim [options]')]),
+  completion: readCompletion
+}
 
 /** Parses the command line, and reads the environment variables for its options. @param argv the arguments after the program's name */
 export function parseCommandLine (argv: readonly string[], env: Environment): Command | UsageError {
   if (argv[0] === 'sim') return { kind: 'sim', args: argv.slice(1) }
   const problems: ConfigProblem[] = []
-  const { given, words } = readTokens(argv, problems)
-  if (given.has('help')) return { kind: 'help' }
+  const { given, words: [first, ...words] } = readTokens(argv, problems)
+  if (given.has('help')) return { kind: 'help', command: first !== undefined && isCommandName(first) ? first : undefined }
   if (given.has('version')) return { kind: 'version' }
-  const [command = 'start', ...extra] = words
-  if (command === 'members') return readMembers(given, extra, problems)
-  if (command === 'leave') return readLeave(given, extra, problems)
-  if (command === 'scale') return readScale(given, extra, problems)
-  if (command === 'recover') return readRecover(given, extra, problems)
-  if (problems.length === 0) problems.push(...checkWords(command, extra))
-  if (given.has('dry-run')) problems.push(problem('--dry-run', 'belongs to "scale": gokeydb scale 8 --dry-run'))
-  else if (given.has('lost')) problems.push(problem('--lost', 'belongs to "recover": gokeydb recover HOST:PORT --lost NAMES'))
-  else if (command === 'local') {
-    for (const name of given.keys()) {
-      if (!LOCAL_FLAGS.includes(name)) problems.push(problem(`--${name}`, 'applies to a single node, but "local" runs all of them'))
-    }
-    if (!given.has('config')) problems.push(problem('local', 'needs the configuration file of the cluster to run: --config FILE'))
-  }
-  if (problems.length > 0) return usageError(problems)
-  return { kind: command === 'local' ? 'local' : 'start', options: readOptions(given, env) }
+  const command = first ?? COMMAND_DEFAULT
+  // After an unknown flag, a word may be the value of that flag, so it is not reported as an unknown command.
+  if (!isCommandName(command)) return usageError(problems.length > 0 ? problems : [unknownCommand(command)])
+  if (command !== 'sim') problems.push(...foreignFlags(command, given))
+  return READERS[command](given, words, problems, env)
 }
 
-type GivenFlags = ReadonlyMap<string, readonly string[]>
+/** Reports each flag that belongs only to other commands. */
+function foreignFlags (command: CommandName, given: GivenFlags): ConfigProblem[] {
+  return [...flagTable].filter(([name, { commands }]) => given.has(name) && !commands.includes(command)).map(([name, { commands }]) =>
+    problem(`--${name}`, `belongs to ${listText(commands.map((owner) => `"${owner}"`))}, not to "${command}"; usage: gokeydb ${commandInfo(command).usage}`))
+}
+
+function unknownCommand (word: string): ConfigProblem {
+  const names = COMMAND_NAMES.map((name) => name === COMMAND_DEFAULT ? `${name} (the default)` : name)
+  return problem(word, `unknown command; the commands are ${listText(names)}${didYouMean(word, COMMAND_NAMES)}`)
+}
 
 function readTokens (argv: readonly string[], problems: ConfigProblem[]): { readonly given: GivenFlags, readonly words: readonly string[] } {
   const options = Object.fromEntries([...flagTable].map(([name, flag]) => [name, { type: flag.value === undefined ? 'boolean' as const : 'string' as const, multiple: true }]))
@@ -115,8 +129,15 @@ function normalise (argv: readonly string[]): string[] {
   return argv.map((arg, index) => /^-[A-Za-z][A-Za-z]/.test(arg) && (end < 0 || index < end) ? `-${arg}` : arg)
 }
 
-function readMembers (given: GivenFlags, [address, ...extra]: readonly string[], problems: ConfigProblem[]): Command | UsageError {
-  for (const name of given.keys()) problems.push(problem(`--${name}`, 'is an option for starting a node; "members" takes the HTTP address of a running one: gokeydb members HOST:PORT'))
+function nodesReader (kind: 'start' | 'local'): Reader {
+  return (given, words, problems, env) => {
+    if (problems.length === 0) problems.push(...words.map((word) => problem(word, `"${kind}" takes options only`)))
+    if (kind === 'local' && !given.has('config')) problems.push(problem('local', 'needs the configuration file of the cluster to run: --config FILE'))
+    return problems.length > 0 ? usageError(problems) : { kind, options: readOptions(given, env) }
+  }
+}
+
+function readMembers (_given: GivenFlags, [address, ...extra]: readonly string[], problems: ConfigProblem[]): Command | UsageError {
   for (const word of extra) problems.push(problem(word, '"members" takes one address'))
   const url = readUrl(address, problems)
   return problems.length > 0 || url === undefined ? usageError(problems) : { kind: 'members', url }
@@ -124,9 +145,6 @@ function readMembers (given: GivenFlags, [address, ...extra]: readonly string[],
 
 /** `leave [HOST:PORT] [-node=NAME]`. */
 function readLeave (given: GivenFlags, [address, ...extra]: readonly string[], problems: ConfigProblem[]): Command | UsageError {
-  for (const name of given.keys()) {
-    if (name !== 'node') problems.push(problem(`--${name}`, 'is an option for starting a node; "leave" takes the HTTP address of a running one, and -node=NAME if another member should leave: gokeydb leave HOST:PORT'))
-  }
   for (const word of extra) problems.push(problem(word, '"leave" takes one address'))
   const url = readUrl(address, problems)
   return problems.length > 0 || url === undefined ? usageError(problems) : { kind: 'leave', url, member: given.get('node')?.[0] }
@@ -134,9 +152,6 @@ function readLeave (given: GivenFlags, [address, ...extra]: readonly string[], p
 
 /** `recover [HOST:PORT] --lost NAME,NAME`. */
 function readRecover (given: GivenFlags, [address, ...extra]: readonly string[], problems: ConfigProblem[]): Command | UsageError {
-  for (const name of given.keys()) {
-    if (name !== 'lost') problems.push(problem(`--${name}`, 'is an option for starting a node; "recover" takes the HTTP address of a running one, and the names of the lost ones: gokeydb recover HOST:PORT --lost NAMES'))
-  }
   for (const word of extra) problems.push(problem(word, '"recover" takes one address; names go after --lost, separated by commas'))
   const lost = (given.get('lost')?.[0] ?? '').split(',').map((name) => name.trim()).filter((name) => name !== '')
   if (lost.length === 0) problems.push(problem('--lost', 'must name the nodes that are lost for good, disks and all: gokeydb recover HOST:PORT --lost NAMES'))
@@ -146,9 +161,6 @@ function readRecover (given: GivenFlags, [address, ...extra]: readonly string[],
 
 /** `scale [COUNT|cancel] [HOST:PORT] [--dry-run]`. */
 function readScale (given: GivenFlags, words: readonly string[], problems: ConfigProblem[]): Command | UsageError {
-  for (const name of given.keys()) {
-    if (name !== 'dry-run') problems.push(problem(`--${name}`, 'is an option for starting a node; "scale" takes a number of partitions and the HTTP address of a running node: gokeydb scale 8 HOST:PORT'))
-  }
   const [first = ''] = words
   const isCount = /^[-+]?[0-9.]+$/.test(first) && first.split('.').length < 4 // an IPv4 address has four parts
   const isCancel = first === 'cancel'
@@ -170,12 +182,10 @@ function readUrl (address: string | undefined, problems: ConfigProblem[]): strin
   return url
 }
 
-function checkWords (command: string, extra: readonly string[]): ConfigProblem[] {
-  if (command === 'sim') return [problem(command, 'comes first: gokeydb sim [options]')]
-  if (!COMMANDS.some((known) => known === command)) {
-    return [problem(command, `unknown command; the commands are start (the default), local, members, scale, leave, recover and sim${didYouMean(command, COMMANDS)}`)]
-  }
-  return extra.map((word) => problem(word, `"${command}" takes options only`))
+function readCompletion (_given: GivenFlags, words: readonly string[], problems: ConfigProblem[]): Command | UsageError {
+  const shell = words.length === 1 ? SHELLS.find((known) => known === words[0]) : undefined
+  if (shell === undefined) problems.push(problem('completion', `takes the name of one shell: gokeydb ${commandInfo('completion').usage}`))
+  return problems.length > 0 || shell === undefined ? usageError(problems) : { kind: 'completion', shell }
 }
 
 function readOptions (given: GivenFlags, env: Environment): Options {

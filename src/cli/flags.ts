@@ -1,44 +1,63 @@
 import { OVERRIDABLE_KEYS, SETTINGS } from '../config/index.js'
 import type { SettingKey } from '../config/index.js'
+import { COMMAND_NAMES } from './commands.js'
+import type { CommandName } from './commands.js'
 
-/** One flag of `start` or `local`; `-name`, `-name=value`, `--name value` and `--name=value` mean the same. */
+export const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const
+
+/** The commands that start nodes. `local` passes its flags on to all nodes, so it has none that applies to a single node. */
+export const NODE_COMMANDS: readonly CommandName[] = ['start', 'local']
+
+/** One flag; `-name`, `-name=value`, `--name value` and `--name=value` mean the same. */
 export interface Flag {
-  /** Undefined if the flag takes no value. */
+  /** The commands that take the flag. All others refuse it, and neither their help nor their completion shows it. */
+  readonly commands: readonly CommandName[]
+  /** What the help calls the value. Shells complete `FILE` and `DIR` as paths. It is undefined if the flag takes no value. */
   readonly value?: string
+  /** The values that shells offer. */
+  readonly choices?: readonly string[]
   /** The key of the configuration file that the flag overrides; the environment variable is named after this key. */
   readonly key?: SettingKey
   /** The environment variable that corresponds to the flag. Only set for flags without a `key`. */
   readonly variable?: string
   /** One sentence for `--help`. */
   readonly help: string
+  /** Replaces `help` for the commands in which the flag means something else. */
+  readonly helpFor?: Readonly<Partial<Record<CommandName, string>>>
 }
 
 export const FLAGS = {
-  config: { value: 'FILE', help: 'the configuration file of a cluster; without it one node starts alone or joins' },
-  node: { value: 'NAME', variable: 'GOKEYDB_NODE', help: 'which of the file\'s nodes this is (with --config)' },
-  name: { value: 'NAME', variable: 'GOKEYDB_NAME', help: 'this node\'s name (without --config); "node-" and the end of its peer id if left out' },
-  data: { value: 'DIR', key: 'storage.path', help: `where data is stored; with --config in DIR/<node> (${SETTINGS['storage.path'].default})` },
-  port: { value: 'PORT', key: 'network.port', help: `the HTTP port; 0 lets the system choose (${SETTINGS['network.port'].default})` },
-  bind: { value: 'IP', key: 'network.bind_ip', help: `the address HTTP is bound to, 0.0.0.0 for all (${SETTINGS['network.bind_ip'].default})` },
-  listen: { value: 'MULTIADDR', key: 'network.listen', help: `where libp2p listens; repeats (/ip4/<bind>/tcp/${SETTINGS['network.p2p_port'].default})` },
-  join: { value: 'MULTIADDR', key: 'network.join', help: 'a node of the cluster to join, with or without /p2p/ID; repeats' },
-  announce: { value: 'MULTIADDR', key: 'network.announce', help: 'the address told to other nodes, if not where libp2p listens; repeats' },
-  partitions: { value: 'COUNT', key: 'cluster.nodes', help: `partitions of a cluster founded here, a power of two from 1 to 1024 (${SETTINGS['cluster.nodes'].default})` },
-  'secret-file': { value: 'FILE', key: 'cluster.secret_file', help: 'the file with the cluster\'s secret; without one the ports trust the network' },
-  origin: { value: 'ORIGIN', key: 'network.origins', help: 'lets web pages of this origin (https://shop.example) use the node; repeats' },
-  drain: { value: 'TIME', key: 'network.drain', help: `how long a stopping node still serves while /readyz says 503 (${SETTINGS['network.drain'].default / 1000}s; at a terminal 0)` },
-  leave: { variable: 'GOKEYDB_LEAVE', help: 'when stopped, this node first hands over its data and leaves its cluster for good' },
-  'log-level': { value: 'LEVEL', variable: 'GOKEYDB_LOG_LEVEL', help: 'debug, info, warn, error or silent (info)' },
-  lost: { value: 'NAMES', help: 'for "recover": the nodes that are lost for good, with their disks, separated by commas' },
-  'dry-run': { help: 'for "scale": shows every split, merge and move that would be needed, and changes nothing' },
-  help: { help: 'shows this help' },
-  version: { help: 'shows the version' }
+  config: { commands: NODE_COMMANDS, value: 'FILE', help: 'the configuration file of a cluster; without it one node starts alone or joins', helpFor: { local: 'the configuration file of the cluster' } },
+  node: { commands: ['start', 'leave'], value: 'NAME', variable: 'GOKEYDB_NODE', help: 'which of the file\'s nodes this is (with --config)', helpFor: { leave: 'the member that leaves, if it is not the node that is asked' } },
+  name: { commands: ['start'], value: 'NAME', variable: 'GOKEYDB_NAME', help: 'this node\'s name (without --config); "node-" and the end of its peer id if left out' },
+  data: { commands: NODE_COMMANDS, value: 'DIR', key: 'storage.path', help: `where data is stored; with --config in DIR/<node> (${SETTINGS['storage.path'].default})` },
+  port: { commands: ['start'], value: 'PORT', key: 'network.port', help: `the HTTP port; 0 lets the system choose (${SETTINGS['network.port'].default})` },
+  bind: { commands: NODE_COMMANDS, value: 'IP', key: 'network.bind_ip', help: `the address HTTP is bound to, 0.0.0.0 for all (${SETTINGS['network.bind_ip'].default})` },
+  listen: { commands: ['start'], value: 'MULTIADDR', key: 'network.listen', help: `where libp2p listens; repeats (/ip4/<bind>/tcp/${SETTINGS['network.p2p_port'].default})` },
+  join: { commands: ['start'], value: 'MULTIADDR', key: 'network.join', help: 'a node of the cluster to join, with or without /p2p/ID; repeats' },
+  announce: { commands: ['start'], value: 'MULTIADDR', key: 'network.announce', help: 'the address told to other nodes, if not where libp2p listens; repeats' },
+  partitions: { commands: NODE_COMMANDS, value: 'COUNT', key: 'cluster.nodes', help: `partitions of a cluster founded here, a power of two from 1 to 1024 (${SETTINGS['cluster.nodes'].default})` },
+  'secret-file': { commands: NODE_COMMANDS, value: 'FILE', key: 'cluster.secret_file', help: 'the file with the cluster\'s secret; without one the ports trust the network' },
+  origin: { commands: ['start'], value: 'ORIGIN', key: 'network.origins', help: 'lets web pages of this origin (https://shop.example) use the node; repeats' },
+  drain: { commands: ['start'], value: 'TIME', key: 'network.drain', help: `how long a stopping node still serves while /readyz says 503 (${SETTINGS['network.drain'].default / 1000}s; at a terminal 0)` },
+  leave: { commands: ['start'], variable: 'GOKEYDB_LEAVE', help: 'when stopped, this node first hands over its data and leaves its cluster for good' },
+  'log-level': { commands: NODE_COMMANDS, value: 'LEVEL', choices: LOG_LEVELS, variable: 'GOKEYDB_LOG_LEVEL', help: 'debug, info, warn, error or silent (info)' },
+  lost: { commands: ['recover'], value: 'NAMES', help: 'the nodes that are lost for good, with their disks, separated by commas' },
+  'dry-run': { commands: ['scale'], help: 'shows every split, merge and move that would be needed, and changes nothing' },
+  help: { commands: COMMAND_NAMES, help: 'shows this help' },
+  version: { commands: COMMAND_NAMES, help: 'shows the version' }
 } as const satisfies Record<string, Flag>
 
 export type FlagName = keyof typeof FLAGS
 
 /** `FLAGS` without the literal types, for lookups by any text. */
 export const flagTable: ReadonlyMap<string, Flag> = new Map(Object.entries(FLAGS))
+
+/** The flags of a command, with their names. */
+export const flagsOf = (command: CommandName): ReadonlyArray<readonly [string, Flag]> => [...flagTable].filter(([, { commands }]) => commands.includes(command))
+
+/** The sentence that describes a flag in one of its commands. */
+export const helpOf = ({ help, helpFor }: Flag, command: CommandName): string => helpFor?.[command] ?? help
 
 /** The environment variable of a key; for example, `GOKEYDB_STORAGE_PATH` sets `storage.path`. */
 export const variableOf = (key: string): string => `GOKEYDB_${key.toUpperCase().replace('.', '_')}`

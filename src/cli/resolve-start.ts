@@ -5,8 +5,8 @@ import {
 } from '../config/index.js'
 import type { ConfigProblem, NodeNames, NodeSettings, Report } from '../config/index.js'
 import type { GivenValue, Options } from './command-line.js'
+import { LOG_LEVELS } from './flags.js'
 
-export const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const
 /** The lowest level that is written. */
 export type LogLevel = typeof LOG_LEVELS[number]
 export const LOG_LEVEL_DEFAULT: LogLevel = 'info'

@@ -19,6 +19,9 @@ export function sizeText (bytes: number): string {
 /** A count with its noun in singular or plural: `1 split`, `2 splits`. */
 export const countText = (count: number, word: string): string => `${count} ${word}${count === 1 ? '' : 's'}`
 
+/** Words as a list in a sentence: `a, b and c`. */
+export const listText = (words: readonly string[]): string => words.length < 2 ? words.join('') : `${words.slice(0, -1).join(', ')} and ${words.at(-1)}`
+
 /** Rows of cells as lines with aligned columns. */
 export function alignedText (rows: ReadonlyArray<readonly string[]>): string {
   const widths: number[] = []

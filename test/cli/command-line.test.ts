@@ -1,3 +1,5 @@
+import { COMMAND_NAMES } from '../../src/cli/commands.js'
+import { flagTable } from '../../src/cli/flags.js'
 import { helpText, parseCommandLine } from '../../src/cli/index.js'
 import type { Environment, Options } from '../../src/cli/index.js'
 import { formatProblem, OVERRIDABLE_KEYS } from '../../src/config/index.js'
@@ -20,6 +22,8 @@ const SAME: ReadonlyArray<{ name: string, lines: string[] }> = [
   { name: 'a node without a file', lines: ['start --data D --port 8081 --listen /ip4/127.0.0.1/tcp/9081 --join /ip4/127.0.0.1/tcp/9080', '-data=D -port=8081 -listen=/ip4/127.0.0.1/tcp/9081 -join=/ip4/127.0.0.1/tcp/9080'] }
 ]
 
+const UNKNOWN = `unknown command; the commands are start (the default), ${COMMAND_NAMES.slice(1, -1).join(', ')} and completion`
+
 const WRONG: ReadonlyArray<{ line: string, problems: string[] }> = [
   { line: '-confg=c.yaml', problems: ['-confg: unknown option; did you mean "--config"?'] },
   { line: '--confg c.yaml', problems: ['--confg: unknown option; did you mean "--config"?'] },
@@ -32,31 +36,34 @@ const WRONG: ReadonlyArray<{ line: string, problems: string[] }> = [
   { line: '--port --data D', problems: ['--port: needs a value: --port=PORT'] },
   { line: '--port 1 -port=2', problems: ['-port: is given twice; keep one'] },
   { line: '--help=yes', problems: ['--help: takes no value'] },
-  { line: 'begin', problems: ['begin: unknown command; the commands are start (the default), local, members, scale, leave, recover and sim'] },
-  { line: 'strat', problems: ['strat: unknown command; the commands are start (the default), local, members, scale, leave, recover and sim; did you mean "start"?'] },
-  { line: 'config=c.yaml', problems: ['config=c.yaml: unknown command; the commands are start (the default), local, members, scale, leave, recover and sim'] },
+  { line: 'begin', problems: [`begin: ${UNKNOWN}`] },
+  { line: 'strat', problems: [`strat: ${UNKNOWN}; did you mean "start"?`] },
+  { line: 'config=c.yaml', problems: [`config=c.yaml: ${UNKNOWN}`] },
   { line: 'start node1', problems: ['node1: "start" takes options only'] },
-  { line: '-- --port 1', problems: ['--port: unknown command; the commands are start (the default), local, members, scale, leave, recover and sim'] },
+  { line: '-- --port 1', problems: [`--port: ${UNKNOWN}`] },
   { line: 'local', problems: ['local: needs the configuration file of the cluster to run: --config FILE'] },
-  { line: 'local --config c.yaml --port 1', problems: ['--port: applies to a single node, but "local" runs all of them'] },
+  { line: 'local --config c.yaml --port 1', problems: ['--port: belongs to "start", not to "local"; usage: gokeydb local --config FILE'] },
   { line: 'members ftp://x', problems: ['ftp://x: not an HTTP address; write HOST:PORT, PORT or http://HOST:PORT'] },
   { line: 'members a:1 b:2', problems: ['b:2: "members" takes one address'] },
-  { line: 'members --port 8081', problems: ['--port: is an option for starting a node; "members" takes the HTTP address of a running one: gokeydb members HOST:PORT'] },
+  { line: 'members --port 8081', problems: ['--port: belongs to "start", not to "members"; usage: gokeydb members [HOST:PORT]'] },
   { line: 'recover a:1', problems: ['--lost: must name the nodes that are lost for good, disks and all: gokeydb recover HOST:PORT --lost NAMES'] },
   { line: 'recover a:1 b c --lost=d', problems: ['b: "recover" takes one address; names go after --lost, separated by commas', 'c: "recover" takes one address; names go after --lost, separated by commas'] },
-  { line: '--lost b', problems: ['--lost: belongs to "recover": gokeydb recover HOST:PORT --lost NAMES'] },
+  { line: '--lost b', problems: ['--lost: belongs to "recover", not to "start"; usage: gokeydb [start] [flags]'] },
   { line: 'scale 6', problems: ['6: the number of partitions must be a power of two from 1 to 1024 (the nearest are 4 and 8); a port alone is written 127.0.0.1:PORT here'] },
   { line: 'scale 8081', problems: ['8081: the number of partitions must be a power of two from 1 to 1024; a port alone is written 127.0.0.1:PORT here'] },
   { line: 'scale cancle', problems: ['cancle: neither a number of partitions nor an address; did you mean "cancel"?'] },
   { line: 'scale 8 a:1 b:2', problems: ['b:2: "scale" takes one address'] },
   { line: 'scale 8 ftp://x', problems: ['ftp://x: not an HTTP address; write HOST:PORT, PORT or http://HOST:PORT'] },
   { line: 'scale cancel --dry-run', problems: ['--dry-run: needs a number of partitions: gokeydb scale 8 --dry-run'] },
-  { line: 'scale 8 --port 8081', problems: ['--port: is an option for starting a node; "scale" takes a number of partitions and the HTTP address of a running node: gokeydb scale 8 HOST:PORT'] },
-  { line: 'scael 8', problems: ['scael: unknown command; the commands are start (the default), local, members, scale, leave, recover and sim; did you mean "scale"?'] },
-  { line: 'start --dry-run', problems: ['--dry-run: belongs to "scale": gokeydb scale 8 --dry-run'] },
+  { line: 'scale 8 --port 8081', problems: ['--port: belongs to "start", not to "scale"; usage: gokeydb scale [COUNT|cancel] [HOST:PORT]'] },
+  { line: 'scael 8', problems: [`scael: ${UNKNOWN}; did you mean "scale"?`] },
+  { line: 'start --dry-run', problems: ['--dry-run: belongs to "scale", not to "start"; usage: gokeydb [start] [flags]'] },
   { line: 'leave ftp://x', problems: ['ftp://x: not an HTTP address; write HOST:PORT, PORT or http://HOST:PORT'] },
   { line: 'leave 8081 8082', problems: ['8082: "leave" takes one address'] },
-  { line: 'leave --port 8081', problems: ['--port: is an option for starting a node; "leave" takes the HTTP address of a running one, and -node=NAME if another member should leave: gokeydb leave HOST:PORT'] },
+  { line: 'leave --port 8081', problems: ['--port: belongs to "start", not to "leave"; usage: gokeydb leave [HOST:PORT] [-node=NAME]'] },
+  { line: 'completion', problems: ['completion: takes the name of one shell: gokeydb completion bash|zsh|fish'] },
+  { line: 'completion csh', problems: ['completion: takes the name of one shell: gokeydb completion bash|zsh|fish'] },
+  { line: 'toString', problems: [`toString: ${UNKNOWN}`] },
   { line: '--data D sim', problems: ['sim: comes first: gokeydb sim [options]'] }
 ]
 
@@ -80,6 +87,21 @@ suite('the command line', ({ test }) => {
       expect.equal(found.toSorted(), problems.toSorted())
     })
   }
+
+  test('refuses every flag in every command that it does not belong to, and in no other', () => {
+    for (const command of COMMAND_NAMES.filter((name) => name !== 'sim')) {
+      for (const [name, { commands, value }] of flagTable) {
+        const problems = problemsOf([command, value === undefined ? `--${name}` : `--${name}=1`])
+        expect.is(problems.some((problem) => problem.startsWith(`--${name}: belongs to`)), !commands.includes(command), `${command} --${name}`)
+      }
+    }
+  })
+
+  test('asks for the help of the command that is named, or for a completion', () => {
+    expect.equal(['--help', 'scale 8 -h', '-help leave', 'scael -h', 'completion zsh'].map((line) => parseCommandLine(words(line), {})), [
+      { kind: 'help', command: undefined }, { kind: 'help', command: 'scale' }, { kind: 'help', command: 'leave' }, { kind: 'help', command: undefined }, { kind: 'completion', shell: 'zsh' }
+    ])
+  })
 
   test('means "start" if it has no command', () => {
     expect.is(parseCommandLine([], {}).kind, 'start')
@@ -123,9 +145,10 @@ suite('the command line', ({ test }) => {
 })
 
 suite('the help', ({ test }) => {
-  test('names every flag and every variable', () => {
+  test('names every command, every flag that starts a node, and every variable', () => {
     const text = helpText()
-    for (const name of ['config', 'node', 'name', 'data', 'port', 'bind', 'listen', 'join', 'announce', 'partitions', 'secret-file', 'log-level', 'origin', 'drain', 'leave', 'dry-run', 'help', 'version']) {
+    for (const command of COMMAND_NAMES) expect.match(text, new RegExp(`^  gokeydb \\[?${command}\\b`, 'm'))
+    for (const name of ['config', 'node', 'name', 'data', 'port', 'bind', 'listen', 'join', 'announce', 'partitions', 'secret-file', 'log-level', 'origin', 'drain', 'leave', 'help', 'version']) {
       expect.ok(new RegExp(`^  --${name}\\b`, 'm').test(text), name)
     }
     for (const key of Object.keys(OVERRIDABLE_KEYS)) {
@@ -134,7 +157,15 @@ suite('the help', ({ test }) => {
     for (const other of ['GOKEYDB_NODE', 'GOKEYDB_NAME', 'GOKEYDB_LOG_LEVEL', 'GOKEYDB_LEAVE']) expect.ok(text.includes(`[${other}]`), other)
   })
 
+  test('of a command shows its own flags only, with the meaning that they have there', () => {
+    for (const command of COMMAND_NAMES) {
+      const shown = [...helpText(command).matchAll(/^ {2}--(\S+)/gm)].map(([, name]) => name)
+      expect.equal(shown, [...flagTable].filter(([, { commands }]) => commands.includes(command)).map(([name]) => name), command)
+    }
+    expect.match(helpText('leave'), /--node NAME +the member that leaves[^[]*$/)
+  })
+
   test('fits a wide terminal', () => {
-    expect.equal(helpText().split('\n').filter((line) => line.length > 130), [])
+    expect.equal([undefined, ...COMMAND_NAMES].flatMap((command) => helpText(command).split('\n')).filter((line) => line.length > 130), [])
   })
 })

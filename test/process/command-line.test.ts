@@ -222,7 +222,7 @@ suite('the command line, in real processes', ({ test }) => {
     for (const command of ['scale', 'leave']) {
       const asking = new NodeProcess([command, '--data', directory])
       expect.equal(await asking.exited, { code: 2, signal: null })
-      expect.match(asking.err, /is an option for starting a node/)
+      expect.match(asking.err, /--data: belongs to "start" and "local", not to/)
     }
     expect.not.ok(existsSync(directory))
   })

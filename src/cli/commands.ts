@@ -1,0 +1,81 @@
+/** One command of `gokeydb`. Its flags name it in `flags.ts`. */
+export interface CommandInfo {
+  /** How the command is written, after `gokeydb`. */
+  readonly usage: string
+  /** A few words for the list of commands, and for the completion in shells. */
+  readonly summary: string
+  /** What `gokeydb COMMAND --help` says in addition, in lines of at most 130 characters. */
+  readonly details?: string
+  /** The fixed words that may follow the command. */
+  readonly words?: readonly string[]
+}
+
+/** The shells for which `gokeydb completion` writes a script. */
+export const SHELLS = ['bash', 'zsh', 'fish'] as const
+export type Shell = typeof SHELLS[number]
+
+/**
+ * All commands. To add one, add a row here, and name it in the rows of its flags in `flags.ts`. The compiler then asks for its reader in
+ * `command-line.ts`, and `src/program.ts` runs it. The help, the completion and the check of its flags need no change.
+ */
+export const COMMANDS = {
+  start: {
+    usage: '[start] [flags]',
+    summary: 'starts one node',
+    details: `  gokeydb -config=config.yaml -node=node1     starts one node of the file
+  gokeydb --data DIR --port 8081 --listen /ip4/127.0.0.1/tcp/9081 --join /ip4/127.0.0.1/tcp/9080
+                                              starts a node without a file; without --join it founds a cluster
+
+A flag overrides the environment, which overrides the file, which overrides the default.
+With --config, the flags --port, --listen and --announce set this node's own ports and addresses. Environment variables replace
+the file's keys instead, from which the ports of all nodes are counted up. Lists in variables are separated by commas.`
+  },
+  local: { usage: 'local --config FILE', summary: 'runs every node of the file on this machine' },
+  members: {
+    usage: 'members [HOST:PORT]',
+    summary: 'lists the members as that running node sees them',
+    details: 'It also says how many members may be lost now, and what to do if some are.'
+  },
+  scale: {
+    usage: 'scale [COUNT|cancel] [HOST:PORT]',
+    summary: 'changes the number of partitions while the cluster is in use',
+    details: 'It shows the progress. Without a number it shows the last plan, and "scale cancel" reverts a plan.',
+    words: ['cancel']
+  },
+  leave: {
+    usage: 'leave [HOST:PORT] [-node=NAME]',
+    summary: 'that node hands over its data and leaves the cluster',
+    details: 'With -node=NAME another member leaves, or is declared lost if it cannot be reached.'
+  },
+  recover: {
+    usage: 'recover [HOST:PORT] --lost NAMES',
+    summary: 'the last resort when too many nodes are lost for good',
+    details: `Use it if the named nodes are lost with their disks, and too few copies are left for a majority.
+The cluster continues with the remaining copies; the newest writes may be missing.`
+  },
+  sim: {
+    usage: 'sim [options]',
+    summary: 'tests this code under crashes, network cuts and disk faults in virtual time',
+    details: 'The simulator has its own options: see gokeydb sim --help.'
+  },
+  completion: {
+    usage: `completion ${SHELLS.join('|')}`,
+    summary: 'prints the script with which that shell completes commands and flags',
+    details: `  source <(gokeydb completion bash)     in ~/.bashrc
+  source <(gokeydb completion zsh)      in ~/.zshrc, after compinit
+  gokeydb completion fish | source      in ~/.config/fish/config.fish`,
+    words: SHELLS
+  }
+} as const satisfies Record<string, CommandInfo>
+
+export type CommandName = keyof typeof COMMANDS
+
+/** The command that is meant if the command line has none. */
+export const COMMAND_DEFAULT: CommandName = 'start'
+
+export const isCommandName = (word: string): word is CommandName => Object.hasOwn(COMMANDS, word)
+
+export const COMMAND_NAMES: readonly CommandName[] = Object.keys(COMMANDS).filter(isCommandName)
+
+/** A row of `COMMANDS` without its literal types. */
+export const commandInfo = (name: CommandName): CommandInfo => COMMANDS[name]

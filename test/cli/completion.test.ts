@@ -1,0 +1,53 @@
+import { spawnSync } from 'node:child_process'
+import { fileURLToPath } from 'node:url'
+import { SHELLS } from '../../src/cli/commands.js'
+import type { Shell } from '../../src/cli/commands.js'
+import { completionScript } from '../../src/cli/index.js'
+import { expect, skipped, suite } from '../harness.js'
+
+/** What is typed after `gokeydb`, and what the shell offers for the last word. The working directory is the root of the project. */
+const CASES: ReadonlyArray<readonly [string, readonly string[]]> = [
+  ['sc', ['scale']],
+  ['--d', ['--data', '--drain']],
+  ['scale 8 --d', ['--dry-run']],
+  ['scale c', ['cancel']],
+  ['local --p', ['--partitions']],
+  ['recover --l', ['--lost']],
+  ['members --d', []],
+  ['completion z', ['zsh']],
+  ['--log-level w', ['warn']],
+  ['-log-level w', ['warn']],
+  ['--config config.y', ['config.yaml']],
+  ['--port sc', []],
+  ['--name scale --dr', ['--drain']]
+]
+/** The helper functions of fish know neither flags with one dash, nor that a word may be the value of a flag. */
+const NOT_IN_FISH = ['-log-level w', '--name scale --dr']
+
+/** Commands that print the offers for a line. Zsh completes only in a terminal, so its functions for offering words and files are replaced. */
+const ASK: Readonly<Record<Shell, (line: string) => string>> = {
+  bash: (line) => `COMP_WORDS=(gokeydb ${line}); COMP_CWORD=$((\${#COMP_WORDS[@]} - 1)); _gokeydb; printf '%s\\n' "\${COMPREPLY[@]}"`,
+  zsh: (line) => `words=(gokeydb ${line}); CURRENT=$#words; compset () { false }; compadd () { shift; print -l -- \${(M)@:#$words[-1]*} }; _files () { compadd -- * }; _gokeydb`,
+  fish: (line) => `complete -C 'gokeydb ${line}' | cut -f 1`
+}
+
+function offers (shell: Shell, line: string): string[] {
+  const script = `${shell === 'zsh' ? 'compdef () {}\n' : ''}${completionScript(shell)}${ASK[shell](line)}`
+  const { stdout, stderr } = spawnSync(shell, ['-c', script], { cwd: fileURLToPath(new URL('../../..', import.meta.url)), encoding: 'utf8' })
+  expect.is(stderr, '')
+  return stdout.split('\n').filter((word) => word !== '')
+}
+
+suite('the completion', ({ test }) => {
+  for (const shell of SHELLS) {
+    test(`in ${shell} offers commands, the flags of the typed command, and their values`, () => {
+      if (spawnSync(shell, ['--version']).status !== 0) return skipped(`${shell} is not installed`)
+      for (const [line, expected] of CASES) {
+        if (shell === 'fish' && NOT_IN_FISH.includes(line)) continue
+        // Fish also offers words that merely contain the typed letters.
+        expect.equal(offers(shell, line).filter((word) => shell !== 'fish' || word.startsWith(line.split(' ').at(-1) ?? '')), expected, line)
+      }
+      if (shell === 'bash') expect.equal(offers(shell, '-config = config.y'), ['config.yaml'], 'bash splits a word at "="')
+    })
+  }
+})
