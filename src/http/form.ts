@@ -8,6 +8,7 @@ import { Refusal, badRequest } from './refusal.js'
 
 const AMPERSAND = 0x26
 const EQUALS = 0x3d
+const OPENING_BRACE = 0x7b
 const PERCENT = 0x25
 const PLUS = 0x2b
 const SPACE = 0x20
@@ -39,6 +40,8 @@ export function formFields (...names: string[]): FormFields {
  * time is linear in the size of `form`.
  */
 export function parseForm (form: Buffer, fields: FormFields): Array<Buffer | undefined> | Refusal {
+  // `curl -d` declares every body as a form, and no field's name begins with a brace.
+  if (form[0] === OPENING_BRACE) return badRequest('form', 'looks like JSON; send JSON as the body, with "content-type: application/json"')
   const values: Array<Buffer | undefined> = []
   for (let index = 0; index < fields.names.length; index++) values.push(undefined)
   let end = 0

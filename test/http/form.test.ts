@@ -119,6 +119,11 @@ suite('form parser', ({ test }) => {
     expect.equal(refused('key=a&value'), { code: 'bad_request', field: 'value', reason: 'has no "="' })
   })
 
+  test('JSON that is sent as a form is refused with the content type that it needs', () => {
+    for (const body of ['{"key":"a","value":"1"}', '{"key":"a","value":"x=1&y"}']) expect.match(refused(body).reason, 'content-type: application/json')
+    expect.equal(parsed('key={a}&value={"b":1}'), ['{a}', '{"b":1}', undefined])
+  })
+
   test('a long name is truncated in the message', () => {
     expect.ok(refused(`${'x'.repeat(100_000)}=1`).field.length < 100)
     expect.ok(refused('x'.repeat(100_000)).field.length < 100)
