@@ -1,3 +1,4 @@
+import { access, constants } from 'node:fs/promises'
 import { ClassicLevel } from 'classic-level'
 import { Level } from 'level'
 import { assert } from '../base/index.js'
@@ -24,7 +25,7 @@ import type { LevelDiskOptions } from './options.js'
  */
 export async function openLevelDisk (directory: string, chosen: Partial<LevelDiskOptions> = {}): Promise<LevelDisk> {
   try {
-    await makeDirectory(directory)
+    await makeWritableDirectory(directory)
     const options = toLevelDiskOptions(chosen, (await measureRoom(directory)).capacityBytes)
     const claim = claimDirectory(directory)
     try {
@@ -36,6 +37,20 @@ export async function openLevelDisk (directory: string, chosen: Partial<LevelDis
   } catch (thrown) {
     throw toDiskError(thrown, 'read_failed', `the database in ${directory} cannot be opened`)
   }
+}
+
+/** The codes with which the system refuses to write. On a read-only file system, a recursive `mkdir` of Node.js reports ENOENT instead of EROFS. */
+const NOT_WRITABLE = ['EROFS', 'EACCES', 'EPERM', 'ENOENT']
+
+/** Creates the data directory if it is missing, and checks that this process may write in it. */
+async function makeWritableDirectory (directory: string): Promise<void> {
+  const refuse = (what: string) => (thrown: unknown): never => {
+    if (!NOT_WRITABLE.some((code) => hasCode(thrown, code))) throw thrown
+    const advice = 'its file system is read-only, or this user has no permission; choose another one with --data or storage.path'
+    throw new DiskError('read_failed', `the data directory ${directory} cannot be ${what}: ${advice} (${describeCause(thrown)})`, { cause: thrown })
+  }
+  await makeDirectory(directory).catch(refuse('created'))
+  await access(directory, constants.W_OK).catch(refuse('written to'))
 }
 
 async function openClaimed (directory: string, options: LevelDiskOptions, release: () => void): Promise<LevelDisk> {

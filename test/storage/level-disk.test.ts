@@ -1,4 +1,4 @@
-import { spawn } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statfsSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -11,6 +11,7 @@ import { defaultLevelDiskOptions, openLevelDisk } from '../../src/storage/index.
 import type { LevelDisk } from '../../src/storage/index.js'
 import { expect, skipped, suite } from '../harness.js'
 import { eventually } from '../process/processes.js'
+import { mount, unmount } from '../process/small-disks.js'
 import { KEYS_PER_BATCH } from './child.js'
 import { ALL, clear, collect, conformsToDisk, outcome, put, range, readOn, text, thrown, write } from './conformance.js'
 import type { DiskUnderTest } from './conformance.js'
@@ -213,6 +214,18 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
     const disk = await openLevelDisk(join(directory, 'a', 'b', 'c'))
     await write(disk, put('a', '1'))
     await disk.close()
+  })
+
+  test('a directory on a read-only file system is refused with that reason, whether it exists or not', async () => {
+    const mounted = mount(1024 * 1024)
+    if (mounted === undefined) return skipped('this user may not mount file systems')
+    try {
+      expect.is(spawnSync('mount', ['-o', 'remount,ro', mounted]).status, 0)
+      expect.match((await refusal(join(mounted, 'data'))).message, /data cannot be created: its file system is read-only, or this user has no permission/)
+      expect.match((await refusal(mounted)).message, /cannot be written to: its file system is read-only/)
+    } finally {
+      unmount(mounted)
+    }
   })
 
   test('a path that is not a directory is refused without a crash', async () => {
