@@ -223,6 +223,23 @@ suite('the page', ({ test }) => {
     expect.equal(wanted.filter((id) => !html.includes(`id="${id}"`)), [])
   })
 
+  test('opens with the list of events scrolled to the first violation', () => {
+    const facts = Array.from({ length: 200 }, (_, i): Fact => ({ kind: 'voted', atUs: i * 5000, node: 'node1', partition: 0, term: i + 1, peer: 'node1' }))
+    const html = renderReport({ ...EMPTY, facts, violations: [{ invariant: 'vote-once', atUs: 500_001, node: 'node1', partition: 0, text: 'twice' }] })
+    // This imitates a browser just far enough for the script to start: whatever it asks for exists and does nothing.
+    const anything: unknown = new Proxy(function () {}, { get: (_, key) => key === Symbol.toPrimitive ? () => 0 : anything, set: () => true, apply: () => anything, construct: () => ({ observe: () => {} }) })
+    const rowPx = 19
+    const list = { scrollTop: 0, clientHeight: 10 * rowPx, matches: () => false, addEventListener: anything }
+    const elements: Readonly<Record<string, unknown>> = { list, data: { textContent: JSON.stringify(dataOf(html)) } }
+    new Script(blocks(html, 'script')[0] ?? '').runInNewContext({
+      document: { getElementById: (id: string) => elements[id] ?? anything, addEventListener: anything, createElement: anything },
+      ...Object.fromEntries(['ResizeObserver', 'requestAnimationFrame', 'getComputedStyle', 'matchMedia'].map((name) => [name, anything])),
+      HTMLSelectElement: Date, HTMLInputElement: Date
+    })
+    const violationRow = 101
+    expect.ok(list.scrollTop <= violationRow * rowPx && violationRow * rowPx < list.scrollTop + list.clientHeight, `the list is scrolled by ${list.scrollTop} px`)
+  })
+
   test('begins with the violations, the first and the last one, and the command that repeats the run', () => {
     const violation = (atUs: number, invariant: string): Recording['violations'][number] => ({ invariant, atUs, node: 'node1', partition: 0, text: `broken at ${atUs}` })
     const html = renderReport({ ...EMPTY, violations: [violation(10, 'vote-once'), violation(30, 'no-crash'), violation(20, 'term-monotonic')] })

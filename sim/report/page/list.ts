@@ -49,7 +49,12 @@ export class EventList {
 
   select (id: number): void {
     this.#selected = id
-    const row = this.#rowOf(id)
+    this.revealSelected()
+  }
+
+  /** Scrolls to the selected event, unless it is already visible. */
+  revealSelected (): void {
+    const row = this.#rowOf(this.#selected)
     if (row >= 0) {
       const top = this.#top
       if (row < top || row >= top + this.#pageRows - 1) this.#scrollTo(Math.max(0, row - Math.floor(this.#pageRows / 2)))
