@@ -47,13 +47,14 @@ function list (): number {
   return OK
 }
 
-function jobsOf (args: SimArguments): { readonly jobs: readonly Job[] } | { readonly problems: readonly string[] } {
+/** The runs that the arguments ask for, or the problems of their scenario file. */
+export function jobsOf (args: SimArguments): { readonly jobs: readonly Job[] } | { readonly problems: readonly string[] } {
   const options = { timeUs: args.timeUs, operationsPerSecond: args.operationsPerSecond, nodes: args.nodes }
   const jobs: Job[] = []
   if (args.scenario !== undefined) {
     const loaded = loadScenario(args.scenario)
     if ('problems' in loaded) return loaded
-    for (const seed of args.seeds.length > 0 ? args.seeds : ['1']) jobs.push({ ...options, seed, file: args.scenario, scenarioKind: 'drawn' })
+    for (const seed of args.seeds.length > 0 ? args.seeds : [loaded.scenario.seed ?? '1']) jobs.push({ ...options, seed, file: args.scenario, scenarioKind: 'drawn' })
     return { jobs }
   }
   if (args.kept) for (const file of scenarioFiles(SEEDS)) jobs.push({ ...options, seed: seedOfFile(file), file, scenarioKind: 'drawn' })

@@ -37,7 +37,7 @@ export async function shrinkFailure (job: Job, path: string, bar: { write (text:
   bar?.write('\r\u001b[K')
   writeFileSync(path, writeScenario(shrunk.scenario))
   process.stdout.write(`shrunk ${shrunk.eventsBefore} events to ${shrunk.eventsAfter} in ${shrunk.runs} runs, still violating ${shrunk.invariant}: ${path}\n` +
-    `  npm run sim -- --scenario ${path} --seed ${job.seed}\n`)
+    `  npm run sim -- --scenario ${path}\n`)
 }
 
 /** Runs a job and renders the run as a web page. */

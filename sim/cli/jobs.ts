@@ -1,3 +1,4 @@
+import { SYSTEM_PARTITION } from '../../src/base/index.js'
 import { drawScenario, leasingScenario, losingScenario, lyingScenario, movingScenario, scalingScenario, steadyScenario } from '../nemesis/index.js'
 import type { Violation } from '../observe/index.js'
 import { runScenario } from '../run/index.js'
@@ -80,7 +81,7 @@ export async function runOnce (job: Job, scenario: Scenario, options: Omit<RunOp
 }
 
 export const violationText = ({ invariant, atUs, node, partition, text }: Violation): string =>
-  `${invariant}: at ${atUs / 1000} ms${node === undefined ? '' : ` on ${node}`}${partition === undefined ? '' : ` (partition ${partition})`}: ${text}`
+  `${invariant}: at ${atUs / 1000} ms${node === undefined ? '' : ` on ${node}`}${partition === undefined ? '' : ` (${partition === SYSTEM_PARTITION ? 'system' : `partition ${partition}`})`}: ${text}`
 
 function optionsText ({ nodes, partitions, replicas, groups, tuning, network, disk, turnUs, clocks, slowness, clients, durationUs, late, steps }: Scenario): string {
   return JSON.stringify({ nodes, partitions, replicas, groups, tuning, network, disk, turnUs, clocks, slowness, clients, durationUs, late, steps: steps.length })

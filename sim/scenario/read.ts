@@ -28,7 +28,7 @@ const DURATION_US_MIN = 10_000_000
 const AFTER_LAST_STEP_US = 5_000_000
 
 type Sizes = Pick<Scenario, 'nodes' | 'partitions'>
-type Setup = Omit<Scenario, keyof Sizes | 'name' | 'about' | 'durationUs' | 'steps' | 'expect'>
+type Setup = Omit<Scenario, keyof Sizes | 'name' | 'about' | 'seed' | 'durationUs' | 'steps' | 'expect'>
 
 /** These fields are read first, because the validity of other values depends on them. */
 export const sizeFields: Fields<Sizes> = {
@@ -72,6 +72,7 @@ function readRoot (root: Located, file: string, report: Report): Scenario | unde
   const context: Context = { ...loose, nodes: nodes?.value ?? NODES_MAX, partitions: Math.max(partitions?.value ?? PARTITIONS_MAX, scaledTo(steps)) }
   const name = mapping.read(defaulted('name', text(1, NAME_SIZE_MAX), nameOf(file)), context)
   const about = mapping.read(defaulted('about', text(0, ABOUT_SIZE_MAX), ''), context)
+  const seed = mapping.read(defaulted('seed', optional(text(1, NAME_SIZE_MAX)), undefined), context)?.value
   const setup = mapping.readAll(setupFields, context)
   const read = readSteps(steps, context)
   const duration = mapping.read(defaulted('duration', period, durationFor(read)), context)
@@ -81,7 +82,7 @@ function readRoot (root: Located, file: string, report: Report): Scenario | unde
   if (setup === undefined || duration === undefined || expect === undefined) return undefined
   const scenario: Scenario = {
     name: name.value, about: about.value, nodes: nodes.value, partitions: partitions.value, ...setup.value,
-    durationUs: duration.value, steps: read.map(({ step }) => step), expect: expect.value
+    durationUs: duration.value, steps: read.map(({ step }) => step), expect: expect.value, ...(seed === undefined ? {} : { seed })
   }
   findContradictions(scenario, read, mapping, report)
   return scenario

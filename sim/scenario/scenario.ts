@@ -12,6 +12,8 @@ export interface Scenario {
   readonly name: string
   /** What the scenario tests, as readable text: given, when, then. */
   readonly about: string
+  /** The seed with which the command runs the scenario, unless it is given another one. A shrunk failure may fail with no other seed. */
+  readonly seed?: string
   /** 1 to 16 nodes, named node1, node2 … */
   readonly nodes: number
   /** A power of two. */

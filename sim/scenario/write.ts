@@ -5,7 +5,7 @@ import type { Scenario } from './scenario.js'
 import { expectation, defaultExpectation } from './setup-forms.js'
 import { writeStep } from './step-form.js'
 
-const HEADER = '# A scenario for the simulator: npm run sim -- --scenario FILE --seed SEED'
+const HEADER = '# A scenario for the simulator: npm run sim -- --scenario FILE [--seed SEED]'
 
 /** Writes a scenario as the text of a file. `readScenario` reads an equal scenario from it. Default values are left out, except the duration. */
 export function writeScenario (scenario: Scenario): string {
@@ -14,6 +14,7 @@ export function writeScenario (scenario: Scenario): string {
     HEADER,
     `name: ${writeText(scenario.name)}`,
     ...writeAbout(scenario.about),
+    ...(scenario.seed === undefined ? [] : [`seed: ${writeText(scenario.seed)}`]),
     ...[...writeFields(sizeFields, scenario), ...writeFields(setupFields, scenario)].map(([key, text]) => `${key}: ${text}`),
     `duration: ${writeDuration(scenario.durationUs)}`,
     ...(scenario.steps.length === 0 ? [] : ['steps:']),

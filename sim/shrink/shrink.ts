@@ -67,7 +67,7 @@ export async function shrink (scenario: Scenario, first: RunResult, options: Shr
   await leaveOutSteps(() => best, accept)
   const name = `shrunk ${options.seed}`
   const about = `Given the scenario of seed ${options.seed}, reduced from ${eventsBefore} events to what breaks ${invariant}; then: ${violation.text.split('\n')[0]}`
-  return { scenario: { ...best, name, about }, invariant, eventsBefore, eventsAfter: best.steps.length + (best.clients === undefined ? 0 : first.operations), runs }
+  return { scenario: { ...best, name, about, seed: options.seed }, invariant, eventsBefore, eventsAfter: best.steps.length + (best.clients === undefined ? 0 : first.operations), runs }
 }
 
 /** Returns the scenario with its random client load replaced by explicit steps, one for each operation that the first run sent. */

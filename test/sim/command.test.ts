@@ -1,6 +1,12 @@
 import { spawn } from 'node:child_process'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { SYSTEM_PARTITION } from '../../src/base/index.js'
 import { parseArguments } from '../../sim/cli/arguments.js'
+import { jobsOf } from '../../sim/cli/command.js'
+import { violationText } from '../../sim/cli/jobs.js'
 import { expect, suite } from '../harness.js'
+import { temporaryDirectory } from '../process/processes.js'
 
 suite('the command of the simulator', ({ test }) => {
   test('ends quietly when its output is no longer read', async () => {
@@ -12,6 +18,22 @@ suite('the command of the simulator', ({ test }) => {
     const code = await new Promise((resolve) => { child.on('close', resolve) })
     expect.equal([code, complaint], [0, ''])
   }, { limitMs: 60_000 })
+
+  test('runs a scenario file with the seed that is written in it, unless the command line names one', () => {
+    const file = join(temporaryDirectory(), 'small.yaml')
+    const seedsOf = (text: string, ...args: string[]): unknown => {
+      writeFileSync(file, text)
+      const parsed = parseArguments(['--scenario', file, ...args])
+      const found = 'problem' in parsed ? parsed : jobsOf(parsed)
+      return 'jobs' in found ? found.jobs.map(({ seed }) => seed) : found
+    }
+    expect.equal([seedsOf('seed: 73'), seedsOf('seed: 73', '--seed', '5'), seedsOf('nodes: 3')], [['73'], ['5'], ['1']])
+  })
+
+  test('calls the partition of the cluster map "system", as the page does', () => {
+    const texts = [3, SYSTEM_PARTITION].map((partition) => violationText({ invariant: 'vote-once', atUs: 1000, node: 'node1', partition, text: 'twice' }))
+    expect.equal(texts, ['vote-once: at 1 ms on node1 (partition 3): twice', 'vote-once: at 1 ms on node1 (system): twice'])
+  })
 
   test('refuses a number of nodes or operations that would have no effect', () => {
     const problemOf = (args: string): string | undefined => {

@@ -31,6 +31,7 @@ suite('the shrinker', ({ test }) => {
     expect.ok(shrunk.eventsAfter * 5 <= shrunk.eventsBefore, `${shrunk.eventsBefore} events became ${shrunk.eventsAfter}`)
     const read = readScenario(writeScenario(shrunk.scenario), 'shrunk.yaml')
     if (!('scenario' in read)) throw new Error(JSON.stringify(read.problems))
+    expect.is(read.scenario.seed, seed)
     const again = await runScenario(read.scenario, { seed })
     expect.ok(again.violations.some(({ invariant }) => invariant === shrunk.invariant), `${shrunk.invariant} is no longer violated`)
   }, { limitMs: 120_000 })
