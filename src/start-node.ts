@@ -216,6 +216,16 @@ function lateApi (driver: () => NodeDriver | undefined): NodeApi {
     status: () => driver()?.status(),
     members: () => driver()?.members() ?? [],
     partitions: () => driver()?.partitions() ?? [],
+    surveyMembers: (answer) => {
+      const found = driver()
+      if (found === undefined) answer([])
+      else found.surveyMembers(answer)
+    },
+    surveyPartitions: (answer) => {
+      const found = driver()
+      if (found === undefined) answer([])
+      else found.surveyPartitions(answer)
+    },
     readiness: () => driver()?.readiness() ?? { ready: false, checks: [{ name: 'running', ok: false, detail: 'it is still starting' }] }
   }
 }

@@ -35,6 +35,11 @@ export const PLAN_STEP_COUNT_MAX = 4 * MAP_PARTITION_COUNT_MAX
 /** Stages of a plan: one for each of the three kinds of step, and some for kinds of newer versions. */
 export const PLAN_STAGE_COUNT_MAX = 8
 
+/** Partitions in each of the two lists of a survey reply. A node only tells of the partitions in its map. */
+export const SURVEY_PARTITION_COUNT_MAX = MAP_PARTITION_COUNT_MAX
+/** Bytes of a program's version, such as `1.2.0-rc.1`. A longer text is cut when it is encoded. */
+export const VERSION_SIZE_BYTES_MAX = 64
+
 /**
  * Changes of the map that a node keeps, and sends in one reply. Doubling the partitions of a cluster takes a few hundred changes. A node that missed
  * more changes than this gets the whole map instead. Applying a long list of changes takes longer than reading the whole map.

@@ -1,7 +1,9 @@
 import type { BatchNumber, Bucket, BucketRange, ClusterId, Epoch, Generation, Lineage, LineageMark, LogIndex, MemberId, Multiaddr, NodeName, PartitionId, PeerId, Term } from '../types/index.js'
 import type { PlanView, ScalePlan } from './plan-messages.js'
+import type { SurveyReply, SurveyRequest } from './survey-messages.js'
 
 export type * from './plan-messages.js'
+export type * from './survey-messages.js'
 
 /** A member in the cluster map. */
 export interface MapMember {
@@ -388,16 +390,18 @@ export type ClusterMessage =
   | { readonly kind: 'copies-request', readonly id: number }
   /** The answer to a copies request: all replicas that the sender has. `epoch` is that of the sender's copy of the cluster map. */
   | { readonly kind: 'copies-reply', readonly id: number, readonly epoch: Epoch, readonly copies: readonly GroupCopy[] }
+  | SurveyRequest
+  | SurveyReply
   /** Carries `message` to the members `to`, which `from` cannot connect to. Another member receives it first, and passes it on once to each. */
   | { readonly kind: 'forward', readonly to: readonly MemberId[], readonly from: MemberId, readonly message: ForwardableMessage }
 
 /** Messages that another member may pass on. */
 export type ForwardableMessage = Extract<ClusterMessage, { readonly kind: typeof FORWARDABLE_KINDS[number] }>
 
-/** Messages between nodes about the placement of replicas and about members that leave. */
+/** Messages between nodes about the placement of replicas, about members that leave, and for the reports that operators ask for. */
 export type RebalancingMessage = Extract<ClusterMessage, { readonly kind: ForwardableMessage['kind'] | 'forward' }>
 
-export const FORWARDABLE_KINDS = ['placement-report', 'change-request', 'change-reply', 'plan-request', 'plan-reply', 'copies-request', 'copies-reply'] as const
+export const FORWARDABLE_KINDS = ['placement-report', 'change-request', 'change-reply', 'plan-request', 'plan-reply', 'copies-request', 'copies-reply', 'survey-request', 'survey-reply'] as const
 
 export type ChangeOutcome =
   | { readonly kind: 'done' }

@@ -145,6 +145,8 @@ function describeCluster (message: ClusterMessage): string {
     case 'plan-request': return `plan-request #${message.id} ${message.partitionCount === undefined ? 'of the plan' : `to ${message.partitionCount} partitions`}`
     case 'copies-request': return `copies-request #${message.id}`
     case 'copies-reply': return `copies-reply #${message.id} of ${message.copies.map(({ partition }) => partition).join(' ')}`
+    case 'survey-request': return `survey-request #${message.id}`
+    case 'survey-reply': return `survey-reply #${message.id} from the master of ${message.mastered.length} partitions`
     case 'welcome': return 'welcome'
     case 'mark': return `mark ${message.mark.position} of ${message.peer}`
     case 'doubled': return `doubled by a process at ${message.multiaddr}`

@@ -14,6 +14,7 @@ import { MapWatches } from './cluster/map-watches.js'
 import { EarlyFrames } from './connections/early-frames.js'
 import type { Hello } from './connections/handshakes.js'
 import { Outbox } from './connections/outbox.js'
+import type { SurveySource } from './coordination/survey.js'
 import { PeerManager } from './peers/peer-manager.js'
 import type { BootState } from './persistence/boot.js'
 import { BucketSides } from './persistence/bucket-sides.js'
@@ -66,7 +67,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
   readonly #sender: SnapshotSender
   readonly #given: { readonly options: NodeOptions, readonly boot: BootState & { readonly node: NodeRecord }, readonly ports: NodePorts, readonly turn: Turn }
 
-  constructor (options: NodeOptions, boot: BootState & { readonly node: NodeRecord }, ports: NodePorts, turn: Turn) {
+  constructor (options: NodeOptions, boot: BootState & { readonly node: NodeRecord }, ports: NodePorts, turn: Turn & SurveySource) {
     this.#given = { options, boot, ports, turn }
     const { disk, transport, log, signatures } = ports
     const { nowMs } = turn
@@ -84,7 +85,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     const { cluster } = this
     this.watches = new MapWatches(cluster)
     this.peerManager = new PeerManager({ cluster, commit, outbox, transport, signatures, log, turn }, options, boot, peersRandom, nowMs)
-    this.rebalancer = new Rebalancer({ cluster, replicas, peers: this.peerManager, commit, outbox, log }, options, boot, rebalancerRandom, nowMs)
+    this.rebalancer = new Rebalancer({ cluster, replicas, peers: this.peerManager, commit, outbox, log, source: turn }, options, boot, rebalancerRandom, nowMs)
     this.gateway = this.#newGateway()
     this.receivedRequests = new ReceivedRequests({ cluster, replicas, gateway: this.gateway, outbox, turn }, REMOTE_REQUESTS_FACTOR * options.tuning.requestsMax)
     this.snapshots = new SnapshotReceiver({ cluster, replicas, commit, disk, sides, transport, log, turn }, options.tuning)

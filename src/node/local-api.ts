@@ -1,13 +1,15 @@
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
-import type { AdminRequest, AnswerCallback, ChangeCallback, ChangeMemberOptions, MapCallback, MapReport, MemberReport, NodeApi, NodeCounts, NodeInput, PartitionReport, PlanCallback, ReadinessReport, StatusReport } from '../ports/index.js'
+import type { AdminRequest, AnswerCallback, ChangeCallback, ChangeMemberOptions, MapCallback, MapReport, MemberReport, NodeApi, NodeCounts, NodeInput, PartitionReport, PlanCallback, ReadinessReport, StatusReport, SurveyedMember, SurveyedPartition } from '../ports/index.js'
 import type { NodeParts } from './assembly.js'
+import type { SurveyAnswer, SurveySource } from './coordination/survey.js'
 import { readinessReport } from './status/readiness.js'
 import { memberReports, partitionReports } from './status/reports.js'
 import type { NodeView } from './status/reports.js'
 import { statusReport } from './status/status.js'
+import { surveyAnswer, surveyedMembers, surveyedPartitions } from './status/surveyed-reports.js'
 
-/** A node's API for clients. Reads and changes are queued for the next turn of the node's main loop. Reports are returned immediately. */
-export abstract class LocalApi implements NodeApi {
+/** A node's API for clients. Reads, changes and surveys are queued for the next turn of the node's main loop. Other reports are returned at once. */
+export abstract class LocalApi implements NodeApi, SurveySource {
   protected abstract readonly parts: NodeParts
 
   /** Queues an input and requests a turn. */
@@ -54,15 +56,29 @@ export abstract class LocalApi implements NodeApi {
     }
   }
 
+  surveyMembers (answer: (members: readonly SurveyedMember[]) => void): void {
+    this.input({ kind: 'survey-members', answer })
+  }
+
+  surveyPartitions (answer: (partitions: readonly SurveyedPartition[]) => void): void {
+    this.input({ kind: 'survey-partitions', answer })
+  }
+
+  surveyAnswer (wantsReported: boolean): SurveyAnswer {
+    return surveyAnswer(this.view(), wantsReported)
+  }
+
   /** Handles a queued request that does not read or write a key. */
   protected administer (request: AdminRequest, nowMs: number): void {
-    const { rebalancer: { client }, watches } = this.parts
+    const { rebalancer: { client, surveys }, watches } = this.parts
     switch (request.kind) {
       case 'change-member': client.changeMember(request.name, request.change, request.options, nowMs, request.answer); return
       case 'recover': client.recover(request.lost, request.timeoutMs, nowMs, request.answer); return
       case 'plan': client.plan(request.partitions, request.timeoutMs, nowMs, request.answer); return
       case 'scale': client.scale(request.partitions, request.timeoutMs, nowMs, request.answer); return
       case 'cancel-plan': client.cancelPlan(request.timeoutMs, nowMs, request.answer); return
+      case 'survey-members': surveys.ask('members', nowMs, (findings) => { request.answer(surveyedMembers(this.view(), findings)) }); return
+      case 'survey-partitions': surveys.ask('partitions', nowMs, (findings) => { request.answer(surveyedPartitions(this.view(), findings)) }); return
       case 'watch-map': if (request.isWanted()) request.onStarted(watches.watch(request.after, request.timeoutMs, nowMs, request.answer))
     }
   }

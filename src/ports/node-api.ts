@@ -133,6 +133,35 @@ export interface PartitionReport {
   readonly keyCount: number | undefined
 }
 
+/** A member, with what it has just said about itself. The added fields and `localHealth` are undefined unless `answer` is `given`. */
+export interface SurveyedMember extends MemberReport {
+  /**
+   * A `silent` member did not answer in time: it is busy or lost, or runs a version that does not know the question. A member is `not_asked` if it is
+   * gone or not in the cluster map, or if a limit on waiting clients or on new connections was reached.
+   */
+  readonly answer: 'given' | 'silent' | 'not_asked'
+  readonly version: string | undefined
+  readonly ready: boolean | undefined
+  readonly room: DiskRoom | undefined
+  readonly freeBytes: number | undefined
+}
+
+/** How certain a partition's master is. */
+export type MasterState =
+  /** The master has just said so itself, and no newer master is known. */
+  | 'confirmed'
+  /** The master is the last one that was heard of. It did not answer, or was not asked. */
+  | 'unconfirmed'
+  /** All members with a replica have answered, and none of them is the master. */
+  | 'none'
+  /** No master is known, but some members with a replica have not answered. */
+  | 'unknown'
+
+/** A partition, after the members were asked. If this node has no replica, the figures from `term` on are those of the confirmed master. */
+export interface SurveyedPartition extends PartitionReport {
+  readonly masterState: MasterState
+}
+
 export interface ReadinessReport {
   readonly ready: boolean
   readonly checks: ReadonlyArray<{ readonly name: string, readonly ok: boolean, readonly detail: string }>
@@ -289,8 +318,14 @@ export interface NodeApi {
   watchMap (options: { readonly after: number, readonly timeoutMs: number }, answer: MapCallback): () => void
   /** The state of this node, or undefined while it is still starting. */
   status (): StatusReport | undefined
+  /** The members as this node knows them without asking. */
   members (): readonly MemberReport[]
+  /** The partitions as this node knows them without asking. */
   partitions (): readonly PartitionReport[]
+  /** Asks the members about themselves. `answer` is called within a second, with what is known by then. */
+  surveyMembers (answer: (members: readonly SurveyedMember[]) => void): void
+  /** Asks the members which partitions they are the masters of. `answer` is called within a second, with what is known by then. */
+  surveyPartitions (answer: (partitions: readonly SurveyedPartition[]) => void): void
   readiness (): ReadinessReport
 }
 

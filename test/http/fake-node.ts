@@ -1,5 +1,5 @@
 import { type KvErrorDetail, toPartitionId, toRevision } from '../../src/base/index.js'
-import type { AnswerCallback, ChangeCallback, KvAnswer, MapAnswer, MapCallback, MapReport, MemberReport, NodeApi, PartitionReport, PlanCallback, PlanReport, ReadinessReport, StatusReport } from '../../src/ports/index.js'
+import type { AnswerCallback, ChangeCallback, KvAnswer, MapAnswer, MapCallback, MapReport, MemberReport, NodeApi, PartitionReport, PlanCallback, PlanReport, ReadinessReport, StatusReport, SurveyedMember, SurveyedPartition } from '../../src/ports/index.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 
 /** How the fake node answers: at once during the call, in a later turn, never, twice, with an error, or by throwing. */
@@ -184,6 +184,14 @@ export class FakeNode implements NodeApi {
       revision: undefined,
       keyCount: undefined
     }]
+  }
+
+  surveyMembers (answer: (members: readonly SurveyedMember[]) => void): void {
+    setImmediate(() => { answer(this.members().map((member) => ({ ...member, answer: 'given', version: '0.1.0', ready: true, room: 'ample', freeBytes: undefined }))) })
+  }
+
+  surveyPartitions (answer: (partitions: readonly SurveyedPartition[]) => void): void {
+    setImmediate(() => { answer(this.partitions().map((partition) => ({ ...partition, masterState: 'unknown' }))) })
   }
 
   readiness (): ReadinessReport {

@@ -75,6 +75,7 @@ class Liar {
     const seen = this.#seen.get(name)
     if (seen === undefined || this.#random.chance(1, 8) || !['number', 'string'].includes(typeof value)) return value
     const real = this.#pick(seen)
+    if (typeof real !== typeof value) return value // A `version` is a number in a handshake, but a text in the reply to a survey.
     return (typeof real === 'number' && this.#random.chance(1, 3) ? real + 1 : real) as Value
   }
 

@@ -335,6 +335,13 @@ const forwardable: fc.Arbitrary<ForwardableMessage> = fc.oneof(
   fc.record({ kind: fc.constant('placement-report' as const), placements: fc.array(groupPlacement, { maxLength: 5 }), diskHangsMs: fc.integer({ min: 1, max: 1e9 }) }, { requiredKeys: ['kind', 'placements'] }),
   fc.record({ kind: fc.constant('copies-request' as const), id: count }),
   fc.record({ kind: fc.constant('copies-reply' as const), id: count, epoch, copies: fc.array(groupCopy, { maxLength: 5 }) }),
+  fc.record({ kind: fc.constant('survey-request' as const), id: count, wantsReported: fc.boolean() }),
+  fc.record({
+    kind: fc.constant('survey-reply' as const), id: count,
+    condition: fc.record({ version: text(16), isReady: fc.boolean(), localHealth: count, room: fc.constantFrom('ample', 'short', 'none'), freeBytes: count }),
+    mastered: fc.array(fc.record({ partition, term, commitIndex: index, appliedIndex: index, revision, keyCount: count }), { maxLength: 5 }),
+    reported: fc.array(fc.record({ partition, term, master: member }), { maxLength: 5 })
+  }),
   fc.record({ kind: fc.constant('change-request' as const), id: count, command: mapCommand }),
   fc.record({ kind: fc.constant('change-reply' as const), id: count, outcome: changeOutcome }),
   fc.record({ kind: fc.constant('plan-request' as const), id: count, partitionCount: fc.option(partitionCount, { nil: undefined }) }),

@@ -160,6 +160,10 @@ export const goldenBytes: Readonly<Record<string, string>> = {
     '0a05920102080b',
   'cluster copies-reply':
     '0a309a012d080b121808011007180620ac022801320301ac0238800440ff074801120c08ffff03100718002000500118ac02',
+  'cluster survey-request':
+    '0a07a20104080c1001',
+  'cluster survey-reply':
+    '0a31aa012e080c1205302e312e301801200128023080808080103a0e0801100718ac0220ab022805300442070802100618ac02',
   'cluster plan-request':
     '0a065a04080a1008',
   'cluster forward':

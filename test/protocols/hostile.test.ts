@@ -4,7 +4,7 @@ import {
   decodeMembershipFrame, decodeOriginCommands, decodeReplicationFrame, decodeSnapshotFrame, encodeClusterFrame, encodeClusterMap,
   encodeKvFrame, encodeMembershipFrame, encodeReplicationFrame, ENTRY_COMMAND_COUNT_MAX, ENTRY_ORIGIN_COUNT_MAX,
   FRAME_MESSAGE_COUNT_MAX, KV_FRAME_SIZE_BYTES_MAX, MAP_CHANGE_COUNT_MAX, MAP_GROUP_COUNT_MAX, MAP_MEMBER_COUNT_MAX, MAP_PARTITION_COUNT_MAX, MEMBERSHIP_FRAME_SIZE_BYTES_MAX, REPLICATION_FRAME_SIZE_BYTES_MAX,
-  PLACEMENTS_PER_REPORT_MAX, PLAN_STAGE_COUNT_MAX, PLAN_STEP_COUNT_MAX, SNAPSHOT_FRAME_SIZE_BYTES_MAX, SNAPSHOT_RECORD_COUNT_MAX
+  PLACEMENTS_PER_REPORT_MAX, PLAN_STAGE_COUNT_MAX, PLAN_STEP_COUNT_MAX, SNAPSHOT_FRAME_SIZE_BYTES_MAX, SNAPSHOT_RECORD_COUNT_MAX, SURVEY_PARTITION_COUNT_MAX, VERSION_SIZE_BYTES_MAX
 } from '../../protocols/index.js'
 import { expect, suite } from '../harness.js'
 import { expectSame } from './same.js'
@@ -160,6 +160,18 @@ suite('hostile counts', ({ test }) => {
     const leave = '120422020801'
     expect.is(decodeClusterFrame(frameOf(13, hex('0801'), repeat(leave, MAP_CHANGE_COUNT_MAX))).length, 1)
     expect.throws(() => decodeClusterFrame(frameOf(13, hex('0801'), repeat(leave, MAP_CHANGE_COUNT_MAX + 1))), /too many changes/)
+  })
+
+  test('a survey reply is refused with one partition or one byte of its version too many, and skipped with an unknown room', () => {
+    const reply = (version: string, room: number, rest: Uint8Array = hex('')): Buffer =>
+      frameOf(21, new Writer().uint(1, 1).string(2, version).bool(3, true).uint(4, 0).uint(5, room).uint(6, 0).finish(), rest)
+    for (const entry of ['3a0c080110011801200128013001', '4206080110011801']) {
+      expect.is(decodeClusterFrame(reply('1', 1, repeat(entry, SURVEY_PARTITION_COUNT_MAX))).length, 1)
+      expect.throws(() => decodeClusterFrame(reply('1', 1, repeat(entry, SURVEY_PARTITION_COUNT_MAX + 1))), /too many partitions/)
+    }
+    expect.is(decodeClusterFrame(reply('x'.repeat(VERSION_SIZE_BYTES_MAX), 1)).length, 1)
+    expect.throws(() => decodeClusterFrame(reply('x'.repeat(VERSION_SIZE_BYTES_MAX + 1), 1)), (error: unknown) => error instanceof DecodeError)
+    expect.equal(decodeClusterFrame(reply('1', 4)), [])
   })
 
   test('half a megabyte of empty or tiny sub-messages is refused at the first one, or because of the number', () => {

@@ -248,6 +248,12 @@ export const clusterSamples: readonly ClusterMessage[] = [
       { partition: toPartitionId(1), term: toTerm(7), lastTerm: toTerm(6), lastIndex: toLogIndex(300), hasState: true, isMaster: true, isBarred: false, voters: [toMemberId(1), toMemberId(300)], range: rangeOf(512, 1023), mapEpoch: 0 },
       { partition: SYSTEM_PARTITION, term: toTerm(7), lastTerm: toTerm(0), lastIndex: toLogIndex(0), hasState: false, isMaster: false, isBarred: true, voters: [], range: undefined, mapEpoch: 0 }
     ]
+  },
+  { kind: 'survey-request', id: 12, wantsReported: true },
+  {
+    kind: 'survey-reply', id: 12, condition: { version: '0.1.0', isReady: true, localHealth: 1, room: 'short', freeBytes: 2 ** 32 },
+    mastered: [{ partition: toPartitionId(1), term: toTerm(7), commitIndex: toLogIndex(300), appliedIndex: toLogIndex(299), revision: toRevision(5), keyCount: 4 }],
+    reported: [{ partition: toPartitionId(2), term: toTerm(6), master: toMemberId(300) }]
   }
 ]
 

@@ -279,6 +279,12 @@ function clusterMessagePlain (message: ClusterMessage): Plain {
     case 'plan-reply': return { planReply: { id: message.id, plan: planViewPlain(message.plan), ...message.underReplicatedCount === undefined ? {} : { underReplicatedCount: message.underReplicatedCount }, ...message.tolerance === undefined ? {} : { tolerance: message.tolerance } } }
     case 'copies-request': return { copiesRequest: { id: message.id } }
     case 'copies-reply': return { copiesReply: { id: message.id, epoch: message.epoch, ...repeated('copies', message.copies.map(groupCopyPlain)) } }
+    case 'survey-request': return { surveyRequest: { id: message.id, wantsReported: message.wantsReported } }
+    case 'survey-reply': {
+      const { id, condition, mastered, reported } = message
+      const room = { ample: 1, short: 2, none: 3 }[condition.room]
+      return { surveyReply: { id, ...condition, room, ...repeated('mastered', mastered.map((each) => ({ ...each }))), ...repeated('reported', reported.map((each) => ({ ...each }))) } }
+    }
     case 'welcome': return { welcome: {} }
     case 'mark': return { mark: { peer: message.peer, position: message.mark.position, mark: message.mark.mark } }
     case 'doubled': return { doubled: { multiaddr: message.multiaddr } }

@@ -16,7 +16,7 @@ export interface ClusterOwner {
   mapStored (map: ClusterMap): void
   /** A peer sent these changes of the map, which follow the map's version `after`. This node may know some or all of them already. */
   changesHeard (after: Epoch, commands: readonly MapCommand[]): void
-  /** A message about placement, changes of the cluster, or plans (changes of the number of partitions) has arrived. */
+  /** A message about placement, changes of the cluster, plans (changes of the number of partitions), or a survey has arrived. */
   rebalancingMessage (from: PeerId, message: RebalancingMessage): void
   /** Whether most of these members are present, according to membership (the failure detector). This node counts as present. */
   isMajorityPresent (members: readonly MemberId[]): boolean

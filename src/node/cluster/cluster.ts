@@ -382,14 +382,14 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
       case 'plan-reply':
       case 'copies-request':
       case 'copies-reply':
+      case 'survey-reply':
+      case 'forward':
         if (isAccepted && this.memberOf(from) !== undefined) this.#owner.rebalancingMessage(from, message)
         return
       case 'change-request': // requests of clients, which any peer of the cluster may pass on
       case 'plan-request':
+      case 'survey-request':
         if (isAccepted) this.#owner.rebalancingMessage(from, message)
-        return
-      case 'forward':
-        if (isAccepted && this.memberOf(from) !== undefined) this.#owner.rebalancingMessage(from, message)
     }
   }
 

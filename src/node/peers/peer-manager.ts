@@ -135,6 +135,11 @@ export class PeerManager implements PeerHealth {
     return this.#membership.members()
   }
 
+  /** The health of this node in its own eyes, from 0 (healthy) to 8 (its event loop is busy, or its network is bad). */
+  get localHealth (): number {
+    return this.#membership.localHealth
+  }
+
   /** All peers that membership lists or remembers, including this node. */
   knownPeers (): readonly PeerId[] {
     return this.#membership.knownPeers()

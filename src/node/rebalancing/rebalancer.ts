@@ -1,4 +1,5 @@
-import type { Logger, MemberId, PeerId, Prng } from '../../base/index.js'
+import { Prng } from '../../base/index.js'
+import type { Logger, MemberId, PeerId } from '../../base/index.js'
 import type { NodeRecord } from '../../disk-format/index.js'
 import type { ClusterMap, RebalancingMessage } from '../../../protocols/cluster/index.js'
 import type { NodeOptions } from '../../ports/index.js'
@@ -11,6 +12,8 @@ import { MessageRelay } from '../coordination/message-relay.js'
 import { Newcomer } from '../coordination/newcomer.js'
 import { PlanQuestions } from '../coordination/plan-questions.js'
 import { ReportedTolerance } from '../coordination/reported-tolerance.js'
+import { Surveys } from '../coordination/survey.js'
+import type { SurveySource } from '../coordination/survey.js'
 import type { BootState } from '../persistence/boot.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import { HangingDisks } from '../presence/hanging-disks.js'
@@ -32,6 +35,7 @@ export interface RebalancerParts {
   readonly commit: GroupCommit
   readonly outbox: Outbox
   readonly log: Logger
+  readonly source: SurveySource
 }
 
 /**
@@ -45,6 +49,8 @@ export class Rebalancer {
   readonly service: CoordinatorService
   readonly health: MemberHealth
   readonly reports: PlacementReports
+  /** Asks the other members about themselves, for the reports of this node's clients. */
+  readonly surveys: Surveys
   readonly #parts: RebalancerParts
   readonly #coordinator: Coordinator
   readonly #departures: Departures
@@ -64,7 +70,7 @@ export class Rebalancer {
   #isPlaced = false
   #map: ClusterMap | undefined
 
-  constructor (parts: RebalancerParts, { peer: self, origin, tuning }: NodeOptions, boot: BootState & { readonly node: NodeRecord }, random: Prng, nowMs: number) {
+  constructor (parts: RebalancerParts, { peer: self, origin, tuning, seed }: NodeOptions, boot: BootState & { readonly node: NodeRecord }, random: Prng, nowMs: number) {
     this.#parts = parts
     const { cluster, replicas, outbox, log } = parts
     const health = new MemberHealth(self, cluster, parts.peers, this.#hanging)
@@ -76,6 +82,7 @@ export class Rebalancer {
     this.service = service
     this.health = health
     this.reports = reports
+    this.surveys = new Surveys({ cluster, health, relay, reports, source: parts.source }, new Prng(`${seed}/surveys`))
     this.#relay = relay
     this.#coordinator = coordinator
     this.#recovery = recovery
@@ -118,13 +125,13 @@ export class Rebalancer {
     if (self !== undefined) this.#coordinator.memberConnected(member, self)
   }
 
-  /** Clients' changes and questions that wait for the coordinator. */
+  /** Clients' changes and questions that wait for the coordinator or for other members. */
   get underWay (): Readonly<Record<string, number>> {
-    return { clusterChanges: this.#changes.count, planQuestions: this.#questions.count }
+    return { clusterChanges: this.#changes.count, planQuestions: this.#questions.count, surveyClients: this.surveys.count }
   }
 
   get nextDeadlineMs (): number {
-    return Math.min(this.#coordinator.nextDeadlineMs, this.#isPlaced ? this.#reconciler.nextDeadlineMs : Infinity, this.#changes.nextDeadlineMs, this.#questions.nextDeadlineMs, this.#newcomer.nextDeadlineMs, this.#tolerance.nextDeadlineMs, this.#file.nextDeadlineMs)
+    return Math.min(this.#coordinator.nextDeadlineMs, this.#isPlaced ? this.#reconciler.nextDeadlineMs : Infinity, this.#changes.nextDeadlineMs, this.#questions.nextDeadlineMs, this.#newcomer.nextDeadlineMs, this.#tolerance.nextDeadlineMs, this.#file.nextDeadlineMs, this.surveys.nextDeadlineMs)
   }
 
   tick (nowMs: number): void {
@@ -142,6 +149,7 @@ export class Rebalancer {
     this.#newcomer.tick(nowMs)
     this.#tolerance.tick(nowMs)
     this.#questions.tick(nowMs)
+    this.surveys.tick(nowMs)
   }
 
   /** Handles a message from an accepted peer. */
@@ -163,6 +171,8 @@ export class Rebalancer {
       case 'change-reply': this.#changes.reply(message); return
       case 'plan-request': this.#questions.request(from, message.id, message.partitionCount, nowMs); return
       case 'plan-reply': this.#questions.reply(message); return
+      case 'survey-request': this.surveys.request(from, message); return
+      case 'survey-reply': if (member !== undefined) this.surveys.reply(member, message); return
       case 'copies-request': this.#recovery.request(from, message.id); return
       case 'copies-reply': if (member !== undefined) this.#recovery.reply(member, message, nowMs)
     }

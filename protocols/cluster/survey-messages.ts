@@ -1,0 +1,49 @@
+import type { LogIndex, MemberId, PartitionId, Revision, Term } from '../types/index.js'
+
+/** What a node says about itself when an operator asks another node for a report. No decision of the cluster depends on it. */
+export interface NodeCondition {
+  /** The version of the node's program, as text for people. */
+  readonly version: string
+  /** Whether the node's `/readyz` would answer 200. */
+  readonly isReady: boolean
+  /** From 0 (healthy) to 8 (the node's event loop is busy, or its network is bad). */
+  readonly localHealth: number
+  /** The room on the node's disk, with the same meaning as in the replication protocol. */
+  readonly room: 'ample' | 'short' | 'none'
+  readonly freeBytes: number
+}
+
+/** A partition whose master is the sender, and how far its log is there. */
+export interface MasteredPartition {
+  readonly partition: PartitionId
+  readonly term: Term
+  readonly commitIndex: LogIndex
+  readonly appliedIndex: LogIndex
+  readonly revision: Revision
+  readonly keyCount: number
+}
+
+/** The member that last reported to the sender as the master of a partition. It may have been replaced since. */
+export interface ReportedMaster {
+  readonly partition: PartitionId
+  readonly term: Term
+  readonly master: MemberId
+}
+
+/** Asks a member how it is, and which partitions it is the master of. Versions that do not know this message skip it, and never answer. */
+export interface SurveyRequest {
+  readonly kind: 'survey-request'
+  readonly id: number
+  /** Whether the answer should also name the masters that have reported to the receiver. */
+  readonly wantsReported: boolean
+}
+
+/** The answer to the survey request with this `id`. */
+export interface SurveyReply {
+  readonly kind: 'survey-reply'
+  readonly id: number
+  readonly condition: NodeCondition
+  readonly mastered: readonly MasteredPartition[]
+  /** The list is empty unless the request asked for it. */
+  readonly reported: readonly ReportedMaster[]
+}

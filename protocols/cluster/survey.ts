@@ -1,0 +1,86 @@
+import { assert, DecodeError } from '../types/index.js'
+import type { Reader, Writer } from '../types/index.js'
+import {
+  fieldSet, indexFrom, markSeen, memberFrom, namesByNumber, partitionFrom, readUints, requireFields, revisionFrom, termFrom, writeTruncatedString
+} from '../fields.js'
+import { SURVEY_PARTITION_COUNT_MAX, VERSION_SIZE_BYTES_MAX } from './limits.js'
+import type { MasteredPartition, NodeCondition, ReportedMaster, SurveyReply, SurveyRequest } from './survey-messages.js'
+
+const numberByRoom = { ample: 1, short: 2, none: 3 } as const satisfies Record<NodeCondition['room'], number>
+const roomByNumber = namesByNumber(numberByRoom)
+
+/** Estimates the bytes of a reply. A mastered partition takes about 24 bytes, and a reported master about 10. */
+export const surveyReplySizeGuess = ({ mastered, reported }: SurveyReply): number => 96 + 24 * mastered.length + 10 * reported.length
+
+export function writeSurveyRequest (writer: Writer, { id, wantsReported }: SurveyRequest): void {
+  writer.uint(1, id).bool(2, wantsReported)
+}
+
+export function readSurveyRequest (reader: Reader): SurveyRequest {
+  const [id, wantsReported] = readUints('survey request', reader, 2)
+  return { kind: 'survey-request', id, wantsReported: wantsReported !== 0 }
+}
+
+export function writeSurveyReply (writer: Writer, { id, condition, mastered, reported }: SurveyReply): void {
+  assert(Math.max(mastered.length, reported.length) <= SURVEY_PARTITION_COUNT_MAX, 'more partitions in a survey reply than a receiver accepts')
+  writer.uint(1, id)
+  writeTruncatedString(writer, 2, condition.version, VERSION_SIZE_BYTES_MAX)
+  writer.bool(3, condition.isReady).uint(4, condition.localHealth).uint(5, numberByRoom[condition.room]).uint(6, condition.freeBytes)
+  for (const { partition, term, commitIndex, appliedIndex, revision, keyCount } of mastered) {
+    const mark = writer.begin(7)
+    writer.uint(1, partition).uint(2, term).uint(3, commitIndex).uint(4, appliedIndex).uint(5, revision).uint(6, keyCount).end(mark)
+  }
+  for (const { partition, term, master } of reported) {
+    const mark = writer.begin(8)
+    writer.uint(1, partition).uint(2, term).uint(3, master).end(mark)
+  }
+}
+
+const REPLY_REQUIRED = fieldSet(1, 2, 3, 4, 5, 6)
+
+/** Returns undefined if the room on the disk has a value that only a newer version knows. */
+export function readSurveyReply (reader: Reader): SurveyReply | undefined {
+  const mastered: MasteredPartition[] = []
+  const reported: ReportedMaster[] = []
+  let seen = 0
+  let id = 0
+  let version = ''
+  let isReady = false
+  let localHealth = 0
+  let room: NodeCondition['room'] | undefined
+  let freeBytes = 0
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1: id = reader.uint(); break
+      case 2: version = reader.string(VERSION_SIZE_BYTES_MAX); break
+      case 3: isReady = reader.bool(); break
+      case 4: localHealth = reader.uint(); break
+      case 5: room = roomByNumber[reader.uint()]; break
+      case 6: freeBytes = reader.uint(); break
+      case 7: readInto(mastered, reader, readMastered); continue
+      case 8: readInto(reported, reader, readReported); continue
+      default: reader.skip(); continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('survey reply', seen, REPLY_REQUIRED)
+  return room === undefined ? undefined : { kind: 'survey-reply', id, condition: { version, isReady, localHealth, room, freeBytes }, mastered, reported }
+}
+
+function readInto<Item> (list: Item[], reader: Reader, read: (reader: Reader) => Item): void {
+  if (list.length === SURVEY_PARTITION_COUNT_MAX) throw new DecodeError('too many partitions in a survey reply')
+  list.push(read(reader.message()))
+}
+
+function readMastered (reader: Reader): MasteredPartition {
+  const [partition, term, commitIndex, appliedIndex, revision, keyCount] = readUints('mastered partition', reader, 6)
+  return {
+    partition: partitionFrom(partition), term: termFrom(term), commitIndex: indexFrom(commitIndex), appliedIndex: indexFrom(appliedIndex),
+    revision: revisionFrom(revision), keyCount
+  }
+}
+
+function readReported (reader: Reader): ReportedMaster {
+  const [partition, term, master] = readUints('reported master', reader, 3)
+  return { partition: partitionFrom(partition), term: termFrom(term), master: memberFrom(master) }
+}

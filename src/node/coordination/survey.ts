@@ -1,0 +1,202 @@
+import type { MemberId, PartitionId, PeerId, Prng, Term } from '../../base/index.js'
+import type { ClusterMap, MasteredPartition, NodeCondition, SurveyReply, SurveyRequest } from '../../../protocols/cluster/index.js'
+import type { ClusterView } from '../cluster/cluster-view.js'
+import type { MemberHealth } from '../presence/member-health.js'
+import type { MessageRelay } from './message-relay.js'
+
+/** ms for which a survey waits for silent members. This is enough for a dial across the world, and short enough for a person at a terminal. */
+export const SURVEY_MS_MAX = 1000
+/** ms after which silent members are asked again. A request is lost if it overtakes a handshake, or if a helper cannot pass it on. */
+const ASK_EVERY_MS = 250
+/**
+ * The most clients that wait for one survey. They are all answered in one turn, and a report on 1024 partitions takes some ms. Further clients are
+ * answered at once, with what this node knows by itself.
+ */
+export const SURVEY_CLIENTS_MAX = 16
+/**
+ * The most connections that one survey opens in a cluster without a full mesh. Each takes 10 to 40 ms of processor time from requests. The members
+ * beyond this limit are not asked. The connections stay open for at least a minute, so the next survey reaches further.
+ */
+export const SURVEY_DIALS_MAX = 16
+
+/** What a client wants to know. */
+export type SurveySubject = 'members' | 'partitions'
+
+/** What a node answers to a survey. */
+export type SurveyAnswer = Pick<SurveyReply, 'condition' | 'mastered' | 'reported'>
+
+/** Describes this node. `LocalApi` implements it. */
+export interface SurveySource {
+  surveyAnswer (wantsReported: boolean): SurveyAnswer
+}
+
+/** The statement that a member is the master of a partition in a term. */
+export interface MasterClaim {
+  readonly master: MemberId
+  readonly term: Term
+  /** This is present only if the master made the statement itself. */
+  readonly confirmed?: MasteredPartition
+}
+
+/** What the members have answered. It takes one entry for each member and one for each partition, however much they send. */
+export class Findings {
+  /** The members that were asked and have not answered. */
+  readonly silent = new Set<MemberId>()
+  readonly conditions = new Map<MemberId, NodeCondition>()
+  readonly #claims: Map<PartitionId, MasterClaim | undefined>
+
+  /** Only claims about the partitions of `map` are kept. */
+  constructor (map: ClusterMap | undefined) {
+    this.#claims = new Map(map?.partitions.map(({ id }) => [id, undefined]))
+  }
+
+  /** The claim with the highest term, or undefined if nobody has named a master. */
+  claimOf (partition: PartitionId): MasterClaim | undefined {
+    return this.#claims.get(partition)
+  }
+
+  add (member: MemberId, { condition, mastered, reported }: SurveyAnswer): void {
+    this.silent.delete(member)
+    this.conditions.set(member, condition)
+    for (const confirmed of mastered) this.#claim(confirmed.partition, { master: member, term: confirmed.term, confirmed })
+    for (const { partition, master, term } of reported) this.#claim(partition, { master, term })
+  }
+
+  #claim (partition: PartitionId, claim: MasterClaim): void {
+    if (this.#claims.has(partition)) this.#claims.set(partition, betterClaim(this.#claims.get(partition), claim))
+  }
+}
+
+/** The claim with the higher term. A term has only one master, so within a term the master's own word is preferred. */
+export function betterClaim (first: MasterClaim | undefined, second: MasterClaim | undefined): MasterClaim | undefined {
+  if (first === undefined || second === undefined) return first ?? second
+  return second.term > first.term || (second.term === first.term && second.confirmed !== undefined) ? second : first
+}
+
+/** The parts of the node that surveys work with. */
+export interface SurveysParts {
+  readonly cluster: ClusterView
+  readonly health: MemberHealth
+  readonly relay: MessageRelay
+  /** Tells whether masters report to this node. `PlacementReports` implements it. */
+  readonly reports: { readonly isListener: boolean }
+  readonly source: SurveySource
+}
+
+interface Survey {
+  readonly id: number
+  readonly findings: Findings
+  readonly clients: Array<(findings: Findings) => void>
+  readonly deadlineMs: number
+  askAtMs: number
+}
+
+/**
+ * Asks the other members about themselves when a client wants a report, and answers their questions (`../DESIGN.md`, "Reports on the whole cluster").
+ * Nothing is sent or kept while no client waits.
+ */
+export class Surveys {
+  readonly #parts: SurveysParts
+  readonly #running = new Map<SurveySubject, Survey>()
+  /** Starts at a random number. Otherwise a late answer to a request of an earlier process could match a new request. */
+  #nextId: number
+
+  constructor (parts: SurveysParts, random: Prng) {
+    this.#parts = parts
+    this.#nextId = random.uint32()
+  }
+
+  /** The number of clients that wait. */
+  get count (): number {
+    let count = 0
+    for (const { clients } of this.#running.values()) count += clients.length
+    return count
+  }
+
+  get nextDeadlineMs (): number {
+    if (this.#running.size === 0) return Infinity
+    return Math.min(...[...this.#running.values()].map(({ askAtMs }) => askAtMs))
+  }
+
+  /**
+   * Begins a survey, or joins the one that is running on the same subject.
+   * @param answer called once, when all members have answered, or after `SURVEY_MS_MAX` at the latest
+   */
+  ask (subject: SurveySubject, nowMs: number, answer: (findings: Findings) => void): void {
+    const { map } = this.#parts.cluster
+    const running = this.#running.get(subject)
+    if (running !== undefined) {
+      if (running.clients.length < SURVEY_CLIENTS_MAX) running.clients.push(answer)
+      else answer(this.#withOwnAnswer(new Findings(map)))
+      return
+    }
+    const survey: Survey = { id: this.#nextId++, findings: new Findings(map), clients: [answer], deadlineMs: nowMs + SURVEY_MS_MAX, askAtMs: nowMs }
+    for (const member of map === undefined ? [] : this.#membersToAsk(subject, map)) survey.findings.silent.add(member)
+    if (survey.findings.silent.size === 0) this.#end(subject, survey)
+    else this.#running.set(subject, survey)
+  }
+
+  /** Answers the question of another node. */
+  request (from: PeerId, { id, wantsReported }: SurveyRequest): void {
+    this.#parts.relay.send([from], { kind: 'survey-reply', id, ...this.#parts.source.surveyAnswer(wantsReported) })
+  }
+
+  reply (from: MemberId, reply: SurveyReply): void {
+    for (const [subject, survey] of this.#running) {
+      if (survey.id !== reply.id || !survey.findings.silent.has(from)) continue
+      survey.findings.add(from, reply)
+      if (survey.findings.silent.size === 0) this.#end(subject, survey)
+    }
+  }
+
+  tick (nowMs: number): void {
+    if (this.#running.size === 0) return
+    for (const [subject, survey] of this.#running) {
+      if (nowMs >= survey.deadlineMs) this.#end(subject, survey)
+      else if (nowMs >= survey.askAtMs) {
+        survey.askAtMs = Math.min(nowMs + ASK_EVERY_MS, survey.deadlineMs)
+        this.#askSilent(subject, survey)
+      }
+    }
+  }
+
+  /** The voters of the system partition come first, because they know all masters and must not be left out for lack of connections. */
+  #membersToAsk (subject: SurveySubject, map: ClusterMap): MemberId[] {
+    const { cluster, health } = this.#parts
+    const holders = new Set([...map.systemVoters, ...map.partitions.flatMap(({ replicas }) => replicas)])
+    let dialCount = 0
+    return [...new Set([...holders, ...map.members.map(({ id }) => id)])].filter((member) => {
+      const peer = cluster.peerOf(member)
+      if (peer === undefined || member === cluster.selfMember) return false
+      // A member whose disk hangs does not count as present, but it can still answer.
+      if (!health.isPresent(member)) return health.isHanging(member) && cluster.isAccepted(peer)
+      // While copies move, the master may be a member that the map no longer names for the partition. So a full mesh asks all members.
+      const isFullMesh = health.isConnected(member) !== undefined
+      if (isFullMesh) return true
+      if (subject === 'partitions' && !holders.has(member)) return false
+      return cluster.isAccepted(peer) || dialCount++ < SURVEY_DIALS_MAX
+    })
+  }
+
+  #askSilent (subject: SurveySubject, { id, findings }: Survey): void {
+    const { cluster, relay, reports } = this.#parts
+    const lacksReports = subject === 'partitions' && !reports.isListener
+    for (const member of findings.silent) {
+      const peer = cluster.peerOf(member)
+      const wantsReported = lacksReports && cluster.map?.systemVoters.includes(member) === true
+      if (peer !== undefined) relay.send([peer], { kind: 'survey-request', id, wantsReported })
+    }
+  }
+
+  #end (subject: SurveySubject, { findings, clients }: Survey): void {
+    this.#running.delete(subject)
+    this.#withOwnAnswer(findings)
+    for (const answer of clients) answer(findings)
+  }
+
+  #withOwnAnswer (findings: Findings): Findings {
+    const { cluster: { selfMember }, source } = this.#parts
+    if (selfMember !== undefined) findings.add(selfMember, source.surveyAnswer(false))
+    return findings
+  }
+}

@@ -1,0 +1,102 @@
+import { toMemberId, toTerm } from '../../base/index.js'
+import type { MemberId, PartitionId } from '../../base/index.js'
+import { memberById } from '../../cluster-map/index.js'
+import type { MapPartition, MasteredPartition, NodeCondition, ReportedMaster } from '../../../protocols/cluster/index.js'
+import type { MasterState, SurveyedMember, SurveyedPartition } from '../../ports/index.js'
+import { betterClaim } from '../coordination/survey.js'
+import type { Findings, MasterClaim, SurveyAnswer } from '../coordination/survey.js'
+import { readinessReport } from './readiness.js'
+import { memberReports, partitionReports } from './reports.js'
+import type { NodeView } from './reports.js'
+
+/** What this node answers to a survey. */
+export function surveyAnswer (view: NodeView, wantsReported: boolean): SurveyAnswer {
+  const mastered: MasteredPartition[] = []
+  const reported: ReportedMaster[] = []
+  for (const { id: partition } of view.cluster.map?.partitions ?? []) {
+    const queue = view.replicas.queue(partition)
+    if (queue?.replica.isMaster === true) {
+      const { term, commitIndex, appliedIndex } = queue.replica.group
+      mastered.push({ partition, term, commitIndex, appliedIndex, revision: queue.machine.revision, keyCount: queue.machine.keyCount })
+    } else if (wantsReported) {
+      const report = view.rebalancer.reports.of(partition)
+      if (report !== undefined) reported.push({ partition, term: report.term, master: report.master })
+    }
+  }
+  return { condition: ownCondition(view), mastered, reported }
+}
+
+function ownCondition (view: NodeView): NodeCondition {
+  const { options, commit, peerManager } = view
+  return {
+    version: options.version,
+    isReady: readinessReport(view).ready,
+    localHealth: peerManager.localHealth,
+    room: commit.room,
+    // A disk that does not know its size has infinitely many free bytes, but the protocol only carries safe integers.
+    freeBytes: Math.min(Math.max(0, Math.floor(commit.freeBytes)), Number.MAX_SAFE_INTEGER)
+  }
+}
+
+/** The reports of `memberReports`, with what each member has said about itself. */
+export function surveyedMembers (view: NodeView, { conditions, silent }: Findings): SurveyedMember[] {
+  return memberReports(view).map((report) => {
+    const member = report.memberId === undefined ? undefined : toMemberId(report.memberId)
+    const told = member === undefined ? undefined : conditions.get(member)
+    const condition = told ?? (report.self ? ownCondition(view) : undefined)
+    const isSilent = member !== undefined && silent.has(member)
+    return {
+      ...report,
+      answer: condition !== undefined ? 'given' : isSilent ? 'silent' : 'not_asked',
+      version: condition?.version,
+      ready: condition?.isReady,
+      localHealth: condition?.localHealth,
+      room: condition?.room,
+      freeBytes: condition?.freeBytes
+    }
+  })
+}
+
+/** The reports of `partitionReports`, with the masters that the survey has found. */
+export function surveyedPartitions (view: NodeView, findings: Findings): SurveyedPartition[] {
+  const { map } = view.cluster
+  if (map === undefined) return []
+  const nameOf = (member: MemberId): string | undefined => memberById(map, member)?.name
+  return partitionReports(view).map((report) => {
+    const partition = map.partitions[report.partition] as MapPartition
+    const claim = standingClaim(view, findings, partition.id)
+    const master = claim === undefined ? undefined : nameOf(claim.master)
+    const { term, commitIndex, appliedIndex, revision, keyCount } = report.role === 'none' ? claim?.confirmed ?? report : report
+    return {
+      ...report, master, term, commitIndex, appliedIndex, revision, keyCount,
+      slaves: partition.replicas.flatMap((member) => member === claim?.master ? [] : nameOf(member) ?? []),
+      masterState: masterStateOf(master === undefined ? undefined : claim, partition, findings)
+    }
+  })
+}
+
+/** The newest claim about a partition's master. Returns undefined if there is none, or if the member that it names is gone or has denied it. */
+function standingClaim (view: NodeView, findings: Findings, partition: PartitionId): MasterClaim | undefined {
+  const claim = ownClaims(view, partition).reduce(betterClaim, findings.claimOf(partition))
+  if (claim === undefined || claim.confirmed !== undefined) return claim
+  return findings.conditions.has(claim.master) || !view.peerManager.isPresent(claim.master) ? undefined : claim
+}
+
+/** What this node has heard without asking: from its own replica, from the master's last report, and from the last answer to a request. */
+function ownClaims ({ cluster, replicas, rebalancer, gateway }: NodeView, partition: PartitionId): MasterClaim[] {
+  const claims: MasterClaim[] = []
+  const replica = replicas.get(partition)
+  if (replica !== undefined && replica.master !== 0) claims.push({ master: replica.master, term: replica.group.term })
+  const report = rebalancer.reports.of(partition)
+  if (report !== undefined) claims.push({ master: report.master, term: report.term })
+  const hint = gateway.masterHint(partition)
+  const hinted = hint === undefined ? undefined : cluster.memberOf(hint)
+  // The hint has no term, so any other claim replaces it.
+  if (hinted !== undefined) claims.push({ master: hinted, term: toTerm(0) })
+  return claims
+}
+
+function masterStateOf (claim: MasterClaim | undefined, { replicas }: MapPartition, { conditions }: Findings): MasterState {
+  if (claim !== undefined) return claim.confirmed === undefined ? 'unconfirmed' : 'confirmed'
+  return replicas.every((member) => conditions.has(member)) ? 'none' : 'unknown'
+}
