@@ -1,4 +1,5 @@
 import type { KvErrorDetail } from '../base/index.js'
+import type { MemberReport } from '../ports/index.js'
 import type { Exchange } from './exchange.js'
 import { errorObject } from './error-status.js'
 
@@ -26,14 +27,22 @@ export function status (exchange: Exchange): void {
   answer(RECHECKS_MAX)
 }
 
-/** `GET /v1/members`: the membership as this node sees it. */
-export function members (exchange: Exchange): void {
-  exchange.succeedJson(toJson({ members: exchange.shared.api.members() }))
+const isVerbose = (query: string): boolean => /(?:^|&)verbose(?:=|&|$)/.test(query)
+
+/**
+ * `GET /v1/members`: the membership as this node sees it. With `?verbose`, the node also asks the members about themselves, which takes a second if
+ * one is silent.
+ */
+export function members (exchange: Exchange, query: string): void {
+  const { api } = exchange.shared
+  const send = (found: readonly MemberReport[]): void => { exchange.succeedJson(toJson({ members: found })) }
+  if (isVerbose(query)) api.surveyMembers(exchange.awaitAnswer(send))
+  else send(api.members())
 }
 
-/** `GET /v1/partitions`: the partitions as this node knows them. */
+/** `GET /v1/partitions`: the partitions with their masters, for which the node asks the other members. */
 export function partitions (exchange: Exchange): void {
-  exchange.succeedJson(toJson({ partitions: exchange.shared.api.partitions() }))
+  exchange.shared.api.surveyPartitions(exchange.awaitAnswer((found) => { exchange.succeedJson(toJson({ partitions: found })) }))
 }
 
 /** `GET /livez`: 200 as long as the process can answer. */
@@ -44,7 +53,7 @@ export function livez (exchange: Exchange): void {
 /** `GET /readyz`: 200 if this node can serve requests, otherwise 503 with the reasons. `?verbose` lists all checks. */
 export function readyz (exchange: Exchange, query: string): void {
   const { ready, checks } = exchange.shared.api.readiness()
-  const verbose = /(?:^|&)verbose(?:=|&|$)/.test(query)
+  const verbose = isVerbose(query)
   if (ready) {
     exchange.succeedJson(toJson(verbose ? { ready, checks } : { ready }))
     return

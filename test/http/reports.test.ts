@@ -43,6 +43,14 @@ suite('reports', ({ test, before, after }) => {
     expect.equal(partitions[0]?.['slaves'], ['node2'])
   })
 
+  test('the other members are asked for the partitions, and for the members only with ?verbose', async () => {
+    const first = async (path: string, list: string): Promise<Record<string, unknown>> => ((await read(path))[list] as Array<Record<string, unknown>>)[0] ?? {}
+    expect.is((await first('/v1/partitions', 'partitions'))['masterState'], 'unknown')
+    expect.is((await first('/v1/members', 'members'))['version'], undefined)
+    const { version, freeBytes } = await first('/v1/members?verbose', 'members')
+    expect.equal([version, freeBytes], ['0.1.0', null])
+  })
+
   test('a large report is complete', async () => {
     const one = fixture.node.partitions()
     fixture.node.partitions = () => Array.from({ length: 1024 }, () => one).flat()
