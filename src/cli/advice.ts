@@ -39,7 +39,7 @@ export function adviceOf (members: readonly AdvisedMember[], status: AdvisedStat
   const masterless = partitions?.masterless ?? 0
   return [
     ...reasons.map((reason) => `${name} is not ready: ${reason}`),
-    ...storage?.room === 'short' || storage?.room === 'none' ? [`the disk of ${name} is nearly full: free some space, or delete keys`] : [],
+    ...storage?.room === 'short' || storage?.room === 'none' ? [fullDiskAdvice(name)] : [],
     ...masterless > 0
       ? [`${masterless} of ${partitions?.count} partitions ${masterless === 1 ? 'has no master: it accepts' : 'have no master: they accept'} no writes, and can only be read with consistency=local`, ...masterlessAdvice(away, address, members.some(({ memberId, health }) => typeof memberId === 'number' && !isUnreachable(health)))]
       : missing.map((member) => member.peer === ''
@@ -65,6 +65,9 @@ function masterlessAdvice (missing: readonly AdvisedMember[], address: string, i
       : 'if no disk can be read any more, the data is lost: start a new cluster, with empty data directories'
   ]
 }
+
+/** What to do about a member whose disk has little or no room. */
+export const fullDiskAdvice = (name: string): string => `the disk of ${name} is nearly full: free some space, or delete keys`
 
 export const isUnreachable = (health: string): boolean => health === 'dead' || health === 'left' || health === 'unknown'
 

@@ -41,10 +41,11 @@ export class NodeClient {
 
   /**
    * `GET /v1/members`.
+   * @param query with `?verbose`, the node also asks the members about themselves
    * @throws {Error} if there is no answer, or the answer does not come from a GoKeyDB node
    */
-  async members<Member> (): Promise<readonly Member[]> {
-    const { status, body } = await this.ask('/v1/members')
+  async members<Member> (query: '' | '?verbose' = ''): Promise<readonly Member[]> {
+    const { status, body } = await this.ask(`/v1/members${query}`)
     if (status !== 200 || !isObject(body) || !Array.isArray(body['members'])) throw this.unexpectedAnswer(status)
     return body['members'] as readonly Member[]
   }

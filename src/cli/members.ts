@@ -1,7 +1,7 @@
 import { SETTINGS } from '../config/index.js'
-import { adviceOf, isUnreachable } from './advice.js'
+import { adviceOf, fullDiskAdvice, isUnreachable } from './advice.js'
 import { NodeClient, isObject } from './ask-node.js'
-import { alignedText, durationText } from './text.js'
+import { alignedText, durationText, jsonText, sizeText, UNKNOWN } from './text.js'
 
 /** One member in `GET /v1/members`; a field that the asked node does not know is null. */
 interface Member {
@@ -19,11 +19,17 @@ interface Member {
   readonly self: boolean
   readonly rttMs?: number | null
   readonly localHealth?: number | null
+  /** This field and the following ones are missing if the asked node runs an older version. */
+  readonly answer?: string
+  readonly version?: string | null
+  readonly ready?: boolean | null
+  readonly room?: string | null
+  readonly freeBytes?: number | null
 }
 
 /** The address to query if none is given. It consists of the defaults of `network.bind_ip` and `network.port`. */
 const ADDRESS_DEFAULT = `${SETTINGS['network.bind_ip'].default}:${SETTINGS['network.port'].default}`
-const COLUMN_NAMES = ['NAME', 'STATE', 'SINCE', 'GEN.INC', 'RTT MS', 'HEALTH', 'HTTP', 'ADDRESS', 'PEER'] as const
+const COLUMN_NAMES = ['NAME', 'STATE', 'SINCE', 'VERSION', 'READY', 'DISK FREE', 'GEN.INC', 'RTT MS', 'HEALTH', 'HTTP', 'ADDRESS', 'PEER'] as const
 
 /** Turns `HOST:PORT`, `PORT` or a URL into `http://HOST:PORT`. Returns undefined if the address is none of these. */
 export function nodeUrl (address = ADDRESS_DEFAULT): string | undefined {
@@ -33,15 +39,34 @@ export function nodeUrl (address = ADDRESS_DEFAULT): string | undefined {
 }
 
 /**
- * Asks the node at `url` for the members and its status, and renders them as a table with advice below.
+ * Asks the node at `url` for the members and its status, and renders them as a table with advice below, or as JSON.
  * @throws {Error} if the node does not answer, or its answer is not that of a GoKeyDB node; the message says what to do
  */
-export async function membersTable (url: string): Promise<string> {
-  const node = new NodeClient(url, 'members')
-  const members = await node.members<Member>()
+export async function membersText (url: string, { json }: { readonly json: boolean } = { json: false }): Promise<string> {
+  const node = new NodeClient(url, 'members', json ? ['--json'] : [])
+  const members = await node.members<Member>('?verbose')
   const { body } = await node.ask('/status')
-  const advice = adviceOf(members, isObject(body) ? body : {}, url.replace('http://', ''))
+  const advice = [...notesOf(members), ...adviceOf(members, isObject(body) ? body : {}, url.replace('http://', ''))]
+  if (json) return jsonText({ members, advice })
   return `${renderMembers(members)}${advice.length === 0 ? '' : `\n${advice.join('\n')}\n`}`
+}
+
+/** Says why nothing is known about some running members, and which other members are short of room. `adviceOf` covers the asked node's own disk. */
+function notesOf (members: readonly Member[]): string[] {
+  if (members.some(({ answer }) => answer === undefined)) return ['the asked node runs an older version, which does not ask the members for their versions and disks']
+  const others = members.filter(({ self, memberId, health }) => !self && typeof memberId === 'number' && !isUnreachable(health))
+  const silent = others.filter(({ answer }) => answer === 'silent').map(({ name }) => name)
+  const unaskedCount = others.filter(({ answer }) => answer === 'not_asked').length
+  return [
+    ...silent.length === 0 ? [] : [`${silent.join(', ')} did not answer in time: ${silent.length === 1 ? 'it' : 'they'} may be busy or lost, or run an older version`],
+    ...unaskedCount === 0 ? [] : [`the node did not ask ${unaskedCount} of the members, to spare its connections and time: run this command again to see more`],
+    ...others.filter(({ room }) => room === 'short' || room === 'none').map(({ name }) => fullDiskAdvice(name))
+  ]
+}
+
+function diskText ({ room, freeBytes }: Member): string {
+  if (typeof freeBytes !== 'number') return UNKNOWN
+  return `${sizeText(freeBytes)}${room === 'none' ? ' (full)' : room === 'short' ? ' (nearly full)' : ''}`
 }
 
 /** Renders one line per member. The queried node comes first, and is marked with `*`. */
@@ -51,6 +76,9 @@ export function renderMembers (members: readonly Member[]): string {
     `${member.name}${member.self ? ' *' : ''}`,
     isMapKnown && member.memberId === null && isUnreachable(member.health) ? 'gone' : member.health,
     durationText(member.sinceMs),
+    member.version ?? UNKNOWN,
+    typeof member.ready !== 'boolean' ? UNKNOWN : member.ready ? 'yes' : 'no',
+    diskText(member),
     `${member.generation}.${member.incarnation}`,
     typeof member.rttMs === 'number' ? member.rttMs.toFixed(1) : '-',
     typeof member.localHealth === 'number' ? String(member.localHealth) : '-',

@@ -28,3 +28,9 @@ export function alignedText (rows: ReadonlyArray<readonly string[]>): string {
   for (const row of rows) row.forEach((cell, column) => { widths[column] = Math.max(widths[column] ?? 0, cell.length) })
   return rows.map((row) => `${row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join('  ').trimEnd()}\n`).join('')
 }
+
+/** What a table shows for a value that nobody has told. */
+export const UNKNOWN = 'unknown'
+
+/** What a command prints with `--json`. */
+export const jsonText = (value: unknown): string => `${JSON.stringify(value, undefined, 2)}\n`

@@ -1,12 +1,15 @@
 import { parseCommandLine } from '../../src/cli/index.js'
-import { membersTable, renderMembers } from '../../src/cli/members.js'
+import { membersText, renderMembers } from '../../src/cli/members.js'
 import { expect, suite } from '../harness.js'
 import { answering } from './answering.js'
 
 const MEMBER = {
   name: 'node1', peer: '12D3KooWA', memberId: 1, health: 'alive', sinceMs: 65_000, generation: 3, incarnation: 2,
-  multiaddrs: ['/ip4/127.0.0.1/tcp/9080'], http: 'http://127.0.0.1:8080', self: true, rttMs: null, localHealth: 0
+  multiaddrs: ['/ip4/127.0.0.1/tcp/9080'], http: 'http://127.0.0.1:8080', self: true, rttMs: null, localHealth: 0,
+  answer: 'given', version: '0.1.0', ready: true, room: 'ample', freeBytes: 3 * 2 ** 29
 }
+
+const UNTOLD = { answer: 'silent', version: null, ready: null, room: null, freeBytes: null, localHealth: null }
 
 const answered = (status: number, body: string, use: (url: string) => Promise<void>): Promise<void> => answering(() => [status, body], use)
 
@@ -25,12 +28,12 @@ suite('gokeydb members', ({ test }) => {
     expect.equal(asked, ['http://127.0.0.1:8080', 'http://127.0.0.1:8081', 'http://10.0.0.4:8080', 'http://[::1]'].map((url) => ({ kind: 'members', url })))
   })
 
-  test('shows one aligned line per member, with dashes for unknown values', () => {
-    const other = { ...MEMBER, name: 'a-longer-name', peer: '', health: 'unknown', sinceMs: 90_000_000, multiaddrs: [], http: '', self: false, rttMs: 0.25, localHealth: null }
+  test('shows one aligned line per member, and says which values are unknown', () => {
+    const other = { ...MEMBER, name: 'a-longer-name', peer: '', health: 'unknown', sinceMs: 90_000_000, multiaddrs: [], http: '', self: false, rttMs: 0.25, ...UNTOLD }
     expect.equal(renderMembers([MEMBER, other]).split('\n'), [
-      'NAME           STATE    SINCE  GEN.INC  RTT MS  HEALTH  HTTP            ADDRESS                  PEER',
-      'node1 *        alive    1m5s   3.2      -       0       127.0.0.1:8080  /ip4/127.0.0.1/tcp/9080  12D3KooWA',
-      'a-longer-name  unknown  1d1h   3.2      0.3     -       -               -                        -',
+      'NAME           STATE    SINCE  VERSION  READY    DISK FREE  GEN.INC  RTT MS  HEALTH  HTTP            ADDRESS                  PEER',
+      'node1 *        alive    1m5s   0.1.0    yes      1.5 GiB    3.2      -       0       127.0.0.1:8080  /ip4/127.0.0.1/tcp/9080  12D3KooWA',
+      'a-longer-name  unknown  1d1h   unknown  unknown  unknown    3.2      0.3     -       -               -                        -',
       ''
     ])
   })
@@ -42,15 +45,40 @@ suite('gokeydb members', ({ test }) => {
 
   test('asks a node over HTTP', async () => {
     await answered(200, JSON.stringify({ members: [MEMBER] }), async (url) => {
-      expect.match(await membersTable(url), /^node1 \* +alive +1m5s/m)
+      expect.match(await membersText(url), /^node1 \* +alive +1m5s/m)
+    })
+  })
+
+  test('says which members were silent or not asked, and whose disk is full, also as JSON', async () => {
+    const other = { ...MEMBER, self: false }
+    const members = [
+      MEMBER, { ...other, name: 'b', ...UNTOLD }, { ...other, name: 'c', room: 'none', freeBytes: 0, ready: false }, { ...other, name: 'd', ...UNTOLD, answer: 'not_asked' }
+    ]
+    const advice = [
+      'b did not answer in time: it may be busy or lost, or run an older version',
+      'the node did not ask 1 of the members, to spare its connections and time: run this command again to see more',
+      'the disk of c is nearly full: free some space, or delete keys'
+    ]
+    await answering((request) => [200, request === 'GET /v1/members?verbose' ? { members } : {}], async (url) => {
+      const text = await membersText(url)
+      expect.match(text, /^c +alive +1m5s +0\.1\.0 +no +0 B \(full\) /m)
+      expect.is(text.split('\n\n')[1], `${advice.join('\n')}\n`)
+      expect.equal(JSON.parse(await membersText(url, { json: true })), { members, advice })
+    })
+  })
+
+  test('says so if the asked node runs an older version', async () => {
+    const old = { ...MEMBER, answer: undefined, version: undefined, ready: undefined, room: undefined, freeBytes: undefined }
+    await answered(200, JSON.stringify({ members: [old] }), async (url) => {
+      expect.match(await membersText(url), /1m5s +unknown +unknown +unknown .*\n\nthe asked node runs an older version/)
     })
   })
 
   test('fails if there is no answer, or if the answer is not from a GoKeyDB node', async () => {
-    await answered(200, '<html>', async (url) => { expect.match(await problemOf(membersTable(url)), /does not answer like a GoKeyDB node \(HTTP 200\)/) })
-    await answered(404, '{}', async (url) => { expect.match(await problemOf(membersTable(url)), /HTTP 404/) })
+    await answered(200, '<html>', async (url) => { expect.match(await problemOf(membersText(url)), /does not answer like a GoKeyDB node \(HTTP 200\)/) })
+    await answered(404, '{}', async (url) => { expect.match(await problemOf(membersText(url)), /HTTP 404/) })
     let gone = ''
     await answered(200, '', async (url) => { gone = url })
-    expect.match(await problemOf(membersTable(gone)), /no node answers at http:.*ECONNREFUSED.*gokeydb members HOST:PORT/)
+    expect.match(await problemOf(membersText(gone)), /no node answers at http:.*ECONNREFUSED.*gokeydb members HOST:PORT/)
   })
 })

@@ -1,0 +1,42 @@
+import { partitionsText, renderPartitions } from '../../src/cli/partitions.js'
+import { expect, suite } from '../harness.js'
+import { answering } from './answering.js'
+
+const CONFIRMED = { partition: 0, master: 'a', masterState: 'confirmed', slaves: ['b', 'c'], preferred: 'a', term: 2, revision: 40, keyCount: 0 }
+const UNTOLD = { ...CONFIRMED, master: null, term: null, revision: null, keyCount: null }
+
+suite('gokeydb partitions', ({ test }) => {
+  test('shows one line per partition, and explains each master that is not certain', () => {
+    const partitions = [
+      CONFIRMED, { ...UNTOLD, partition: 1, master: 'a', masterState: 'unconfirmed' }, { ...UNTOLD, partition: 2, masterState: 'none' },
+      { ...UNTOLD, partition: 3, masterState: 'unknown' }
+    ]
+    expect.equal(renderPartitions(partitions, 'host:1').split('\n'), [
+      'PARTITION  MASTER   SLAVES  PREFERRED  TERM     REVISION  KEYS',
+      '0          a        b,c     a          2        40        0',
+      '1          a ?      b,c     a          unknown  unknown   unknown',
+      '2          none     b,c     a          unknown  unknown   unknown',
+      '3          unknown  b,c     a          unknown  unknown   unknown',
+      '',
+      '1 of 4 partitions: the master marked with ? is the last one that was heard of, but has not confirmed it; it may be busy or lost, or run an older version',
+      '1 of 4 partitions: none of the replicas is the master now; an election takes a few seconds',
+      '1 of 4 partitions: the master is unknown, because some replicas did not answer; "gokeydb members host:1" shows why',
+      ''
+    ])
+  })
+
+  test('says so if the asked node runs an older version, or has no cluster', () => {
+    const { masterState: _, ...old } = UNTOLD
+    expect.match(renderPartitions([old], 'host:1'), /^0 +unknown .*\n\nthe asked node runs an older version/m)
+    expect.match(renderPartitions([], 'host:1'), /belongs to no cluster yet/)
+  })
+
+  test('asks a node over HTTP, and prints a table or JSON', () => answering((request) => [200, request === 'GET /v1/partitions' ? { partitions: [CONFIRMED] } : {}], async (url) => {
+    expect.match(await partitionsText(url, { json: false }), /^PARTITION .*\n0 +a +b,c .*\n$/)
+    expect.equal(JSON.parse(await partitionsText(url, { json: true })), { partitions: [CONFIRMED] })
+  }))
+
+  test('fails if the answer is not from a GoKeyDB node', () => answering(() => [200, '<html>'], async (url) => {
+    expect.match(await partitionsText(url, { json: true }).catch(String), /does not answer like a GoKeyDB node/)
+  }))
+})
