@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { isatty } from 'node:tty'
-import { completionScript, DECISION_MS_MAX, drainMsOf, firstWords, STOP_SIGNALS, StopSignals, helpText, leaveCluster, membersText, onSupervisorGone, parseCommandLine, printStartLines, recoverCluster, resolveStart, runLocal, scaleCluster, surviveClosedOutput, Terminal } from './cli/index.js'
+import { completionScript, DECISION_MS_MAX, drainMsOf, firstWords, STOP_SIGNALS, StopSignals, helpText, leaveCluster, membersText, onSupervisorGone, parseCommandLine, partitionsText, printStartLines, recoverCluster, resolveStart, runLocal, scaleCluster, surviveClosedOutput, Terminal } from './cli/index.js'
 import type { Options, ScaleAction, StopSignal } from './cli/index.js'
 import type { Logger } from './base/index.js'
 import { formatProblem } from './config/index.js'
@@ -42,7 +42,10 @@ export async function run (main: string): Promise<void> {
       process.exit(await runLocal(command.options, main))
       return
     case 'members':
-      process.exitCode = await runCommand(async () => { process.stdout.write(await membersText(command.url)) })
+      process.exitCode = await runCommand(async () => { process.stdout.write(await membersText(command.url, command)) })
+      return
+    case 'partitions':
+      process.exitCode = await runCommand(async () => { process.stdout.write(await partitionsText(command.url, command)) })
       return
     case 'leave':
       process.exitCode = await runCommand((terminal) => leaveCluster(command.url, command.member, terminal))

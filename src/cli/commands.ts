@@ -36,6 +36,7 @@ the file's keys instead, from which the ports of all nodes are counted up. Lists
     summary: 'lists the members as that running node sees them',
     details: 'It also says how many members may be lost now, and what to do if some are.'
   },
+  partitions: { usage: 'partitions [HOST:PORT]', summary: 'lists all partitions with their masters and slaves' },
   scale: {
     usage: 'scale [COUNT|cancel] [HOST:PORT]',
     summary: 'changes the number of partitions while the cluster is in use',

@@ -44,6 +44,7 @@ const WRONG: ReadonlyArray<{ line: string, problems: string[] }> = [
   { line: 'local', problems: ['local: needs the configuration file of the cluster to run: --config FILE'] },
   { line: 'local --config c.yaml --port 1', problems: ['--port: belongs to "start", not to "local"; usage: gokeydb local --config FILE'] },
   { line: 'members ftp://x', problems: ['ftp://x: not an HTTP address; write HOST:PORT, PORT or http://HOST:PORT'] },
+  { line: 'partitions 8081 8082', problems: ['8082: "partitions" takes one address'] },
   { line: 'members a:1 b:2', problems: ['b:2: "members" takes one address'] },
   { line: 'members --port 8081', problems: ['--port: belongs to "start", not to "members"; usage: gokeydb members [HOST:PORT]'] },
   { line: 'recover a:1', problems: ['--lost: must name the nodes that are lost for good, disks and all: gokeydb recover HOST:PORT --lost NAMES'] },

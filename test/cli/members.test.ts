@@ -25,7 +25,7 @@ async function problemOf (promise: Promise<unknown>): Promise<string> {
 suite('gokeydb members', ({ test }) => {
   test('takes a port, a host and port, a URL, or nothing', () => {
     const asked = [[], ['8081'], ['10.0.0.4:8080'], ['http://[::1]:80/']].map((words) => parseCommandLine(['members', ...words], {}))
-    expect.equal(asked, ['http://127.0.0.1:8080', 'http://127.0.0.1:8081', 'http://10.0.0.4:8080', 'http://[::1]'].map((url) => ({ kind: 'members', url })))
+    expect.equal(asked, ['http://127.0.0.1:8080', 'http://127.0.0.1:8081', 'http://10.0.0.4:8080', 'http://[::1]'].map((url) => ({ kind: 'members', url, json: false })))
   })
 
   test('shows one aligned line per member, and says which values are unknown', () => {

@@ -1,9 +1,11 @@
+import { execFile } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { SAMPLE } from '../config/sample.js'
 import { expect, suite } from '../harness.js'
 import { slowness } from '../slowness.js'
-import { ask, each, eventually, freePorts, getKey, json, NodeProcess, setKey, temporaryDirectory } from './processes.js'
+import { ask, each, eventually, freePorts, getKey, json, MAIN, NodeProcess, setKey, temporaryDirectory } from './processes.js'
 
 const NAMES = ['node1', 'node2', 'node3', 'node4', 'node5', 'node6']
 const KEYS = Array.from({ length: 200 }, (_, i) => `key-${i}`)
@@ -80,6 +82,15 @@ suite('the sample configuration, six processes', ({ before, test, after }) => {
     expect.is(set.status, 200)
     expect.is((JSON.parse(set.body) as { key: string }).key, 'mykey')
     expect.is((await ask(at('node5'), 'GET', '/get?key=mykey')).body, 'myvalue')
+  })
+
+  test('"gokeydb partitions" and "gokeydb members" show all masters and all versions through one slave', async () => {
+    const gokeydb = async (...args: string[]): Promise<string> => (await promisify(execFile)(process.execPath, [MAIN, ...args, at('node6')])).stdout
+    await eventually('all masters have confirmed', async () => {
+      const { partitions } = JSON.parse(await gokeydb('partitions', '--json')) as { partitions: Array<{ master: string, masterState: string }> }
+      return partitions.map(({ master, masterState }) => `${master} ${masterState}`).join() === 'node1 confirmed,node4 confirmed,node1 confirmed,node4 confirmed'
+    })
+    await eventually('all members have answered', async () => (await gokeydb('members')).match(/ alive +\S+ +\d+\.\d+\.\S+ +yes +[\d.]+ \w*B /g)?.length === NAMES.length)
   })
 
   test('a slave answers linearizable reads, and local reads report their maximum age', async () => {
