@@ -29,7 +29,7 @@ export const CODE_CACHE_PATH = at('../bundle/program.cache')
 export const COMPILED_PATH = at('../.tsbuildinfo')
 export const BUNDLED_PATH = at('../bundle/.tsbuildinfo')
 
-/** ms from the start of the process until `optimizeEarly` is called. */
+/** Milliseconds from the start of the process until `optimizeEarly` is called. */
 const STARTED_AFTER_MS = 10_000
 /**
  * By how much the heap may grow before the next full garbage collection, in percent of its size after the previous one. A higher value saves

@@ -12,7 +12,7 @@ import type { LevelDisk } from './storage/index.js'
 import { loadOrCreateIdentity } from './transport/index.js'
 import type { Identity } from './transport/index.js'
 
-/** ms that a start waits for free disk space before it fails. */
+/** Milliseconds that a start waits for free disk space before it fails. */
 const SPACE_WAIT_MS_MAX = 30_000
 
 /** A node's data directory, opened and locked by this process. */

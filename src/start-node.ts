@@ -13,7 +13,7 @@ import { createScheduler, descriptorsMax, nowMs, randomSeed, shareDescriptors } 
 import { createSignatures, createTransport, transportLimits } from './transport/index.js'
 import { VERSION } from './version.js'
 
-/** ms that a stopping node has to answer the requests that clients have already sent. */
+/** Milliseconds that a stopping node has to answer the requests that clients have already sent. */
 const LAST_REQUESTS_MS_MAX = 2000
 /**
  * For this many ms after draining begins, the node closes each connection after its answer. This makes clients switch to another node if they know

@@ -1,6 +1,6 @@
 /** Width of the bar, in characters. */
 const WIDTH = 24
-/** ms between two updates of the bar. */
+/** Milliseconds between two updates of the bar. */
 const EVERY_MS = 200
 
 /** A progress bar in one line: finished seeds, failures, and the speed of virtual time. */

@@ -8,7 +8,7 @@ export interface AdvisedMember {
   readonly leaving?: boolean
   /** Whether the queried node is connected to this member. Null if that is unknown: in a large cluster, a node does not connect to all members. */
   readonly reached?: boolean | null
-  /** ms since the member's health last changed. */
+  /** Milliseconds since the member's health last changed. */
   readonly sinceMs?: number
 }
 
@@ -22,7 +22,7 @@ export interface AdvisedStatus {
   readonly partitions?: { readonly count: number, readonly masterless?: number }
 }
 
-/** ms that a new member has to connect to the others before a missing connection is reported. */
+/** Milliseconds that a new member has to connect to the others before a missing connection is reported. */
 const CONNECT_GRACE_MS = 10_000
 /** The smallest number of members with which a cluster survives the loss of one. */
 const MEMBERS_TO_LOSE_ONE = 3

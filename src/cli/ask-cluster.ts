@@ -1,11 +1,11 @@
 import { NodeClient, refusalOf } from './ask-node.js'
 import type { NodeAnswer } from './ask-node.js'
 
-/** ms without any answer after which a command gives up. Elections and restarts take much less. */
+/** Milliseconds without any answer after which a command gives up. Elections and restarts take much less. */
 export const PATIENCE_MS = 60_000
-/** ms between two tries. */
+/** Milliseconds between two tries. */
 const RETRY_EVERY_MS = 500
-/** ms between two reads of the member list, which supplies other nodes to ask. Members join and leave while a cluster scales. */
+/** Milliseconds between two reads of the member list, which supplies other nodes to ask. Members join and leave while a cluster scales. */
 const MEMBER_LIST_INTERVAL_MS = 10_000
 /** HTTP statuses of temporary errors, after which a retry may succeed: overloaded (429), no quorum or not ready (503), timeout (504). */
 const TEMPORARY_STATUSES: readonly number[] = [429, 503, 504]

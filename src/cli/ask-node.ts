@@ -1,4 +1,4 @@
-/** ms to wait for one answer of a node. */
+/** Milliseconds to wait for one answer of a node. */
 const TIMEOUT_MS = 10_000
 
 /** What a node answered; `body` is undefined if the answer is not JSON. */

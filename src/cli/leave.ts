@@ -1,7 +1,7 @@
 import { isUnreachable } from './advice.js'
 import { NodeClient, isObject, refusalOf } from './ask-node.js'
 
-/** ms between two checks of a leaving member's progress. */
+/** Milliseconds between two checks of a leaving member's progress. */
 const POLL_INTERVAL_MS = 500
 /**
  * How many checks in a row may show that the member is not leaving before the command fails. A few such checks are normal, because the queried node's
@@ -12,7 +12,7 @@ const STAYS_COUNT_MAX = 20
  * After this many checks in a row without progress, the command makes sure that the cluster still has a coordinator (the node that moves replicas).
  */
 const IDLE_COUNT_MAX = 20
-/** ms for the cluster to decide. If the member was killed a moment ago, the failure detector must notice that first. */
+/** Milliseconds for the cluster to decide. If the member was killed a moment ago, the failure detector must notice that first. */
 const DECISION_MS_MAX = 20_000
 
 interface Member {

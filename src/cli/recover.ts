@@ -1,12 +1,12 @@
 import { NodeClient, isObject, refusalOf } from './ask-node.js'
 import type { LeaveIo } from './leave.js'
 
-/** ms between two checks whether every partition has a master (Raft leader) again, and ms after which the command gives up. */
+/** Milliseconds between two checks whether every partition has a master (Raft leader) again, and ms after which the command gives up. */
 const POLL_INTERVAL_MS = 500
 const PATIENCE_MS = 60_000
-/** ms for the cluster to decide: it first has to find out which members cannot be reached, and which copies the others have. */
+/** Milliseconds for the cluster to decide: it first has to find out which members cannot be reached, and which copies the others have. */
 const DECISION_MS_MAX = 30_000
-/** ms for the decision to reach the asked node's copy of the cluster map. */
+/** Milliseconds for the decision to reach the asked node's copy of the cluster map. */
 const MAP_UPDATE_MS_MAX = 5000
 
 /** The cluster map's record of a partition that was recovered without its quorum. Each recovery has a different Raft term. */

@@ -6,7 +6,7 @@ import type { Plan } from './plan.js'
 
 /** ms between two reads of the plan (the cluster's steps to a new number of partitions) if the output is a terminal. One line is then redrawn. */
 const REDRAW_EVERY_MS = 250
-/** ms between two reads of the plan if the output is not a terminal. Each change then gets a line of its own. */
+/** Milliseconds between two reads of the plan if the output is not a terminal. Each change then gets a line of its own. */
 const PRINT_EVERY_MS = 1000
 
 /** What `gokeydb scale` should do. */

@@ -1,4 +1,4 @@
-/** ms before the second check whether a node is ready. Each further wait is half as long again. */
+/** Milliseconds before the second check whether a node is ready. Each further wait is half as long again. */
 const CHECK_MS_MIN = 10
 /** The longest wait between two checks, ms. A node may wait for the others for hours, and each check looks at all partitions. */
 const CHECK_MS_MAX = 200

@@ -2,7 +2,7 @@ import { describeKvError } from '../base/index.js'
 import type { KvErrorDetail, Logger } from '../base/index.js'
 import { SETTINGS } from '../config/index.js'
 
-/** ms from the beginning of the stop until the process exits, even if the node has not finished stopping. */
+/** Milliseconds from the beginning of the stop until the process exits, even if the node has not finished stopping. */
 const STOP_MS_MAX = 10_000
 /**
  * ms for the cluster to decide whether a node may leave. This is longer than a failover, but well below the ten seconds after which process managers
@@ -15,7 +15,7 @@ export const DECISION_MS_MAX = 4000
  */
 const LEAVE_MS_MAX = 30 * 60_000
 
-/** ms between two checks whether the cluster still lets a leaving node leave. */
+/** Milliseconds between two checks whether the cluster still lets a leaving node leave. */
 const CHECK_EVERY_MS = 1000
 
 /** The signals that stop a node, and `gokeydb local`. A process gets SIGHUP when its terminal is closed. */

@@ -28,7 +28,7 @@ export interface SupervisorIo {
   readonly after: (delayMs: number, body: () => void) => { readonly cancel: () => void }
 }
 
-/** ms that a node may take to stop. It first hands over the leadership of its partitions, which takes at most 2 s. */
+/** Milliseconds that a node may take to stop. It first hands over the leadership of its partitions, which takes at most 2 s. */
 export const STOP_LIMIT_MS = 5000
 /** This many ms after the start, the nodes that are not ready yet are listed. */
 export const START_PATIENCE_MS = 15_000

@@ -115,5 +115,5 @@ export interface FoundingStep {
  * value, a cluster with a missing node starts later. With a lower value, nodes that are a little late have to be added one by one afterwards.
  */
 export const FOUNDING_GRACE_MS = 1500
-/** ms after which the founder repeats unanswered proposals: a full queue may have dropped them. */
+/** Milliseconds after which the founder repeats unanswered proposals: a full queue may have dropped them. */
 export const PROPOSAL_RETRY_MS = 1000

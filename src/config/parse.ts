@@ -24,7 +24,7 @@ export interface CommonSettings {
   readonly secret: Field<SecretSource> | undefined
   /** Nodes of an existing cluster. If any are given, the node never founds a cluster. */
   readonly join: readonly Multiaddr[]
-  /** ms that a stopping node keeps serving while it reports "not ready", or undefined if not given. */
+  /** Milliseconds that a stopping node keeps serving while it reports "not ready", or undefined if not given. */
   readonly drainMs: number | undefined
   /** Web pages that may use the node from a browser, such as `https://shop.example`. `*` allows all pages. */
   readonly origins: readonly string[]

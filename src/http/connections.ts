@@ -57,7 +57,7 @@ export interface Connection {
   readonly onEnd: Set<() => void>
 }
 
-/** ms after which a new connection without a request counts as idle. Before that, its first request may be on its way. */
+/** Milliseconds after which a new connection without a request counts as idle. Before that, its first request may be on its way. */
 const FIRST_REQUEST_MS = 1000
 /**
  * ms of silence before the kernel sends a keepalive probe. Cloud load balancers and routers drop connections that are silent for four to six minutes.

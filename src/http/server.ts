@@ -49,16 +49,16 @@ const reasonByCode: ReadonlyMap<string, string> = new Map([
 const SPARE_CONNECTIONS = 16
 /** Size of the kernel's accept queue, which fills while this process is busy. If it is full, clients wait seconds for the next TCP retry. */
 const BACKLOG = 4096
-/** ms between two log lines about closed connections. */
+/** Milliseconds between two log lines about closed connections. */
 const DROP_LOG_INTERVAL_MS = 10_000
 /**
  * A stopping server first closes idle connections. After this many ms, it also closes connections whose last bytes were not a request, such as the
  * line break that old clients send after a body.
  */
 const STRAY_BYTES_MS = 500
-/** ms for sending the last error answers, after the server has stopped waiting for the node's answers. */
+/** Milliseconds for sending the last error answers, after the server has stopped waiting for the node's answers. */
 const LAST_ANSWERS_MS = 50
-/** ms between two checks of a stopping server for idle connections. */
+/** Milliseconds between two checks of a stopping server for idle connections. */
 const IDLE_CHECK_INTERVAL_MS = 50
 
 /** The HTTP front end of a node (`README.md`, "HTTP"). Listens once, stops once. */

@@ -14,9 +14,9 @@ import type { NodeView } from './status/reports.js'
 
 /** Wake-ups are rounded up to a multiple of this many ms, so that the timers of many partitions come due together. */
 const TICK_MS = 10
-/** ms between two checks of waiting requests for timeouts. */
+/** Milliseconds between two checks of waiting requests for timeouts. */
 const EXPIRE_EVERY_MS = 100
-/** ms between two test writes to a disk that was too slow. The writes show whether the disk is fast enough again. */
+/** Milliseconds between two test writes to a disk that was too slow. The writes show whether the disk is fast enough again. */
 const PROVE_DISK_EVERY_MS = 500
 
 /**

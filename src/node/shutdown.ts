@@ -1,10 +1,10 @@
-/** ms between two calls of `Shutdown.proceed`. */
+/** Milliseconds between two calls of `Shutdown.proceed`. */
 export const SHUTDOWN_CHECK_MS = 10
 /** Maximum time in ms that a stopping node spends handing over its masterships. */
 const HAND_OVER_MS_MAX = 2000
 /** Maximum time in ms to wait until no request is waiting and the disk is flushed. The node waits twice: before and after it announces its stop. */
 const FINISH_MS_MAX = 2000
-/** ms to wait after announcing the stop, so that the messages reach the other members. */
+/** Milliseconds to wait after announcing the stop, so that the messages reach the other members. */
 const ANNOUNCE_MS = 100
 
 /** The node that stops: a `NodeDriver`. */

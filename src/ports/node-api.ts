@@ -90,7 +90,7 @@ export interface MemberReport {
   readonly peer: string
   readonly memberId: number | undefined
   readonly health: 'alive' | 'suspect' | 'dead' | 'left' | 'unknown'
-  /** ms since this node last saw the member's health or generation change. */
+  /** Milliseconds since this node last saw the member's health or generation change. */
   readonly sinceMs: number
   readonly generation: number
   readonly incarnation: number

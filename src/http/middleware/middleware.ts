@@ -31,7 +31,7 @@ export interface AnsweredRequest extends RequestInfo {
   readonly bodyBytes: number
   /** Bytes of the answer's body. */
   readonly answerBytes: number
-  /** ms from the request to its answer. */
+  /** Milliseconds from the request to its answer. */
   readonly durationMs: number
 }
 

@@ -6,7 +6,7 @@ interface PathCounts {
   '4xx': number
   '5xx': number
   answerBytes: number
-  /** ms from each request to its answer, added up. */
+  /** Milliseconds from each request to its answer, added up. */
   totalMs: number
 }
 

@@ -4,7 +4,7 @@ import type { Handshakes } from '../connections/handshakes.js'
 import type { Outbox } from '../connections/outbox.js'
 import type { MapCopy, MapEpoch } from './map-copy.js'
 
-/** ms between two requests to a peer whose changes could not be applied, so that a faulty peer cannot cause an endless exchange. */
+/** Milliseconds between two requests to a peer whose changes could not be applied, so that a faulty peer cannot cause an endless exchange. */
 const ASK_AGAIN_MS = 100
 /** How many peers are asked at one time for changes that this node no longer knows. */
 const OLD_CHANGES_PEERS_MAX = 5

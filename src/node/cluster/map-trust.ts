@@ -10,7 +10,7 @@ import type { MemberContacts } from './member-contacts.js'
  * Connected members do not prevent this, because they may have been away as well, and have the same old map.
  */
 const OUTDATED_MS = 60_000
-/** ms between two checks whether the map has a quorum. */
+/** Milliseconds between two checks whether the map has a quorum. */
 const CHECK_EVERY_MS = 1000
 /**
  * For this many ms, this node remembers that a peer outside its own map has claimed to have a newer map. A connected peer repeats the claim with

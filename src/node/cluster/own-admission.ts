@@ -2,9 +2,9 @@ import type { NodeName, PeerId } from '../../base/index.js'
 import type { Outbox } from '../connections/outbox.js'
 import type { ClusterView } from './cluster-view.js'
 
-/** ms between two requests to be admitted. */
+/** Milliseconds between two requests to be admitted. */
 const ASK_EVERY_MS = 1000
-/** ms from a new connection to the next request, since the new peer may be the coordinator. */
+/** Milliseconds from a new connection to the next request, since the new peer may be the coordinator. */
 const ASK_SOON_MS = 20
 
 /** Asks the voters of the system partition (the Raft group that replicates the cluster map) to admit this node, until the map lists it. */

@@ -13,7 +13,7 @@ const PROTOCOL_VERSION = 1
  * might never learn who the other is.
  */
 const REPEAT_MS = 1000
-/** ms after which a connection is closed if the peer has sent no handshake, so that the peer is dialled again. */
+/** Milliseconds after which a connection is closed if the peer has sent no handshake, so that the peer is dialled again. */
 const HANDSHAKE_MS_MAX = 5000
 /**
  * A process that has been connected for this many ms counts as the original node. If it were running on a copy of the node's disk, members that know
@@ -25,7 +25,7 @@ const UNCONTRADICTED_MS = 10_000
  * wastes memory.
  */
 const FOREIGN_MS_MAX = 30_000
-/** ms for which a connection stays open after a refusal, so that the peer can read the reason. */
+/** Milliseconds for which a connection stays open after a refusal, so that the peer can read the reason. */
 const REFUSAL_READ_MS = 300
 
 /**

@@ -6,7 +6,7 @@ import type { MemberHealth } from '../presence/member-health.js'
 import type { SystemPartition } from '../replicas/system-partition.js'
 import type { MessageRelay } from './message-relay.js'
 
-/** ms between two attempts to send a change to the coordinator, the master of the Raft group that replicates the cluster map. */
+/** Milliseconds between two attempts to send a change to the coordinator, the master of the Raft group that replicates the cluster map. */
 const ASK_EVERY_MS = 300
 /**
  * The most changes that the clients of this node may wait for at one time. If this node is the coordinator, it may also have this many open proposals
@@ -16,7 +16,7 @@ const WAITING_MAX = 64
 /** If a change is not committed within this many ms, the coordinator forgets the request. The node that sent the request repeats it. */
 const FORGET_MS = 10_000
 /**
- * ms after which a change fails if too few voters of the map's Raft group can be reached. A voter that is only restarting, or has lost its
+ * Milliseconds after which a change fails if too few voters of the map's Raft group can be reached. A voter that is only restarting, or has lost its
  * connections for a moment, is back by then.
  */
 const UNDECIDABLE_MS = 3000

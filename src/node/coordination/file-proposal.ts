@@ -9,11 +9,11 @@ import type { ConfiguredChange } from '../cluster/founding-setup.js'
 import type { MemberHealth } from '../presence/member-health.js'
 import type { Changes } from './changes.js'
 
-/** ms to wait for the coordinator's answer. */
+/** Milliseconds to wait for the coordinator's answer. */
 const PATIENCE_MS = 10_000
-/** ms between two attempts. */
+/** Milliseconds between two attempts. */
 const RETRY_MS = 1000
-/** ms until the next attempt if the change was refused or cancelled because members are missing: these may return. */
+/** Milliseconds until the next attempt if the change was refused or cancelled because members are missing: these may return. */
 const RETRY_REFUSED_MS = 60_000
 
 type Scale = ConfiguredChange['command']

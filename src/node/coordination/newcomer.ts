@@ -2,9 +2,9 @@ import type { Cluster } from '../cluster/cluster.js'
 import type { ReplicaSet } from '../replicas/replica-set.js'
 import type { PlanQuestions } from './plan-questions.js'
 
-/** ms between two questions to the coordinator (the node that decides on placement) about missing copies. */
+/** Milliseconds between two questions to the coordinator (the node that decides on placement) about missing copies. */
 const ASK_EVERY_MS = 300
-/** ms to wait for the coordinator's answer. */
+/** Milliseconds to wait for the coordinator's answer. */
 const ANSWER_MS = 2000
 
 /**

@@ -3,7 +3,7 @@ import type { ClusterMap, ClusterMessage, PlanView } from '../../../protocols/cl
 import type { ClusterView } from '../cluster/cluster-view.js'
 import type { MessageRelay } from './message-relay.js'
 
-/** ms between two attempts to reach the coordinator (the master of the system partition) with a question. */
+/** Milliseconds between two attempts to reach the coordinator (the master of the system partition) with a question. */
 const ASK_EVERY_MS = 300
 /** The most questions that may wait on this node. Operators ask one at a time. */
 const WAITING_MAX = 64

@@ -5,9 +5,9 @@ import type { PlanQuestions } from './plan-questions.js'
  * shorter one, the coordinator of hundreds of nodes has more work.
  */
 const ASK_EVERY_MS = 10_000
-/** ms to wait for the coordinator's answer. */
+/** Milliseconds to wait for the coordinator's answer. */
 const ANSWER_MS = 5000
-/** ms for which an answer is valid: long enough for a monitor that reads the value once a minute. */
+/** Milliseconds for which an answer is valid: long enough for a monitor that reads the value once a minute. */
 const TRUSTED_MS = 70_000
 
 /**

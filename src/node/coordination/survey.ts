@@ -6,7 +6,7 @@ import type { MessageRelay } from './message-relay.js'
 
 /** ms for which a survey waits for silent members. This is enough for a dial across the world, and short enough for a person at a terminal. */
 export const SURVEY_MS_MAX = 1000
-/** ms after which silent members are asked again. A request is lost if it overtakes a handshake, or if a helper cannot pass it on. */
+/** Milliseconds after which silent members are asked again. A request is lost if it overtakes a handshake, or if a helper cannot pass it on. */
 const ASK_EVERY_MS = 250
 /**
  * The most clients that wait for one survey. They are all answered in one turn, and a report on 1024 partitions takes some ms. Further clients are

@@ -6,7 +6,7 @@ import type { MemberRecord } from '../../../protocols/membership/index.js'
 import type { NamedPeer, NodeOptions, Transport } from '../../ports/index.js'
 import type { Cluster } from '../cluster/cluster.js'
 
-/** ms between two attempts to dial configured and remembered addresses. */
+/** Milliseconds between two attempts to dial configured and remembered addresses. */
 const DIAL_EVERY_MS = 1000
 /**
  * ms between two attempts in the first `START_MS` of a process. Nodes that are started together should not wait long for each other's next attempt.
@@ -21,7 +21,7 @@ const PATIENCE_MS = 1000
  * costs").
  */
 const DIAL_WAIT_MS = 2000
-/** ms between two attempts to find a member that this node has never heard of, while other members are connected. */
+/** Milliseconds between two attempts to find a member that this node has never heard of, while other members are connected. */
 const DIAL_FOR_UNKNOWN_EVERY_MS = 10_000
 /**
  * How many addresses are dialled at one time in a cluster that is too large for a full mesh. One node that answers is enough, because it knows all

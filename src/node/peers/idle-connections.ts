@@ -23,7 +23,7 @@ interface Use {
   quietChecks: number
 }
 
-/** ms without a frame after which a connection counts as idle: a minute, or three rounds of probes if those take longer. */
+/** Milliseconds without a frame after which a connection counts as idle: a minute, or three rounds of probes if those take longer. */
 export const idleConnectionMs = (probeIntervalMs: number): number =>
   Math.max(IDLE_CONNECTION_MS_MIN, IDLE_ROUNDS * NEIGHBOURS_MAX * probeIntervalMs)
 

@@ -20,7 +20,7 @@ import { Silences } from './silences.js'
  * sends heartbeats more often than that, so it never has to wake up just to probe.
  */
 const PROBE_DELAY_SHARE_MAX = 0.45
-/** ms from startup to the first DHT search if no peer has connected by then. Trying configured and remembered addresses first is faster. */
+/** Milliseconds from startup to the first DHT search if no peer has connected by then. Trying configured and remembered addresses first is faster. */
 const DISCOVER_SOON_MS = 1000
 /**
  * Minimum ms from startup to the first DHT search if a peer has connected. A search costs each queried node some 100 ms of processor time, and a new
@@ -32,9 +32,9 @@ const DISCOVER_LATER_MS = 20_000
  * the DHT, so that nodes without any connection can find this node.
  */
 const PROVIDE_DELAY_FACTOR = 15
-/** ms between two searches in the DHT while this node is alone or some members are missing. */
+/** Milliseconds between two searches in the DHT while this node is alone or some members are missing. */
 const DISCOVER_EVERY_MS = 10_000
-/** ms without an answer to a frame after which a member counts as silent. Most answers take a few ms. */
+/** Milliseconds without an answer to a frame after which a member counts as silent. Most answers take a few ms. */
 const SILENT_MS = 200
 /** The maximum number of members that are looked up in the DHT at one time. */
 const FIND_MAX = 4
@@ -44,7 +44,7 @@ const FIND_MAX = 4
  */
 const FOUND_ADDRESSES_MAX = 2
 
-/** ms between two checks of this node's own addresses, and of peers that do not answer it. */
+/** Milliseconds between two checks of this node's own addresses, and of peers that do not answer it. */
 const CHECK_EVERY_MS = 500
 
 /** The connection to a member is closed this many probe intervals after the member was declared dead. Until then, the member can refute its death. */

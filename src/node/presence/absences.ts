@@ -20,7 +20,7 @@ interface Known {
   readonly isAbsent: boolean
   /** The time from which the newest process has run for long enough to count as present. */
   readonly steadyAtMs: number
-  /** ms of absence that presence has not made up for yet. */
+  /** Milliseconds of absence that presence has not made up for yet. */
   readonly owedMs: number
   /** Number of absences since `owedMs` was last 0. */
   readonly count: number
@@ -70,7 +70,7 @@ export class Absences {
     this.#updatedMs = undefined
   }
 
-  /** ms of absence that a member has not made up for by presence. Always 0 if it has been absent fewer than `FLAPPING_COUNT` times. */
+  /** Milliseconds of absence that a member has not made up for by presence. Always 0 if it has been absent fewer than `FLAPPING_COUNT` times. */
   owedMs (member: MemberId): number {
     const known = this.#known.get(member)
     return known === undefined || known.count < FLAPPING_COUNT ? 0 : known.owedMs

@@ -5,9 +5,9 @@ import type { MemberId } from '../../base/index.js'
  * elections move the masterships to other nodes within seconds.
  */
 const REPORT_AFTER_MS = 10_000
-/** ms between two reports of a node whose disk hangs. */
+/** Milliseconds between two reports of a node whose disk hangs. */
 const REPORT_EVERY_MS = 1000
-/** ms without a report after which a disk counts as working again. */
+/** Milliseconds without a report after which a disk counts as working again. */
 const FORGET_MS = 5000
 
 /**

@@ -20,11 +20,11 @@ import type { ReportedPlacement } from './master-reports.js'
 import { Scaling } from './scaling.js'
 import { Setbacks } from './setbacks.js'
 
-/** ms between two checks of the placement. */
+/** Milliseconds between two checks of the placement. */
 const CHECK_EVERY_MS = 500
 /** ms between two checks while there is nothing to do and no master sends reports. These checks find members that have been gone for too long. */
 const CHECK_AT_REST_EVERY_MS = 2000
-/** ms until the next check if this node's log has a change of the map that is not applied yet. */
+/** Milliseconds until the next check if this node's log has a change of the map that is not applied yet. */
 const RECHECK_MS = 20
 
 /**

@@ -4,7 +4,7 @@ import type { MemberHealth } from '../presence/member-health.js'
 import type { SystemPartition } from '../replicas/system-partition.js'
 import type { Coordinator } from './coordinator.js'
 
-/** ms between two checks. */
+/** Milliseconds between two checks. */
 const CHECK_EVERY_MS = 500
 /**
  * ms for which a new coordinator (the node that decides on placement) does not count leaving members as gone. If the coordinator's process has just

@@ -52,7 +52,7 @@ export class Laggards {
     for (const member of replicas) if (!unconfirmed.includes(member)) this.#missed.delete(member)
   }
 
-  /** ms for which a member has been lagging, or 0 if it is not lagging. */
+  /** Milliseconds for which a member has been lagging, or 0 if it is not lagging. */
   laggingMs (member: MemberId, nowMs: number): number {
     return nowMs - (this.#sinceMs.get(member) ?? nowMs)
   }

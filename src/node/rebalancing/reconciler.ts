@@ -19,7 +19,7 @@ import { spareCopiesOf, withoutSpares } from './spare-copies.js'
 import { addUseless } from './useless-copies.js'
 import type { UselessCopies } from './useless-copies.js'
 
-/** ms between two checks while some group does not have its desired replicas or buckets (parts of the key space). */
+/** Milliseconds between two checks while some group does not have its desired replicas or buckets (parts of the key space). */
 const STEP_EVERY_MS = 100
 /**
  * When all partitions split, they are divided into rows of `SPLITS_IN_TURN` neighbours. All rows begin at the same time. Within a row, one partition
@@ -28,7 +28,7 @@ const STEP_EVERY_MS = 100
 const SPLIT_EVERY_MS = 100
 const SPLITS_IN_TURN = 8
 /**
- * ms between two checks while a partition is sealed for a merge (it serves no requests) or has an even number of voters (it tolerates fewer
+ * Milliseconds between two checks while a partition is sealed for a merge (it serves no requests) or has an even number of voters (it tolerates fewer
  * failures).
  */
 const SHORT_STEP_EVERY_MS = 10
@@ -37,17 +37,17 @@ const SHORT_STEP_EVERY_MS = 10
  * map causes a check at once.
  */
 const CHECK_EVERY_MS = 1000
-/** ms between two checks while all replicas are idle. Regular reports still have to be sent. */
+/** Milliseconds between two checks while all replicas are idle. Regular reports still have to be sent. */
 const CHECK_AT_REST_EVERY_MS = 10_000
 /**
- * ms between two reports on a group in the following cases. Reports are repeated because earlier ones may have been missed.
+ * Milliseconds between two reports on a group in the following cases. Reports are repeated because earlier ones may have been missed.
  * - The group does not have its desired replicas and buckets yet.
  * - A plan (a change of the number of partitions) is running, or a member is leaving. Both wait until the coordinator, which decides on placement,
  *   has a report on every partition.
  * - The group has unavailable members. These reports may be the only way for such a member to learn who the master is.
  */
 const REPORT_MOVING_EVERY_MS = 1000
-/** ms between two reports on any other group. */
+/** Milliseconds between two reports on any other group. */
 const REPORT_SETTLED_EVERY_MS = 30_000
 /**
  * Number of election timeouts without an answer after which a live member is reported as `unavailable`. By then, a process that was
@@ -89,9 +89,9 @@ interface Progress {
  */
 export class Reconciler {
   readonly #parts: ReconcilerParts
-  /** ms of silence after which a member counts as absent. */
+  /** Milliseconds of silence after which a member counts as absent. */
   readonly #silenceMsMax: number
-  /** ms of silence after which a member's replica should move to another member. */
+  /** Milliseconds of silence after which a member's replica should move to another member. */
   readonly #replaceAfterMs: number
   readonly #progress = new Map<PartitionId, Progress>()
   /** For each partition, the log position of the last proposed change to its buckets. The change may still be unapplied. */

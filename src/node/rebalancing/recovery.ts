@@ -9,9 +9,9 @@ import type { MemberHealth } from '../presence/member-health.js'
 import type { ReplicaSet } from '../replicas/replica-set.js'
 import { RemainingCopies } from './remaining-copies.js'
 
-/** ms between two requests to members that have not reported their copies yet. */
+/** Milliseconds between two requests to members that have not reported their copies yet. */
 const ASK_EVERY_MS = 300
-/** ms for which an answer is valid. A group without a quorum does not change, but the member that answered may restart or lose its disk. */
+/** Milliseconds for which an answer is valid. A group without a quorum does not change, but the member that answered may restart or lose its disk. */
 const ANSWER_MS = 5000
 /**
  * The longest time in ms that a requested recovery waits if it seems impossible, or if a group may still elect a master. Membership needs this time
@@ -23,7 +23,7 @@ const SETTLE_MS = 5000
  * decide. In a large cluster, a node that has lost all other members suspects each of them for half a minute, because nobody confirms their death.
  */
 const SUSPECT_MS_MAX = 10_000
-/** ms for which an answer is valid while a group without a master may be electing one. */
+/** Milliseconds for which an answer is valid while a group without a master may be electing one. */
 const ELECTING_ANSWER_MS = 1000
 
 type Recover = Extract<MapCommand, { readonly kind: 'recover' }>

@@ -11,7 +11,7 @@ import type { MasterReports } from './master-reports.js'
 import { groupAt, planSteps } from './plan-steps.js'
 import type { PlannedPartition } from './plan-steps.js'
 
-/** ms that a partition may stay sealed (closed to all requests, in preparation for a merge) before the attempt to merge it is abandoned. */
+/** Milliseconds that a partition may stay sealed (closed to all requests, in preparation for a merge) before the attempt to merge it is abandoned. */
 const SEALED_MS_MAX = 2000
 /** ms until the second attempt to merge a partition. The delay doubles with each further attempt, because clients have to wait during an attempt. */
 const MERGE_RETRY_MS = 3000
@@ -21,7 +21,7 @@ const SEALS_MAX = 4
 
 /** ms without progress after which operators are shown what the plan (a change of the number of partitions) waits for. Shorter waits are normal. */
 const REPORT_AFTER_MS = 3000
-/** ms between two counts of the remaining steps. */
+/** Milliseconds between two counts of the remaining steps. */
 const COUNT_EVERY_MS = 500
 
 /** The placement of replicas by the coordinator, the master of the system partition. `CopyPlacer` implements it. */

@@ -6,7 +6,7 @@ import type { ClusterMap, GroupPlacement } from '../../../protocols/cluster/inde
 import type { Replica } from '../replicas/replica.js'
 import type { ReportedPlacement } from './master-reports.js'
 
-/** ms without contact to a master after which a partition tolerates no failure. Elections and hand-overs take less time. */
+/** Milliseconds without contact to a master after which a partition tolerates no failure. Elections and hand-overs take less time. */
 const ELECTION_MS_MAX = 5000
 /** ms for which a report proves that its sender is still the master. A master that does not reach all members of the group reports once a second. */
 const REPORT_PROVES_MS = 4000

@@ -5,7 +5,7 @@ import type { ReplicationGroup } from '../../replication/index.js'
  * later refill, in ms. A single failed read is thus repaired immediately, but a disk that keeps failing is not refilled constantly.
  */
 const DELAYS_MS = [0, 5000, 30_000, 300_000]
-/** ms between two attempts to read a damaged state again while no other node sends an intact state. */
+/** Milliseconds between two attempts to read a damaged state again while no other node sends an intact state. */
 export const REREAD_EVERY_MS = 1000
 /**
  * If a replica hears from no master, it retries reading its own state at most this many ms after the failure, even if its refill is due later. The

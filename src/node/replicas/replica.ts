@@ -15,7 +15,7 @@ import type { ReplicaListener } from './replica-listener.js'
 import type { ReplicaParts } from './replica-parts.js'
 import { UnstoredState } from './unstored-state.js'
 
-/** ms between two log messages about the same kind of problem with one replica. */
+/** Milliseconds between two log messages about the same kind of problem with one replica. */
 const WARN_EVERY_MS = 60_000
 
 /**

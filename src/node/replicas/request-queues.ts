@@ -6,9 +6,9 @@ import { CommitDelay } from './commit-delay.js'
 import { RequestQueue } from './request-queue.js'
 import type { RequestQueueOwner } from './request-queue.js'
 
-/** ms between two checks of writes that are held back while slaves catch up (`LogPace`). */
+/** Milliseconds between two checks of writes that are held back while slaves catch up (`LogPace`). */
 const HELD_CHECK_MS = 20
-/** ms between two checks for proposed writes whose deadline has passed. The checks can be rare, because they only free memory. */
+/** Milliseconds between two checks for proposed writes whose deadline has passed. The checks can be rare, because they only free memory. */
 const EXPIRE_PROPOSED_EVERY_MS = 1000
 
 /** The request queues of all partitions on this node. Decides when waiting requests are passed to the partitions' Raft groups. */

@@ -28,11 +28,11 @@ const OVERLOAD_RETRY_DELAY_MS = 100
  * naming each other. So whenever the number of redirects reaches a multiple of this value, the request first waits for `RETRY_DELAY_MS`.
  */
 const REDIRECTS_AT_ONCE_MAX = 4
-/** ms between two attempts to reach a master through another node. */
+/** Milliseconds between two attempts to reach a master through another node. */
 const DETOUR_EVERY_MS = 1000
 /** At most this many peers are remembered as unreachable. No cluster has that many members. */
 const UNREACHED_MAX = 1024
-/** ms between two checks for forwarded requests that wait at a former master. */
+/** Milliseconds between two checks for forwarded requests that wait at a former master. */
 const CHECK_EVERY_MS = 100
 
 /** Tells which nodes have a partition's replicas. `ReplicaDirectory` implements this interface. */
