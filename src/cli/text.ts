@@ -29,7 +29,7 @@ export function alignedText (rows: ReadonlyArray<readonly string[]>): string {
   return rows.map((row) => `${row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join('  ').trimEnd()}\n`).join('')
 }
 
-/** What a table shows for a value that nobody has told. */
+/** What a table shows for a value that no node has reported. */
 export const UNKNOWN = 'unknown'
 
 /** What a command prints with `--json`. */

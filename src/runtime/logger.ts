@@ -21,7 +21,7 @@ export interface LoggerOptions {
 const WRITE_WAIT_MS_MAX = 50
 
 /**
- * Whether the last line could not be written. If so, later lines do not wait. Otherwise, a pipe that nobody reads would delay the node on every line.
+ * Whether the last line could not be written. If so, later lines do not wait. Without this, a full pipe would delay the node on every line.
  */
 let isStuck = false
 

@@ -5,7 +5,7 @@ import type { FirstLevels } from './first-levels.js'
 
 /** Free space is measured again if it is queried and the last measurement is at least this many ms old. */
 const REFRESH_INTERVAL_MS = 1000
-/** The interval in ms between two measurements while nobody queries the free space. It is long, so that an idle node causes little work. */
+/** The interval in ms between two measurements while the free space is not queried. It is long, so that an idle node causes little work. */
 const REFRESH_IDLE_INTERVAL_MS = 10_000
 
 /**

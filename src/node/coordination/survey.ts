@@ -50,7 +50,7 @@ export class Findings {
     this.#claims = new Map(map?.partitions.map(({ id }) => [id, undefined]))
   }
 
-  /** The claim with the highest term, or undefined if nobody has named a master. */
+  /** The claim with the highest term, or undefined if no reply names a master. */
   claimOf (partition: PartitionId): MasterClaim | undefined {
     return this.#claims.get(partition)
   }

@@ -203,7 +203,7 @@ export class CopyPlacer implements CopyPlacement {
    * Present members that get no new copy of a partition because that copy might never be complete: their disks are nearly full or cannot be read, the
    * partition's master does not reach them, or they keep coming and going. If that leaves too few members for all copies, the list is narrowed in
    * steps until enough are left: first to the `unsteady` members, then to the unsteady members that do not have the partition's data yet, and finally
-   * to nobody.
+   * to an empty list.
    */
   #avoided (map: ClusterMap, { id, replicas }: MapPartition, present: readonly MemberId[], { all, unsteady }: UnfitMembers): readonly MemberId[] {
     const placement = this.#reports.of(id)
