@@ -28,6 +28,7 @@ import { ReceivedRequests } from './requests/received-requests.js'
 import { SnapshotReceiver } from './snapshots/snapshot-receiver.js'
 import { SnapshotSender } from './snapshots/snapshot-sender.js'
 import { FitnessMonitor } from './fitness-monitor.js'
+import { Housekeeping } from './housekeeping.js'
 
 /** The interfaces through which a node uses its disk, network, timers, log and keys, and ends its process. */
 export interface NodePorts {
@@ -60,6 +61,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
   readonly peerManager: PeerManager
   readonly replicas: ReplicaSet
   readonly rebalancer: Rebalancer
+  readonly housekeeping: Housekeeping
   readonly gateway: Gateway
   readonly receivedRequests: ReceivedRequests
   readonly snapshots: SnapshotReceiver
@@ -86,6 +88,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     this.watches = new MapWatches(cluster)
     this.peerManager = new PeerManager({ cluster, commit, outbox, transport, signatures, log, turn }, options, boot, peersRandom, nowMs)
     this.rebalancer = new Rebalancer({ cluster, replicas, peers: this.peerManager, commit, outbox, log, source: turn }, options, boot, rebalancerRandom, nowMs)
+    this.housekeeping = new Housekeeping([cluster, this.peerManager, this.rebalancer, this.watches])
     this.gateway = this.#newGateway()
     this.receivedRequests = new ReceivedRequests({ cluster, replicas, gateway: this.gateway, outbox, turn }, REMOTE_REQUESTS_FACTOR * options.tuning.requestsMax)
     this.snapshots = new SnapshotReceiver({ cluster, replicas, commit, disk, sides, transport, log, turn }, options.tuning)

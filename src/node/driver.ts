@@ -8,12 +8,11 @@ import type { Fitness } from '../replication/index.js'
 import type { AnswerCallback, DiskError, DiskUse, KvAnswer, NodeInput, NodeOptions, Turn } from '../ports/index.js'
 import { NodeParts } from './assembly.js'
 import type { NodePorts } from './assembly.js'
+import { TICK_MS } from './housekeeping.js'
 import { LocalApi } from './local-api.js'
 import type { BootState } from './persistence/boot.js'
 import type { NodeView } from './status/reports.js'
 
-/** Wake-ups are rounded up to a multiple of this many ms, so that the timers of many partitions come due together. */
-const TICK_MS = 10
 /** Milliseconds between two checks of waiting requests for timeouts. */
 const EXPIRE_EVERY_MS = 100
 /** Milliseconds between two test writes to a disk that was too slow. The writes show whether the disk is fast enough again. */
@@ -72,10 +71,7 @@ export class NodeDriver extends LocalApi implements Turn {
     for (const input of inputs) this.#take(input, nowMs)
     if (this.#failed !== undefined) return
     this.parts.replicas.tick(nowMs)
-    this.parts.cluster.tick(nowMs)
-    this.parts.peerManager.tick(nowMs)
-    this.parts.rebalancer.tick(nowMs)
-    this.parts.watches.tick(nowMs)
+    this.parts.housekeeping.turn(inputs, nowMs)
     if (nowMs >= this.#expireAtMs) {
       this.#expireAtMs = nowMs + EXPIRE_EVERY_MS
       this.parts.replicas.expire(nowMs)
@@ -119,7 +115,7 @@ export class NodeDriver extends LocalApi implements Turn {
   }
 
   #nextDeadlineMs (): number {
-    return Math.min(this.parts.replicas.nextDeadlineMs, this.parts.cluster.nextDeadlineMs, this.parts.peerManager.nextDeadlineMs, this.parts.rebalancer.nextDeadlineMs, this.parts.watches.nextDeadlineMs, this.parts.gateway.nextDeadlineMs, this.parts.commit.nextDeadlineMs)
+    return Math.min(this.parts.replicas.nextDeadlineMs, this.parts.housekeeping.nextDeadlineMs, this.parts.gateway.nextDeadlineMs, this.parts.commit.nextDeadlineMs)
   }
 
   #take (input: NodeInput, nowMs: number): void {

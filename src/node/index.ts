@@ -2,6 +2,7 @@
 export type { NodePorts } from './assembly.js'
 export { claimDisk, loadBoot } from './persistence/boot.js'
 export type { BootState } from './persistence/boot.js'
+export { Housekeeping } from './housekeeping.js'
 export { CommitDelay } from './replicas/commit-delay.js'
 export { membershipOptionsOf } from './peers/peer-manager.js'
 export { Deadlines } from './requests/deadlines.js'
