@@ -14,14 +14,20 @@ const CLOSE = 0x7d // }
  * `{}{a}` has the tag `a`.
  */
 export function bucketOf (key: Uint8Array): Bucket {
-  let open = key.indexOf(OPEN)
+  let open = indexOf(key, OPEN, 0)
   while (open !== -1) {
-    const close = key.indexOf(CLOSE, open + 1)
+    const close = indexOf(key, CLOSE, open + 1)
     if (close === -1) break
     if (close > open + 1) return topBits(murmur3_32(key, 0, open + 1, close))
-    open = key.indexOf(OPEN, close + 1)
+    open = indexOf(key, OPEN, close + 1)
   }
   return topBits(murmur3_32(key))
+}
+
+/** `Buffer.indexOf` calls into C++, which takes longer than hashing a short key. */
+function indexOf (key: Uint8Array, byte: number, start: number): number {
+  for (let at = start; at < key.length; at++) if (key[at] === byte) return at
+  return -1
 }
 
 const topBits = (hash: number): Bucket => (hash >>> (32 - BUCKET_BITS)) as Bucket

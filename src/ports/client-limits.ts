@@ -14,7 +14,16 @@ export const VALUE_BYTES_MAX = VALUE_SIZE_BYTES_MAX
 export function keyProblem (key: Uint8Array): KvErrorDetail | undefined {
   if (key.length === 0) return { code: 'bad_request', field: 'key', reason: 'is empty' }
   if (key.length > KEY_BYTES_MAX) return { code: 'key_too_large', sizeBytes: key.length, sizeBytesMax: KEY_BYTES_MAX }
-  return isUtf8(key) ? undefined : { code: 'bad_request', field: 'key', reason: 'is not UTF-8' }
+  return isShortAscii(key) || isUtf8(key) ? undefined : { code: 'bad_request', field: 'key', reason: 'is not UTF-8' }
+}
+
+/** A loop checks this many bytes in the time that one call of `isUtf8`, which is written in C++, takes. */
+const LOOPED_BYTES_MAX = 64
+
+function isShortAscii (key: Uint8Array): boolean {
+  if (key.length > LOOPED_BYTES_MAX) return false
+  for (let at = 0; at < key.length; at++) if ((key[at] as number) >= 0x80) return false
+  return true
 }
 
 /** Why a value is refused, or undefined if it is valid (up to 1 MiB of arbitrary bytes). */

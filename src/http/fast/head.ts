@@ -96,6 +96,9 @@ for (const [index, [name, meaning]] of Object.entries(meanings).entries()) (know
  */
 const UNFINISHED_BYTES_MAX = 4096
 
+/** The values of `Content-Type` and `Accept` that most clients send. Comparing bytes is quicker than making a new string for each request. */
+const usualValues = ['application/x-www-form-urlencoded', 'application/json', '*/*'].map((text) => ({ text, bytes: Buffer.from(text) }))
+
 /** Parses the heads (request line and headers) of requests, one after another. The fields describe the last head. */
 export class HeadReader {
   readonly #sizeBytesMax: number
@@ -126,8 +129,11 @@ export class HeadReader {
   /** The value of a header in the last head, or undefined if the head does not have it. */
   header (name: HeaderName): string | undefined {
     const index = indexes[name]
-    const end = this.#ends[index]
-    return end === 0 ? undefined : this.#bytes.toString('latin1', this.#starts[index], end)
+    const end = this.#ends[index] as number
+    if (end === 0) return undefined
+    const start = this.#starts[index] as number
+    for (const { text, bytes } of usualValues) if (bytes.length === end - start && match(this.#bytes, start, bytes) === 'plain') return text
+    return this.#bytes.toString('latin1', start, end)
   }
 
   read (bytes: Buffer, start: number): ParseResult {
