@@ -78,7 +78,7 @@ export class FrameJoiner {
   #isFlushDue = false
   #isFull = false
   /** Window updates that wait, by stream. Updates of one stream are added up in one header. */
-  readonly #windowUpdates = new Map<number, Buffer>()
+  #windowUpdates = new Map<number, Buffer>()
   #windowUpdateBytes = 0
 
   constructor (send: (data: Data) => boolean, isWritable: () => boolean) {
@@ -137,7 +137,7 @@ export class FrameJoiner {
       this.#chunks.push(header)
       this.#bytes += header.length
     }
-    this.#windowUpdates.clear()
+    if (this.#windowUpdates.size > 0) this.#windowUpdates = new Map() // `clear` would keep the headers in memory until the next full garbage collection
     this.#windowUpdateBytes = 0
     const [first] = this.#chunks
     if (first === undefined) return

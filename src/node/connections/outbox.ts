@@ -36,7 +36,7 @@ class PeerBox {
 export class Outbox {
   readonly #transport: Pick<Transport, 'send' | 'isConnected'>
   readonly #sent: (to: PeerId, isAnswer: boolean) => void
-  readonly #boxes = new Map<PeerId, PeerBox>()
+  #boxes = new Map<PeerId, PeerBox>()
 
   /** @param sent called for each peer that a flush sends frames to. `isAnswer` is true if the frames only contain answers to the peer's probes */
   constructor (transport: Pick<Transport, 'send' | 'isConnected'>, sent: (to: PeerId, isAnswer: boolean) => void = () => {}) {
@@ -67,6 +67,7 @@ export class Outbox {
 
   /** Hands every frame to the transport. */
   flush (): void {
+    if (this.#boxes.size === 0) return
     for (const [peer, box] of this.#boxes) {
       this.#sent(peer, box.isAnswer)
       if (box.replication.length > WAITING_REPLICATION_MAX && !this.#transport.isConnected(peer)) box.replication.length = WAITING_REPLICATION_MAX
@@ -76,7 +77,7 @@ export class Outbox {
       this.#send(peer, 'kv', box.kv, encodeKvFrames)
       this.#send(peer, 'membership', box.membership, encodeMembershipFrames)
     }
-    this.#boxes.clear()
+    this.#boxes = new Map() // after `clear`, V8 would keep the sent messages in memory until the next full garbage collection
   }
 
   #send<Message> (peer: PeerId, channel: ChannelName, messages: readonly Message[], encode: (messages: readonly Message[]) => Buffer[]): void {

@@ -33,6 +33,13 @@ const READ_WAIT_MS_MAX = 1000
  */
 const READ_AGE_MS_MAX = 5000
 
+/** Reads that share one read index, which was requested at `askedMs`. */
+interface PendingReads {
+  readonly id: number
+  readonly askedMs: number
+  reads: readonly ReadWork[]
+}
+
 /** The set of all queues of the node. `RequestQueues` implements this interface. */
 export interface RequestQueueOwner {
   /** Whether this node cannot do a master's work at the moment, usually because its disk hangs. */
@@ -52,7 +59,11 @@ export class RequestQueue implements ReplicaListener {
   #writes: WriteWork[] = []
   #reads: ReadWork[] = []
   readonly #proposed = new ProposedWrites()
-  readonly #pendingReads = new Map<number, { readonly reads: readonly ReadWork[], readonly askedMs: number }>()
+  /**
+   * Oldest first, which is also the order of their answers. This is not a Map, because V8 links a Map's outdated tables to their successors, and so
+   * keeps answered requests in memory until the next full garbage collection.
+   */
+  #pendingReads: PendingReads[] = []
   #nextReadId = 1
   /** The time at which a read last gave up after it had waited for `READ_WAIT_MS_MAX`. */
   #lateReadMs = -Infinity
@@ -75,12 +86,12 @@ export class RequestQueue implements ReplicaListener {
 
   /** Whether there are waiting requests, which `submitWrites`, `submitReads` or `expire` have to handle. */
   get isBusy (): boolean {
-    return this.#writes.length > 0 || this.#reads.length > 0 || this.#pendingReads.size > 0
+    return this.#writes.length > 0 || this.#reads.length > 0 || this.#pendingReads.length > 0
   }
 
   /** All requests that wait here: gathered writes and reads, proposed writes, and requested read indexes. */
   get workCount (): number {
-    return this.#writes.length + this.#reads.length + this.#proposed.count + this.#pendingReads.size
+    return this.#writes.length + this.#reads.length + this.#proposed.count + this.#pendingReads.length
   }
 
   /** The number of writes that are not in the log yet. */
@@ -286,7 +297,7 @@ export class RequestQueue implements ReplicaListener {
       return
     }
     const id = this.#nextReadId++
-    this.#pendingReads.set(id, { reads, askedMs: nowMs })
+    this.#pendingReads.push({ id, askedMs: nowMs, reads })
     replica.read(id, nowMs)
   }
 
@@ -302,20 +313,18 @@ export class RequestQueue implements ReplicaListener {
 
   /** Settles requests that have waited too long: reads that wait for a read index, and writes that are not in the log yet. */
   expire (nowMs: number): void {
-    for (const [id, { reads, askedMs }] of this.#pendingReads) {
-      if (nowMs >= askedMs + READ_WAIT_MS_MAX && !this.replica.isMaster && this.replica.master !== 0) {
+    for (const pending of this.#pendingReads.slice()) {
+      if (nowMs >= pending.askedMs + READ_WAIT_MS_MAX && !this.replica.isMaster && this.replica.master !== 0) {
         this.#lateReadMs = nowMs
-        this.readRefused(id, 'this replica does not keep up')
+        this.readRefused(pending.id, 'this replica does not keep up')
         continue
       }
-      const live = reads.filter((work) => {
+      pending.reads = pending.reads.filter((work) => {
         if (work.deadlineMs > nowMs) return true
         work.settle(failed('read_timeout', 'the master confirmed no read index in time'))
         return false
       })
-      if (live.length === reads.length) continue
-      if (live.length === 0) this.#pendingReads.delete(id)
-      else this.#pendingReads.set(id, { reads: live, askedMs })
+      if (pending.reads.length === 0) this.#takeReads(pending.id)
     }
     if (this.#writes.length > 0) {
       this.#writes = this.#writes.filter((work) => {
@@ -327,17 +336,19 @@ export class RequestQueue implements ReplicaListener {
   }
 
   readReady (id: number): void {
-    const asked = this.#pendingReads.get(id)
-    if (asked === undefined) return
-    this.#pendingReads.delete(id)
-    for (const work of asked.reads) this.#answer(work, 0)
+    for (const work of this.#takeReads(id)) this.#answer(work, 0)
   }
 
   readRefused (id: number, reason = 'the mastership changed before the read was confirmed'): void {
-    const asked = this.#pendingReads.get(id)
-    if (asked === undefined) return
-    this.#pendingReads.delete(id)
-    for (const work of asked.reads) work.settle(failed('not_master', reason, this.replica.master))
+    for (const work of this.#takeReads(id)) work.settle(failed('not_master', reason, this.replica.master))
+  }
+
+  /** Removes and returns the reads that wait for the read index `id`. There are none if they have given up. */
+  #takeReads (id: number): readonly ReadWork[] {
+    const pending = this.#pendingReads
+    if (pending[0]?.id === id) return (pending.shift() as PendingReads).reads
+    const at = pending.findIndex((each) => each.id === id)
+    return at < 0 ? [] : (pending.splice(at, 1)[0] as PendingReads).reads
   }
 
   mastershipLost (): void {
@@ -353,11 +364,11 @@ export class RequestQueue implements ReplicaListener {
   }
 
   #settleAll (answer: WorkResult): void {
-    const reads = [...this.#reads, ...[...this.#pendingReads.values()].flatMap(({ reads }) => reads)]
+    const reads = [...this.#reads, ...this.#pendingReads.flatMap(({ reads }) => reads)]
     const writes = this.#writes
     this.#reads = []
     this.#writes = []
-    this.#pendingReads.clear()
+    this.#pendingReads = []
     for (const work of reads) work.settle(answer)
     for (const work of writes) work.settle(answer)
     this.mastershipLost()
