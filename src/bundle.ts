@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, readFileSync, statSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { fileURLToPath } from 'node:url'
 import { setFlagsFromString } from 'node:v8'
@@ -18,10 +18,15 @@ const at = (path: string): string => fileURLToPath(new URL(path, import.meta.url
 
 export const BUNDLE_PATH = at('../bundle/program.cjs')
 /**
- * V8 ignores a code cache that was made by another V8 version or with other flags. V8 does not compare the source text, so each build deletes the
+ * Identifies the executable of Node.js; its size tells different builds of one version apart. V8 accepts a code cache from any executable with the
+ * same V8 version and flags, but cannot always use it: Node.js 20.19.0 crashes with a segmentation fault on a cache from 20.20.2.
+ */
+const EXECUTABLE = [process.version, process.platform, process.arch, statSync(process.execPath, { throwIfNoEntry: false })?.size].join('-')
+/**
+ * Only the executable that made the cache finds it; any other starts without one. V8 does not compare the source text, so each build deletes the
  * cache of the previous bundle.
  */
-export const CODE_CACHE_PATH = at('../bundle/program.cache')
+export const CODE_CACHE_PATH = at(`../bundle/program.${EXECUTABLE}.cache`)
 /**
  * The compiler's build info, and a copy of it from the time the bundle was made. If the two differ, the bundle is outdated. A published package
  * contains neither file.

@@ -1,8 +1,9 @@
 import { spawnSync } from 'node:child_process'
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { CODE_CACHE_PATH } from '../../src/bundle.js'
 import { expect, suite } from '../harness.js'
 
 const COMPILED = fileURLToPath(new URL('../../src/', import.meta.url))
@@ -29,7 +30,7 @@ suite('main.js', ({ test }) => {
   for (const { name, files, options = [], ran } of [
     { name: 'runs the bundle of a published package', files: { 'bundle/program.cjs': BUNDLE }, ran: 'bundle main.js true' },
     { name: 'runs the bundle if it was built after the last compilation', files: { 'bundle/program.cjs': BUNDLE, '.tsbuildinfo': 'a', 'bundle/.tsbuildinfo': 'a' }, ran: 'bundle main.js true' },
-    { name: 'runs the bundle even if its code cache is damaged', files: { 'bundle/program.cjs': BUNDLE, 'bundle/program.cache': 'broken' }, ran: 'bundle main.js true' },
+    { name: 'runs the bundle even if its code cache is damaged', files: { 'bundle/program.cjs': BUNDLE, [`bundle/${basename(CODE_CACHE_PATH)}`]: 'broken' }, ran: 'bundle main.js true' },
     { name: 'runs the modules if there is no bundle because only tsc ran', files: { '.tsbuildinfo': 'a' }, ran: 'modules' },
     { name: 'runs the modules if only tsc has run since the last build', files: { 'bundle/program.cjs': BUNDLE, '.tsbuildinfo': 'b', 'bundle/.tsbuildinfo': 'a' }, ran: 'modules' },
     { name: 'runs the modules if a build was interrupted', files: { 'bundle/program.cjs': '(function (', '.tsbuildinfo': 'a' }, ran: 'modules' },
