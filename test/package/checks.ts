@@ -1,0 +1,108 @@
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { expect } from '../harness.js'
+import { eventually, freePorts, getKey, MAIN, setKey, Stop } from '../process/processes.js'
+import { outputOf, start } from './stranger.js'
+import type { Command, Stranger } from './stranger.js'
+import { differences, installedVersions, lockedVersions } from './versions.js'
+
+/** The checkout, from `dist/test/package`. */
+export const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
+
+const MANIFEST = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { readonly version: string, readonly exports: object }
+const NODE_NAMES = ['node1', 'node2', 'node3']
+/** This is the only warning that a node may log here. It is about the machine, which runs other tests at the same time. */
+const BUSY_MACHINE = 'the disk or the event loop of this node does not keep up'
+
+/** A program that embeds a node. Unlike the command, it loads the dependencies from `node_modules` and not from `dist/bundle`. */
+const EMBEDDING = `
+  const { parseCommandLine, resolveStart, silentLogger, startNode } = await import('gokeydb')
+  const { options } = parseCommandLine(['--data', 'embedded', '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0'], {})
+  const node = await startNode(resolveStart(options).settings, silentLogger, (reason) => { throw new Error(reason) })
+  await node.stop()
+  console.log('stopped')`
+
+const packageOf = (stranger: Stranger): string => join(stranger.directory, 'node_modules/gokeydb')
+
+async function checkVersions (stranger: Stranger): Promise<void> {
+  const locked = lockedVersions(readFileSync(join(ROOT, 'package-lock.json'), 'utf8'))
+  const tested = new Map([...locked].map(([path, version]) => [`node_modules/gokeydb/${path}`, version])).set('node_modules/gokeydb', MANIFEST.version)
+  const found = differences(tested, installedVersions(stranger.directory))
+  expect.is(found.length, 0, found.join('\n'))
+  await stranger.run('npm', 'ls', '--all', ...stranger.scope) // This fails if a package asks for another version than it has got.
+}
+
+/** Only this machine's addon can be run here. For other platforms, the archive must have what the registry's `classic-level` has. */
+function checkAddons (stranger: Stranger): void {
+  const filesBelow = (root: string): string[] => ['prebuilds', 'deps']
+    .flatMap((folder) => readdirSync(join(root, 'node_modules/classic-level', folder), { recursive: true, encoding: 'utf8' }))
+    .filter((path) => /\.(node|cc|h|gyp)$/.test(path)).sort()
+  expect.equal(filesBelow(packageOf(stranger)), filesBelow(ROOT))
+}
+
+async function checkCommand (stranger: Stranger): Promise<void> {
+  expect.ok(existsSync(join(packageOf(stranger), 'dist/bundle/program.cjs')), 'the archive has no bundle; was a build running while it was packed?')
+  expect.is(await stranger.run('gokeydb', '--version'), `gokeydb ${MANIFEST.version}`)
+}
+
+async function readyUrl (node: Command): Promise<string> {
+  let end: number | string | undefined
+  void node.ended.then((how) => { end = how })
+  const url = (): string => /^ready \S+ (\S+) /m.exec(node.out)?.[1] ?? ''
+  await eventually('a node is ready', () => {
+    if (end !== undefined) throw new Stop(`a node ended with ${end}:\n${node.err}`)
+    return url() !== ''
+  })
+  return url()
+}
+
+async function checkCluster (stranger: Stranger): Promise<void> {
+  const firstPort = await freePorts(NODE_NAMES.length)
+  const hosts = NODE_NAMES.map((name, i) => `${name}: /ip4/127.0.0.1/tcp/${firstPort + i}`)
+  writeFileSync(join(stranger.directory, 'config.yaml'), `
+cluster: {nodes: 2, secret: known only to this test, master_slaves: [{master: node1, slaves: [node2, node3]}]}
+storage: {path: ./data}
+network: {port: 0, bind_ip: 127.0.0.1, hosts: {${hosts.join(', ')}}}
+`)
+  const nodes = NODE_NAMES.map((name) => stranger.start('gokeydb', '-config=config.yaml', `-node=${name}`, '--drain=0', '--log-level=warn'))
+  try {
+    const [, second = '', third = ''] = await Promise.all(nodes.map(readyUrl))
+    expect.is((await setKey(second, 'key', 'value')).status, 200)
+    expect.is((await getKey(third, 'key')).body, 'value')
+  } finally {
+    for (const node of nodes) node.stop()
+    await Promise.all(nodes.map(({ ended }) => ended))
+  }
+  await Promise.all(nodes.map(outputOf))
+  const warnings = nodes.flatMap(({ err }) => err.split('\n')).filter((line) => line !== '' && !line.includes(BUSY_MACHINE))
+  expect.is(warnings.length, 0, warnings.join('\n'))
+}
+
+async function checkSimulator (stranger: Stranger): Promise<void> {
+  const words = ['sim', '--seed', '1', '--time', '2s']
+  const hashIn = (out: string): string | undefined => /^trace hash (\w+)$/m.exec(out)?.[1]
+  const installed = hashIn(await stranger.run('gokeydb', ...words))
+  expect.ok(installed, 'the simulator printed no trace hash')
+  expect.is(installed, hashIn(await outputOf(start([process.execPath, MAIN, ...words], ROOT))))
+}
+
+async function checkExports (stranger: Stranger): Promise<void> {
+  const evaluate = (code: string): Promise<string> => stranger.run('node', '--input-type=module', '-e', code)
+  for (const path of Object.keys(MANIFEST.exports)) {
+    const attributes = path.endsWith('.json') ? "{ with: { type: 'json' } }" : '{}'
+    const code = `console.log(Object.keys(await import('${join('gokeydb', path)}', ${attributes})).join())`
+    expect.is(await evaluate(code), await outputOf(start([process.execPath, '--input-type=module', '-e', code], ROOT)))
+  }
+  expect.is(await evaluate(EMBEDDING), 'stopped')
+}
+
+/** What must hold once the archive is installed. A check throws an error if it does not. */
+export const CHECKS: Readonly<Record<string, (stranger: Stranger) => void | Promise<void>>> = {
+  'every package has the version in the lock file, and npm ls agrees': checkVersions,
+  'the native addon is there for all platforms': checkAddons,
+  'gokeydb --version': checkCommand,
+  'three nodes serve a set and a get, and stop without a warning': checkCluster,
+  'gokeydb sim runs a seed exactly as the checkout does': checkSimulator,
+  'all exports load, and an embedded node starts and stops': checkExports
+}
