@@ -104,5 +104,6 @@ network:
 #     Milliseconds that a request may take if it has no ?timeout= of its own, 1 to 60000, default 5000. Raising it lets
 #     requests wait for longer failovers; lowering it returns 503 and 504 sooner.
 #   requests_max: 10000
-#     Client requests that may wait in one node at a time, 1 to 65536, default 10000; further ones are answered with
-#     429. Raising it accepts larger bursts and costs memory; lowering it protects a small machine.
+#     Client requests that may wait in one node at a time, 1 to 65536, default 10000, or fewer with a low
+#     storage.memory; further ones are answered with 429. Raising it accepts larger bursts and costs memory; lowering it
+#     protects a small machine.

@@ -5,7 +5,7 @@ import { metaRange } from './disk-format/index.js'
 import { START_AS_NEW_NODE, DiskError } from './ports/index.js'
 import { claimDisk, loadBoot } from './node/index.js'
 import type { BootState } from './node/index.js'
-import type { Disk, DiskEntry, DiskOperation, NodeTuning } from './ports/index.js'
+import type { Disk, DiskEntry, DiskOperation, MemoryBudgets, NodeTuning } from './ports/index.js'
 import { randomMark } from './runtime/index.js'
 import { damaged, openLevelDisk } from './storage/index.js'
 import type { LevelDisk } from './storage/index.js'
@@ -39,6 +39,8 @@ export interface DirectoryClaim {
    */
   configuration (before: string | undefined): string
   readonly tuning: NodeTuning
+  /** Undefined if the node has no memory limit. */
+  readonly budgets?: MemoryBudgets | undefined
 }
 
 /**
@@ -49,7 +51,7 @@ export interface DirectoryClaim {
  * @throws {DiskError | TransportError} with a message for the operator; nothing is left open
  */
 export async function openDataDirectory (directory: string, claim: DirectoryClaim, log: Logger): Promise<DataDirectory> {
-  const disk = await openLevelDisk(directory)
+  const disk = await openLevelDisk(directory, {}, claim.budgets)
   try {
     const loaded = loadBoot(await readRecords(disk, directory))
     const identity = await loadOrCreateIdentity(join(directory, 'identity.key'), log)

@@ -56,7 +56,12 @@ export const tuningFields: Fields<NodeTuning> = {
   valueCacheBytes: required('value-cache', bytes),
   inflightAppendsMax: required('inflight-appends-max', count(1, COUNT_MAX)),
   inflightBytesMax: required('inflight-bytes-max', count(1, 2 ** 30)),
-  appendEntriesMax: required('append-entries-max', count(1, COUNT_MAX))
+  appendEntriesMax: required('append-entries-max', count(1, COUNT_MAX)),
+  logBytesMax: required('log-max', bytes),
+  uncommittedBytesMax: required('uncommitted-bytes-max', count(1, 2 ** 30)),
+  unroutedBytesMax: required('unrouted-bytes-max', count(1, 2 ** 30)),
+  snapshotInstallsMax: required('snapshot-installs-max', count(1, COUNT_MAX)),
+  turnReadBytesMax: required('turn-read-bytes-max', count(1, 2 ** 30))
 }
 
 /** Returns why a node would refuse this tuning: one message for each problem. */

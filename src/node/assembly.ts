@@ -99,7 +99,8 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     const { options, boot, ports: { transport }, turn } = this.#given
     const { cluster, replicas, outbox } = this
     const locations = new ReplicaDirectory(options.peer, cluster, this.rebalancer.reports, this.peerManager)
-    return new Gateway({ cluster, replicas, locations, transport, outbox }, { self: options.peer, generation: boot.generation, requestsMax: options.tuning.requestsMax }, turn.nowMs)
+    const { requestsMax, unroutedBytesMax } = options.tuning
+    return new Gateway({ cluster, replicas, locations, transport, outbox }, { self: options.peer, generation: boot.generation, requestsMax, unroutedBytesMax }, turn.nowMs)
   }
 
   /**

@@ -91,7 +91,7 @@ export class NodeDriver extends LocalApi implements Turn {
       this.#answers = []
       this.#ports.scheduler.whenSent(() => { for (const { tell, answer } of answers) tell(answer) })
     }
-    if (this.parts.gateway.wantsTurn) this.#ports.scheduler.requestTurn()
+    if (this.parts.replicas.queues.endTurn() || this.parts.gateway.wantsTurn) this.#ports.scheduler.requestTurn()
     const wakeMs = Math.min(Math.ceil(this.#nextDeadlineMs() / TICK_MS) * TICK_MS, this.parts.replicas.queues.submitDeadlineMs)
     this.parts.fitnessMonitor.expect(wakeMs)
     this.#ports.scheduler.wakeAt(wakeMs)

@@ -6,6 +6,7 @@
 export * from './channel-limits.js'
 export * from './disk.js'
 export * from './client-limits.js'
+export * from './memory-budgets.js'
 export * from './node-api.js'
 export * from './node-input.js'
 export * from './node-options.js'

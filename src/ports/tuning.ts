@@ -1,3 +1,4 @@
+import type { MemoryBudgets } from './memory-budgets.js'
 import { TIMEOUT_MS_MAX } from './node-api.js'
 
 /**
@@ -64,7 +65,7 @@ export const TUNING = {
   },
   requestsMax: {
     min: 1, max: 65_536, default: 10_000,
-    comment: 'Client requests that may wait in one node at a time, {min} to {max}, default {default}; further ones are answered with 429. Raising it accepts larger bursts and costs memory; lowering it protects a small machine.'
+    comment: 'Client requests that may wait in one node at a time, {min} to {max}, default {default}, or fewer with a low storage.memory; further ones are answered with 429. Raising it accepts larger bursts and costs memory; lowering it protects a small machine.'
   }
 } as const satisfies Readonly<Record<string, TuningRow>>
 
@@ -136,8 +137,25 @@ const FIXED_TUNING = {
   appendEntriesMax: 256
 }
 
+/** Limits that only a node's memory limit changes (`memory-budgets.ts`). Higher values allow more at once; lower ones take less memory. */
+const MEMORY_TUNING = {
+  /** A replica's share of `logRetainBytes` is at most this many bytes. */
+  logBytesMax: 4 * 1024 * 1024,
+  /** Bytes of uncommitted entries above which a master refuses the writes to a partition. */
+  uncommittedBytesMax: 16 * 1024 * 1024,
+  /**
+   * Once the requests that wait for a master have this many bytes of values, new requests for the same partitions are refused. The rest of what the
+   * HTTP server holds for all requests together (`HttpOptions.bodiesBytesMax`) is reserved for partitions that have a master.
+   */
+  unroutedBytesMax: 40 * 1024 * 1024,
+  /** Snapshots that a node installs at once. Further streams wait for a free slot, or until their senders give up (`snapshotLimits.stallMs`). */
+  snapshotInstallsMax: 8,
+  /** Once reads have been answered with this many bytes of values, further reads wait for the next turn, when these answers have been sent. */
+  turnReadBytesMax: Infinity
+}
+
 /** Every number that a node runs with. */
-export interface NodeTuning extends Omit<Tuning, 'electionTimeoutMs' | 'timeoutMsDefault'>, Readonly<typeof FIXED_TUNING> {
+export interface NodeTuning extends Omit<Tuning, 'electionTimeoutMs' | 'timeoutMsDefault'>, Readonly<typeof FIXED_TUNING>, Readonly<typeof MEMORY_TUNING> {
   /** The `electionTimeoutMs` of the configuration. A slave waits for its master for a random time between this and `electionTimeoutMsMax`. */
   readonly electionTimeoutMsMin: number
   /** Twice the minimum, so that slaves rarely campaign at the same time and split the votes. */
@@ -150,10 +168,14 @@ export function mapTuning<Value> (valueOf: (row: TuningRow, name: TuningName) =>
   return Object.fromEntries(names.map((name) => [name, valueOf(TUNING[name], name)])) as { [Name in TuningName]: Value }
 }
 
-/** All numbers that a node runs with, given those of its configuration. */
-export function nodeTuningOf ({ electionTimeoutMs, timeoutMsDefault, ...tuning }: Tuning): NodeTuning {
+/** All numbers that a node runs with, given those of its configuration and the budgets of its memory limit, if it has one. */
+export function nodeTuningOf ({ electionTimeoutMs, timeoutMsDefault, ...tuning }: Tuning, budgets?: MemoryBudgets): NodeTuning {
   const planPatienceMs = Math.max(FIXED_TUNING.planPatienceMs, 2 * tuning.replaceAfterMs)
-  return { ...FIXED_TUNING, ...tuning, planPatienceMs, electionTimeoutMsMin: electionTimeoutMs, electionTimeoutMsMax: 2 * electionTimeoutMs }
+  const all = { ...FIXED_TUNING, ...MEMORY_TUNING, ...tuning, planPatienceMs, electionTimeoutMsMin: electionTimeoutMs, electionTimeoutMsMax: 2 * electionTimeoutMs }
+  if (budgets === undefined) return all
+  const { valueCacheBytes, logRetainBytes, logBytesMin, logBytesMax, uncommittedBytesMax, inflightBytesMax, unroutedBytesMax, snapshotInstallsMax, turnReadBytesMax } = budgets
+  const requestsMax = tuning.requestsMax === TUNING.requestsMax.default ? budgets.requestsMax : tuning.requestsMax // an operator's own number is kept
+  return { ...all, valueCacheBytes, logRetainBytes, logBytesMin, logBytesMax, uncommittedBytesMax, inflightBytesMax, unroutedBytesMax, snapshotInstallsMax, turnReadBytesMax, requestsMax }
 }
 
 export const defaultTuning = nodeTuningOf(mapTuning((row) => row.default))

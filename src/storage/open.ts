@@ -3,6 +3,7 @@ import { ClassicLevel } from 'classic-level'
 import { Level } from 'level'
 import { assert } from '../base/index.js'
 import { START_AS_NEW_NODE, DiskError } from '../ports/index.js'
+import type { MemoryBudgets } from '../ports/index.js'
 import { Ballast } from './ballast.js'
 import { claimDirectory, describeHolder, writePid } from './claim.js'
 import { openWithLowPriorityCompactions } from './compaction-thread.js'
@@ -23,10 +24,10 @@ import type { LevelDiskOptions } from './options.js'
  * releases the lock.
  * @throws {DiskError} `locked`, `lost`, `corrupt`, `full`, or `read_failed` if the file system reported another error
  */
-export async function openLevelDisk (directory: string, chosen: Partial<LevelDiskOptions> = {}): Promise<LevelDisk> {
+export async function openLevelDisk (directory: string, chosen: Partial<LevelDiskOptions> = {}, budgets?: MemoryBudgets): Promise<LevelDisk> {
   try {
     await makeWritableDirectory(directory)
-    const options = toLevelDiskOptions(chosen, (await measureRoom(directory)).capacityBytes)
+    const options = toLevelDiskOptions(chosen, (await measureRoom(directory)).capacityBytes, budgets)
     const claim = claimDirectory(directory)
     try {
       return await openClaimed(directory, options, claim.release)

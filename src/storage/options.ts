@@ -1,4 +1,5 @@
 import { assert } from '../base/index.js'
+import type { MemoryBudgets } from '../ports/index.js'
 
 const MEBIBYTE = 1024 * 1024
 
@@ -89,9 +90,15 @@ export function defaultLevelDiskOptions (capacityBytes: number): LevelDiskOption
 
 const clamp = (value: number, min: number, max: number): number => Math.min(max, Math.max(min, value))
 
+/** Lowers the options to the budgets of a memory limit. The reserve stays, because an earlier process may have left larger write buffers behind. */
+const withinBudgets = (options: LevelDiskOptions, budgets: MemoryBudgets): LevelDiskOptions => ({
+  ...options, cacheBytes: budgets.blockCacheBytes, writeBufferBytes: Math.min(options.writeBufferBytes, budgets.writeBufferBytes), openFilesMax: budgets.openTablesMax
+})
+
 /** Fills in the defaults and asserts the relations between the sizes. */
-export function toLevelDiskOptions (chosen: Partial<LevelDiskOptions>, capacityBytes: number): LevelDiskOptions {
-  const options = { ...defaultLevelDiskOptions(capacityBytes), ...chosen }
+export function toLevelDiskOptions (chosen: Partial<LevelDiskOptions>, capacityBytes: number, budgets?: MemoryBudgets): LevelDiskOptions {
+  const defaults = defaultLevelDiskOptions(capacityBytes)
+  const options = { ...budgets === undefined ? defaults : withinBudgets(defaults, budgets), ...chosen }
   for (const [name, value] of Object.entries(options)) {
     assert(Number.isSafeInteger(value) && value >= 0, `${name} must be a safe non-negative integer, got ${String(value)}`)
   }

@@ -1,6 +1,6 @@
 import type { PrivateKey } from '@libp2p/interface'
 import type { Logger, Multiaddr, PeerId } from '../base/index.js'
-import { snapshotLimits } from '../ports/index.js'
+import { channelLimits, snapshotLimits } from '../ports/index.js'
 
 /** The options of a transport. */
 export interface TransportOptions {
@@ -80,6 +80,8 @@ export interface TransportLimits {
   readonly lookupTimeoutMs: number
   /** Minimum ms between two lookups of one peer, and between two searches for members. */
   readonly lookupSpacingMs: number
+  /** Maximum unsent bytes of one channel to one peer, if that is less than the channel's own limit (`ChannelLimit.queueBytesMax`). */
+  readonly sendQueueBytesMax: number
   /** Maximum number of simultaneous DHT lookups; further ones are ignored. */
   readonly lookupsMax: number
 }
@@ -109,5 +111,6 @@ export const transportLimits: TransportLimits = {
   discoveryIntervalMs: 30 * 60_000,
   lookupTimeoutMs: 5000,
   lookupSpacingMs: 1000,
+  sendQueueBytesMax: channelLimits.replication.queueBytesMax,
   lookupsMax: 8
 }

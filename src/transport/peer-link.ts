@@ -105,7 +105,8 @@ export class PeerLink implements ChannelHost {
   send (channel: ChannelName, frame: Uint8Array): void {
     let outbound = this.#channels.get(channel)
     if (outbound === undefined) {
-      outbound = new OutboundChannel(this, channelTable[channel])
+      const rules = channelTable[channel]
+      outbound = new OutboundChannel(this, { ...rules, queueBytesMax: Math.min(rules.queueBytesMax, this.limits.sendQueueBytesMax) })
       this.#channels.set(channel, outbound)
     }
     const { fallback } = channelTable[channel]

@@ -43,7 +43,7 @@ class Asked {
       cluster: { map: MAP, epoch: toEpoch(1), peerOf: (member) => member === masterId ? MASTER : OTHER },
       replicas: { queueAt: () => queue },
       locations: { peersOf: () => [OTHER], absentNamesOf: () => ['other'] }
-    }, { self: SELF, generation: toGeneration(generation), requestsMax: 10 }, 0)
+    }, { self: SELF, generation: toGeneration(generation), requestsMax: 10, unroutedBytesMax: Infinity }, 0)
   }
 
   get (): { request: KvRequestMessage, answers: KvAnswer[] } {

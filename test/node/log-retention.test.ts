@@ -10,7 +10,7 @@ const RECORDS = Array.from({ length: 10 }, (_, at) => ({ first: toLogIndex(at + 
 
 /** The last entry that a node with four logs drops from a log of ten entries of 1000 bytes. Slaves need the entries after `neededIndex`. */
 function dropped (neededIndex: number, { allBytes, otherBytes, isSendingSnapshot = false }: { readonly allBytes: number, readonly otherBytes: number, readonly isSendingSnapshot?: boolean }): number | undefined {
-  const budget = new LogBudget({ logRetainBytes: allBytes, logBytesMin: 1 }, { all: [1, 2, 3, 4], logBytes: 10_000 + otherBytes })
+  const budget = new LogBudget({ logRetainBytes: allBytes, logBytesMin: 1, logBytesMax: Infinity }, { all: [1, 2, 3, 4], logBytes: 10_000 + otherBytes })
   const retention = new LogRetention(budget, new LogRecords(toPartitionId(0), undefined as unknown as GroupCommit, RECORDS))
   return retention.compactable(toLogIndex(10), { firstIndex: toLogIndex(1), neededIndex: toLogIndex(neededIndex), isSendingSnapshot })
 }

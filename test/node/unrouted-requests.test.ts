@@ -3,6 +3,7 @@ import { Outbox } from '../../src/node/connections/outbox.js'
 import { Gateway } from '../../src/node/requests/gateway.js'
 import { bucketOf } from '../../src/placement/index.js'
 import type { ClusterMap } from '../../protocols/cluster/index.js'
+import { defaultTuning } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
 
 const SELF = toPeerId('12D3KooWSe1f'.padEnd(52, 'z'))
@@ -32,7 +33,7 @@ class Halved {
       cluster: { map: MAP, epoch: toEpoch(1), peerOf: () => OTHER },
       replicas: { queueAt: () => { this.lookups++; return undefined } },
       locations: { peersOf: (partition) => partition === LOST && !this.isFound ? [] : [OTHER], absentNamesOf: () => [] }
-    }, { self: SELF, generation: toGeneration(1), requestsMax }, 0)
+    }, { self: SELF, generation: toGeneration(1), requestsMax, unroutedBytesMax: defaultTuning.unroutedBytesMax }, 0)
   }
 
   /** Sends requests for one of the partitions. @returns how many of them were refused at once */

@@ -7,6 +7,7 @@ export function groupTuningOf (tuning: NodeTuning): GroupTuning {
   const { heartbeatMs, electionTimeoutMsMin, electionTimeoutMsMax, clockDriftPercentMax, inflightAppendsMax, inflightBytesMax, appendEntriesMax } = tuning
   return {
     ...defaultGroupOptions, heartbeatMs, electionTimeoutMsMin, electionTimeoutMsMax, clockDriftPercentMax, inflightAppendsMax, inflightBytesMax, appendEntriesMax,
+    uncommittedBytesMax: tuning.uncommittedBytesMax,
     thriftyDelayMs: Math.min(tuning.thriftyDelayMs, heartbeatMs)
   }
 }

@@ -102,7 +102,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     this.#parts = parts
     this.#owner = owner
     this.#options = options
-    this.queues = new RequestQueues(commit, tuning.commitDelayMsMax)
+    this.queues = new RequestQueues(commit, tuning)
     this.#schedule = new ReplicaSchedule(this, owner, tuning, random)
     this.#room = new RoomReports(commit, log)
     this.#replicaParts = { replicas: this, owner, liveness: this.#schedule.liveness, windows: this.windows, budget: new LogBudget(tuning, this), commit, log, random }

@@ -1,4 +1,4 @@
-import type { Generation, PeerId } from '../../base/index.js'
+import type { Generation, LogIndex, PeerId } from '../../base/index.js'
 import { DecodeError } from '../../base/index.js'
 import type { AppliedCommand } from '../../kv/index.js'
 import { encodeOriginCommands } from '../../../protocols/kv/index.js'
@@ -40,10 +40,19 @@ interface PendingReads {
   reads: readonly ReadWork[]
 }
 
+/** A read that could be answered, but waits for a later turn because this turn's answers are too large already. */
+interface PostponedRead {
+  readonly work: ReadWork
+  /** For a linearizable read, an applied index that covers its read index. Undefined for a local read. */
+  readonly appliedIndex: LogIndex | undefined
+}
+
 /** The set of all queues of the node. `RequestQueues` implements this interface. */
 export interface RequestQueueOwner {
   /** Whether this node cannot do a master's work at the moment, usually because its disk hangs. */
   readonly isUnfit: boolean
+  /** Bytes of values with which reads may still be answered in this turn (`NodeTuning.turnReadBytesMax`). The queues subtract what they answer. */
+  readRoomBytes: number
   /** Requests wait in this queue. The queue has to be handled in every turn of the main loop until `isBusy` is false. */
   busy (queue: RequestQueue): void
 }
@@ -58,6 +67,7 @@ export class RequestQueue implements ReplicaListener {
   readonly #owner: RequestQueueOwner
   #writes: WriteWork[] = []
   #reads: ReadWork[] = []
+  readonly #postponed: PostponedRead[] = []
   readonly #proposed = new ProposedWrites()
   /**
    * Oldest first, which is also the order of their answers. This is not a Map, because V8 links a Map's outdated tables to their successors, and so
@@ -86,12 +96,12 @@ export class RequestQueue implements ReplicaListener {
 
   /** Whether there are waiting requests, which `submitWrites`, `submitReads` or `expire` have to handle. */
   get isBusy (): boolean {
-    return this.#writes.length > 0 || this.#reads.length > 0 || this.#pendingReads.length > 0
+    return this.#writes.length > 0 || this.readsWaiting > 0 || this.#pendingReads.length > 0
   }
 
   /** All requests that wait here: gathered writes and reads, proposed writes, and requested read indexes. */
   get workCount (): number {
-    return this.#writes.length + this.#reads.length + this.#proposed.count + this.#pendingReads.length
+    return this.#writes.length + this.readsWaiting + this.#proposed.count + this.#pendingReads.length
   }
 
   /** The number of writes that are not in the log yet. */
@@ -99,9 +109,9 @@ export class RequestQueue implements ReplicaListener {
     return this.#writes.length
   }
 
-  /** Number of reads for which no read index has been requested yet. */
+  /** Number of reads for which no read index has been requested yet, and of postponed reads. */
   get readsWaiting (): number {
-    return this.#reads.length
+    return this.#reads.length + this.#postponed.length
   }
 
   /** Queues a write. If this replica is not the master, the write is refused at the end of the turn. */
@@ -136,10 +146,28 @@ export class RequestQueue implements ReplicaListener {
     return lastIndex === 0 || nowMs - lastLeaderContactMs < READ_AGE_MS_MAX
   }
 
-  /** Answers a read immediately from the state that is applied here. */
+  /** Answers a read from the state that is applied here: immediately, unless this turn's answers are too large already. */
   readLocal (work: ReadWork, nowMs: number): void {
     if (!this.replica.serves || this.isNew(nowMs)) work.settle(failed('misrouted', NO_STATE))
-    else this.#answer(work, this.ageMsMax(nowMs))
+    else if (this.#owner.readRoomBytes > 0) this.#answer(work, this.ageMsMax(nowMs))
+    else this.#postpone(work, undefined)
+  }
+
+  #postpone (work: ReadWork, appliedIndex: LogIndex | undefined): void {
+    this.#postponed.push({ work, appliedIndex })
+    this.#owner.busy(this)
+  }
+
+  /** Answers as many postponed reads as this turn has room for. If the state has been replaced by an older one, a read needs a new read index. */
+  #answerPostponed (nowMs: number): void {
+    while (this.#owner.readRoomBytes > 0) {
+      const read = this.#postponed.shift()
+      if (read === undefined) return
+      if (read.work.deadlineMs <= nowMs) read.work.settle(failed('read_timeout', 'too many large values were being read'))
+      else if (read.appliedIndex === undefined) this.readLocal(read.work, nowMs)
+      else if (this.replica.group.appliedIndex >= read.appliedIndex) this.#answer(read.work, 0)
+      else this.#reads.push(read.work)
+    }
   }
 
   /**
@@ -285,8 +313,9 @@ export class RequestQueue implements ReplicaListener {
     this.replica.readFailed(error.message)
   }
 
-  /** Requests one read index for all gathered reads. */
+  /** Answers postponed reads, and requests one read index for all gathered reads. */
   submitReads (nowMs: number): void {
+    if (this.#postponed.length > 0) this.#answerPostponed(nowMs)
     if (this.#reads.length === 0) return
     const { replica } = this
     const reads = this.#reads
@@ -336,7 +365,10 @@ export class RequestQueue implements ReplicaListener {
   }
 
   readReady (id: number): void {
-    for (const work of this.#takeReads(id)) this.#answer(work, 0)
+    for (const work of this.#takeReads(id)) {
+      if (this.#owner.readRoomBytes > 0) this.#answer(work, 0)
+      else this.#postpone(work, this.replica.group.appliedIndex)
+    }
   }
 
   readRefused (id: number, reason = 'the mastership changed before the read was confirmed'): void {
@@ -364,7 +396,7 @@ export class RequestQueue implements ReplicaListener {
   }
 
   #settleAll (answer: WorkResult): void {
-    const reads = [...this.#reads, ...this.#pendingReads.flatMap(({ reads }) => reads)]
+    const reads = [...this.#reads, ...this.#postponed.splice(0).map(({ work }) => work), ...this.#pendingReads.flatMap(({ reads }) => reads)]
     const writes = this.#writes
     this.#reads = []
     this.#writes = []
@@ -387,7 +419,10 @@ export class RequestQueue implements ReplicaListener {
     try {
       const stored = this.machine.read(work.bucket, work.key)
       if (stored === undefined) work.settle({ kind: 'missing', revision: this.machine.revision, ageMsMax })
-      else work.settle({ kind: 'value', value: stored.value, revision: stored.revision, ageMsMax })
+      else {
+        this.#owner.readRoomBytes -= stored.value.length
+        work.settle({ kind: 'value', value: stored.value, revision: stored.revision, ageMsMax })
+      }
     } catch (error) {
       this.#failRead(work, error)
     }

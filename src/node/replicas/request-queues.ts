@@ -1,4 +1,5 @@
 import type { PartitionId } from '../../base/index.js'
+import type { NodeTuning } from '../../ports/index.js'
 import type { Fitness } from '../../replication/index.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import type { KvMachine } from '../state-machines/kv-machine.js'
@@ -15,6 +16,8 @@ const EXPIRE_PROPOSED_EVERY_MS = 1000
 export class RequestQueues implements RequestQueueOwner {
   /** Whether this node's disk and event loop are fast enough for it to be a master. */
   fitness: Fitness = 'fit'
+  readRoomBytes: number
+  readonly #turnReadBytesMax: number
   readonly #commit: GroupCommit
   readonly #delay: CommitDelay
   readonly #queues = new Map<PartitionId, RequestQueue>()
@@ -24,8 +27,9 @@ export class RequestQueues implements RequestQueueOwner {
   #holdEndsMs = Infinity
   #expireProposedAtMs = 0
 
-  /** @param commitDelayMsMax for how many ms writes may wait for others, to share a log entry with them (`CommitDelay`) */
-  constructor (commit: GroupCommit, commitDelayMsMax: number) {
+  constructor (commit: GroupCommit, { commitDelayMsMax, turnReadBytesMax }: Pick<NodeTuning, 'commitDelayMsMax' | 'turnReadBytesMax'>) {
+    this.readRoomBytes = turnReadBytesMax
+    this.#turnReadBytesMax = turnReadBytesMax
     this.#commit = commit
     this.#delay = new CommitDelay(commitDelayMsMax)
   }
@@ -83,6 +87,13 @@ export class RequestQueues implements RequestQueueOwner {
       queue.submitReads(nowMs)
       if (!queue.isBusy) this.#busy.delete(queue)
     }
+  }
+
+  /** Called at the end of each turn. @returns whether reads may have been postponed, and need another turn */
+  endTurn (): boolean {
+    const wasFull = this.readRoomBytes <= 0
+    this.readRoomBytes = this.#turnReadBytesMax
+    return wasFull
   }
 
   /** The latest time at which `submit` must be called to release waiting writes, or Infinity if no writes are waiting. */

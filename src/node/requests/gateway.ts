@@ -59,6 +59,7 @@ export interface GatewayOptions {
   readonly self: PeerId
   readonly generation: Generation
   readonly requestsMax: number
+  readonly unroutedBytesMax: number
 }
 
 /**
@@ -90,7 +91,7 @@ export class Gateway implements RequestOwner {
   readonly #unreached = new Set<PeerId>()
   /** Requests that have to be routed in the next turn. */
   #idle: ClientRequest[] = []
-  readonly #unrouted = new UnroutedRequests<ClientRequest>()
+  readonly #unrouted: UnroutedRequests<ClientRequest>
   #nextId: number
   #nowMs: number
   #checkAtMs: number
@@ -103,6 +104,7 @@ export class Gateway implements RequestOwner {
   constructor (parts: GatewayParts, options: GatewayOptions, nowMs: number) {
     this.#parts = parts
     this.#options = options
+    this.#unrouted = new UnroutedRequests(options.unroutedBytesMax)
     this.#nowMs = nowMs
     this.#checkAtMs = nowMs
     this.#nextId = (options.generation % ID_GENERATIONS) * IDS_PER_GENERATION + 1

@@ -12,11 +12,6 @@ const CHECKS_PER_MS = 64
  * reserved for partitions that have a master.
  */
 const SHARE_MAX = 7 / 8
-/**
- * The same applies once the waiting requests have this many bytes of values. The HTTP server holds 64 MiB for all requests together
- * (`HttpOptions.bodiesBytesMax`).
- */
-const BYTES_MAX = 40 * 1024 * 1024
 
 /** A request that waits to be routed. */
 export interface Unrouted {
@@ -33,12 +28,18 @@ export interface Unrouted {
 
 /** Requests that no replica can take at the moment. Usually their partitions have no master. */
 export class UnroutedRequests<Request extends Unrouted> {
+  readonly #bytesMax: number
   #requests: Request[] = []
   #bytes = 0
   #partitions = new Set<PartitionId>()
   #checkAtMs = -Infinity
   /** The earliest time from which one of the requests can be routed differently than before, or Infinity if no such time is known. */
   #dueMs = Infinity
+
+  /** @param bytesMax `NodeTuning.unroutedBytesMax` */
+  constructor (bytesMax: number) {
+    this.#bytesMax = bytesMax
+  }
 
   get count (): number {
     return this.#requests.length
@@ -73,6 +74,6 @@ export class UnroutedRequests<Request extends Unrouted> {
 
   /** Whether a new request for this partition has to be refused. @param placeCount how many requests the node accepts at once */
   refuses (partition: PartitionId, placeCount: number): boolean {
-    return (this.#requests.length >= SHARE_MAX * placeCount || this.#bytes >= BYTES_MAX) && this.#partitions.has(partition)
+    return (this.#requests.length >= SHARE_MAX * placeCount || this.#bytes >= this.#bytesMax) && this.#partitions.has(partition)
   }
 }

@@ -12,12 +12,6 @@ import type { ReplicaSet } from '../replicas/replica-set.js'
 import { stateRanges } from '../persistence/state-ranges.js'
 
 /**
- * A node installs at most this many snapshots at once. Further streams wait for a free slot, or until their senders give up
- * (`snapshotLimits.stallMs`).
- */
-const STREAMS_MAX = 8
-
-/**
  * The disk may run out of space while a snapshot is being written beside the old state. The replica's next snapshot is then only written beside the
  * old state if the free space has grown by this factor.
  */
@@ -90,13 +84,15 @@ interface Install {
 export class SnapshotReceiver {
   readonly #parts: SnapshotReceiverParts
   readonly #alwaysFitsBytes: number
+  readonly #installsMax: number
   readonly #installs = new Map<number, Install>()
   /** For each replica whose last snapshot did not fit beside its old state, the bytes that were free when that snapshot began. */
   readonly #tooFewBytes = new WeakMap<Replica, number>()
   /** Streams that wait until fewer snapshots are being installed. */
   #waiting: Array<{ readonly stream: number, readonly peer: PeerId }> = []
 
-  constructor (parts: SnapshotReceiverParts, { smallPartitionBytes }: Pick<NodeTuning, 'smallPartitionBytes'>) {
+  constructor (parts: SnapshotReceiverParts, { smallPartitionBytes, snapshotInstallsMax }: Pick<NodeTuning, 'smallPartitionBytes' | 'snapshotInstallsMax'>) {
+    this.#installsMax = snapshotInstallsMax
     this.#parts = parts
     this.#alwaysFitsBytes = ALWAYS_FITS_FACTOR * smallPartitionBytes
   }
@@ -113,7 +109,7 @@ export class SnapshotReceiver {
       transport.snapshotClose(stream, 'the sender is not a member here')
       return
     }
-    if (this.#installs.size >= STREAMS_MAX) {
+    if (this.#installs.size >= this.#installsMax) {
       this.#waiting.push({ stream, peer })
       return
     }
