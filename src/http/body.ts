@@ -52,6 +52,7 @@ export function readBody (exchange: Exchange, sizeBytesMax: number, done: (body:
     exchange.run(() => { done(body === undefined ? Buffer.alloc(0) : body.subarray(0, length)) })
   })
   request.on('close', () => { if (!ended) exchange.abandon() })
+  exchange.queueBody()
 }
 
 /**

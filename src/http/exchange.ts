@@ -4,6 +4,7 @@ import { PIPELINED_REQUESTS_MAX } from './connections.js'
 import type { Connection } from './connections.js'
 import type { HeaderName } from './fast/head.js'
 import type { LargeAnswer } from './large-answer.js'
+import { bodiesOverloaded } from './reply.js'
 import type { HttpShared } from './shared.js'
 
 /** Unread bodies up to this announced length are read and discarded, so that the connection can be kept. */
@@ -21,6 +22,7 @@ export class Exchange extends BaseExchange {
   #isBodyRefused = false
   #onDisconnect: (() => void) | undefined
   #onHalfClose: (() => void) | undefined
+  #leaveBodyQueue: (() => void) | undefined
 
   constructor (request: IncomingMessage, response: ServerResponse, connection: Connection, shared: HttpShared) {
     const target = request.url ?? ''
@@ -64,6 +66,11 @@ export class Exchange extends BaseExchange {
     if (this.request.headers.expect !== undefined && this.request.httpVersion === '1.1') this.response.writeContinue()
   }
 
+  /** Pauses a large body until its turn comes, if the server has a `BodyQueue`. */
+  queueBody (): void {
+    this.#leaveBodyQueue = this.shared.bodyQueue?.enter(this.request, Number(this.request.headers['content-length']), () => { this.fail(bodiesOverloaded) })
+  }
+
   /** Answers that the body is too large, and closes the connection instead of reading the rest. */
   refuseBody (sizeBytesMax: number): void {
     this.#isBodyRefused = true
@@ -93,6 +100,7 @@ export class Exchange extends BaseExchange {
 
   protected override send (answer: Answer | undefined): void {
     const { connection, response, request, shared } = this
+    this.#leaveBodyQueue?.()
     if (this.#onDisconnect !== undefined) connection.onClose.delete(this.#onDisconnect)
     if (this.#onHalfClose !== undefined) connection.onEnd.delete(this.#onHalfClose)
     if (answer === undefined || request.socket.destroyed) return

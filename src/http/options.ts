@@ -16,6 +16,11 @@ export interface HttpOptions {
    */
   readonly bodiesBytesMax: number
   /**
+   * If this is set, large bodies wait unread while others of this many bytes are in progress (`BodyQueue`). It is set on nodes with a memory limit, to
+   * less than `bodiesBytesMax`, which leaves room for small bodies.
+   */
+  readonly queuedBodiesBytesMax?: number
+  /**
    * Total bytes of the large answers (from 16 KiB) that clients have not read yet. Above the limit, requests get 429. Default 64 MiB. A higher value
    * allows more slow readers of large values; a lower one needs less memory.
    */

@@ -2,6 +2,7 @@ import { type IncomingMessage, type Server, type ServerResponse, createServer } 
 import type { Socket } from 'node:net'
 import type { Logger } from '../base/index.js'
 import type { NodeApi } from '../ports/index.js'
+import { BodyQueue } from './body-queue.js'
 import { ByteBudget } from './budget.js'
 import { Connections } from './connections.js'
 import { Exchange } from './exchange.js'
@@ -82,6 +83,7 @@ export class HttpServer {
       options,
       log,
       bodies: new ByteBudget(options.bodiesBytesMax),
+      bodyQueue: options.queuedBodiesBytesMax === undefined ? undefined : new BodyQueue(options.queuedBodiesBytesMax),
       answers: new ByteBudget(options.answersBytesMax),
       connections: new Connections(),
       middleware: new MiddlewareChain([...middleware, counts]),

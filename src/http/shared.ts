@@ -1,5 +1,6 @@
 import type { Logger } from '../base/index.js'
 import type { NodeApi } from '../ports/index.js'
+import type { BodyQueue } from './body-queue.js'
 import type { ByteBudget } from './budget.js'
 import type { Connections } from './connections.js'
 import type { HttpOptions } from './options.js'
@@ -13,6 +14,8 @@ export interface HttpShared {
   readonly log: Logger
   /** The limit for request bodies. */
   readonly bodies: ByteBudget
+  /** Undefined if large bodies need not take turns. */
+  readonly bodyQueue: BodyQueue | undefined
   /** The limit for large answers. */
   readonly answers: ByteBudget
   readonly connections: Connections

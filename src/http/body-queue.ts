@@ -1,0 +1,87 @@
+/** Bodies of up to this many bytes never wait. A waiting connection has already read about as much. */
+const SMALL_BYTES = 64 * 1024
+/** A body that is still arriving keeps its place for at most this many ms, so that slow clients do not hold up the others. */
+const PLACE_MS_MAX = 2000
+/** A body waits for at most this many ms. Its request is then refused. */
+const WAIT_MS_MAX = 5000
+
+/** The part of a request that the queue controls. */
+export interface PausableBody {
+  /** Whether all of it has arrived. */
+  readonly complete: boolean
+  pause (): unknown
+  resume (): unknown
+}
+
+/** Calls `body` after `ms` ms, unless the returned function is called first. */
+export type After = (ms: number, body: () => void) => () => void
+
+const afterByTimer: After = (ms, body) => {
+  const timer = setTimeout(body, ms)
+  return () => { clearTimeout(timer) }
+}
+
+interface Entry {
+  readonly body: PausableBody
+  readonly sizeBytes: number
+  hasPlace: boolean
+  cancelTimer: () => void
+}
+
+/**
+ * Makes large request bodies take turns on a node with little memory. If all were read at once, they would reach the server's limit for bodies
+ * together, each of them half read, and nearly all would be refused. A body that waits is not read, so TCP slows its client down.
+ */
+export class BodyQueue {
+  readonly #sizeBytesMax: number
+  readonly #after: After
+  /** In order of arrival. */
+  readonly #waiting = new Set<Entry>()
+  /** The announced sizes of the bodies that have a place. */
+  #placedBytes = 0
+
+  /** @param sizeBytesMax how many bytes of large bodies are read or wait for their answers at one time. A single body may be larger */
+  constructor (sizeBytesMax: number, after = afterByTimer) {
+    this.#sizeBytesMax = sizeBytesMax
+    this.#after = after
+  }
+
+  /**
+   * Pauses a body until its turn comes.
+   * @param sizeBytes the announced size, or NaN if there is none
+   * @param refuse answers the request with an error. It is called if too many bodies are waiting, or if this one has waited too long
+   * @returns a function to call once the request is answered, or undefined if the body has not entered the queue
+   */
+  enter (body: PausableBody, sizeBytes: number, refuse: () => void): (() => void) | undefined {
+    if (!(sizeBytes > SMALL_BYTES)) return undefined
+    if (this.#waiting.size * SMALL_BYTES >= 2 * this.#sizeBytesMax) {
+      refuse()
+      return undefined
+    }
+    const entry: Entry = { body, sizeBytes, hasPlace: false, cancelTimer: this.#after(WAIT_MS_MAX, refuse) }
+    body.pause()
+    this.#waiting.add(entry)
+    this.#admit()
+    return () => { this.#leave(entry) }
+  }
+
+  #admit (): void {
+    for (const entry of this.#waiting) {
+      if (this.#placedBytes > 0 && this.#placedBytes + entry.sizeBytes > this.#sizeBytesMax) return
+      this.#waiting.delete(entry)
+      this.#placedBytes += entry.sizeBytes
+      entry.hasPlace = true
+      entry.cancelTimer()
+      entry.cancelTimer = this.#after(PLACE_MS_MAX, () => { if (!entry.body.complete) this.#leave(entry) })
+      entry.body.resume()
+    }
+  }
+
+  #leave (entry: Entry): void {
+    entry.cancelTimer()
+    if (this.#waiting.delete(entry)) entry.body.resume()
+    if (entry.hasPlace) this.#placedBytes -= entry.sizeBytes
+    entry.hasPlace = false
+    this.#admit()
+  }
+}

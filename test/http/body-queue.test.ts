@@ -1,0 +1,60 @@
+import { BodyQueue } from '../../src/http/body-queue.js'
+import { expect, suite } from '../harness.js'
+
+const MIB = 1024 * 1024
+
+/** A queue for 2 MiB, whose time passes only on request. */
+class Rig {
+  readonly paused = new Set<string>()
+  readonly refused: string[] = []
+  readonly timers = new Set<{ readonly ms: number, readonly body: () => void }>()
+  readonly #queue = new BodyQueue(2 * MIB, (ms, body) => {
+    const timer = { ms, body }
+    this.timers.add(timer)
+    return () => { this.timers.delete(timer) }
+  })
+
+  enter (name: string, sizeBytes: number, complete = false): (() => void) | undefined {
+    return this.#queue.enter({ complete, pause: () => this.paused.add(name), resume: () => this.paused.delete(name) }, sizeBytes, () => this.refused.push(name))
+  }
+
+  /** Fires the oldest timer of this length. */
+  fire (ms: number): void {
+    [...this.timers].find((timer) => timer.ms === ms)?.body()
+  }
+}
+
+suite('the queue of large bodies', ({ test }) => {
+  test('lets them in by order of arrival as others are answered, and leaves no timer behind', () => {
+    const rig = new Rig()
+    const [a, b, c, d] = ['a', 'b', 'c', 'd'].map((name) => rig.enter(name, MIB))
+    expect.equal([...rig.paused], ['c', 'd'])
+    b?.()
+    b?.()
+    expect.equal([...rig.paused], ['d'])
+    for (const leave of [d, a, c]) leave?.()
+    expect.equal([rig.paused.size, rig.timers.size], [0, 0])
+  })
+
+  test('lets a body in that is larger than the whole queue, and never holds a small one or one of unknown size', () => {
+    const rig = new Rig()
+    rig.enter('huge', 6 * MIB)
+    expect.equal([rig.enter('small', 1000), rig.enter('chunked', NaN), rig.paused.size], [undefined, undefined, 0])
+  })
+
+  test('gives the place of a slow client to the next, and refuses a body that has waited too long', () => {
+    const rig = new Rig()
+    for (const name of ['slow', 'next', 'last']) rig.enter(name, 2 * MIB, name === 'next')
+    rig.fire(2000)
+    rig.fire(2000)
+    expect.equal([...rig.paused], ['last'])
+    rig.fire(5000)
+    expect.equal(rig.refused, ['last'])
+  })
+
+  test('holds a limited number of bodies, and refuses the others', () => {
+    const rig = new Rig()
+    for (let i = 0; i < 1000; i++) rig.enter(String(i), MIB)
+    expect.equal([rig.paused.size, rig.refused.length], [64, 934])
+  })
+})
