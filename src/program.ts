@@ -4,11 +4,11 @@ import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { isatty } from 'node:tty'
 import { completionScript, DECISION_MS_MAX, drainMsOf, firstWords, STOP_SIGNALS, StopSignals, helpText, leaveCluster, membersText, onSupervisorGone, parseCommandLine, partitionsText, printStartLines, recoverCluster, resolveStart, runLocal, scaleCluster, surviveClosedOutput, Terminal } from './cli/index.js'
-import type { Options, ScaleAction, StopSignal } from './cli/index.js'
+import type { Options, ScaleAction, StartSettings, StopSignal } from './cli/index.js'
 import type { Logger } from './base/index.js'
-import { formatProblem } from './config/index.js'
-import { DEPARTED_MS } from './ports/index.js'
-import { createLogger, stderrStream } from './runtime/index.js'
+import { chooseMemory, formatProblem } from './config/index.js'
+import { DEPARTED_MS, memoryBudgetsOf } from './ports/index.js'
+import { containerMemoryBytes, createLogger, guardMemory, stderrStream } from './runtime/index.js'
 import { leavingCheck } from './leaving-check.js'
 import { VERSION } from './version.js'
 
@@ -39,7 +39,7 @@ export async function run (main: string): Promise<void> {
       process.stdout.write(`gokeydb ${VERSION}\n`)
       return
     case 'local':
-      process.exit(await runLocal(command.options, main))
+      process.exit(await runLocal(command.options, main, containerMemoryBytes()))
       return
     case 'members':
       process.exitCode = await runCommand(async () => { process.stdout.write(await membersText(command.url, command)) })
@@ -108,6 +108,22 @@ function tell (sentences: readonly string[], log: Logger): void {
   else log.info(sentences.join(' '))
 }
 
+/** Applies the memory limit to this process, and returns the settings with that limit. If it is too low, says so and returns undefined. */
+function limitMemory (settings: StartSettings, log: Logger): StartSettings | undefined {
+  const memory = chooseMemory(settings.memoryBytes, containerMemoryBytes())
+  if (!memory.ok) {
+    process.stderr.write(`${formatProblem(memory.problem)}\n`)
+    return undefined
+  }
+  if (memory.warning !== undefined) log.warn(memory.warning)
+  const budgets = memoryBudgetsOf(memory.bytes)
+  if (budgets !== undefined) {
+    guardMemory(budgets.heapBytesMax)
+    log.info('caches, buffers and queues are sized for a memory limit', { limitBytes: memory.bytes, setBy: settings.memoryBytes === undefined ? 'container' : 'storage.memory' })
+  }
+  return { ...settings, memoryBytes: memory.bytes }
+}
+
 async function start (options: Options): Promise<void> {
   const resolved = resolveStart(options, (path) => readFileSync(path, 'utf8'))
   if (!resolved.ok) {
@@ -115,8 +131,12 @@ async function start (options: Options): Promise<void> {
     process.exitCode = BAD_USAGE
     return
   }
-  const { settings } = resolved
-  const log = createLogger({ level: settings.logLevel, stream: stderrStream })
+  const log = createLogger({ level: resolved.settings.logLevel, stream: stderrStream })
+  const settings = limitMemory(resolved.settings, log)
+  if (settings === undefined) {
+    process.exitCode = BAD_USAGE
+    return
+  }
   const fail = (reason: string): never => {
     log.error('the node cannot continue', { reason })
     process.exit(FAILED)

@@ -3,11 +3,11 @@ import { toClusterId } from './base/index.js'
 import type { Logger, Multiaddr, NodeName, PeerId } from './base/index.js'
 import type { StartSettings } from './cli/index.js'
 import { AccessLog, createHttpServer, httpOptionsDefault, WebPages } from './http/index.js'
-import type { HttpServer } from './http/index.js'
+import type { HttpOptions, HttpServer } from './http/index.js'
 import { openDataDirectory } from './data-directory.js'
-import { nodeTuningOf } from './ports/index.js'
+import { memoryBudgetsOf, nodeTuningOf } from './ports/index.js'
 import { NodeDriver, Shutdown, SHUTDOWN_CHECK_MS } from './node/index.js'
-import type { NodeApi, NodeInput, NodeOptions, NodeOrigin } from './ports/index.js'
+import type { MemoryBudgets, NodeApi, NodeInput, NodeOptions, NodeOrigin } from './ports/index.js'
 import type { NodePorts } from './node/index.js'
 import { createScheduler, descriptorsMax, nowMs, randomSeed, shareDescriptors } from './runtime/index.js'
 import { createSignatures, createTransport, transportLimits } from './transport/index.js'
@@ -57,10 +57,13 @@ export async function startNode (settings: StartSettings, log: Logger, fatal: (r
 }
 
 async function open (settings: StartSettings, log: Logger, ends: Pick<NodePorts, 'fatal' | 'departed'>, undo: Array<() => Promise<void>>): Promise<RunningNode> {
+  const budgets = memoryBudgetsOf(settings.memoryBytes ?? Infinity)
+  const tuning = nodeTuningOf(settings.tuning, budgets)
   const { disk, identity, name, boot, configurationBefore } = await openDataDirectory(settings.dataDirectory, {
     name: settings.name,
     configuration: (before) => settings.signature ?? (settings.join.length > 0 ? JOINED : before ?? ''),
-    tuning: nodeTuningOf(settings.tuning)
+    tuning,
+    budgets
   }, log)
   undo.push(() => disk.close())
   const early: NodeInput[] = []
@@ -70,9 +73,8 @@ async function open (settings: StartSettings, log: Logger, ends: Pick<NodePorts,
     else driver.input(each)
   }
   const api = lateApi(() => driver)
-  const connections = connectionLimits(log)
-  const httpOptions = { ...httpOptionsDefault, connectionsMax: connections.clients, timeoutMsDefault: settings.tuning.timeoutMsDefault }
-  const httpServer = createHttpServer(api, httpOptions, log, [new WebPages(settings.origins, [settings.advertisedHost]), ...(settings.logLevel === 'debug' ? [new AccessLog(log)] : [])])
+  const connections = connectionLimits(budgets, log)
+  const httpServer = createHttpServer(api, httpOptionsOf(settings, connections.clients, budgets), log, [new WebPages(settings.origins, [settings.advertisedHost]), ...(settings.logLevel === 'debug' ? [new AccessLog(log)] : [])])
   const listening = await httpServer.listen(settings.httpHost, settings.httpPort)
   undo.push(() => httpServer.stop(0))
   const http = `http://${formatHost(settings.advertisedHost)}:${listening.port}`
@@ -82,7 +84,7 @@ async function open (settings: StartSettings, log: Logger, ends: Pick<NodePorts,
     announce: settings.announce,
     secret: settings.secret,
     clusterName: settings.clusterName,
-    limits: { connectionsMax: connections.peers },
+    limits: { connectionsMax: connections.peers, sendQueueBytesMax: (budgets ?? transportLimits).sendQueueBytesMax },
     logger: log
   }, input)
   undo.push(() => transport.stop())
@@ -90,7 +92,7 @@ async function open (settings: StartSettings, log: Logger, ends: Pick<NodePorts,
     log.warn('no cluster.secret is set: anyone who can reach this node\'s ports can read and write; set one wherever the network is not trusted')
   }
 
-  const options = nodeOptionsOf(settings, { peer: identity.peer, name, http, origin: originOf(settings, configurationBefore) })
+  const options = nodeOptionsOf(settings, { peer: identity.peer, name, http, tuning, origin: originOf(settings, configurationBefore) })
   const scheduler = createScheduler(() => { driver?.turn(nowMs()) })
   undo.push(() => { scheduler.stop(); return Promise.resolve() })
   const started = new NodeDriver(options, boot, { disk, transport, scheduler, log, signatures: createSignatures(identity.privateKey), fatal: ends.fatal, departed: ends.departed }, nowMs())
@@ -124,11 +126,12 @@ async function open (settings: StartSettings, log: Logger, ends: Pick<NodePorts,
 }
 
 /**
- * Returns how many connections of clients and of peers may be open at the same time: as configured, or fewer if the limit on open files is too low.
+ * Returns how many connections of clients and of peers may be open at the same time: as configured, or fewer if the limit on memory or on open files
+ * is too low.
  */
-function connectionLimits (log: Logger): ReturnType<typeof shareDescriptors> {
+function connectionLimits (budgets: MemoryBudgets | undefined, log: Logger): ReturnType<typeof shareDescriptors> {
   const descriptors = descriptorsMax()
-  const limits = { clients: httpOptionsDefault.connectionsMax, peers: transportLimits.connectionsMax }
+  const limits = { clients: budgets?.clientConnectionsMax ?? httpOptionsDefault.connectionsMax, peers: transportLimits.connectionsMax }
   const connections = shareDescriptors(descriptors, limits)
   if (connections.clients < limits.clients) {
     log.info('the limit of open files allows fewer connections than configured; raise it (ulimit -n, LimitNOFILE) to serve more clients at once', { openFilesMax: descriptors, ...connections })
@@ -136,12 +139,18 @@ function connectionLimits (log: Logger): ReturnType<typeof shareDescriptors> {
   return connections
 }
 
-const nodeOptionsOf = (settings: StartSettings, own: Pick<NodeOptions, 'peer' | 'name' | 'http' | 'origin'>): NodeOptions => ({
+function httpOptionsOf ({ tuning }: StartSettings, connectionsMax: number, budgets: MemoryBudgets | undefined): HttpOptions {
+  const options = { ...httpOptionsDefault, connectionsMax, timeoutMsDefault: tuning.timeoutMsDefault }
+  if (budgets === undefined) return options
+  const { bodiesBytesMax, queuedBodiesBytesMax, answersBytesMax } = budgets
+  return { ...options, bodiesBytesMax, queuedBodiesBytesMax, answersBytesMax }
+}
+
+const nodeOptionsOf = (settings: StartSettings, own: Pick<NodeOptions, 'peer' | 'name' | 'http' | 'tuning' | 'origin'>): NodeOptions => ({
   ...own,
   clusterName: own.origin.kind === 'joiner' ? '' : settings.clusterName,
   join: settings.join,
   version: VERSION,
-  tuning: nodeTuningOf(settings.tuning),
   seed: randomSeed(),
   freshClusterId: toClusterId(randomSeed())
 })

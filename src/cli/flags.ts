@@ -31,6 +31,7 @@ export const FLAGS = {
   node: { commands: ['start', 'leave'], value: 'NAME', variable: 'GOKEYDB_NODE', help: 'which of the file\'s nodes this is (with --config)', helpFor: { leave: 'the member that leaves, if it is not the node that is asked' } },
   name: { commands: ['start'], value: 'NAME', variable: 'GOKEYDB_NAME', help: 'this node\'s name (without --config); "node-" and the end of its peer id if left out' },
   data: { commands: NODE_COMMANDS, value: 'DIR', key: 'storage.path', help: `where data is stored; with --config in DIR/<node> (${SETTINGS['storage.path'].default})` },
+  memory: { commands: NODE_COMMANDS, value: 'SIZE', key: 'storage.memory', help: 'the memory that a node may use, such as 256MiB (what its container allows)' },
   port: { commands: ['start'], value: 'PORT', key: 'network.port', help: `the HTTP port; 0 lets the system choose (${SETTINGS['network.port'].default})` },
   bind: { commands: NODE_COMMANDS, value: 'IP', key: 'network.bind_ip', help: `the address HTTP is bound to, 0.0.0.0 for all (${SETTINGS['network.bind_ip'].default})` },
   listen: { commands: ['start'], value: 'MULTIADDR', key: 'network.listen', help: `where libp2p listens; repeats (/ip4/<bind>/tcp/${SETTINGS['network.p2p_port'].default})` },

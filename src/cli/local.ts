@@ -1,4 +1,4 @@
-import { gatherProblems, originOf, parseConfig } from '../config/index.js'
+import { gatherProblems, originOf, parseConfig, shareMemory } from '../config/index.js'
 import type { ConfigProblem } from '../config/index.js'
 import type { Options } from './command-line.js'
 import { readConfigFile, resolveStart } from './resolve-start.js'
@@ -13,11 +13,14 @@ export interface LocalNode {
 }
 
 export type LocalResult =
-  | { readonly ok: true, readonly nodes: readonly LocalNode[] }
+  | { readonly ok: true, readonly nodes: readonly LocalNode[], readonly warning: string | undefined }
   | { readonly ok: false, readonly problems: readonly ConfigProblem[] }
 
-/** Checks the file for all of its nodes before any node is started. */
-export function resolveLocal (options: Options, readFile: ReadFile): LocalResult {
+/**
+ * Checks the file for all of its nodes before any node is started.
+ * @param containerBytes the memory that the container allows. The nodes share it equally, unless `storage.memory` is set
+ */
+export function resolveLocal (options: Options, readFile: ReadFile, containerBytes = Infinity): LocalResult {
   const { report, problems } = gatherProblems()
   const file = options.config ?? ''
   const text = readConfigFile(file, readFile, report)
@@ -44,8 +47,11 @@ export function resolveLocal (options: Options, readFile: ReadFile): LocalResult
   }
   const forwardedOptions = options.flags.flatMap(({ source, texts }) => texts.map((each) => `${source}=${each}`))
   const level = options.logLevel === undefined ? [] : [`--log-level=${options.logLevel.value}`]
+  const share = containerBytes < Infinity && parsed.config.memoryBytes === undefined ? shareMemory(containerBytes, all.length) : undefined
+  if (share !== undefined) forwardedOptions.push(`--memory=${share.text}`)
   return {
     ok: true,
+    warning: share?.warning,
     // no draining: all nodes stop together, so a load balancer has no other node to switch to
     nodes: all.map(({ name = '', dataDirectory }) => ({ name, dataDirectory, args: [`-config=${file}`, `-node=${name}`, '--drain=0', ...forwardedOptions, ...level] }))
   }

@@ -15,16 +15,18 @@ import type { Child, ChildEvents } from './supervisor.js'
  * `gokeydb local`: runs every node of a file until Ctrl-C, SIGTERM or SIGHUP.
  *
  * @param main the program that runs one node
+ * @param containerBytes the memory that the container allows for all nodes together, or Infinity
  * @returns the exit code: 0 after a requested stop, 1 if all nodes died, or 2 if the configuration is invalid and nothing was started
  */
-export async function runLocal (options: Options, main: string): Promise<number> {
+export async function runLocal (options: Options, main: string, containerBytes: number): Promise<number> {
   const say = (line: string): void => { process.stdout.write(`${line}\n`) }
   const warn = (line: string): void => { process.stderr.write(`${line}\n`) }
-  const resolved = resolveLocal(options, (path) => readFileSync(path, 'utf8'))
+  const resolved = resolveLocal(options, (path) => readFileSync(path, 'utf8'), containerBytes)
   if (!resolved.ok) {
     for (const problem of resolved.problems) warn(formatProblem(problem))
     return 2
   }
+  if (resolved.warning !== undefined) warn(resolved.warning)
   const supervisor = new Supervisor(resolved.nodes, {
     spawn: (node, events) => spawnNode(main, node, events),
     openLog: ({ name, dataDirectory }) => new RotatingLogFile(dataDirectory, (reason) => { warn(`${name}'s log is no longer written: ${reason}`) }),

@@ -2,6 +2,7 @@ import { isIP } from 'node:net'
 import * as v from 'valibot'
 import { isNodeName, partitionCountProblem, toNodeName } from '../base/index.js'
 import type { NodeName } from '../base/index.js'
+import { MEMORY_BYTES_MIN } from '../ports/index.js'
 import { MAP_MEMBER_COUNT_MAX, MULTIADDR_COUNT_MAX, PARTITION_REPLICA_COUNT_MAX } from '../../protocols/index.js'
 import { hostAddress, parseTcpAddress } from './multiaddr.js'
 import type { TcpAddress } from './multiaddr.js'
@@ -37,6 +38,21 @@ export function durationMs (maxMinutes: number): ValueSchema<number> {
     return NEVER
   }))
 }
+
+const MIB = 1024 * 1024
+/** The least memory that a node needs, as it is written in a setting. */
+export const MEMORY_MIN_TEXT = `${MEMORY_BYTES_MIN / MIB}MiB`
+const MEMORY_MESSAGE = `must be a size of at least ${MEMORY_MIN_TEXT} with its unit, such as 256MiB or 2GiB, or "unlimited"`
+
+/** A memory limit in bytes, or Infinity. `256m` and `256Mi` mean 256 MiB, as they do for Docker and Kubernetes; `256MB` means 256 million bytes. */
+export const memorySchema: ValueSchema<number> = v.pipe(v.string(MEMORY_MESSAGE), v.rawTransform(({ dataset, addIssue, NEVER }) => {
+  if (dataset.value === 'unlimited') return Infinity
+  const [, count, prefix, suffix] = /^(\d{1,9}(?:\.\d{1,3})?) ?([mg])(ib|i|b)?$/.exec(dataset.value.toLowerCase()) ?? []
+  const bytes = Math.floor(Number(count) * (suffix === 'b' ? 1000 : 1024) ** (prefix === 'g' ? 3 : 2))
+  if (bytes >= MEMORY_BYTES_MIN) return bytes
+  addIssue({ message: MEMORY_MESSAGE })
+  return NEVER
+}))
 
 export const portSchema = wholeNumber(0, 65535)
 

@@ -3,8 +3,8 @@ import { TUNING } from '../ports/index.js'
 import type { Located } from './document.js'
 import type { Field, MappingReader } from './reader.js'
 import {
-  bindIpSchema, clusterNameSchema, durationMs, multiaddrSchema, originSchema, partitionsSchema, portSchema, REPLICAS_MAX, SECRET_SIZE_MAX, secretSchema,
-  textSchema, wholeNumber
+  bindIpSchema, clusterNameSchema, durationMs, MEMORY_MIN_TEXT, memorySchema, multiaddrSchema, originSchema, partitionsSchema, portSchema, REPLICAS_MAX,
+  SECRET_SIZE_MAX, secretSchema, textSchema, wholeNumber
 } from './schema.js'
 import type { ValueSchema } from './schema.js'
 import { snakeCase } from './tuning.js'
@@ -66,6 +66,10 @@ export const SETTINGS = {
     ...text(textSchema),
     default: './data',
     comment: 'The directory for data, relative to the working directory; node1 uses path/node1. Default {default}.'
+  },
+  'storage.memory': {
+    ...text(memorySchema),
+    comment: `The memory that each node may use: at least ${MEMORY_MIN_TEXT}, with a unit (256MiB, 2GiB), or "unlimited". Caches, buffers and queues are sized by it; with less memory, clients wait or get 429 sooner. Default: the limit of the node's container (cgroup), or else unlimited.`
   },
   'network.hosts': {
     ...structure,

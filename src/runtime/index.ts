@@ -1,5 +1,6 @@
 export { descriptorsMax, shareDescriptors } from './descriptors.js'
 export { createLogger, stderrStream } from './logger.js'
 export type { LoggerOptions, LogLevel, LogStream } from './logger.js'
+export { containerMemoryBytes, guardMemory } from './memory-guard.js'
 export { createScheduler } from './scheduler.js'
 export { nowMs, randomMark, randomSeed } from './world.js'

@@ -1,0 +1,51 @@
+import { MemoryGuard } from '../../src/runtime/memory-guard.js'
+import type { Heap } from '../../src/runtime/memory-guard.js'
+import { expect, suite } from '../harness.js'
+
+const MIB = 1024 * 1024
+
+/** A heap with so many MiB of live objects, old garbage and young garbage. */
+class FakeHeap implements Heap {
+  readonly collections: string[] = []
+  mib: { live: number, old: number, young: number }
+
+  constructor (live: number, old: number, young: number) { this.mib = { live, old, young } }
+
+  usedBytes (): number { return (this.mib.live + this.mib.old + this.mib.young) * MIB }
+
+  collectYoung (): void {
+    this.collections.push('young')
+    this.mib.young = 0
+  }
+
+  collectAll (): void {
+    this.collections.push('all')
+    this.mib = { live: this.mib.live, old: 0, young: 0 }
+  }
+}
+
+suite('the memory guard', ({ test }) => {
+  for (const [what, heap, collections, pauseMs] of [
+    ['does nothing within the budget, and checks less often the more room there is', new FakeHeap(20, 10, 10), [], 60],
+    ['collects only the young generation if that is enough', new FakeHeap(20, 10, 70), ['young'], 70],
+    ['collects everything if it is not', new FakeHeap(20, 75, 10), ['young', 'all'], 80]
+  ] as const) {
+    test(what, () => {
+      expect.is(new MemoryGuard(heap, 100 * MIB).check(), pauseMs)
+      expect.equal(heap.collections, collections)
+    })
+  }
+
+  test('does not collect again and again if the live objects exceed the budget, and returns to the budget when they are gone', () => {
+    const heap = new FakeHeap(150, 0, 0)
+    const guard = new MemoryGuard(heap, 100 * MIB)
+    for (const mib of [heap.mib, { live: 150, old: 19, young: 0 }, { live: 20, old: 0, young: 0 }]) {
+      heap.mib = mib
+      guard.check()
+    }
+    expect.equal(heap.collections.splice(0), ['young', 'all'])
+    heap.mib.young = 80
+    guard.check()
+    expect.equal(heap.collections, ['young'])
+  })
+})
