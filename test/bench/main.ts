@@ -16,7 +16,9 @@ const USAGE = `npm run bench -- [WORKLOAD…] [options]    a cluster under load;
   --rounds 3  --seconds 3  --warm-up 2  --json FILE
   --peers                                     etcd, Redis Cluster and kad-dht beside it, in alternating rounds
 npm run bench -- owed [--rounds 5] [--seconds 3] [--json FILE]    what is owed against the peers, and whether it is reached
-npm run bench -- memory [--keys N]
+npm run bench -- memory [--limits 192,256,0] [--nodes 1,3] [--value-bytes 1000,100000,1048576] [--connections 64] [--partitions 16] [--seconds 5] [--flag]
+                                              README's table: limits in MiB (0: none), set by cgroups if possible, or with --flag by --memory
+npm run bench -- memory --keys N              resident memory after N keys of 100 bytes
 npm run bench -- failover [--rounds N]
 npm run bench -- idle [--partitions N] [--seconds N]
 npm run bench -- growth [partitions] [nodes] [members] [keys] [values] [--max N] [--seconds 5] [--settle 75]    what more of each costs

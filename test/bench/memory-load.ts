@@ -1,0 +1,202 @@
+import { randomBytes } from 'node:crypto'
+import { rmSync, writeFileSync } from 'node:fs'
+import { Agent, request } from 'node:http'
+import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
+import { anonymousMib, MemoryGroup } from '../process/memory-groups.js'
+import { eventually, freePorts, json, NodeProcess, Stop, temporaryDirectory } from '../process/processes.js'
+
+/** One row of the table of memory. */
+export interface MemoryCase {
+  /** Undefined for no limit. */
+  readonly limitMib: number | undefined
+  /** Whether each node runs in a cgroup with that limit. Otherwise it gets the limit by `--memory`. */
+  readonly inGroups: boolean
+  readonly nodeCount: number
+  readonly partitions: number
+  readonly valueBytes: number
+  readonly connections: number
+  /** The duration of the sets, of the gets, and with several nodes also of the sets while one node catches up. */
+  readonly seconds: number
+}
+
+export interface Rate {
+  readonly perSecond: number
+  /** The share of all attempts that did not succeed. */
+  readonly refusedShare: number
+}
+
+export interface MemoryResult {
+  /** The most that any node had (`anonymousMib`). */
+  readonly peakMib: number
+  readonly sets: Rate
+  readonly gets: Rate
+  /** Why the nodes did not keep to their limit or did not serve, or undefined if they did. */
+  readonly problem: string | undefined
+}
+
+const SAMPLE_EVERY_MS = 10
+/** A client waits this many ms after a refusal. That is far less than `Retry-After` asks for, so the nodes get no rest. */
+const RETRY_AFTER_MS = 100
+/** Keys are overwritten once their values have this many bytes, which is more than the lower limits. */
+const DATA_BYTES_MAX = 400_000_000
+const NO_RATE: Rate = { perSecond: 0, refusedShare: 0 }
+
+/** Nodes that each hold all partitions, and whose memory is watched. */
+class WatchedNodes {
+  peakMib = 0
+  readonly processes: NodeProcess[] = []
+  readonly urls: string[] = []
+  readonly #case: MemoryCase
+  readonly #directory = temporaryDirectory()
+  readonly #config = join(this.#directory, 'config.yaml')
+  readonly #groups: MemoryGroup[] = []
+  readonly #sampling = setInterval(() => { this.peakMib = Math.max(this.peakMib, ...this.processes.map(({ child }) => anonymousMib(child.pid))) }, SAMPLE_EVERY_MS)
+
+  constructor (measured: MemoryCase) {
+    this.#case = measured
+  }
+
+  async start (): Promise<void> {
+    const { nodeCount, partitions, limitMib, inGroups } = this.#case
+    const port = await freePorts(2 * nodeCount)
+    const hosts = Array.from({ length: nodeCount }, (_, i) => `node${i + 1}: 127.0.0.1`).join(', ')
+    const network = `network: {port: ${port}, p2p_port: ${port + nodeCount}, bind_ip: 127.0.0.1, hosts: {${hosts}}}`
+    writeFileSync(this.#config, `cluster: {nodes: ${partitions}, replicas: ${nodeCount}}\nstorage: {path: ${join(this.#directory, 'data')}}\n${network}\n`)
+    for (let index = 0; index < nodeCount; index++) {
+      if (inGroups && limitMib !== undefined) this.#groups.push(new MemoryGroup(limitMib))
+      this.run(index)
+    }
+    for (const node of this.processes) this.urls.push((await node.ready()).http)
+  }
+
+  /** Starts the process of one node, for the first time or again. */
+  run (index: number): NodeProcess {
+    const { limitMib } = this.#case
+    const group = this.#groups[index]
+    const limit = group === undefined ? [`--memory=${limitMib === undefined ? 'unlimited' : `${limitMib}MiB`}`] : []
+    const node = new NodeProcess([`-config=${this.#config}`, `-node=node${index + 1}`, ...limit], {}, undefined, group?.prefix)
+    this.processes[index] = node
+    return node
+  }
+
+  /** @throws {Stop} if a node has ended */
+  assertRunning (): void {
+    const index = this.processes.findIndex(({ exit }) => exit !== undefined)
+    const node = this.processes[index]
+    if (node !== undefined) throw new Stop(`node${index + 1} ended with ${JSON.stringify(node.exit)}${node.exit?.signal === 'SIGKILL' ? '' : `: ${node.err.slice(-500)}`}`)
+  }
+
+  /** Waits until all nodes have applied the same entries. */
+  async awaitCaughtUp (): Promise<void> {
+    await eventually('all nodes have caught up', async () => {
+      this.assertRunning()
+      const reports = await Promise.all(this.urls.map((url) => json(url, '/v1/partitions'))) as Array<{ partitions: Array<{ appliedIndex: number }> }>
+      return new Set(reports.map(({ partitions }) => partitions.map(({ appliedIndex }) => appliedIndex).join())).size === 1
+    }, 60_000, 250)
+  }
+
+  async stop (): Promise<void> {
+    clearInterval(this.#sampling)
+    await Promise.all(this.processes.map((node) => node.kill()))
+    rmSync(this.#directory, { recursive: true })
+    for (const group of this.#groups) group.remove()
+  }
+}
+
+/** Clients that each send their next request as soon as they have an answer. */
+class Clients {
+  readonly #case: MemoryCase
+  readonly #agent = new Agent({ keepAlive: true })
+  /** Random, so that the database cannot compress it. */
+  readonly #value: Buffer
+  /** The keys whose writes were acknowledged. */
+  readonly #written = new Set<string>()
+  #sentCount = 0
+
+  constructor (measured: MemoryCase) {
+    this.#case = measured
+    this.#value = Buffer.from(randomBytes(measured.valueBytes).toString('base64url').slice(0, measured.valueBytes))
+  }
+
+  sets (urls: readonly string[]): Promise<Rate> {
+    return this.#load(urls, async (url) => {
+      const key = `key-${this.#sentCount++ % Math.floor(DATA_BYTES_MAX / this.#value.length)}`
+      const { status } = await this.#ask(`${url}/set`, `key=${key}&value=`)
+      if (status === 200) this.#written.add(key)
+      return status === 200
+    })
+  }
+
+  /** @throws if an acknowledged key is missing, or its value has another size */
+  gets (urls: readonly string[]): Promise<Rate> {
+    const keys = [...this.#written]
+    return this.#load(urls, async (url) => {
+      const key = keys[this.#sentCount++ % keys.length]
+      const { status, sizeBytes } = await this.#ask(`${url}/get?key=${key}`)
+      if (status === 404 || (status === 200 && sizeBytes !== this.#value.length)) throw new Error(`${key} came back with ${status} and ${sizeBytes} bytes`)
+      return status === 200
+    })
+  }
+
+  async #load (urls: readonly string[], attempt: (url: string) => Promise<boolean>): Promise<Rate> {
+    const begunMs = performance.now()
+    let answered = 0
+    let refused = 0
+    await Promise.all(Array.from({ length: this.#case.connections }, async (_, client) => {
+      while (performance.now() < begunMs + 1000 * this.#case.seconds) {
+        if (await attempt(urls[client % urls.length] as string)) answered++
+        else {
+          refused++
+          await pause(RETRY_AFTER_MS)
+        }
+      }
+    }))
+    this.#agent.destroy()
+    return { perSecond: 1000 * answered / (performance.now() - begunMs), refusedShare: refused / (answered + refused) }
+  }
+
+  /** A get, or a set if `formStart` is given, which the value follows. The status is 0 if no answer came. */
+  #ask (url: string, formStart?: string): Promise<{ readonly status: number, readonly sizeBytes: number }> {
+    const headers = formStart === undefined ? {} : { 'content-type': 'application/x-www-form-urlencoded', 'content-length': formStart.length + this.#value.length }
+    return new Promise((resolve) => {
+      const failed = (): void => { resolve({ status: 0, sizeBytes: 0 }) }
+      const sent = request(url, { method: formStart === undefined ? 'GET' : 'POST', agent: this.#agent, headers }, (response) => {
+        let sizeBytes = 0
+        response.on('data', (chunk: Buffer) => { sizeBytes += chunk.length }).on('error', failed)
+        response.on('end', () => { resolve({ status: response.statusCode ?? 0, sizeBytes }) })
+      }).on('error', failed)
+      if (formStart !== undefined) sent.write(formStart)
+      sent.end(formStart === undefined ? undefined : this.#value)
+    })
+  }
+}
+
+/**
+ * Loads the nodes with sets, and then with gets, through all of them. If there are three or more, the last one is killed after the sets, misses as
+ * many again, and catches up while the sets continue.
+ */
+export async function measureLimited (measured: MemoryCase): Promise<MemoryResult> {
+  const nodes = new WatchedNodes(measured)
+  const clients = new Clients(measured)
+  const rates = { sets: NO_RATE, gets: NO_RATE }
+  try {
+    await nodes.start()
+    rates.sets = await clients.sets(nodes.urls)
+    nodes.assertRunning()
+    if (measured.nodeCount >= 3) {
+      await nodes.processes.at(-1)?.kill()
+      await clients.sets(nodes.urls.slice(0, -1))
+      await nodes.run(measured.nodeCount - 1).listening()
+      await clients.sets(nodes.urls)
+      await nodes.awaitCaughtUp()
+    }
+    rates.gets = await clients.gets(nodes.urls)
+    nodes.assertRunning()
+    return { ...rates, peakMib: nodes.peakMib, problem: nodes.peakMib > (measured.limitMib ?? Infinity) ? 'a node took more than its limit' : undefined }
+  } catch (error) {
+    return { ...rates, peakMib: nodes.peakMib, problem: error instanceof Error ? error.message : String(error) }
+  } finally {
+    await nodes.stop()
+  }
+}
