@@ -105,11 +105,10 @@ export const routingMutants: readonly Mutant[] = [
     about: 'Reads that were not confirmed before their deadline are answered, but never removed from memory.',
     breaks: 'an idle node keeps no data of finished requests',
     file: 'src/node/replicas/request-queue.ts',
-    find: 'if (live.length === 0) this.#pendingReads.delete(id)',
-    replace: 'if (live.length < 0) this.#pendingReads.delete(id)',
+    find: 'if (pending.reads.length === 0) this.#takeReads(pending.id)',
+    replace: 'if (pending.reads.length < 0) this.#takeReads(pending.id)',
     more: [
-      { file: 'src/node/replicas/request-queue.ts', find: lines('this.#pendingReads.delete(id)', '    for (const work of asked.reads) this.#answer(work, 0)'), replace: lines('if (asked.reads.length > 0) this.#pendingReads.delete(id)', '    for (const work of asked.reads) this.#answer(work, 0)') },
-      { file: 'src/node/replicas/request-queue.ts', find: lines('this.#pendingReads.delete(id)', "    for (const work of asked.reads) work.settle(failed('not_master'"), replace: lines('if (asked.reads.length > 0) this.#pendingReads.delete(id)', "    for (const work of asked.reads) work.settle(failed('not_master'") }
+      { file: 'src/node/replicas/request-queue.ts', find: 'if (pending[0]?.id === id) return', replace: lines('if (pending.some((each) => each.id === id && each.reads.length === 0)) return []', '    if (pending[0]?.id === id) return') }
     ],
     seedsMax: 50
   },
