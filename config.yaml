@@ -28,6 +28,13 @@ cluster:
   #   Makes the cluster private: only nodes that know the secret can connect. Give either the secret itself, 1 to 1024
   #   characters, or a file that holds it, relative to the working directory. Default: none, so the peer ports accept
   #   any node.
+  # fallback_secret: "the previous or the next secret"
+  # fallback_secret_file: ./other-cluster-secret
+  #   A second secret, with which this node connects to nodes that refuse the first. It lets you introduce, change or
+  #   remove the secret without a stop: see docs/the-secret.md. Default: none.
+  # fallback_without_secret: false
+  #   If true, this node also connects to nodes that have no secret, so the cluster is not private. Set it only while
+  #   you introduce or remove the secret, instead of a fallback secret. Default false.
 
 storage:
   path: ./data

@@ -83,14 +83,13 @@ async function open (settings: StartSettings, log: Logger, ends: Pick<NodePorts,
     listen: settings.listen,
     announce: settings.announce,
     secret: settings.secret,
+    fallback: settings.fallback,
     clusterName: settings.clusterName,
     limits: { connectionsMax: connections.peers, sendQueueBytesMax: (budgets ?? transportLimits).sendQueueBytesMax },
     logger: log
   }, input)
   undo.push(() => transport.stop())
-  if (settings.secret === undefined) {
-    log.warn('no cluster.secret is set: anyone who can reach this node\'s ports can read and write; set one wherever the network is not trusted')
-  }
+  warnAboutSecret(settings, log)
 
   const options = nodeOptionsOf(settings, { peer: identity.peer, name, http, tuning, origin: originOf(settings, configurationBefore) })
   const scheduler = createScheduler(() => { driver?.turn(nowMs()) })
@@ -122,6 +121,17 @@ async function open (settings: StartSettings, log: Logger, ends: Pick<NodePorts,
       stopping ??= stopNode(started, httpServer, isDraining, undo, log)
       return stopping
     }
+  }
+}
+
+/** Warns if the cluster is not private, or if a change of its secret is not finished. */
+function warnAboutSecret ({ secret, fallback }: StartSettings, log: Logger): void {
+  if (secret === undefined) {
+    log.warn('no cluster.secret is set: anyone who can reach this node\'s ports can read and write; set one wherever the network is not trusted')
+  } else if (fallback !== undefined) {
+    log.warn(fallback.secret === undefined
+      ? 'cluster.fallback_without_secret is set: this node still connects to nodes without a secret, so the cluster is not private; finish the change as docs/the-secret.md describes'
+      : 'a fallback secret is set: this node also connects to nodes that have only that one; finish the change as docs/the-secret.md describes')
   }
 }
 

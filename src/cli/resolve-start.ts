@@ -3,7 +3,7 @@ import type { NodeName } from '../base/index.js'
 import {
   checkOwnPorts, gatherProblems, nodeSettings, originOf, parseConfig, readNodeOverrides, readSecret, standaloneSettings
 } from '../config/index.js'
-import type { ConfigProblem, NodeNames, NodeSettings, Report } from '../config/index.js'
+import type { ConfigProblem, Fallback, NodeNames, NodeSettings, Report } from '../config/index.js'
 import type { GivenValue, Options } from './command-line.js'
 import { LOG_LEVELS } from './flags.js'
 
@@ -12,8 +12,9 @@ export type LogLevel = typeof LOG_LEVELS[number]
 export const LOG_LEVEL_DEFAULT: LogLevel = 'info'
 
 /** Everything that a node needs to start, checked. */
-export interface StartSettings extends Omit<NodeSettings, 'secret'> {
+export interface StartSettings extends Omit<NodeSettings, 'secret' | 'fallback'> {
   readonly secret: string | undefined
+  readonly fallback: Fallback<string> | undefined
   readonly logLevel: LogLevel
   /** When a signal stops the node, it leaves its cluster permanently instead of staying a member. */
   readonly leave: boolean
@@ -47,8 +48,9 @@ export function resolveStart (options: Options, readFile: ReadFile): StartResult
     : withFile(options, options.config, readFile, report)
   if (settings !== undefined) checkOwnPorts(settings, report)
   const secret = readSecret(settings?.secret, readFile, report)
+  const fallback = settings?.fallback && { secret: readSecret(settings.fallback.secret, readFile, report) }
   if (problems().length > 0 || settings === undefined) return { ok: false, problems: problems() }
-  return { ok: true, settings: { ...settings, secret, logLevel, leave } }
+  return { ok: true, settings: { ...settings, secret, fallback, logLevel, leave } }
 }
 
 function readLogLevel (given: GivenValue | undefined, report: Report): LogLevel {

@@ -1,5 +1,5 @@
 export type { NodeAddress } from './addresses.js'
-export type { SecretSource } from './keys.js'
+export type { Fallback, SecretSource } from './keys.js'
 export { chooseMemory, shareMemory } from './memory.js'
 export { parseConfig } from './parse.js'
 export type { ClusterConfig, NodeNames, ParseResult } from './parse.js'

@@ -17,6 +17,7 @@ export interface ConfigKeys extends GivenSettings {
   /** Whether a partition count was given, valid or not. */
   readonly partitionsGiven: boolean
   readonly secret: Field<SecretSource> | undefined
+  readonly fallback: Fallback<Field<SecretSource>> | undefined
   readonly groups: GroupsRead | undefined
   readonly hosts: HostsRead | undefined
   readonly tuning: Tuning
@@ -30,6 +31,12 @@ export interface ConfigKeys extends GivenSettings {
 export type SecretSource =
   | { readonly kind: 'text', readonly text: string }
   | { readonly kind: 'file', readonly path: string }
+
+/** How a node connects to nodes that refuse its secret, while the secret is being changed. */
+export interface Fallback<Secret> {
+  /** If undefined, it connects to them without a secret. */
+  readonly secret: Secret | undefined
+}
 
 /** Reads all keys of a configuration, and checks each value. Relations between keys are checked where the keys are used. */
 export function readKeys (root: Located, overrides: readonly KeyOverride[], report: Report): ConfigKeys {
@@ -52,7 +59,8 @@ export function readKeys (root: Located, overrides: readonly KeyOverride[], repo
   return {
     ...given,
     partitionsGiven: cluster.located('nodes') !== undefined || overrides.some(({ key }) => key === 'cluster.nodes'),
-    secret: chooseSecret(given, report),
+    secret: chooseSecret(given, 'cluster.secret', report),
+    fallback: chooseFallback(given, report),
     groups: groups === undefined ? undefined : readGroups(groups, report),
     hosts: hosts === undefined ? undefined : readHosts(hosts, networkReport),
     tuning: readTuning(tuning, report),
@@ -73,11 +81,23 @@ function readSettings (sections: ReadonlyMap<string, MappingReader>): GivenSetti
   return Object.fromEntries(given) as GivenSettings // each row's `read` returns the type that `GivenSettings` derives from it
 }
 
-/** `secret` and `secret_file` set the same value. It is an error if one source (the file, the environment or the flags) gives both. */
-function chooseSecret ({ 'cluster.secret': text, 'cluster.secret_file': file }: GivenSettings, report: Report): Field<SecretSource> | undefined {
-  if (text !== undefined && file !== undefined && text.rank === file.rank) {
-    report(file.at, 'cluster.secret and cluster.secret_file are both given; keep one of them')
-  }
+/** A secret's key and the key of its file set the same value. It is an error if one source (the file, the environment or the flags) gives both. */
+function chooseSecret (given: GivenSettings, key: 'cluster.secret' | 'cluster.fallback_secret', report: Report): Field<SecretSource> | undefined {
+  const text = given[key]
+  const file = given[`${key}_file`]
+  if (text !== undefined && file !== undefined && text.rank === file.rank) report(file.at, `${key} and ${key}_file are both given; keep one of them`)
   if (file !== undefined && (text === undefined || file.rank >= text.rank)) return { ...file, value: { kind: 'file', path: file.value } }
   return text === undefined ? undefined : { ...text, value: { kind: 'text', text: text.value } }
+}
+
+/** A node has at most one fallback: a second secret, or none. */
+function chooseFallback (given: GivenSettings, report: Report): Fallback<Field<SecretSource>> | undefined {
+  const secret = chooseSecret(given, 'cluster.fallback_secret', report)
+  const without = given['cluster.fallback_without_secret']
+  if (without?.value !== true) return secret && { secret }
+  if (secret !== undefined) report(without.at, 'cluster.fallback_without_secret and a fallback secret are both given; keep one of them')
+  else if (given['cluster.secret'] === undefined && given['cluster.secret_file'] === undefined) {
+    report(without.at, 'cluster.fallback_without_secret has no effect, because there is no cluster.secret; remove it, or give the secret')
+  }
+  return { secret: undefined }
 }

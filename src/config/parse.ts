@@ -6,7 +6,7 @@ import type { NodeAddress } from './addresses.js'
 import { readDocument } from './document.js'
 import { checkHosts } from './hosts.js'
 import { readKeys } from './keys.js'
-import type { ConfigKeys, SecretSource } from './keys.js'
+import type { ConfigKeys, Fallback, SecretSource } from './keys.js'
 import { formatTcpAddress } from './multiaddr.js'
 import { checkPorts } from './ports.js'
 import { gatherProblems } from './problem.js'
@@ -22,6 +22,8 @@ export interface CommonSettings {
   readonly clusterName: string
   /** The secret itself, or the path of a file that holds it (the file has not been read yet). Undefined if the cluster has no secret. */
   readonly secret: Field<SecretSource> | undefined
+  /** Undefined unless the secret is being introduced, changed or removed. */
+  readonly fallback: Fallback<Field<SecretSource>> | undefined
   /** Nodes of an existing cluster. If any are given, the node never founds a cluster. */
   readonly join: readonly Multiaddr[]
   /** Milliseconds that a stopping node keeps serving while it reports "not ready", or undefined if not given. */
@@ -90,6 +92,7 @@ export function commonSettings (keys: ConfigKeys): CommonSettings {
     replicas: keys['cluster.replicas']?.value ?? SETTINGS['cluster.replicas'].default,
     clusterName: keys['cluster.name']?.value ?? SETTINGS['cluster.name'].default,
     secret: keys.secret,
+    fallback: keys.fallback,
     join: keys['network.join']?.value.map(({ value }) => formatTcpAddress(value)) ?? [],
     drainMs: keys['network.drain']?.value,
     origins: keys['network.origins']?.value.map(({ value }) => value) ?? [],

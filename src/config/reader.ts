@@ -74,6 +74,11 @@ export class MappingReader {
     return this.#scalar(key, schema, (text) => /^-?\d{1,15}$/.test(text) ? Number(text) : text)
   }
 
+  /** Like `text`, but "true" and "false" in a flag or an environment variable are read as booleans. */
+  boolean (key: string, schema: ValueSchema<boolean>): Field<boolean> | undefined {
+    return this.#scalar(key, schema, (text) => text === 'true' || text === 'false' ? text === 'true' : text)
+  }
+
   #scalar<Value> (key: string, schema: ValueSchema<Value>, fromText: (text: string) => unknown): Field<Value> | undefined {
     const located = this.located(key)
     let field = located === undefined ? undefined : this.#check(this.#path(key), located.at, 0, toPlain(located), schema)

@@ -71,6 +71,8 @@ export const secretSchema: ValueSchema<string> = v.pipe(
   v.check((text) => text.length >= 1 && text.length <= SECRET_SIZE_MAX, `must be text of 1 to ${SECRET_SIZE_MAX} characters`)
 )
 
+export const booleanSchema: ValueSchema<boolean> = v.boolean('must be true or false')
+
 const NAME_MESSAGE = 'must be a name of 1 to 64 letters, digits, ".", "_" or "-", beginning with a letter or digit'
 
 export const nodeNameSchema: ValueSchema<NodeName> = v.pipe(v.string(NAME_MESSAGE), v.check(isNodeName, NAME_MESSAGE), v.transform(toNodeName))

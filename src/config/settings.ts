@@ -3,8 +3,8 @@ import { TUNING } from '../ports/index.js'
 import type { Located } from './document.js'
 import type { Field, MappingReader } from './reader.js'
 import {
-  bindIpSchema, clusterNameSchema, durationMs, MEMORY_MIN_TEXT, memorySchema, multiaddrSchema, originSchema, partitionsSchema, portSchema, REPLICAS_MAX,
-  SECRET_SIZE_MAX, secretSchema, textSchema, wholeNumber
+  bindIpSchema, booleanSchema, clusterNameSchema, durationMs, MEMORY_MIN_TEXT, memorySchema, multiaddrSchema, originSchema, partitionsSchema, portSchema,
+  REPLICAS_MAX, SECRET_SIZE_MAX, secretSchema, textSchema, wholeNumber
 } from './schema.js'
 import type { ValueSchema } from './schema.js'
 import { snakeCase } from './tuning.js'
@@ -18,6 +18,7 @@ interface SettingReader<Given> {
 
 const text = <Value>(schema: ValueSchema<Value>): SettingReader<Field<Value> | undefined> => ({ read: (section, key) => section.text(key, schema), asText: 'one' })
 const number = (schema: ValueSchema<number>): SettingReader<Field<number> | undefined> => ({ read: (section, key) => section.number(key, schema), asText: 'one' })
+const boolean: SettingReader<Field<boolean> | undefined> = { read: (section, key) => section.boolean(key, booleanSchema), asText: 'one' }
 const list = <Item>(schema: ValueSchema<Item>): SettingReader<Field<ReadonlyArray<Field<Item>>> | undefined> => ({ read: (section, key) => section.list(key, schema), asText: 'list' })
 /** For keys whose values have a structure of their own, which `groups.ts` and `hosts.ts` check. */
 const structure: SettingReader<Located | undefined> = { read: (section, key) => section.located(key), asText: undefined }
@@ -61,6 +62,16 @@ export const SETTINGS = {
   'cluster.secret_file': {
     ...text(textSchema),
     comment: `Makes the cluster private: only nodes that know the secret can connect. Give either the secret itself, 1 to ${SECRET_SIZE_MAX} characters, or a file that holds it, relative to the working directory. Default: none, so the peer ports accept any node.`
+  },
+  'cluster.fallback_secret': { ...text(secretSchema), comment: '' }, // described together with the next key
+  'cluster.fallback_secret_file': {
+    ...text(textSchema),
+    comment: 'A second secret, with which this node connects to nodes that refuse the first. It lets you introduce, change or remove the secret without a stop: see docs/the-secret.md. Default: none.'
+  },
+  'cluster.fallback_without_secret': {
+    ...boolean,
+    default: false,
+    comment: 'If true, this node also connects to nodes that have no secret, so the cluster is not private. Set it only while you introduce or remove the secret, instead of a fallback secret. Default {default}.'
   },
   'storage.path': {
     ...text(textSchema),

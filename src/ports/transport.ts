@@ -6,6 +6,9 @@ import type { Multiaddr, PeerId } from '../base/index.js'
  */
 export type ChannelName = 'cluster' | 'membership' | 'replication' | 'urgent' | 'kv'
 
+/** The reason of a `dial-failed` if the two nodes do not have the same secret. Unlike most other reasons, it does not go away by waiting. */
+export const WRONG_SECRET = "the other side refused the handshake: this node's cluster.secret is missing or different; give all nodes the same one, or to change it without a stop, follow docs/the-secret.md"
+
 /** What the transport reports to the node. */
 export type TransportInput =
   /** A connection to the peer is open. Its frames are only reported after this. */

@@ -1,3 +1,4 @@
+import { WRONG_SECRET } from '../ports/index.js'
 import { messageOf } from './errors.js'
 
 /** The error text if a node has dialled itself. */
@@ -42,7 +43,7 @@ export function describeDialError (error: unknown, timeoutMs: number): DialFailu
 function reasonOf (error: unknown, message: string, timeoutMs: number): string {
   const name = error instanceof Error ? error.name : ''
   if (/dial self/i.test(message)) return SELF
-  if (/handshake stage \d validation fail/.test(message)) return WRONG_SECRET
+  if (isWrongSecret(error)) return WRONG_SECRET
   if (message.includes('does not match expected remote identity key')) return 'another node answers at this address'
   if (name === 'TimeoutError' || name === 'AbortError' || /timeout|aborted/i.test(message)) return `no answer within ${timeoutMs} ms`
   if (name === 'EncryptionFailedError') {
@@ -51,4 +52,6 @@ function reasonOf (error: unknown, message: string, timeoutMs: number): string {
   return message
 }
 
-const WRONG_SECRET = "the other side refused the handshake: this node's cluster.secret is missing or different"
+/** Whether a dial or a handshake failed because the other side has another secret. */
+export const isWrongSecret = (error: unknown): boolean =>
+  error instanceof AggregateError ? error.errors.some(isWrongSecret) : /handshake stage \d validation fail/.test(messageOf(error))

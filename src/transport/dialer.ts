@@ -3,7 +3,7 @@ import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
 import { bareText, peerOfMultiaddr } from './addresses.js'
 import { ReachableAddresses } from './reachable-addresses.js'
 import type { Counters } from './counters.js'
-import { describeDialError, DialError } from './dial-errors.js'
+import { describeDialError, DialError, isWrongSecret } from './dial-errors.js'
 import type { TransportLimits } from './options.js'
 
 interface WaitingDial {
@@ -35,15 +35,17 @@ export class Dialer {
   readonly #node: Libp2p
   readonly #limits: TransportLimits
   readonly #counters: Counters
+  readonly #hasFallbackSecret: boolean
   readonly #waiting: WaitingDial[] = []
   readonly #running = new Set<AbortController>()
   readonly #pending = new Set<PendingDial>()
   #stopped = false
 
-  constructor (node: Libp2p, limits: TransportLimits, counters: Counters) {
+  constructor (node: Libp2p, limits: TransportLimits, counters: Counters, hasFallbackSecret: boolean) {
     this.#node = node
     this.#limits = limits
     this.#counters = counters
+    this.#hasFallbackSecret = hasFallbackSecret
   }
 
   /**
@@ -126,7 +128,7 @@ export class Dialer {
    */
   async #connect ([first, ...others]: readonly Libp2pMultiaddr[], signal: AbortSignal): Promise<Connection> {
     if (first === undefined) throw new Error('there is no address to dial')
-    if (others.length === 0) return await this.#node.dial(first, { signal })
+    if (others.length === 0) return await this.#dialAddress(first, signal)
     const headStart = new AbortController()
     let reachable: ReachableAddresses | undefined
     const tryOthers = (): ReachableAddresses => reachable ??= new ReachableAddresses(others, () => { headStart.abort() })
@@ -135,7 +137,7 @@ export class Dialer {
     signal.addEventListener('abort', stop)
     const errors: unknown[] = []
     const attempt = async (address: Libp2pMultiaddr, until: AbortSignal): Promise<Connection | undefined> =>
-      await this.#node.dial(address, { signal: until }).catch((error: unknown) => { errors.push(error); return undefined })
+      await this.#dialAddress(address, until).catch((error: unknown) => { errors.push(error); return undefined })
     try {
       let connection = await attempt(first, AbortSignal.any([signal, headStart.signal]))
       if (connection !== undefined) return connection
@@ -154,6 +156,16 @@ export class Dialer {
       clearTimeout(timer)
       signal.removeEventListener('abort', stop)
       reachable?.end()
+    }
+  }
+
+  /** If the other side refuses the secret, dials once more at once: `encrypter` then uses this node's other secret. */
+  async #dialAddress (address: Libp2pMultiaddr, signal: AbortSignal): Promise<Connection> {
+    try {
+      return await this.#node.dial(address, { signal })
+    } catch (error) {
+      if (!this.#hasFallbackSecret || !isWrongSecret(error)) throw error
+      return await this.#node.dial(address, { signal })
     }
   }
 }

@@ -1,7 +1,6 @@
 import '../runtime/polyfill.js'
 import { randomBytes } from 'node:crypto'
 import { createLibp2p } from 'libp2p'
-import { noise } from '@chainsafe/libp2p-noise'
 import { tcp } from '@libp2p/tcp'
 import { identify } from '@libp2p/identify'
 import { ping } from '@libp2p/ping'
@@ -10,6 +9,8 @@ import type { KadDHT, KadDHTComponents } from '@libp2p/kad-dht'
 import type { Libp2p, PrivateKey } from '@libp2p/interface'
 import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
 import { DHT_PROTOCOL } from './channel-table.js'
+import { encrypter } from './encrypter.js'
+import type { Prologues } from './encrypter.js'
 import { messageOf, TransportError } from './errors.js'
 import { HandshakeGuard } from './handshake-guard.js'
 import { limitRecords } from './stored-records.js'
@@ -23,8 +24,8 @@ export interface NodeOptions {
   readonly privateKey: PrivateKey
   readonly listen: readonly string[]
   readonly announce: readonly string[]
-  /** Bytes derived from the cluster's secret, which both ends of a noise handshake must have. Undefined if the cluster has no secret. */
-  readonly prologue: Uint8Array | undefined
+  /** Bytes derived from the cluster's secret, which both ends of a noise handshake must have. */
+  readonly prologues: Prologues
   readonly limits: TransportLimits
   /** Returns the real addresses of the listeners. libp2p itself would withhold public addresses that were not verified. */
   readonly announceFilter: (verified: Libp2pMultiaddr[]) => Libp2pMultiaddr[]
@@ -59,7 +60,7 @@ const ADDRESS_AGE_MS_MAX = 365 * 24 * 3_600_000
  * call, because `createLibp2p` changes the object that it gets (`docs/measured.md`, "Options that libp2p changes").
  */
 export async function createNode (options: NodeOptions): Promise<Node> {
-  const { limits, prologue } = options
+  const { limits, prologues } = options
   return await createLibp2p({
     start: false,
     privateKey: options.privateKey,
@@ -67,7 +68,7 @@ export async function createNode (options: NodeOptions): Promise<Node> {
     addresses: { listen: [...options.listen], announce: [...options.announce], announceFilter: options.announceFilter },
     transports: [tcp()],
     connectionProtector: () => new HandshakeGuard(),
-    connectionEncrypters: [prologue === undefined ? noise() : noise({ prologueBytes: prologue })],
+    connectionEncrypters: [encrypter(prologues)],
     streamMuxers: [guardedYamux({
       maxInboundStreams: STREAMS_PER_CONNECTION_MAX,
       maxOutboundStreams: STREAMS_PER_CONNECTION_MAX,

@@ -63,14 +63,14 @@ export class NodeTransport implements Libp2pTransport {
   #inputsBeforeStart: TransportInput[] | undefined = []
   #stopped: Promise<void> | undefined
 
-  constructor (node: Node, limits: TransportLimits, log: Logger, onInput: (input: TransportInput) => void) {
+  constructor (node: Node, limits: TransportLimits, log: Logger, onInput: (input: TransportInput) => void, hasFallbackSecret: boolean) {
     this.self = toPeerId(node.peerId.toString())
     this.#node = node
     this.#limits = limits
     this.#log = log
     this.#onInput = onInput
     const deliver = (input: TransportInput): void => { this.#deliver(input) }
-    this.#dialer = new Dialer(node, limits, this.#counters)
+    this.#dialer = new Dialer(node, limits, this.#counters, hasFallbackSecret)
     this.#links = new PeerLinks({ node, limits, log, deliver, counters: this.#counters, dialer: this.#dialer })
     this.#snapshots = new SnapshotReceiver(limits, this.#counters, deliver)
     this.#discovery = new Discovery({

@@ -12,6 +12,8 @@ export interface TransportOptions {
   readonly announce?: readonly string[]
   /** `cluster.secret`: only nodes with the same secret can complete the handshake. If undefined, any node can. */
   readonly secret: string | undefined
+  /** While the secret is being changed: the secret to dial with if a peer refuses `secret`. If that one is undefined, the node dials without any. */
+  readonly fallback?: { readonly secret: string | undefined } | undefined
   /** Only for log lines. */
   readonly clusterName: string
   /** Addresses remembered from an earlier run. */

@@ -31,13 +31,13 @@ export async function createTransport (options: TransportOptions, onInput: (inpu
     privateKey: options.privateKey,
     listen: options.listen,
     announce: options.announce ?? [],
-    prologue: options.secret === undefined ? undefined : await derivePrologue(options.secret),
+    prologues: { own: await derivePrologue(options.secret), fallback: options.fallback && await derivePrologue(options.fallback.secret) },
     limits,
     announceFilter: (verified) => announced ? verified : listeningAt(listeners, self)
   })
   node.addEventListener('transport:listening', ({ detail }) => { listeners.add(detail) })
   node.addEventListener('transport:close', ({ detail }) => { listeners.delete(detail) })
-  const transport = new NodeTransport(node, limits, options.logger, onInput)
+  const transport = new NodeTransport(node, limits, options.logger, onInput, options.fallback !== undefined)
   await transport.start()
   for (const [peer, addresses] of options.knownPeers ?? []) transport.setAddresses(peer, addresses)
   options.logger.info('listening for other nodes', { cluster: options.clusterName, peer: self, multiaddrs: transport.multiaddrs(), secret: options.secret !== undefined })

@@ -59,6 +59,9 @@ const VARIABLES: ReadonlyArray<[variable: string, value: string, read: (settings
   ['GOKEYDB_CLUSTER_REPLICAS', '5', (settings) => settings.replicas, 5],
   ['GOKEYDB_CLUSTER_NAME', 'mine', (settings) => settings.clusterName, 'mine'],
   ['GOKEYDB_CLUSTER_SECRET_FILE', 'key', (settings) => settings.secret, 'hush'],
+  ['GOKEYDB_CLUSTER_FALLBACK_SECRET', 'whisper', (settings) => settings.fallback?.secret, 'whisper'],
+  ['GOKEYDB_CLUSTER_FALLBACK_SECRET_FILE', 'key', (settings) => settings.fallback?.secret, 'hush'],
+  ['GOKEYDB_CLUSTER_FALLBACK_WITHOUT_SECRET', 'false', (settings) => settings.fallback, undefined],
   ['GOKEYDB_NETWORK_P2P_PORT', '7500', (settings) => settings.listen[0]?.replace(/\d$/, ''), '/ip4/127.0.0.1/tcp/750'],
   ['GOKEYDB_TUNING_HEARTBEAT_MS', '50', (settings) => settings.tuning.heartbeatMs, 50],
   ['GOKEYDB_TUNING_ELECTION_TIMEOUT_MS', '600', (settings) => settings.tuning.electionTimeoutMs, 600],
@@ -113,6 +116,11 @@ suite('the node to start', ({ test }) => {
   test('may use port 0 for both HTTP and peer connections', () => {
     const settings = right('--port 0 --listen /ip4/127.0.0.1/tcp/0 -config=c.yaml -node=node1')
     expect.equal([settings.httpPort, settings.listen], [0, ['/ip4/127.0.0.1/tcp/0']])
+  })
+
+  test('falls back to no secret only if that is asked for', () => {
+    expect.is(right('--secret-file=key').fallback, undefined)
+    expect.equal(right('--secret-file=key', { GOKEYDB_CLUSTER_FALLBACK_WITHOUT_SECRET: 'true' }).fallback, { secret: undefined })
   })
 
   test('reads the secret file that the configuration file names', () => {

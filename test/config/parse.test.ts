@@ -38,8 +38,8 @@ suite('a configuration file', ({ test }) => {
   test('of this repository is still valid if all commented-out keys are enabled', () => {
     const lines = readFileSync('config.yaml', 'utf8').split('\n').map((line) => {
       const key = /^(?<indent> *)# (?<rest> *(?<name>[a-z0-9_]+):( .*)?)$/.exec(line)?.groups
-      // `secret_file` stays disabled, because a file must not contain both this key and `secret`
-      return key === undefined || key['name'] === 'secret_file' ? line : `${key['indent'] ?? ''}${key['rest'] ?? ''}`
+      // the keys of secret files stay disabled, because a file must not give a secret in both ways
+      return key === undefined || key['name']?.endsWith('secret_file') === true ? line : `${key['indent'] ?? ''}${key['rest'] ?? ''}`
     })
     const text = lines.join('\n').replace(/^ *hosts: .*$/m, '  hosts: {node1: 127.0.0.1, node2: 10.0.0.2, node3: db3.example.org, node4: /ip4/10.0.0.4/tcp/9999, node5: 10.0.0.2, node6: 10.0.0.6}')
       .replace('bind_ip: 127.0.0.1', 'bind_ip: 0.0.0.0')

@@ -149,7 +149,7 @@ suite('cluster.secret', ({ test, after }) => {
     const stranger = new NodeProcess(['--data', join(cluster.directory, 'stranger'), '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0', '--join', multiaddr])
     strangers.push(stranger)
     const { http } = await stranger.listening()
-    await eventually('the node without the secret logs the reason', () => /secret/.test(stranger.err.split('\n').filter((line) => line.includes('cannot be reached')).join('\n')))
+    await eventually('the node without the secret logs the reason', () => /secret/.test(stranger.err.split('\n').filter((line) => line.includes('cannot be reached') && line.includes('"level":"warn"')).join('\n')))
     expect.match((await ask(http, 'GET', '/readyz?verbose')).body, /secret/)
     expect.is((await getKey(http, 'probe', '&timeout=300')).status, 503)
 

@@ -4,9 +4,10 @@ import { createIdentity, TransportError } from '../../src/transport/index.js'
 import { toBatchNumber, toEpoch, toGeneration, toNodeName } from '../../src/base/index.js'
 import type { Multiaddr } from '../../src/base/index.js'
 import { decodeClusterFrame, encodeClusterFrame } from '../../protocols/cluster/index.js'
+import { WRONG_SECRET } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
 import { slowness } from '../slowness.js'
-import { addressOf, bare, bytes, connect, framesOf, pause, startTestNode, stopTestNodes, until } from './transport-helpers.js'
+import { addressOf, bare, bytes, connect, framesOf, pause, startTestNode, stopTestNodes, trustEachOther, until } from './transport-helpers.js'
 import type { TestNode } from './transport-helpers.js'
 
 const NOWHERE = '/ip4/127.0.0.1/tcp/1' as Multiaddr
@@ -251,12 +252,10 @@ suite('transport dialling', ({ test, afterEach }) => {
 suite('transport secret', ({ test, afterEach }) => {
   afterEach(async () => { await stopTestNodes() })
 
-  const reason = "the other side refused the handshake: this node's cluster.secret is missing or different"
-
   async function refused (from: TestNode, to: TestNode): Promise<void> {
     from.transport.dial(bare(addressOf(to)))
     await until('an answer', () => from.of('dial-failed').length > 0)
-    expect.equal(from.of('dial-failed').map((input) => input.reason), [reason])
+    expect.equal(from.of('dial-failed').map((input) => input.reason), [WRONG_SECRET])
     expect.is(from.of('peer-connected').length + to.of('peer-connected').length, 0)
   }
 
@@ -272,7 +271,39 @@ suite('transport secret', ({ test, afterEach }) => {
     a.transport.setAddresses(b.peer, [...b.transport.multiaddrs(), NOWHERE])
     a.transport.send(b.peer, 'kv', bytes('?'))
     await until('an answer', () => a.of('dial-failed').length > 0)
-    expect.is(a.of('dial-failed')[0]?.reason, reason)
+    expect.is(a.of('dial-failed')[0]?.reason, WRONG_SECRET)
+  })
+
+  for (const [before, after] of [[undefined, 'new'], ['old', 'new'], ['old', undefined]] as const) {
+    test(`while the secret changes from ${before ?? 'none'} to ${after ?? 'none'}, nodes of successive rounds connect, whichever of them dials`, async () => {
+      const rounds = [{ secret: before }, { secret: before, fallback: { secret: after } }, { secret: after, fallback: { secret: before } }, { secret: after }]
+      const dialling = await Promise.all(rounds.map(startTestNode))
+      const answering = await Promise.all(rounds.map(startTestNode))
+      for (const [round, from] of dialling.entries()) {
+        for (const to of answering.slice(Math.max(0, round - 1), round + 2)) await connect(from, to)
+        expect.equal(from.of('dial-failed'), [])
+      }
+    })
+  }
+
+  test('a fallback admits nobody who lacks both secrets, and does not connect to them', async () => {
+    const [changing, open, other] = await Promise.all([startTestNode({ secret: 'new', fallback: { secret: 'old' } }), startTestNode(), startTestNode({ secret: 'other' })])
+    await refused(open, changing)
+    await refused(other, changing)
+    await refused(changing, open)
+  })
+
+  test('a node goes back to its own secret when the node at an address has changed to it', async () => {
+    const [changing, old] = await Promise.all([startTestNode({ secret: 'new', fallback: { secret: 'old' } }), startTestNode({ secret: 'old' })])
+    const address = bare(addressOf(old))
+    changing.transport.dial(address)
+    await trustEachOther(changing, old)
+    await stopTestNodes(old)
+    await until('the connection is closed', () => !changing.transport.isConnected(old.peer))
+    const changed = await startTestNode({ secret: 'new', listen: [address] })
+    changing.transport.dial(address)
+    await trustEachOther(changing, changed)
+    expect.equal(changing.of('dial-failed'), [])
   })
 
   test('nodes with the same secret can exchange frames', async () => {

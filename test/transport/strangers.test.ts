@@ -50,7 +50,7 @@ suite('the data that a transport keeps about disconnected peers', ({ test, after
 suite('the records that other nodes store in a node\'s part of the DHT', ({ test }) => {
   test('are limited in number and size', async () => {
     const { privateKey } = await createIdentity()
-    const node = await createNode({ privateKey, listen: [], announce: [], prologue: undefined, limits: transportLimits, announceFilter: () => [] })
+    const node = await createNode({ privateKey, listen: [], announce: [], prologues: { own: new Uint8Array(0), fallback: undefined }, limits: transportLimits, announceFilter: () => [] })
     const { datastore } = (node as unknown as { readonly components: KadDHTComponents }).components
     const keyOf = (name: string | number) => ({ toString: () => `/dht/provider/${name}` }) as Parameters<typeof datastore.put>[0]
     for (let i = 0; i < DHT_RECORDS_MAX + 10; i++) await datastore.put(keyOf(i), new Uint8Array(8))

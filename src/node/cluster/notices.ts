@@ -1,5 +1,6 @@
 import type { Logger, Multiaddr, NodeName, PeerId } from '../../base/index.js'
 import type { RefusalCode } from '../../../protocols/cluster/index.js'
+import { WRONG_SECRET } from '../../ports/index.js'
 
 /** For this many ms after the start, unreachable nodes are logged as information, not as warnings. */
 const START_MS = 10_000
@@ -34,8 +35,8 @@ export class Notices {
   /** @param hasNoCluster this node belongs to no cluster yet */
   dialFailed (target: string, reason: string, hasNoCluster: boolean, nowMs: number): void {
     if (hasNoCluster) this.#obstacle = `${target} cannot be reached: ${reason}`
-    // Nodes are started one after another, so some may not be running yet.
-    const level = nowMs - this.#startedMs < START_MS ? 'info' : 'warn'
+    // Nodes are started one after another, so some may not be running yet. A wrong secret is a mistake at any time.
+    const level = nowMs - this.#startedMs < START_MS && reason !== WRONG_SECRET ? 'info' : 'warn'
     this.#once(`${target} ${reason} ${level}`, () => { this.#log[level]('a node cannot be reached', { target, reason }) })
   }
 

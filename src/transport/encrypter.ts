@@ -1,0 +1,50 @@
+import { noise } from '@chainsafe/libp2p-noise'
+import type { NoiseComponents } from '@chainsafe/libp2p-noise'
+import type { ConnectionEncrypter, MessageStream } from '@libp2p/interface'
+import { isWrongSecret } from './dial-errors.js'
+
+/** The noise prologues of a node (`derivePrologue`). An empty one stands for "no secret". */
+export interface Prologues {
+  /** Used for every inbound connection, and first for outbound ones. */
+  readonly own: Uint8Array
+  /** Used for outbound connections to addresses at which `own` was refused. Undefined unless the secret is being changed. */
+  readonly fallback: Uint8Array | undefined
+}
+
+/** Maximum number of addresses that are remembered. A forgotten address costs one more handshake. */
+const ADDRESSES_MAX = 4096
+
+/**
+ * Noise with the cluster's secret, and with a fallback while that secret is being changed. The side that answers must choose its prologue before it
+ * has learnt anything from the other side, so only the side that dials can try two. A failed handshake ends its connection: the encrypter remembers
+ * the address, and takes the other prologue when the `Dialer` dials it again.
+ */
+export function encrypter ({ own, fallback }: Prologues): (components: NoiseComponents) => ConnectionEncrypter {
+  return (components) => {
+    const first = noise({ prologueBytes: own })(components)
+    if (fallback === undefined) return first
+    const second = noise({ prologueBytes: fallback })(components)
+    const fallbackAddresses = new Set<string>()
+    const withFallback: ConnectionEncrypter = {
+      protocol: first.protocol,
+      secureInbound: async (connection, options) => await first.secureInbound(connection, options),
+      secureOutbound: async (connection, options) => {
+        const address = addressOf(connection)
+        const usesFallback = fallbackAddresses.has(address)
+        try {
+          return await (usesFallback ? second : first).secureOutbound(connection, options)
+        } catch (error) {
+          if (!isWrongSecret(error)) throw error
+          if (fallbackAddresses.size >= ADDRESSES_MAX) fallbackAddresses.clear()
+          if (usesFallback) fallbackAddresses.delete(address)
+          else fallbackAddresses.add(address)
+          throw error
+        }
+      }
+    }
+    return withFallback
+  }
+}
+
+/** libp2p declares a plain stream, but passes the transport's connection, which has an address. */
+const addressOf = (connection: MessageStream): string => 'remoteAddr' in connection ? String(connection.remoteAddr) : ''
