@@ -6,6 +6,8 @@ export interface AdvisedMember {
   readonly peer: string
   readonly memberId?: number | null
   readonly leaving?: boolean
+  /** The number of partitions that the cluster map places on this member. */
+  readonly replicas?: number | null
   /** Whether the queried node is connected to this member. Null if that is unknown: in a large cluster, a node does not connect to all members. */
   readonly reached?: boolean | null
   /** Milliseconds since the member's health last changed. */
@@ -25,7 +27,7 @@ export interface AdvisedStatus {
 /** Milliseconds that a new member has to connect to the others before a missing connection is reported. */
 const CONNECT_GRACE_MS = 10_000
 /** The smallest number of members with which a cluster survives the loss of one. */
-const MEMBERS_TO_LOSE_ONE = 3
+export const MEMBERS_TO_LOSE_ONE = 3
 
 /**
  * What an operator should know about a cluster, and which commands to type next: one sentence each.
@@ -42,14 +44,29 @@ export function adviceOf (members: readonly AdvisedMember[], status: AdvisedStat
     ...storage?.room === 'short' || storage?.room === 'none' ? [fullDiskAdvice(name)] : [],
     ...masterless > 0
       ? [`${masterless} of ${partitions?.count} partitions ${masterless === 1 ? 'has no master: it accepts' : 'have no master: they accept'} no writes, and can only be read with consistency=local`, ...masterlessAdvice(away, address, members.some(({ memberId, health }) => typeof memberId === 'number' && !isUnreachable(health)))]
-      : missing.map((member) => member.peer === ''
-        ? `${member.name} has not joined yet: start it`
-        : `${member.name} cannot be reached: start it, or if it is lost for good: gokeydb leave ${address} -node=${member.name}`),
+      : missing.map((member) => missingAdvice(member, members, address)),
     ...admitted.filter(({ health, reached, sinceMs = 0 }) => health === 'alive' && reached === false && sinceMs >= CONNECT_GRACE_MS)
       .map((member) => `${member.name} is alive, but ${name} cannot reach it: requests between them go through other nodes; repair the network between the two`),
     ...failureTolerance === undefined || failureTolerance === null || masterless > 0 ? [] : [toleranceText(failureTolerance, missing.length > 0, admitted.length)]
   ]
 }
+
+/** The next step for a member that does not run, while all partitions have a master. */
+function missingAdvice ({ name, peer, replicas }: AdvisedMember, members: readonly AdvisedMember[], address: string): string {
+  const leave = `gokeydb leave ${address} -node=${name}`
+  if (peer === '') {
+    return replicas === 0
+      ? `${name} has not joined, and no copies wait for it: start it, or if it is no longer needed: ${leave}`
+      : `${name} has not joined yet: start it; ${OTHER_NAME_ADVICE}`
+  }
+  const isSuccessorWaiting = members.some((other) => other.name === name && other.memberId === null && !isUnreachable(other.health))
+  return isSuccessorWaiting
+    ? `a new node waits to replace ${name}, which cannot be reached; if the old one is lost for good: ${leave}`
+    : `${name} cannot be reached: start it, or if it is lost for good: ${leave}`
+}
+
+/** Copies that the file places wait for a node with a certain name. A new node alone does not change that, whatever its own file says. */
+export const OTHER_NAME_ADVICE = 'for a node with another name to get its copies, put that name in its place in master_slaves, and restart a member with that file'
 
 /**
  * Advice for when partitions have no master (Raft leader): start a missing member, or else declare all missing members lost with `gokeydb recover`.

@@ -1,4 +1,4 @@
-import { isUnreachable } from './advice.js'
+import { isUnreachable, MEMBERS_TO_LOSE_ONE, OTHER_NAME_ADVICE } from './advice.js'
 import { NodeClient, isObject, refusalOf } from './ask-node.js'
 
 /** Milliseconds between two checks of a leaving member's progress. */
@@ -14,6 +14,8 @@ const STAYS_COUNT_MAX = 20
 const IDLE_COUNT_MAX = 20
 /** Milliseconds for the cluster to decide. If the member was killed a moment ago, the failure detector must notice that first. */
 const DECISION_MS_MAX = 20_000
+
+const REPLACEMENT_ADVICE = 'to replace it, start a node on an empty disk: with a file that names it, or with --join'
 
 interface Member {
   readonly name: string
@@ -57,8 +59,16 @@ export async function leaveCluster (url: string, name: string | undefined, io: L
       io.say(isLost ? `${member} is declared lost: the cluster no longer waits for it` : `${member} is leaving: its replicas and masterships go to the others`)
     }
     const named = members.find((each) => each.name === member)
-    if (named?.peer === '' && named.leaving === false) return io.say(`${member} is lost, and its name is free: a node started with that name and the same file gets its replicas`)
-    if (found === undefined) return io.say(`${member} ${named !== undefined ? 'is lost, and another node has its name and its place' : isLost ? 'is no longer a member' : 'has left: it no longer holds any data, and its process can be stopped'}`)
+    const isUnused = named === found && named?.replicas === 0 // such a name is removed, although the queried node may not know that yet
+    if (named?.peer === '' && named.leaving === false && !isUnused) {
+      io.say(`${member} is lost, and its name is free: a node started with that name and the same file gets its replicas`)
+      return io.say(OTHER_NAME_ADVICE)
+    }
+    if (found === undefined) {
+      io.say(`${member} ${named !== undefined ? 'is lost, and another node has its name and its place' : isLost ? 'is no longer a member' : 'has left: it no longer holds any data, and its process can be stopped'}`)
+      if (named === undefined && isLost && members.length < MEMBERS_TO_LOSE_ONE) io.say(REPLACEMENT_ADVICE)
+      return
+    }
     staysCount = found.leaving === true ? 0 : staysCount + 1
     if (staysCount > STAYS_COUNT_MAX) throw new Error(`${member} stays a member: either that was requested, or its data cannot be moved any more, because too few other nodes are left or the configuration places it there`)
     const replicas = found.replicas ?? undefined

@@ -89,6 +89,13 @@ function applyPlace (map: ClusterMap, partition: PartitionId, from: readonly Mem
   return problem === undefined ? step : refuse(map, 'placement_impossible', problem)
 }
 
+/** A member that has failed counts as running until the failure detector notices, and so cannot be declared lost yet. */
+const justFailedText = (name: string): string => `if ${name} has only just failed, try again once "gokeydb members" says that it cannot be reached`
+
+/** Why a running member that the configuration places copies on cannot leave, and what to do. */
+export const placedByFileText = (name: string): string =>
+  `the configuration places replicas on ${name}: first take it out of master_slaves and restart a member with that file, or ${justFailedText(name)}`
+
 function applyLeave (map: ClusterMap, id: MemberId, leavingProcess: Generation | undefined): MapStep {
   const member = memberById(map, id)
   if (member === undefined) return refuse(map, 'unknown_member', `the cluster has no member ${id}`)
@@ -100,10 +107,10 @@ function applyLeave (map: ClusterMap, id: MemberId, leavingProcess: Generation |
   const staying = stayingMembers(map).filter((each) => each !== member)
   if (staying.length === 0) return refuse(map, 'placement_impossible', `${member.name} is the last member: to shut the cluster down, stop its process`)
   if (map.replicaCount === PLACED_BY_FILE && map.partitions.some(({ replicas }) => replicas.includes(id))) {
-    return refuse(map, 'placement_impossible', `the configuration places replicas on ${member.name}: only what the coordinator places can be moved`)
+    return refuse(map, 'placement_impossible', placedByFileText(member.name))
   }
   if (staying.length < map.replicaCount && staying.length + 1 >= map.replicaCount) {
-    return refuse(map, 'placement_impossible', `every partition should have ${map.replicaCount} replicas, each on another member, and without ${member.name} there would be only ${staying.length}: let another node join first`)
+    return refuse(map, 'placement_impossible', `every partition should have ${map.replicaCount} replicas, each on another member, and without ${member.name} there would be only ${staying.length}: let another node join first, or ${justFailedText(member.name)}`)
   }
   return withMember(map, leavingMember(member, leavingProcess))
 }

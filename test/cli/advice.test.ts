@@ -1,4 +1,4 @@
-import { adviceOf } from '../../src/cli/advice.js'
+import { adviceOf, OTHER_NAME_ADVICE } from '../../src/cli/advice.js'
 import type { AdvisedMember, AdvisedStatus } from '../../src/cli/advice.js'
 import { expect, suite } from '../harness.js'
 
@@ -17,8 +17,16 @@ suite('advice below the table of members', ({ test }) => {
     expect.equal(advice(members('alive', 'unknown', 'dead', 'awaited'), { failureTolerance: 0 }), [
       'b cannot be reached: start it, or if it is lost for good: gokeydb leave 10.0.0.1:8080 -node=b',
       'c cannot be reached: start it, or if it is lost for good: gokeydb leave 10.0.0.1:8080 -node=c',
-      'd has not joined yet: start it',
+      `d has not joined yet: start it; ${OTHER_NAME_ADVICE}`,
       'no other node may be lost now'
+    ])
+  })
+
+  test('does not ask to start a member whose successor is waiting, and says how to remove a name that is not used', () => {
+    const [a, b, c] = members('alive', 'dead', 'awaited') as [AdvisedMember, AdvisedMember, AdvisedMember]
+    expect.equal(advice([a, b, { ...c, replicas: 0 }, { name: 'b', health: 'alive', peer: 'new', memberId: null }], {}), [
+      'a new node waits to replace b, which cannot be reached; if the old one is lost for good: gokeydb leave 10.0.0.1:8080 -node=b',
+      'c has not joined, and no copies wait for it: start it, or if it is no longer needed: gokeydb leave 10.0.0.1:8080 -node=c'
     ])
   })
 

@@ -29,6 +29,7 @@ const held = (replicas: number): Answer => members({ name: 'b c', peer: 'P2', me
 const stays = members({ name: 'b c', peer: 'P2', memberId: 2, replicas: 3, leaving: false })
 const leaving: Answer = [200, { member: 'b c', leaving: true }]
 const GOES = 'b c is leaving: its replicas and masterships go to the others'
+const REPLACE = 'to replace it, start a node on an empty disk: with a file that names it, or with --join'
 
 suite('gokeydb leave', ({ test }) => {
   test('requests the leave once, then reports the progress until the member has left', async () => {
@@ -47,7 +48,7 @@ suite('gokeydb leave', ({ test }) => {
 
   test('a dead member is declared lost', async () => {
     await answeringInTurn([stays, leaving, members({ name: 'b c', peer: 'P2', memberId: 2, health: 'dead', replicas: 3, leaving: true }), members()], async (url) => {
-      expect.equal(await said(url, 'b c'), ['b c is declared lost: the cluster no longer waits for it', 'b c: 3 partitions still to be placed elsewhere', 'b c is no longer a member'])
+      expect.equal(await said(url, 'b c'), ['b c is declared lost: the cluster no longer waits for it', 'b c: 3 partitions still to be placed elsewhere', 'b c is no longer a member', REPLACE])
     })
   })
 
@@ -61,7 +62,7 @@ suite('gokeydb leave', ({ test }) => {
 
   test('a member that dies while it is leaving is not reported as running', async () => {
     await answeringInTurn([stays, leaving, held(3), members({ name: 'b c', peer: 'P2', memberId: 2, health: 'dead', replicas: 0, leaving: true }), members()], async (url) => {
-      expect.equal(await said(url, 'b c'), [GOES, 'b c: 3 partitions still to be placed elsewhere', 'b c: the last replicas are being moved', 'b c is no longer a member'])
+      expect.equal(await said(url, 'b c'), [GOES, 'b c: 3 partitions still to be placed elsewhere', 'b c: the last replicas are being moved', 'b c is no longer a member', REPLACE])
     })
   })
 
@@ -74,6 +75,13 @@ suite('gokeydb leave', ({ test }) => {
   test('a name without a successor is reported as free', async () => {
     await answeringInTurn([stays, leaving, members({ name: 'b c', peer: '', memberId: 5, replicas: 3, leaving: false })], async (url) => {
       expect.match((await said(url, 'b c'))[1] ?? '', /^b c is lost, and its name is free/)
+    })
+  })
+
+  test('a name that no copies wait for is not reported as free while the asked node has not heard of its removal', async () => {
+    const unused = members({ name: 'b c', peer: '', memberId: 2, replicas: 0, leaving: false })
+    await answeringInTurn([unused, leaving, unused, members()], async (url) => {
+      expect.equal((await said(url, 'b c')).slice(-2), ['b c is no longer a member', REPLACE])
     })
   })
 
@@ -117,7 +125,7 @@ suite('gokeydb leave', ({ test }) => {
     for (const health of ['alive', 'dead']) {
       const idle = Array<Answer>(20).fill(members({ name: 'b c', peer: 'P2', memberId: 2, health, replicas: 3, leaving: true }, ...others))
       await answeringInTurn([stays, leaving, ...idle.slice(0, 1), ...idle, plan, ...idle, plan, members()], async (url) => {
-        expect.equal((await said(url, 'b c')).slice(2, -1), ['b c: the moves may be waiting for away, which cannot be reached; "gokeydb members" shows what to do'])
+        expect.equal((await said(url, 'b c')).filter((line) => line !== REPLACE).slice(2, -1), ['b c: the moves may be waiting for away, which cannot be reached; "gokeydb members" shows what to do'])
       })
     }
   })

@@ -1,5 +1,5 @@
 import type { KvErrorDetail } from '../../src/base/index.js'
-import type { NodeOrigin } from '../../src/ports/index.js'
+import type { NodeOrigin, StatusReport } from '../../src/ports/index.js'
 import { namedOrigin } from '../../sim/world/identities.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
@@ -75,6 +75,43 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
       }, { limitMs: 60_000 })
     }
   }
+
+  // `npm run test:recipes` covers a third order on real processes: c is declared lost before d starts.
+  for (const placement of ['the coordinator', 'the file'] as const) {
+    for (const [victim, names, isDeclaredFirst] of [['a', 'dbc', true], ['c', 'abd', false]] as const) {
+      test(`has a new name in the file, ${victim} is declared lost ${isDeclaredFirst ? 'before' : 'after'} its start, and copies are placed by ${placement}`, async () => {
+        const world = await founded(`new name ${placement} ${victim} ${isDeclaredFirst}`, 'abc', placement)
+        const changed = fileOf(names, placement, placement === 'the file' ? 'two' : 'one')
+        world.crash(victim)
+        if (isDeclaredFirst) expect.is(await declareGone(world, victim, 'b'), undefined)
+        world.add('d', changed)
+        world.start('d')
+        const status = (): StatusReport | undefined => world.node('d').driver?.status()
+        expect.ok(await world.until(() => status()?.admitted === true, 20_000), 'it is a member')
+        if (placement === 'the file' && isDeclaredFirst) expect.match(status()?.reasons.join() ?? '', /restart a member with this file/)
+        if (!isDeclaredFirst) expect.is(await declareGone(world, victim, 'b'), undefined)
+        if (placement === 'the file') {
+          world.node('b').origin = changed
+          world.crash('b')
+          world.start('b')
+          expect.ok(await world.until(() => mapOn(world, 'd').plan?.state === 'done', 60_000), 'the cluster follows the file')
+          expect.is(await declareGone(world, victim, 'd'), undefined, 'the old name can be removed')
+        }
+        const isWhole = (): boolean => status()?.ready === true && status()?.failureTolerance === 1 && mapOn(world, 'd').members.length === 3
+        expect.ok(await world.until(isWhole, 60_000), JSON.stringify([status(), mapOn(world, 'd')]))
+        await complete(world, 'd', 20)
+      }, { limitMs: 60_000 })
+    }
+  }
+
+  test('can itself be asked to declare the old machine lost while it waits for its name, as its own advice says', async () => {
+    const world = await founded('through itself', 'abc', 'the file')
+    world.wipe('c')
+    world.start('c')
+    await world.run(10_000)
+    expect.is(await declareGone(world, 'c', 'c'), undefined)
+    await isReplaced(world, 'c', 4, 60_000)
+  }, { limitMs: 60_000 })
 
   test('can join through a given address, without a configuration file', async () => {
     const world = await founded('join', 'abc', 'the coordinator')

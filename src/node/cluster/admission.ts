@@ -27,7 +27,7 @@ export function admissionOf (map: ClusterMap, { name, peer }: { readonly name: N
     const held = `${name} is the name of peer ${holder.peer}`
     const taken = (reason: string): Admission => ({ kind: 'refuse', code: 'name_taken', reason })
     const presence = presenceOf(holder.id)
-    if (presence.kind === 'running') return taken(`${held}, which is running: start this node under another name`)
+    if (presence.kind === 'running') return taken(`${held}, which is running: start this node under another name, unless that peer has only just failed; then wait, because this node keeps asking`)
     if (!holder.leaving) {
       if (presence.kind === 'awaited') return taken(`${held}, which cannot be reached; this node replaces that peer after ${awaitedMs / 1000} s, or as soon as the peer is declared gone: gokeydb leave HOST:PORT -node=${name}. Either way the cluster needs a quorum; if it has none, "gokeydb members" says what to do`)
       return presence.needed === undefined ? { kind: 'propose', command: { kind: 'lose', member: holder.id } } : taken(`${held}: ${presence.needed}`)

@@ -1,5 +1,5 @@
 import type { MemberId, PartitionId } from '../../base/index.js'
-import { isInConfiguredGroup, memberById, stayingMembers } from '../../cluster-map/index.js'
+import { isInConfiguredGroup, memberById, placedByFileText, stayingMembers } from '../../cluster-map/index.js'
 import type { ClusterMap, MapMember, MapPartition } from '../../../protocols/cluster/index.js'
 import type { Attendance } from '../presence/attendance.js'
 import { absentNames } from '../presence/member-health.js'
@@ -103,7 +103,7 @@ export class ChangeProblems {
       if (stuck === undefined) return undefined
       return `${name} cannot be declared lost: partition ${map.partitions.indexOf(stuck)} has no quorum, since ${this.#absentVoters(map, stuck)} cannot be reached. Start enough of them again for a quorum; if their disks are lost: gokeydb recover HOST:PORT --lost NAMES`
     }
-    if (isInConfiguredGroup(map, member)) return `the configuration places replicas on ${name}: only what the coordinator places can be moved`
+    if (isInConfiguredGroup(map, member)) return placedByFileText(name)
     const immovable = map.partitions.find((partition) => partition.replicas.includes(member) && this.isWithoutQuorum(partition))
     if (immovable !== undefined) {
       return `${name} has a copy of partition ${map.partitions.indexOf(immovable)}, which cannot be moved, since it has no quorum while ${this.#absentVoters(map, immovable)} cannot be reached: start enough of them for a quorum first`
