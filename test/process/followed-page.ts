@@ -81,18 +81,7 @@ export class Terminal {
   }
 
   async follow (...steps: readonly Step[]): Promise<void> {
-    for (const step of steps) await this.#take(step)
-  }
-
-  async #take ({ commands, prints = '' }: Step): Promise<void> {
-    const expected = patternOf(this.here(prints))
-    const fits = async (): Promise<boolean> => {
-      const output = await this.type(commands)
-      if (expected.test(output)) return true
-      throw new Error(`"${commands.trim()}" prints\n${output.trim()}\nand not\n${this.here(prints).trim()}`)
-    }
-    if (commands.trim().split('\n').every((line) => READ_ONLY.test(line))) await eventually('the output is as on the page', fits, 120_000, CHECK_EVERY_MS)
-    else await fits()
+    for (const { commands, prints } of steps) await followStep({ commands, prints: prints && this.here(prints) }, (text) => this.type(text))
   }
 
   /** Runs shell commands; those that end with "&" continue in the background. Returns the output of the others. */
@@ -128,6 +117,18 @@ export class Terminal {
       job.kill(signal)
     })))
   }
+}
+
+/** Runs the commands of a step with `type`, which returns their output, and compares that with what the page shows. */
+export async function followStep ({ commands, prints = '' }: Step, type: (commands: string) => Promise<string>): Promise<void> {
+  const expected = patternOf(prints)
+  const fits = async (): Promise<boolean> => {
+    const output = await type(commands)
+    if (expected.test(output)) return true
+    throw new Error(`"${commands.trim()}" prints\n${output.trim()}\nand not\n${prints.trim()}`)
+  }
+  if (commands.trim().split('\n').every((line) => READ_ONLY.test(line))) await eventually('the output is as on the page', fits, 120_000, CHECK_EVERY_MS)
+  else await fits()
 }
 
 /** Matches successive lines, with any lines before and after them and any column widths. */
