@@ -1,0 +1,62 @@
+import { chmodSync, cpSync, readdirSync, realpathSync, symlinkSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Step } from '../process/followed-page.js'
+import { temporaryDirectory } from '../process/processes.js'
+import { Shell } from './shell.js'
+import type { Environment } from './shell.js'
+import { stepsOf } from './three.js'
+
+const [pack, install] = stepsOf('three-machines', 'Install') as [Step, Step]
+const NOT_COPIED: readonly string[] = ['.git', 'node_modules', 'data']
+const QUIET_NPM = { NO_COLOR: '1', npm_config_fund: 'false', npm_config_audit: 'false', npm_config_update_notifier: 'false' }
+
+/**
+ * A shell in a copy of this checkout with its build, so that recipes cannot disturb other tests that run this checkout. npm does not build again
+ * there: `npm run test:recipes` has just done that, and each build would take processor time from those tests.
+ */
+export function copyOfCheckout (): Shell {
+  const directory = temporaryDirectory()
+  for (const name of readdirSync('.')) if (!NOT_COPIED.includes(name)) cpSync(name, join(directory, name), { recursive: true, preserveTimestamps: true })
+  symlinkSync(realpathSync('node_modules'), join(directory, 'node_modules'))
+  return new Shell({ ...userEnvironment(), npm_config_ignore_scripts: 'true' }, [], directory)
+}
+
+/** This process's environment, without the directories that `npm run` has added to it. */
+const userEnvironment = (): Environment => ({
+  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^npm_(config_(local_|global_)?prefix|package_|lifecycle_)/.test(name))), ...QUIET_NPM
+})
+
+/** The archives that the pages name, and an installation of the first one. */
+export interface Installed {
+  /** The directory with `gokeydb-0.1.0.tgz` and `gokeydb-0.2.0.tgz`. They differ only in the version. */
+  readonly archives: string
+  /** The directory with `bin/gokeydb`. */
+  readonly prefix: string
+  /** npm's cache, with exactly the packages that an installation needs. */
+  readonly cache: string
+  /** With these variables and that cache, npm installs without a network. */
+  readonly offline: Environment
+}
+
+let installing: Promise<Installed> | undefined
+
+/** Packs and installs as the page "Three machines" says, once for all recipes. Only this step needs the npm registry. */
+export const installed = (): Promise<Installed> => installing ??= packAndInstall()
+
+async function packAndInstall (): Promise<Installed> {
+  const shell = copyOfCheckout()
+  const prefix = temporaryDirectory()
+  const cache = temporaryDirectory()
+  chmodSync(prefix, 0o755)
+  try {
+    await shell.paste('npm pkg set version=0.1.0')
+    await shell.follow(pack)
+    const registry = (await shell.paste('npm config get registry')).trim()
+    await shell.paste('tar xzf gokeydb-0.1.0.tgz && (cd package && npm pkg set version=0.2.0) && tar cf - package | gzip -1 > gokeydb-0.2.0.tgz')
+    await shell.paste(`unset npm_config_ignore_scripts; export npm_config_prefix=${prefix} npm_config_cache=${cache}`)
+    await shell.follow(install)
+    return { archives: shell.directory, prefix, cache, offline: { ...QUIET_NPM, npm_config_offline: 'true', npm_config_registry: registry } }
+  } finally {
+    await shell.end()
+  }
+}

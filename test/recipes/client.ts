@@ -1,0 +1,42 @@
+/** Sets new keys until it gets SIGTERM, and then reads them all. Like a load balancer, it tries the next node if one fails. Usage: `node client.js HOST …` */
+import { setTimeout as pause } from 'node:timers/promises'
+
+const SET_EVERY_MS = 100
+/** A lost machine is silent, so each attempt needs a limit. */
+const ATTEMPT_MS_MAX = 1500
+/** A request fails if no node has served it for this long. An election after the loss of a master takes about two seconds on an idle machine. */
+const REQUEST_MS_MAX = 15_000
+
+const hosts = process.argv.slice(2)
+let at = 0
+
+async function request (path: string, init: RequestInit = {}): Promise<string | undefined> {
+  for (const endMs = performance.now() + REQUEST_MS_MAX; performance.now() < endMs; at++) {
+    try {
+      const response = await fetch(`http://${hosts[at % hosts.length]}:8080${path}`, { ...init, signal: AbortSignal.timeout(ATTEMPT_MS_MAX) })
+      const text = await response.text()
+      if (response.ok || response.status === 404) return text
+    } catch {
+      await pause(SET_EVERY_MS) // this node is away
+    }
+  }
+  return undefined
+}
+
+const stop = new AbortController()
+process.on('SIGTERM', () => { stop.abort() })
+const acknowledged: string[] = []
+let failedCount = 0
+let slowestMs = 0
+for (let number = 0; !stop.signal.aborted; number++) {
+  const startMs = performance.now()
+  const key = `key-${number}`
+  if (await request('/set', { method: 'POST', body: new URLSearchParams({ key, value: key }) }) === undefined) failedCount++
+  else acknowledged.push(key)
+  slowestMs = Math.max(slowestMs, performance.now() - startMs)
+  if (number === 0) console.log('writing')
+  await pause(SET_EVERY_MS)
+}
+let lostCount = 0
+for (const key of acknowledged) if (await request(`/get?key=${key}`) !== key) lostCount++
+console.log(`${acknowledged.length} writes, ${failedCount} failed, ${lostCount} lost, the slowest took ${slowestMs.toFixed(0)} ms`)
