@@ -40,6 +40,7 @@ What to run
   --scaling            partitions split and merge during all kinds of faults
   --leases             masters read under leases, and clocks drift as far as the configured bound
   --losses             machines are lost for good and may be replaced, while partitions split, merge and move
+  --edits              files are edited and copied, commands disagree with them, and the newest request must win
   --time 30s           virtual time of faults (default 10s)
   --nodes N --ops N    nodes, and operations a second, instead of random numbers
   --list               lists the scenario files
@@ -55,7 +56,7 @@ What to see
 `
 
 /** The kinds of random scenarios that do not accept a number of nodes. */
-const OWN_NODES: ReadonlySet<ScenarioKind> = new Set(['steady', 'lies', 'losses'])
+const OWN_NODES: ReadonlySet<ScenarioKind> = new Set(['steady', 'lies', 'losses', 'edits'])
 
 /** @returns the arguments, or what is wrong with them */
 export function parseArguments (args: readonly string[]): SimArguments | { readonly problem: string } {
@@ -95,19 +96,19 @@ export function parseArguments (args: readonly string[]): SimArguments | { reado
     jobs: whole('--jobs', 1, 64) ?? 1,
     kept: flags.has('--kept'),
     fresh: whole('--fresh', 1, 1_000_000),
-    scenarioKind: flags.has('--steady') ? 'steady' : flags.has('--lies') ? 'lies' : flags.has('--moving') ? 'moving' : flags.has('--scaling') ? 'scaling' : flags.has('--leases') ? 'leases' : flags.has('--losses') ? 'losses' : 'drawn',
+    scenarioKind: flags.has('--steady') ? 'steady' : flags.has('--lies') ? 'lies' : flags.has('--moving') ? 'moving' : flags.has('--scaling') ? 'scaling' : flags.has('--leases') ? 'leases' : flags.has('--losses') ? 'losses' : flags.has('--edits') ? 'edits' : 'drawn',
     keep: flags.has('--keep'),
     progress: flags.has('--progress') ? true : flags.has('--no-progress') ? false : undefined,
     operationsPerSecond: whole('--ops', 0, 100_000),
     nodes: whole('--nodes', 1, 16)
   }
   const hasFile = parsed.scenario !== undefined || parsed.kept
-  if (parsed.nodes !== undefined && (hasFile || OWN_NODES.has(parsed.scenarioKind))) problems.push('--nodes: scenario files, --steady, --lies and --losses have their own number of nodes')
+  if (parsed.nodes !== undefined && (hasFile || OWN_NODES.has(parsed.scenarioKind))) problems.push('--nodes: scenario files, --steady, --lies, --losses and --edits have their own number of nodes')
   if (parsed.operationsPerSecond !== undefined && (hasFile || parsed.scenarioKind === 'steady')) problems.push('--ops: scenario files and --steady have their own number of operations')
   return problems.length > 0 ? { problem: problems.join('\n') } : parsed
 }
 
-const FLAGS: ReadonlySet<string> = new Set(['--list', '--trace', '--first-failure', '--kept', '--steady', '--lies', '--moving', '--scaling', '--leases', '--losses', '--keep', '--progress', '--no-progress', '--help'])
+const FLAGS: ReadonlySet<string> = new Set(['--list', '--trace', '--first-failure', '--kept', '--steady', '--lies', '--moving', '--scaling', '--leases', '--losses', '--edits', '--keep', '--progress', '--no-progress', '--help'])
 const VALUES: ReadonlySet<string> = new Set(['--seed', '--seeds', '--from', '--time', '--scenario', '--report', '--shrink', '--jobs', '--fresh', '--ops', '--nodes'])
 
 /**

@@ -1,5 +1,5 @@
 import { SYSTEM_PARTITION } from '../../src/base/index.js'
-import { drawScenario, leasingScenario, losingScenario, lyingScenario, movingScenario, scalingScenario, steadyScenario } from '../nemesis/index.js'
+import { drawScenario, editingScenario, leasingScenario, losingScenario, lyingScenario, movingScenario, scalingScenario, steadyScenario } from '../nemesis/index.js'
 import type { Violation } from '../observe/index.js'
 import { runScenario } from '../run/index.js'
 import type { RunOptions, RunResult, RunSink } from '../run/index.js'
@@ -19,8 +19,9 @@ export const TIME_US_DEFAULT = 10_000_000
  * - `scaling`: partitions split and merge.
  * - `leases`: masters read under leases.
  * - `losses`: machines are lost permanently.
+ * - `edits`: configuration files and commands disagree.
  */
-export type ScenarioKind = 'drawn' | 'steady' | 'lies' | 'moving' | 'scaling' | 'leases' | 'losses'
+export type ScenarioKind = 'drawn' | 'steady' | 'lies' | 'moving' | 'scaling' | 'leases' | 'losses' | 'edits'
 
 /** The options of one run. */
 export interface Job {
@@ -61,6 +62,7 @@ export function scenarioOf (job: Job): Scenario {
     case 'scaling': return scalingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
     case 'leases': return leasingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
     case 'losses': return losingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
+    case 'edits': return editingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
     case 'lies': return lyingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
     case 'drawn': return drawScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
   }

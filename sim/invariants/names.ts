@@ -63,6 +63,8 @@ export const RUN_PROMISES = {
   safety: 'a healed cluster tolerates as many further losses as its members allow',
   /** Every command to change the cluster is answered in time and truthfully, and its effect lasts. */
   commands: 'a command that was answered "done" has taken effect',
+  /** Each edit of a file is also answered in its node's log. An edit that is only rolled out to further nodes counts once. */
+  'newest-request': 'the cluster follows the newest file edit or command for each setting',
   /** Covers the number of nodes that may be lost, the masters and the plan. */
   status: 'the status that a node reports for a healed cluster is correct',
   /** Requests are answered, and all keys can be read and written again. */

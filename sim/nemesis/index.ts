@@ -1,4 +1,5 @@
 /** Draws random scenarios with faults. Each depends only on its seed. */
 export { drawScenario, leasingScenario, lyingScenario, movingScenario, scalingScenario, steadyScenario } from './draw-scenario.js'
 export type { DrawOptions } from './draw-scenario.js'
+export { editingScenario } from './edits.js'
 export { losingScenario } from './losses.js'

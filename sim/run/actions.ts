@@ -6,6 +6,7 @@ import { bridge, isolate, star } from '../network/topology.js'
 import type { Observer } from '../observe/index.js'
 import type { Action, DiskFault } from '../scenario/actions.js'
 import type { Scenario, Step } from '../scenario/scenario.js'
+import { namedOrigin } from '../world/identities.js'
 import type { VirtualNode, World } from '../world/world.js'
 import { patienceUs, problemOf } from './checks.js'
 import type { Clients } from './clients.js'
@@ -38,6 +39,7 @@ const DAMAGE: ReadonlySet<DiskFault> = new Set(['fsync-error', 'fsync-error-land
 const CHECK_EVERY_US = 10_000
 
 type LoseAction = Extract<Action, { readonly do: 'lose' }>
+type EditAction = Extract<Action, { readonly do: 'edit' }>
 type NodeAction = Extract<Action, { readonly node: string }>
 type WorldAction = Exclude<Action, NodeAction>
 type DiskAction = Extract<Action, { readonly do: 'disk' }>
@@ -155,15 +157,36 @@ export class Actions {
       case 'copy':
         this.#toImage(action, node, note)
         return
-      case 'leave': {
-        const through = selectNode(world, action.through, selection)
-        if (through?.driver === undefined) return
-        note(`${name} leaves, asked through ${through.name}`)
-        this.#context.commands.leave(name, through)
+      case 'edit':
+        this.#edit(action, node, note, selection)
         return
-      }
+      case 'leave':
+        this.#leave(name, selectNode(world, action.through, selection), note)
+        return
       default: unreachable(action)
     }
+  }
+
+  #leave (name: string, through: VirtualNode | undefined, note: (text: string) => void): void {
+    if (through?.driver === undefined) return
+    note(`${name} leaves, asked through ${through.name}`)
+    this.#context.commands.leave(name, through)
+  }
+
+  /** Restarts a node with an edited configuration file. */
+  #edit (action: EditAction, node: VirtualNode, note: (text: string) => void, selection: SelectionContext): void {
+    const { world, commands: { settings } } = this.#context
+    const { name, origin: before } = node
+    const base = action.like === undefined ? before : selectNode(world, action.like, selection)?.origin
+    if (before.kind !== 'named' || base?.kind !== 'named' || node.driver === undefined || node.hasDeparted || settings.isUnanswered(name)) return
+    const partitions = action.partitions ?? base.partitions
+    const groups = action.groups ?? (action.replicas === undefined ? base.groups?.map(({ master, slaves }) => [master, ...slaves]) : undefined)
+    const replicas = groups === undefined ? action.replicas ?? base.replicas : 0
+    note(`${name} restarts with a file for ${partitions} partitions and ${groups === undefined ? `${replicas} replicas` : `the groups ${groups.join(' and ')}`}`)
+    world.crash(name, 'nothing')
+    node.origin = namedOrigin(base.peers.map((peer) => peer.name), { partitions, groups, replicas, configuration: 'simulated', world: [...world.nodes.keys()] })
+    settings.edited(name, before, node.origin)
+    world.startIfStopped(name)
   }
 
   /** Pauses or slows a node, or changes its clock. */

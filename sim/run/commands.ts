@@ -2,6 +2,7 @@ import { describeKvError, Prng } from '../../src/base/index.js'
 import type { KvErrorDetail, PeerId } from '../../src/base/index.js'
 import type { MapReport } from '../../src/ports/index.js'
 import type { VirtualNode, World } from '../world/world.js'
+import { SettingsWatch } from './settings-watch.js'
 
 const DONE = 'done'
 /** Timeout of every command, virtual ms. */
@@ -33,6 +34,7 @@ interface Command {
 
 /** The operators of a simulated cluster: they give commands to change it, and record the answers. */
 export class Commands {
+  readonly settings: SettingsWatch
   readonly #world: World
   readonly #seed: string
   readonly #asked: Command[] = []
@@ -40,6 +42,7 @@ export class Commands {
   readonly #declared = new Map<PeerId, string>()
 
   constructor (world: World, seed: string) {
+    this.settings = new SettingsWatch(world)
     this.#world = world
     this.#seed = seed
   }
@@ -47,6 +50,7 @@ export class Commands {
   /** Asks the cluster to remove a member. Unless the cluster refuses, the member hands over its data and stops. */
   leave (name: string, through: VirtualNode): void {
     const member = memberAs(name, through)
+    this.settings.askedToLeave(name)
     const command = this.#ask(`leave ${name}`, through, (nodes) => {
       // If no node has joined with this name yet, "done" only means that the name is free.
       return member === undefined || member.peer === undefined ? undefined : staying(nodes, ({ memberId }) => memberId === member.memberId)
@@ -85,15 +89,17 @@ export class Commands {
       hasBegun = this.#world.running().some(({ driver }) => driver?.map()?.partitions.length === partitions || driver?.map()?.plan?.partitions.to === partitions)
       if (!hasBegun && leftUs > 0) this.#world.events.after(CHECK_EVERY_US, () => { check(leftUs - CHECK_EVERY_US) })
     }
+    const decided = this.settings.scaled(partitions, through.name)
     through.driver?.scale(partitions, { timeoutMs: TIMEOUT_MS }, (failure) => {
-      settle(command, failure)
+      settle(command, failure, decided)
       if (failure === undefined) check(ASK_AGAIN_US)
     })
   }
 
   cancelPlan (through: VirtualNode): void {
     const command = this.#ask('cancel the plan', through, () => undefined)
-    through.driver?.cancelPlan({ timeoutMs: TIMEOUT_MS }, (failure) => { settle(command, failure) })
+    const decided = this.settings.cancelled()
+    through.driver?.cancelPlan({ timeoutMs: TIMEOUT_MS }, (failure) => { settle(command, failure, decided) })
   }
 
   /** Called for a machine that is permanently lost. The operators keep asking for its removal until the cluster has removed it. */
@@ -134,7 +140,9 @@ export class Commands {
   }
 }
 
-function settle (command: Command, failure: KvErrorDetail | undefined): void {
+/** @param decided is called unless the outcome is unknown */
+function settle (command: Command, failure: KvErrorDetail | undefined, decided?: (isDone: boolean) => void): void {
+  if (failure?.code !== 'change_unknown') decided?.(failure === undefined)
   command.answer = failure === undefined ? DONE : describeKvError(failure)
 }
 

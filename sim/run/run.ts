@@ -1,4 +1,4 @@
-import { SYSTEM_PARTITION } from '../../src/base/index.js'
+import { silentLogger, SYSTEM_PARTITION } from '../../src/base/index.js'
 import type { Logger, Multiaddr } from '../../src/base/index.js'
 import { DEPARTED_MS } from '../../src/ports/index.js'
 import type { NodeOrigin } from '../../src/ports/index.js'
@@ -17,6 +17,7 @@ import { Commands } from './commands.js'
 import type { History } from './history.js'
 import { RunWatcher } from './run-watcher.js'
 import type { RunSink } from './run-watcher.js'
+import { tappedLogger } from './settings-watch.js'
 import { Triggers } from './triggers.js'
 import type { Occurrence } from './triggers.js'
 import { verify } from './verify.js'
@@ -92,7 +93,7 @@ class Run {
     this.#names = Array.from({ length: scenario.nodes }, (_, i) => `node${i + 1}`)
     this.#world = new World({
       seed, addresses: scenario.addresses, network: scenario.network, flushUsMin: scenario.disk.flushUsMin, flushUsMax: scenario.disk.flushUsMax, turnUs: scenario.turnUs, tuning: scenario.tuning,
-      ...(options.log === undefined ? {} : { log: options.log })
+      log: (node) => tappedLogger(options.log?.(node) ?? silentLogger, (fields) => { this.#commands.settings.logged(node, fields) })
     })
     const world = this.#world
     for (const name of this.#names) {

@@ -64,6 +64,7 @@ export async function verify (context: VerifyContext): Promise<Linearizations> {
   const { expect } = scenario
   if (expect.heals) {
     await checkWrites(context)
+    await checkSettings(context)
     await checkPlanEnds(context)
     await checkFaultTolerance(context)
     if (!await world.until(() => clients.waitingCount === 0, 60_000)) context.violate('liveness', `${clients.waitingCount} requests were never answered`)
@@ -143,6 +144,14 @@ export function leftBehind (counts: NodeCounts | undefined): string {
   ].join(', ')
 }
 
+const hasEdits = ({ steps }: Scenario): boolean => steps.some(({ action }) => action.do === 'edit')
+
+/** Checks that the cluster follows the newest edit or command. This has to precede the other checks that give commands. */
+async function checkSettings ({ world, scenario, commands, lost, violate }: VerifyContext): Promise<void> {
+  const problem = hasEdits(scenario) ? await commands.settings.findProblem(() => world.running().filter(({ name }) => !lost.has(name))) : undefined
+  if (problem !== undefined) violate('newest-request', `after healing, ${problem}`)
+}
+
 /**
  * Checks that the scenario's plans were completed or reverted despite all faults, that every running node knows this, and that a new plan works. A
  * plan that makes no progress must report what it is waiting for.
@@ -211,7 +220,8 @@ async function planReportedBy (world: World, node: VirtualNode): Promise<string 
 async function checkFaultTolerance ({ world, scenario, observer, commands, lost, violate }: VerifyContext): Promise<void> {
   const isPresent = ({ name, driver }: VirtualNode): boolean => driver !== undefined && !lost.has(name)
   const limitMs = WHOLE_MS + (scenario.tuning.replaceAfterMs ?? defaultTuning.replaceAfterMs)
-  const weak = (): string | undefined => weakness({ world, observer }, scenario.replicas, isPresent)
+  const replicas = hasEdits(scenario) ? world.running().find(isPresent)?.driver?.map()?.replicas ?? 0 : scenario.replicas
+  const weak = (): string | undefined => weakness({ world, observer }, replicas, isPresent)
   if (!await settles(world, () => weak() === undefined, limitMs)) violate('safety', `${limitMs / 1000} s after healing, ${weak()}`)
   const broken = (): string | undefined => commands.problem(world.running().filter(isPresent))
   if (!await settles(world, () => broken() === undefined, limitMs)) violate('commands', `${limitMs / 1000} s after healing, ${broken()}`)
@@ -235,7 +245,7 @@ async function checkWrites ({ world, scenario, clients, lost, violate }: VerifyC
   await settles(world, () => !world.running().some((node) => knowsOnlyLostMembers(world, node)), OUTDATED_MAP_MS)
   const startUs = world.events.nowUs
   // The greatest number of partitions that the run may have, because a plan may still be running.
-  const partitions = Math.max(scenario.partitions, ...scenario.steps.map(({ action }) => action.do === 'scale' ? action.partitions : 0))
+  const partitions = Math.max(scenario.partitions, ...scenario.steps.map(({ action }) => action.do === 'scale' || action.do === 'edit' ? action.partitions ?? 0 : 0))
   for (const node of world.running()) {
     for (let partition = 0; partition < partitions; partition++) {
       const key = keyIn(partition, partitions, node.name)

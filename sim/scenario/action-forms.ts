@@ -1,10 +1,11 @@
 import type { ChannelName } from '../../src/ports/index.js'
+import { PARTITION_REPLICA_COUNT_MAX } from '../../protocols/index.js'
 import { check } from './check-forms.js'
 import { defaulted, form, Mapping, required, withoutDefaults, writeFields, writeFlow } from './form.js'
 import { count, duration, listOf, mapped, oneOf, optional, partitionCount, period, ppm, text, yesNo } from './kinds.js'
 import type { Context, Kind, Read } from './kinds.js'
 import type { Action, CrashLoss, DiskFault, NodeSelector } from './actions.js'
-import { selector, selectorOrAll } from './selector.js'
+import { nodeName, selector, selectorOrAll } from './selector.js'
 import { linkFields } from './setup-forms.js'
 import { describe } from './yaml-tree.js'
 import type { Located } from './yaml-tree.js'
@@ -115,6 +116,11 @@ const FORMS: { readonly [Name in Action['do']]: Kind<ActionOf<Name>> } = {
   'restore': form({ node, from: required('from', imageName) }),
   'copy': form({ node, from: defaulted('from', optional(imageName), undefined) }, 'node'),
   'scale': form({ partitions: required('partitions', partitionCount), through }, 'partitions'),
+  'edit': form({
+    node, like: defaulted('like', optional(selector), undefined), partitions: defaulted('partitions', optional(partitionCount), undefined),
+    replicas: defaulted('replicas', optional(count(1, PARTITION_REPLICA_COUNT_MAX)), undefined),
+    groups: defaulted('groups', optional(listOf(listOf(nodeName, 1, PARTITION_REPLICA_COUNT_MAX), 1, NODES_MAX)), undefined)
+  }),
   'cancel-plan': form({ through }, 'through'),
   'leave': form({ node, through }, 'node'),
   'set': form({ key, value: required('value', text(0, VALUE_SIZE_MAX)), ...request }),

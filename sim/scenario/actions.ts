@@ -7,6 +7,18 @@ export type Action =
   | Fault
   /** Through a node, an operator asks the cluster to change its number of partitions. */
   | { readonly do: 'scale', readonly partitions: number, readonly through: NodeSelector }
+  /**
+   * An operator edits the configuration file of a running node, and restarts the node. The file is first replaced by that of the node `like`, if
+   * given. `groups` take precedence over `replicas`. The step is skipped if the node has no file, or if its last edit is not answered yet.
+   */
+  | {
+    readonly do: 'edit'
+    readonly node: NodeSelector
+    readonly like: NodeSelector | undefined
+    readonly partitions: number | undefined
+    readonly replicas: number | undefined
+    readonly groups: ReadonlyArray<readonly string[]> | undefined
+  }
   /** Through a node, an operator cancels the running plan (the change of the number of partitions). */
   | { readonly do: 'cancel-plan', readonly through: NodeSelector }
   /**

@@ -28,7 +28,7 @@ export interface NamedFile {
   readonly groups?: ReadonlyArray<readonly string[]> | undefined
   /** How many replicas of each partition the coordinator places. The default is 0 if there are groups, otherwise 3. */
   readonly replicas?: number
-  /** Stands for the rest of the file's `cluster` section, apart from the number of partitions. Nodes compare the section. */
+  /** Stands for the rest of the file's `cluster` section, apart from the settings above. Nodes compare the section. */
   readonly configuration?: string
   /** All nodes of the simulation, in the order in which they are added. Only needed if the file does not name all of them. */
   readonly world?: readonly string[]
@@ -36,12 +36,13 @@ export interface NamedFile {
 
 /** The start options of a node with such a file. */
 export function namedOrigin (names: readonly string[], { partitions, groups, replicas = groups === undefined ? 3 : 0, configuration = 'one', world = names }: NamedFile): NodeOrigin {
+  const replicaGroups = groups?.map(([master = '', ...slaves]) => ({ master: toNodeName(master), slaves: slaves.map(toNodeName) }))
   return {
     kind: 'named',
     peers: names.map((name) => ({ name: toNodeName(name), multiaddr: addressAt(world.indexOf(name)) })),
     partitions,
-    groups: groups?.map(([master = '', ...slaves]) => ({ master: toNodeName(master), slaves: slaves.map(toNodeName) })),
+    groups: replicaGroups,
     replicas,
-    configuration: JSON.stringify({ nodes: partitions, rest: configuration })
+    configuration: JSON.stringify({ nodes: partitions, replicas, master_slaves: replicaGroups ?? null, rest: configuration })
   }
 }

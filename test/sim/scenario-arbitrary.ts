@@ -83,6 +83,10 @@ function actionOf (sizes: Sizes, hasIt: boolean): fc.Arbitrary<Action> {
     fc.record({ do: fc.constant('image'), node, as: anyText(1) }),
     // Not more partitions than at the start, because the partitions that other steps name are drawn from `sizes.partitions`.
     fc.record({ do: fc.constant('scale'), partitions: powerOfTwo(sizes.partitions), through: node }),
+    fc.record({
+      do: fc.constant('edit'), node, like: maybe(node), partitions: maybe(powerOfTwo(sizes.partitions)), replicas: maybe(fc.integer({ min: 1, max: 7 })),
+      groups: maybe(fc.constant([['node1']]))
+    }),
     fc.record({ do: fc.constant('cancel-plan'), through: node }),
     fc.record({ do: fc.constant('copy'), node, from: fc.constant(undefined) }),
     fc.record({ do: fc.constant('leave'), node, through: node }),

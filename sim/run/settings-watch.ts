@@ -1,0 +1,170 @@
+import type { LogFields, Logger } from '../../src/base/index.js'
+import type { MapReport, NodeOrigin } from '../../src/ports/index.js'
+import type { VirtualNode, World } from '../world/world.js'
+
+type Setting = 'partitions' | 'placement'
+const SETTINGS: readonly Setting[] = ['partitions', 'placement']
+
+/** Virtual ms for which no plan may run before the settings count as final. A node repeats a refused edit sooner than this. */
+const QUIET_MS = 15_000
+/** Virtual ms after healing within which all edits must be answered, and all plans must have ended. */
+const LIMIT_MS = 300_000
+const CHECK_EVERY_MS = 200
+
+/** A value that an operator has requested for a setting, by a command or by editing a file. */
+interface Request {
+  readonly setting: Setting
+  /** As JSON: the number of partitions, the number of replicas, or the groups. */
+  readonly value: string
+  /** The file's value before the edit; undefined for a command. */
+  readonly before: string | undefined
+  readonly node: string
+  readonly beginUs: number
+  /** When the request was answered; Infinity as long as its outcome is unknown. */
+  endUs: number
+  isRefused: boolean
+}
+
+/** Whether a request counts as a new one. That is `open` if it depends on the order of requests that overlap in time. */
+type Standing = 'new' | 'repeated' | 'open'
+
+/**
+ * Checks that the cluster follows the newest request for each setting (`src/cluster-map/DESIGN.md`, "Files and commands"). It only knows what
+ * operators know: what they did and when, the answers to their commands, and when a node's log answered an edit. Requests that overlap in time may
+ * take effect in any order.
+ */
+export class SettingsWatch {
+  readonly #world: World
+  readonly #requests: Request[] = []
+  /** For each request to cancel a plan that was not refused, the time of its answer. */
+  readonly #cancellations = new Set<{ endUs: number }>()
+  /** Nodes that were asked to leave. They may be gone before their edits are answered or carried out. */
+  readonly #leaving = new Set<string>()
+
+  /** @param world its nodes must still have the file with which the cluster is founded */
+  constructor (world: World) {
+    this.#world = world
+    const founding = [...world.nodes.values()].find(({ origin }) => origin.kind !== 'joiner')?.origin ?? { kind: 'joiner' }
+    for (const setting of SETTINGS) {
+      this.#requests.push({ setting, value: valueIn(founding, setting), before: undefined, node: 'the founding', beginUs: -2, endUs: -1, isRefused: false })
+    }
+  }
+
+  /** Whether an edit of this node's file has not been answered yet. */
+  isUnanswered (node: string): boolean {
+    return this.#requests.some((request) => request.node === node && request.before !== undefined && request.endUs === Infinity)
+  }
+
+  /** A node is restarted with another file. */
+  edited (node: string, before: NodeOrigin, after: NodeOrigin): void {
+    for (const setting of SETTINGS) {
+      if (valueIn(before, setting) !== valueIn(after, setting)) this.#add(setting, valueIn(after, setting), valueIn(before, setting), node)
+    }
+  }
+
+  /** A node has written a line to its log. A line with a setting and an outcome answers the node's edit. */
+  logged (node: string, fields: LogFields | undefined): void {
+    if (fields?.['outcome'] === undefined) return
+    const request = this.#requests.findLast((each) => each.node === node && each.before !== undefined && each.setting === fields['setting'])
+    if (request?.endUs === Infinity) request.endUs = this.#world.events.nowUs
+  }
+
+  /** An operator runs `gokeydb scale`. @returns the function to call if the command is certainly done or certainly refused */
+  scaled (partitions: number, through: string): (isDone: boolean) => void {
+    const request = this.#add('partitions', String(partitions), undefined, through)
+    return (isDone) => {
+      request.endUs = this.#world.events.nowUs
+      request.isRefused = !isDone
+    }
+  }
+
+  /** An operator cancels a plan. @returns as for `scaled` */
+  cancelled (): (isDone: boolean) => void {
+    const cancellation = { endUs: Infinity }
+    this.#cancellations.add(cancellation)
+    return (isDone) => {
+      cancellation.endUs = this.#world.events.nowUs
+      if (!isDone) this.#cancellations.delete(cancellation)
+    }
+  }
+
+  askedToLeave (node: string): void {
+    this.#leaving.add(node)
+  }
+
+  /** Runs a healed cluster until its settings are final. Returns what is wrong with them, or undefined if nothing is. */
+  async findProblem (present: () => readonly VirtualNode[]): Promise<string | undefined> {
+    const world = this.#world
+    const unanswered = (): VirtualNode | undefined => present().find(({ name }) => this.isUnanswered(name) && !this.#leaving.has(name))
+    const maps = (): MapReport[] => present().flatMap(({ driver }) => driver?.map() ?? [])
+    const untilMs = world.nowMs + LIMIT_MS
+    let lastPlan: number | undefined
+    for (let quietMs = 0; quietMs < QUIET_MS; quietMs += CHECK_EVERY_MS) {
+      if (world.nowMs > untilMs) return unanswered() === undefined ? 'plans do not end' : `the edit of the file of ${unanswered()?.name} was never answered in its log`
+      await world.run(CHECK_EVERY_MS)
+      const newestPlan = Math.max(0, ...maps().map(({ plan }) => plan?.epoch ?? 0))
+      if (unanswered() !== undefined || newestPlan !== lastPlan || maps().some(({ plan }) => plan?.state === 'running' || plan?.state === 'cancelling')) quietMs = 0
+      lastPlan = newestPlan
+    }
+    const [map] = maps().sort((one, other) => other.epoch - one.epoch)
+    return map && SETTINGS.map((setting) => this.#problemOf(setting, map)).find((problem) => problem !== undefined)
+  }
+
+  #problemOf (setting: Setting, map: MapReport): string | undefined {
+    const requests = this.#requests.filter((request) => request.setting === setting && !request.isRefused)
+    const standings = new Map<Request, Standing>()
+    for (const request of requests) standings.set(request, standingOf(request, requests, standings))
+    // A cancellation may have reverted any earlier request, and an edit that has to wait is only repeated by a running node.
+    const isCertain = (request: Request): boolean => standings.get(request) === 'new' && request.endUs < Infinity &&
+      !(request.before !== undefined && this.#leaving.has(request.node)) && [...this.#cancellations].every(({ endUs }) => endUs < request.beginUs)
+    const newest = requests.filter((request) => standings.get(request) !== 'repeated' && !requests.some((later) => later.beginUs > request.endUs && isCertain(later)))
+    if (newest.some((request) => isFollowed(request, map))) return undefined
+    const found = setting === 'partitions' ? map.partitions.length : map.replicas ?? JSON.stringify(map.partitions.map(({ replicas }) => replicas))
+    return `the cluster has ${setting} ${found}, but the newest request is ${newest.map(describe).join(', or ')}`
+  }
+
+  #add (setting: Setting, value: string, before: string | undefined, node: string): Request {
+    const request = { setting, value, before, node, beginUs: this.#world.events.nowUs, endUs: Infinity, isRefused: false }
+    this.#requests.push(request)
+    return request
+  }
+}
+
+/**
+ * An edit repeats an earlier one if that had the same value, and no edit since then has requested the value that the file had before.
+ * @param known the standings of the requests that began earlier
+ */
+function standingOf (request: Request, requests: readonly Request[], known: ReadonlyMap<Request, Standing>): Standing {
+  if (request.before === undefined) return 'new'
+  const editsTo = (value: string | undefined): Request[] =>
+    requests.filter((each) => each !== request && each.before !== undefined && each.value === value && each.beginUs <= request.endUs && known.get(each) !== 'repeated')
+  const isAfterAll = (edits: readonly Request[], others: readonly Request[]): boolean =>
+    edits.some((edit) => known.get(edit) === 'new' && edit.endUs < request.beginUs && others.every(({ endUs }) => endUs < edit.beginUs))
+  const [same, opposite] = [editsTo(request.value), editsTo(request.before)]
+  if (same.length === 0 || isAfterAll(opposite, same)) return 'new'
+  return isAfterAll(same, opposite) ? 'repeated' : 'open'
+}
+
+function valueIn (origin: NodeOrigin, setting: Setting): string {
+  if (origin.kind === 'joiner') return ''
+  const groups = origin.kind === 'named' ? origin.groups?.map(({ master, slaves }) => [master, ...slaves]) : undefined
+  return JSON.stringify(setting === 'partitions' ? origin.partitions : groups ?? origin.replicas)
+}
+
+function isFollowed ({ setting, value }: Request, { partitions, replicas }: MapReport): boolean {
+  const wanted = JSON.parse(value) as number | string[][]
+  if (typeof wanted === 'number') return wanted === (setting === 'partitions' ? partitions.length : replicas)
+  return replicas === undefined && partitions.every((partition, position) => partition.replicas.join() === wanted[position % wanted.length]?.join())
+}
+
+const describe = ({ value, before, node, beginUs }: Request): string =>
+  beginUs < 0 ? `${value} at ${node}` : `${value} by ${before === undefined ? 'a command through' : 'the file of'} ${node} at ${beginUs / 1000} ms`
+
+/** A logger that also passes the fields of each line to `seen`. */
+export function tappedLogger (log: Logger, seen: (fields: LogFields | undefined) => void): Logger {
+  const tap = (level: keyof Logger) => (message: string, fields?: LogFields): void => {
+    seen(fields)
+    log[level](message, fields)
+  }
+  return { debug: tap('debug'), info: tap('info'), warn: tap('warn'), error: tap('error') }
+}
