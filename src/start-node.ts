@@ -220,6 +220,11 @@ function lateApi (driver: () => NodeDriver | undefined): NodeApi {
       if (found === undefined) answer(refusal.detail)
       else found.scale(partitions, options, answer)
     },
+    settings: (options, answer) => {
+      const found = driver()
+      if (found === undefined) answer(undefined)
+      else found.settings(options, answer)
+    },
     map: () => driver()?.map(),
     watchMap: (options, answer) => {
       const found = driver()

@@ -20,6 +20,8 @@ import { FORWARDABLE_KINDS } from './messages.js'
 import type { ClusterMessage, ForwardableMessage } from './messages.js'
 import { COPY_SIZE_GUESS, readCopiesReply, readCopiesRequest, writeCopiesReply } from './recovery.js'
 import { readRefuse, writeRefuse } from './refuse.js'
+import { requestsSizeGuess } from './setting-requests.js'
+import { readSettingsReply, readSettingsRequest, writeSettingsReply, writeSettingsRequest } from './settings.js'
 import { readSurveyReply, readSurveyRequest, surveyReplySizeGuess, writeSurveyReply, writeSurveyRequest } from './survey.js'
 
 type Hello = Extract<ClusterMessage, { kind: 'hello' }>
@@ -27,7 +29,8 @@ type Hello = Extract<ClusterMessage, { kind: 'hello' }>
 const fieldByKind = {
   'hello': 1, 'refuse': 2, 'found-propose': 3, 'found-accept': 4, 'map-request': 5, 'map': 6, 'admit-request': 7,
   'placement-report': 8, 'change-request': 9, 'change-reply': 10, 'plan-request': 11, 'plan-reply': 12, 'map-changes': 13,
-  'welcome': 14, 'doubled': 15, 'mark': 16, 'forward': 17, 'copies-request': 18, 'copies-reply': 19, 'survey-request': 20, 'survey-reply': 21
+  'welcome': 14, 'doubled': 15, 'mark': 16, 'forward': 17, 'copies-request': 18, 'copies-reply': 19, 'survey-request': 20, 'survey-reply': 21,
+  'settings-request': 22, 'settings-reply': 23
 } as const satisfies Record<ClusterMessage['kind'], number>
 
 function writeHello (writer: Writer, hello: Hello): void {
@@ -249,6 +252,8 @@ function write (writer: Writer, message: ClusterMessage): void {
     case 'copies-reply': writeCopiesReply(writer, message); return
     case 'survey-request': writeSurveyRequest(writer, message); return
     case 'survey-reply': writeSurveyReply(writer, message); return
+    case 'settings-request': writeSettingsRequest(writer, message); return
+    case 'settings-reply': writeSettingsReply(writer, message); return
     case 'forward': writeForward(writer, message); return
     case 'doubled': writeMultiaddrs(writer, 1, [message.multiaddr]); return
     case 'mark': writer.string(1, message.peer).uint(2, message.mark.position).uint(3, message.mark.mark); return
@@ -264,6 +269,7 @@ function sizeGuess (message: ClusterMessage): number {
     case 'placement-report': return 8 + message.placements.length * PLACEMENT_SIZE_GUESS
     case 'copies-reply': return 8 + message.copies.length * COPY_SIZE_GUESS
     case 'survey-reply': return surveyReplySizeGuess(message)
+    case 'settings-reply': return 32 + message.refusal.length + requestsSizeGuess(message.requests)
     case 'plan-reply': return 2400 + message.plan.left.length * 64
     case 'map-changes': return 8 + message.commands.length * CHANGE_SIZE_GUESS
     case 'forward': return 16 + 2 * message.to.length + sizeGuess(message.message)
@@ -281,7 +287,7 @@ const codec: FrameCodec<ClusterMessage> = {
     undefined, readHello, readRefuse, readFoundPropose, readFoundAccept, readMapRequest,
     (reader) => ({ kind: 'map', map: readMap(reader) }), readAdmitRequest, readPlacementReport, readChangeRequest, readChangeReply,
     readPlanRequest, readPlanReply, readMapChanges, readWelcome, readDoubled, readMark,
-    readForward, readCopiesRequest, readCopiesReply, readSurveyRequest, readSurveyReply
+    readForward, readCopiesRequest, readCopiesReply, readSurveyRequest, readSurveyReply, readSettingsRequest, readSettingsReply
   ]
 }
 

@@ -35,6 +35,13 @@ export const PLAN_STEP_COUNT_MAX = 4 * MAP_PARTITION_COUNT_MAX
 /** Stages of a plan: one for each of the three kinds of step, and some for kinds of newer versions. */
 export const PLAN_STAGE_COUNT_MAX = 8
 
+/** Requests for settings that a map records: 16 for each of the two settings. An edit is only recognised as rolled out while it is among them. */
+export const SETTING_REQUEST_COUNT_MAX = 32
+/** Bytes of a setting's value as text. About eight groups of three nodes fit; a longer text is shortened. */
+export const SETTING_VALUE_SIZE_BYTES_MAX = 256
+/** Names in each list of a request for a setting, and earlier values of an edit. With this limit, all requests of a map take at most 78 KiB. */
+export const SETTING_NAME_COUNT_MAX = 16
+
 /** Partitions in each of the two lists of a survey reply. A node only tells of the partitions in its map. */
 export const SURVEY_PARTITION_COUNT_MAX = MAP_PARTITION_COUNT_MAX
 /** Bytes of a program's version, such as `1.2.0-rc.1`. A longer text is cut when it is encoded. */

@@ -65,7 +65,7 @@ export function writeMapCommand (writer: Writer, command: MapCommand): void {
   writer.end(mark)
 }
 
-/** Returns the payload of a `map` log entry. */
+/** Returns the payload of a `map` log entry that records no requests. */
 export function encodeMapCommand (command: MapCommand): Buffer {
   const writer = new Writer()
   writeMapCommand(writer, command)
@@ -123,7 +123,7 @@ const readMembership = (kind: 'lose' | 'stay' | 'remove') => (reader: Reader): M
   return { kind, member: memberFrom(member) }
 }
 
-function writePlacement (writer: Writer, field: number, { replicaCount, names, groups }: ConfiguredPlacement): void {
+export function writePlacement (writer: Writer, field: number, { replicaCount, names, groups }: ConfiguredPlacement): void {
   const mark = writer.begin(field)
   writer.uint(1, replicaCount)
   for (const name of names) writer.string(2, name)
@@ -131,7 +131,7 @@ function writePlacement (writer: Writer, field: number, { replicaCount, names, g
   writer.end(mark)
 }
 
-function readPlacement (reader: Reader): ConfiguredPlacement {
+export function readPlacement (reader: Reader): ConfiguredPlacement {
   const names: NodeName[] = []
   const groups: number[][] = []
   let seen = 0

@@ -9,13 +9,14 @@ import {
 } from './limits.js'
 import { clusterMapProblem } from './map-problem.js'
 import { readMembers, writeMembers } from './members.js'
-import type { ClusterMap, GroupRecovery, MapMember, MapPartition, PartitionMerge, ScalePlan, SealPosition } from './messages.js'
+import type { ClusterMap, GroupRecovery, MapMember, MapPartition, PartitionMerge, ScalePlan, SealPosition, SettingRequest } from './messages.js'
 import { readScalePlan, writeScalePlan } from './plan.js'
 import { readRecovery, writeRecovery } from './recovery.js'
+import { readSettingRequest, requestsSizeGuess, writeSettingRequests } from './setting-requests.js'
 
 /** An upper bound of the bytes that a map takes when it is encoded. */
 export function mapSizeGuess (map: ClusterMap): number {
-  let size = 420 + (map.systemVoters.length + map.systemInitialVoters.length) * 5
+  let size = 420 + requestsSizeGuess(map.requests ?? []) + (map.systemVoters.length + map.systemInitialVoters.length) * 5
   for (const member of map.members) size += 28 + member.name.length + (member.peer === undefined ? 0 : member.peer.length)
   for (const partition of map.partitions) size += (partition.recovery === undefined ? 48 : 68) + (partition.replicas.length + partition.initialVoters.length) * 5
   return size + (map.plan === undefined ? 0 : 1100 + 50 * (map.plan.from.groups.length + map.plan.to.groups.length))
@@ -56,6 +57,7 @@ export function writeMap (writer: Writer, map: ClusterMap): void {
     writeScalePlan(writer, map.plan)
     writer.end(mark)
   }
+  writeSettingRequests(writer, 13, map.requests ?? [])
 }
 
 function writeMerge (writer: Writer, field: number, { epoch, sealedAt }: PartitionMerge): void {
@@ -84,6 +86,7 @@ const MAP_REQUIRED = fieldSet(1, 2, 3, 5)
 export function readMap (reader: Reader): ClusterMap {
   const members: MapMember[] = []
   const found: FoundPartition[] = []
+  const requests: SettingRequest[] = []
   let seen = 0
   let clusterId: ClusterId | undefined
   let clusterName = ''
@@ -104,7 +107,8 @@ export function readMap (reader: Reader): ClusterMap {
         const map: ClusterMap = {
           clusterId, clusterName, epoch: epochFrom(epoch), members, memberIdMax: memberFrom(memberIdMax > 0 ? memberIdMax : Math.max(1, ...members.map(({ id }) => id))),
           systemVoters, systemInitialVoters: systemInitialVoters ?? systemVoters, replicaCount, partitions: arrange(found),
-          partitionIdMax: partitionFrom(partitionIdMax ?? Math.max(0, found.length - 1)), foundingPartitionCount: foundingPartitionCount ?? found.length, plan
+          partitionIdMax: partitionFrom(partitionIdMax ?? Math.max(0, found.length - 1)), foundingPartitionCount: foundingPartitionCount ?? found.length, plan,
+          ...(requests.length === 0 ? {} : { requests })
         }
         const problem = clusterMapProblem(map)
         if (problem !== undefined) throw new DecodeError(problem)
@@ -128,6 +132,7 @@ export function readMap (reader: Reader): ClusterMap {
       case 10: partitionIdMax = reader.uint(); break
       case 11: foundingPartitionCount = reader.uint(); break
       case 12: plan = readScalePlan(reader.message()); break
+      case 13: readSettingRequest(reader.message(), requests); continue
       default: reader.skip(); continue
     }
     seen = markSeen(seen, field)

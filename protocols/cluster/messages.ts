@@ -1,8 +1,10 @@
 import type { BatchNumber, Bucket, BucketRange, ClusterId, Epoch, Generation, Lineage, LineageMark, LogIndex, MemberId, Multiaddr, NodeName, PartitionId, PeerId, Term } from '../types/index.js'
 import type { PlanView, ScalePlan } from './plan-messages.js'
+import type { ConfiguredPlacement, SettingRequest, SettingsReply, SettingsRequest } from './settings-messages.js'
 import type { SurveyReply, SurveyRequest } from './survey-messages.js'
 
 export type * from './plan-messages.js'
+export type * from './settings-messages.js'
 export type * from './survey-messages.js'
 
 /** A member in the cluster map. */
@@ -101,6 +103,11 @@ export interface ClusterMap {
   readonly foundingPartitionCount: number
   /** The current or the last change of the number of partitions, or undefined if there has never been one. */
   readonly plan: ScalePlan | undefined
+  /**
+   * The last requests of files and commands, the oldest first; absent if there are none. They change without a new epoch, so they are only complete
+   * in the state of the system partition. No command's effect may depend on them, because older versions drop them.
+   */
+  readonly requests?: readonly SettingRequest[]
 }
 
 /** A change of the map, one log entry of the system partition. */
@@ -132,8 +139,8 @@ export type MapCommand =
     readonly partitionCount: number
     readonly placement: ConfiguredPlacement | undefined
     /**
-     * Set in a request that only changes the placement. The coordinator then replaces `partitionCount` with the cluster's current number, which the
-     * requesting node may not know yet. The flag is never in the log.
+     * Set by nodes of older versions in a request that only changes the placement. The coordinator then replaces `partitionCount` with the cluster's
+     * current number, which the requesting node may not know yet. The flag is never in the log.
      */
     readonly keepsPartitionCount?: true
     /** `stepCount` and `sizeBytes` are estimates of the coordinator; both are 0 in a request. */
@@ -169,16 +176,6 @@ export type MapCommand =
     readonly lost: readonly MemberId[]
     readonly groups: ReadonlyArray<{ readonly partition: PartitionId, readonly recovery: GroupRecovery }>
   }
-
-/** How a configuration file places replicas. */
-export interface ConfiguredPlacement {
-  /** How many replicas of each partition the coordinator should place, or `PLACED_BY_FILE` if `groups` place them. */
-  readonly replicaCount: number
-  /** All nodes of the configuration file, in its order. Names that are missing in the map are added to it. */
-  readonly names: readonly NodeName[]
-  /** The nodes of each group, as positions in `names`, the preferred master first. */
-  readonly groups: ReadonlyArray<readonly number[]>
-}
 
 /** A master's report about its group: the members with replicas, and the partition's buckets, according to the group's log. */
 export interface GroupPlacement {
@@ -392,6 +389,8 @@ export type ClusterMessage =
   | { readonly kind: 'copies-reply', readonly id: number, readonly epoch: Epoch, readonly copies: readonly GroupCopy[] }
   | SurveyRequest
   | SurveyReply
+  | SettingsRequest
+  | SettingsReply
   /** Carries `message` to the members `to`, which `from` cannot connect to. Another member receives it first, and passes it on once to each. */
   | { readonly kind: 'forward', readonly to: readonly MemberId[], readonly from: MemberId, readonly message: ForwardableMessage }
 
@@ -401,7 +400,7 @@ export type ForwardableMessage = Extract<ClusterMessage, { readonly kind: typeof
 /** Messages between nodes about the placement of replicas, about members that leave, and for the reports that operators ask for. */
 export type RebalancingMessage = Extract<ClusterMessage, { readonly kind: ForwardableMessage['kind'] | 'forward' }>
 
-export const FORWARDABLE_KINDS = ['placement-report', 'change-request', 'change-reply', 'plan-request', 'plan-reply', 'copies-request', 'copies-reply', 'survey-request', 'survey-reply'] as const
+export const FORWARDABLE_KINDS = ['placement-report', 'change-request', 'change-reply', 'plan-request', 'plan-reply', 'copies-request', 'copies-reply', 'survey-request', 'survey-reply', 'settings-request', 'settings-reply'] as const
 
 export type ChangeOutcome =
   | { readonly kind: 'done' }

@@ -147,6 +147,8 @@ function describeCluster (message: ClusterMessage): string {
     case 'copies-reply': return `copies-reply #${message.id} of ${message.copies.map(({ partition }) => partition).join(' ')}`
     case 'survey-request': return `survey-request #${message.id}`
     case 'survey-reply': return `survey-reply #${message.id} from the master of ${message.mastered.length} partitions`
+    case 'settings-request': return `settings-request #${message.id}${message.file === undefined ? '' : ` with edits of ${message.file.edits.map(({ setting }) => setting).join(' and ')}`}`
+    case 'settings-reply': return `settings-reply #${message.id} at epoch ${message.epoch}${message.refusal === '' ? '' : `: ${message.refusal}`}`
     case 'welcome': return 'welcome'
     case 'mark': return `mark ${message.mark.position} of ${message.peer}`
     case 'doubled': return `doubled by a process at ${message.multiaddr}`

@@ -12,6 +12,11 @@ export { foundMap, type FoundingPlan } from './map.js'
 export { applyMapCommand, isSystemVoter, placedByFileText } from './map-commands.js'
 export type { MapOutcome, MapStep } from './map-step.js'
 export { stayingMembers } from './member-steps.js'
-export { desiredShapeOf, goalOf, isInConfiguredGroup, runningPlan, wasGivenUp } from './plan-commands.js'
+export { desiredShapeOf, goalOf, isInConfiguredGroup, runningPlan } from './plan-commands.js'
+export { decideOnFile, recordScale } from './setting-decisions.js'
+export {
+  describeRequest, describeSource, editTo, fileShapeOf, followedRequest, fullValuesOf, namedShapeOf, newestRequest, placementOf, requestsOf, SETTING_NAMES,
+  valuesOf, type SettingValues
+} from './settings.js'
 export { hasDesiredRole, hasSameReplicas, hasSameRoles, isSameList, rolesOf, type GroupRoles, SAFE_VOTER_COUNT } from './group-roles.js'
 export { bucketCountOf, isMerging, mergeTarget, nextPartitionId } from './slice-commands.js'

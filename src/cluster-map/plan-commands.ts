@@ -13,13 +13,6 @@ export const runningPlan = ({ plan }: ClusterMap): ScalePlan | undefined => plan
 /** The shape (number of partitions and placement) that a plan leads to: its goal or, if it is cancelled, the shape before it. */
 export const goalOf = (plan: ScalePlan): ClusterShape => plan.state === 'running' || plan.state === 'done' ? plan.to : plan.from
 
-/** Whether the last plan had the goal of this command, and was cancelled by the coordinator (because it made no progress), not by an operator. */
-export function wasGivenUp (map: ClusterMap, { partitionCount, placement }: MapCommand & { readonly kind: 'scale' }): boolean {
-  const { members, plan } = map
-  if (plan?.state !== 'cancelled' || plan.cancelledByOperator === true || placement?.names.every((name) => memberByName(map, name) !== undefined) !== true) return false
-  return isSameShape(plan.to, configuredShape(members, partitionCount, placement))
-}
-
 /** How many partitions a cluster has and on which members they are now. Only meaningful while no plan runs. */
 function shapeOf (map: ClusterMap): ClusterShape {
   const groups: Array<readonly MemberId[]> = []

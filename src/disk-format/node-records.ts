@@ -3,6 +3,8 @@ import {
   type Incarnation, type Lineage, type LineageMark,
   type MemberId, type Multiaddr, type NodeName, type PeerId, type Reader
 } from '../base/index.js'
+import { readSettingEdit, writeSettingEdits } from '../../protocols/cluster/index.js'
+import type { SettingEdit } from '../../protocols/cluster/index.js'
 import { batchKey, foundingKey, nodeKey, peerKey } from './key-layout.js'
 import { decodeWithChecksum, encodeWithChecksum, readClusterId, readMemberId, readNodeName, readOneNumber, readPeerId, required } from './record-codec.js'
 
@@ -25,11 +27,10 @@ export interface NodeRecord {
   readonly clusterId: ClusterId | undefined
   /** Undefined if the node has not been admitted yet. */
   readonly memberId: MemberId | undefined
-  /**
-   * The `cluster` section of this node's configuration file, as the cluster last adopted it. Empty if the file had no such section. If the section
-   * has changed when the node starts, the node proposes the new one to the cluster.
-   */
+  /** The `cluster` section of the configuration file with which this node was last started. Empty if it never had a file. */
   readonly configuration: string
+  /** The settings that were edited in the file, and that the cluster has neither carried out nor dropped yet. Absent or empty if there are none. */
+  readonly edits?: readonly SettingEdit[]
   /**
    * A replica promises its master not to help elect another master for some time (a lease). After a restart, such promises by earlier processes may
    * still be valid for up to this many ms (0 if there are none).
@@ -58,6 +59,7 @@ export function encodeNodeRecord (record: NodeRecord): Buffer {
     for (const mark of record.lineage.marks) writer.uint(9, mark)
     if (record.unrecognisedSince !== undefined) writer.uint(10, record.unrecognisedSince)
     if (record.isNewcomer) writer.uint(11, 1)
+    writeSettingEdits(writer, 12, record.edits ?? [])
   })
 }
 
@@ -75,6 +77,7 @@ export function decodeNodeRecord (record: Uint8Array): NodeRecord {
     const marks: number[] = []
     let unrecognisedSince: BatchNumber | undefined
     let isNewcomer = false
+    const edits: SettingEdit[] = []
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       switch (field) {
         case 1: name = readNodeName(reader); break
@@ -88,6 +91,7 @@ export function decodeNodeRecord (record: Uint8Array): NodeRecord {
         case 9: marks.push(reader.uint()); break
         case 10: unrecognisedSince = toBatchNumber(reader.uint()); break
         case 11: isNewcomer = reader.uint() === 1; break
+        case 12: readSettingEdit(reader.message(), edits); break
         default: reader.skip()
       }
     }
@@ -102,7 +106,8 @@ export function decodeNodeRecord (record: Uint8Array): NodeRecord {
       promiseMs,
       lineage: { length, marks },
       unrecognisedSince,
-      isNewcomer
+      isNewcomer,
+      ...(edits.length === 0 ? {} : { edits })
     }
   })
 }

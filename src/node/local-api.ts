@@ -1,10 +1,11 @@
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
-import type { AdminRequest, AnswerCallback, ChangeCallback, ChangeMemberOptions, MapCallback, MapReport, MemberReport, NodeApi, NodeCounts, NodeInput, PartitionReport, PlanCallback, ReadinessReport, StatusReport, SurveyedMember, SurveyedPartition } from '../ports/index.js'
+import type { AdminRequest, AnswerCallback, ChangeCallback, ChangeMemberOptions, MapCallback, MapReport, MemberReport, NodeApi, NodeCounts, NodeInput, PartitionReport, PlanCallback, ReadinessReport, SettingsCallback, StatusReport, SurveyedMember, SurveyedPartition } from '../ports/index.js'
 import type { NodeParts } from './assembly.js'
 import type { SurveyAnswer, SurveySource } from './coordination/survey.js'
 import { readinessReport } from './status/readiness.js'
 import { memberReports, partitionReports } from './status/reports.js'
 import type { NodeView } from './status/reports.js'
+import { settingsReport } from './status/settings-report.js'
 import { statusReport } from './status/status.js'
 import { surveyAnswer, surveyedMembers, surveyedPartitions } from './status/surveyed-reports.js'
 
@@ -46,6 +47,10 @@ export abstract class LocalApi implements NodeApi, SurveySource {
     this.input({ kind: 'cancel-plan', timeoutMs, answer })
   }
 
+  settings ({ timeoutMs }: { readonly timeoutMs: number }, answer: SettingsCallback): void {
+    this.input({ kind: 'settings', timeoutMs, answer })
+  }
+
   watchMap ({ after, timeoutMs }: { readonly after: number, readonly timeoutMs: number }, answer: MapCallback): () => void {
     let cancel: (() => void) | undefined
     let isCancelled = false
@@ -77,10 +82,17 @@ export abstract class LocalApi implements NodeApi, SurveySource {
       case 'plan': client.plan(request.partitions, request.timeoutMs, nowMs, request.answer); return
       case 'scale': client.scale(request.partitions, request.timeoutMs, nowMs, request.answer); return
       case 'cancel-plan': client.cancelPlan(request.timeoutMs, nowMs, request.answer); return
+      case 'settings': this.#reportSettings(request.timeoutMs, nowMs, request.answer); return
       case 'survey-members': surveys.ask('members', nowMs, (findings) => { request.answer(surveyedMembers(this.view(), findings)) }); return
       case 'survey-partitions': surveys.ask('partitions', nowMs, (findings) => { request.answer(surveyedPartitions(this.view(), findings)) }); return
       case 'watch-map': if (request.isWanted()) request.onStarted(watches.watch(request.after, request.timeoutMs, nowMs, request.answer))
     }
+  }
+
+  #reportSettings (timeoutMs: number, nowMs: number, answer: SettingsCallback): void {
+    const { cluster, rebalancer } = this.parts
+    if (cluster.map === undefined) answer(undefined)
+    else rebalancer.settings.ask(undefined, timeoutMs, nowMs, (found) => { answer(cluster.map && settingsReport(cluster.map, this.view().options, found)) })
   }
 
   /** Counts the requests and the peers for which this node keeps state in memory. */

@@ -202,6 +202,44 @@ export type PlanAnswer =
 
 export type PlanCallback = (answer: PlanAnswer) => void
 
+/** A value that a file or a command has requested for a setting of the cluster. */
+export interface RequestReport {
+  readonly setting: 'partitions' | 'placement'
+  /** The value in the words of the configuration file, such as `nodes: 8`. A long list of groups is shortened. */
+  readonly value: string
+  /** `unknown` stands for a change that was made by a version that did not record requests. */
+  readonly source: 'founding' | 'file' | 'command' | 'unknown'
+  /** The node whose file was edited, or through which the command was given. */
+  readonly node: string | undefined
+  /** The source and the node in human-readable form. */
+  readonly from: string
+  /** The epoch of the map in which the request was accepted or, if it never was, recorded. */
+  readonly epoch: number
+  /** A newer request has `replaced` this one after it was followed, or had it `dropped` while it was `waiting`. */
+  readonly state: 'followed' | 'replaced' | 'waiting' | 'dropped' | 'cancelled'
+}
+
+/** The settings that the cluster follows, and where they came from. */
+export interface SettingsReport {
+  /** The node that makes this report. */
+  readonly node: string
+  readonly epoch: number
+  /** Whether the coordinator has answered. If not, the values are those of this node's map, and no origins or requests are known. */
+  readonly confirmed: boolean
+  /** Whether a plan is still changing the cluster to these values. */
+  readonly changing: boolean
+  readonly settings: ReadonlyArray<Pick<RequestReport, 'setting' | 'value'> & {
+    readonly origin: RequestReport | undefined
+    /** The value in the file with which this node was started, or undefined if it has no file. */
+    readonly file: string | undefined
+  }>
+  /** The last requests, up to 16 for each setting, the oldest first. */
+  readonly requests: readonly RequestReport[]
+}
+
+/** The report is undefined if the node does not belong to a cluster yet. */
+export type SettingsCallback = (report: SettingsReport | undefined) => void
+
 /** The cluster map, with names for members. */
 export interface MapReport {
   /** The map's version, which each change raises by one. */
@@ -308,6 +346,8 @@ export interface NodeApi {
   scale (partitions: number, options: { readonly timeoutMs: number }, answer: ChangeCallback): void
   /** Cancels the current plan and reverts what it has done. */
   cancelPlan (options: { readonly timeoutMs: number }, answer: ChangeCallback): void
+  /** Asks the coordinator which settings the cluster follows, and where they came from. */
+  settings (options: { readonly timeoutMs: number }, answer: SettingsCallback): void
   /** This node's copy of the cluster map, or undefined if the node does not belong to a cluster yet. */
   map (): MapReport | undefined
   /**

@@ -1,6 +1,6 @@
 import type { PartitionId } from '../base/index.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
-import type { AnswerCallback, ChangeCallback, ChangeMemberOptions, MapCallback, PlanCallback, SurveyedMember, SurveyedPartition } from './node-api.js'
+import type { AnswerCallback, ChangeCallback, ChangeMemberOptions, MapCallback, PlanCallback, SettingsCallback, SurveyedMember, SurveyedPartition } from './node-api.js'
 import type { DiskError } from './disk.js'
 import type { TransportInput } from './transport.js'
 
@@ -44,6 +44,7 @@ export type AdminRequest =
   | { readonly kind: 'plan', readonly partitions: number | undefined, readonly timeoutMs: number, readonly answer: PlanCallback }
   | { readonly kind: 'scale', readonly partitions: number, readonly timeoutMs: number, readonly answer: ChangeCallback }
   | { readonly kind: 'cancel-plan', readonly timeoutMs: number, readonly answer: ChangeCallback }
+  | { readonly kind: 'settings', readonly timeoutMs: number, readonly answer: SettingsCallback }
   | { readonly kind: 'survey-members', readonly answer: (members: readonly SurveyedMember[]) => void }
   | { readonly kind: 'survey-partitions', readonly answer: (partitions: readonly SurveyedPartition[]) => void }
   /** `isWanted` returns whether the client is still connected. `onStarted` receives the function that cancels the watch. */

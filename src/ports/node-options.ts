@@ -28,7 +28,7 @@ export type NodeOrigin =
     readonly groups: readonly ReplicaGroup[] | undefined
     /** Number of replicas of each partition. Only used if `groups` is undefined. */
     readonly replicas: number
-    /** The configuration's `cluster` section as canonical JSON, which nodes compare. Its key `nodes` is the number of partitions. */
+    /** The configuration's `cluster` section as canonical JSON, which nodes compare. Edits are found by its keys `nodes`, `replicas` and `master_slaves`. */
     readonly configuration: string
   }
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { Prng, SYSTEM_PARTITION, toBucket, toEpoch, toGeneration, toLogIndex, toMemberId, toNodeName, toPartitionId, toTerm, type NodeName, type PeerId } from '../../src/base/index.js'
 import {
-  applyMapCommand, foundMap, isSystemVoter, memberById, memberByName, memberByPeer, wasGivenUp, type FoundingPlan, type MapOutcome
+  applyMapCommand, foundMap, isSystemVoter, memberById, memberByName, memberByPeer, type FoundingPlan, type MapOutcome
 } from '../../src/cluster-map/index.js'
 import { MAP_MEMBER_COUNT_MAX, clusterMapProblem, type ClusterMap, type MapCommand } from '../../protocols/cluster/index.js'
 import { expect, suite } from '../harness.js'
@@ -328,16 +328,6 @@ suite('map commands that place replicas and remove members', ({ test }) => {
     expect.match(refusal(applyMapCommand(foundMap(plan(1, [1])), { kind: 'leave', member: member(1) }).outcome), /the last member/)
     for (const kind of ['leave', 'lose'] as const) expect.match(refusal(applyMapCommand(foundMap(plan(2, [1])), { kind, member: member(1) }).outcome), /the last member/, 'the other one has never joined')
     expect.match(refusal(applyMapCommand(map, { kind: 'leave', member: member(9) }).outcome), /^unknown_member/)
-  })
-
-  test('a cancelled plan counts as given up if the coordinator cancelled it, but not if an operator did', () => {
-    const scale = { kind: 'scale', partitionCount: 4, placement: { replicaCount: 3, names: [1, 2, 3].map(nodeName), groups: [] }, stepCount: 0, sizeBytes: 0 } as const
-    const begun = applyMapCommand(foundMap(plan(3, [1, 2, 3])), scale).map
-    const cancelled = (more: { readonly byOperator?: true }): ClusterMap => {
-      const { map: cancelling } = applyMapCommand(begun, { kind: 'cancel', epoch: undefined, reason: 'a test', ...more })
-      return applyMapCommand(cancelling, { kind: 'finish', epoch: begun.epoch }).map
-    }
-    expect.equal([begun, cancelled({}), cancelled({ byOperator: true })].map((each) => [each.plan?.state, wasGivenUp(each, scale)]), [['running', false], ['cancelled', true], ['cancelled', false]])
   })
 
   test('are refused after the last epoch, which only a faulty member names', () => {

@@ -1,5 +1,5 @@
 import { type KvErrorDetail, toPartitionId, toRevision } from '../../src/base/index.js'
-import type { AnswerCallback, ChangeCallback, KvAnswer, MapAnswer, MapCallback, MapReport, MemberReport, NodeApi, PartitionReport, PlanCallback, PlanReport, ReadinessReport, StatusReport, SurveyedMember, SurveyedPartition } from '../../src/ports/index.js'
+import type { AnswerCallback, ChangeCallback, KvAnswer, MapAnswer, MapCallback, MapReport, MemberReport, NodeApi, PartitionReport, PlanCallback, PlanReport, ReadinessReport, SettingsCallback, StatusReport, SurveyedMember, SurveyedPartition } from '../../src/ports/index.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 
 /** How the fake node answers: at once during the call, in a later turn, never, twice, with an error, or by throwing. */
@@ -184,6 +184,10 @@ export class FakeNode implements NodeApi {
       revision: undefined,
       keyCount: undefined
     }]
+  }
+
+  settings (_options: unknown, answer: SettingsCallback): void {
+    setImmediate(() => { answer(undefined) })
   }
 
   surveyMembers (answer: (members: readonly SurveyedMember[]) => void): void {

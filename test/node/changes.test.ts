@@ -53,7 +53,8 @@ class Nodes {
       },
       relay: { send, sendToVoters: (message) => send(this.map.systemVoters.flatMap((voter) => this.map.members.find(({ id }) => id === voter)?.peer ?? []), message) },
       health: { get absentMapVoters () { return absentMapVoters() } },
-      review: { isOpen: () => this.isOpen, recoverMap: () => undefined, objection: () => this.objection, complete: (_map, command) => command }
+      review: { isOpen: () => this.isOpen, recoverMap: () => undefined, objection: () => this.objection, complete: (_map, command) => command, recorded () {} },
+      self: nodeName(number)
     }, new Prng(`${number} ${this.#changes.size} ${this.sent.length}`))
     this.#changes.set(number, changes)
     return changes

@@ -94,7 +94,7 @@ suite('a configuration file that has changed', ({ test }) => {
     }
   }, { limitMs: 60_000 })
 
-  test('is refused while another plan is running, and the node says so', async () => {
+  test('waits while another plan is running, and the node says so', async () => {
     const world = await founded('conflicting files')
     await restart(world, 'n1', file(world, 4, [...LEFT, ...RIGHT], [LEFT, RIGHT])) // the plan waits for n4, n5 and n6, which are not running
     expect.ok(await world.until(() => mapOn(world, 'n2').plan?.state === 'running', 20_000))
@@ -103,8 +103,7 @@ suite('a configuration file that has changed', ({ test }) => {
     expect.ok(await world.until(() => shown() !== '', 20_000))
     expect.match(shown(), /does not follow the changed file: the cluster is already scaling to 4 partitions/)
     expect.is(await ask(world, 'n2', 'cancel'), undefined)
-    await ends(world, 'cancelled')
-    await restart(world, 'n2', file(world, 8, LEFT, [LEFT]))
+    expect.ok(await world.until(() => mapOn(world, 'n2').partitions.length === 8, 60_000), 'the edit is proposed again without a restart')
     await ends(world)
     expect.ok(await world.until(() => shown() === '', 120_000), `the cluster follows the file of n3 by now, which says: ${shown()}`)
   }, { limitMs: 60_000 })

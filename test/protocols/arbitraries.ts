@@ -342,6 +342,19 @@ const forwardable: fc.Arbitrary<ForwardableMessage> = fc.oneof(
     mastered: fc.array(fc.record({ partition, term, commitIndex: index, appliedIndex: index, revision, keyCount: count }), { maxLength: 5 }),
     reported: fc.array(fc.record({ partition, term, master: member }), { maxLength: 5 })
   }),
+  fc.record({
+    kind: fc.constant('settings-request' as const), id: count,
+    file: fc.option(fc.record({
+      partitionCount, placement, edits: fc.uniqueArray(fc.record({ setting: fc.constantFrom('partitions', 'placement'), before: fc.array(text(16), { maxLength: 3 }) }), { selector: ({ setting }) => setting })
+    }), { nil: undefined })
+  }),
+  fc.record({
+    kind: fc.constant('settings-reply' as const), id: count, epoch, refusal: text(16),
+    requests: fc.array(fc.record({
+      setting: fc.constantFrom('partitions', 'placement'), value: text(16), source: fc.constantFrom('founding', 'file', 'command', 'unknown'), node: fc.option(nodeName, { nil: undefined }),
+      state: fc.constantFrom('waiting', 'accepted', 'cancelled', 'overruled'), epoch, leaving: fc.array(nodeName, { maxLength: 2 }), missing: fc.array(nodeName, { maxLength: 2 })
+    }), { maxLength: 4 })
+  }),
   fc.record({ kind: fc.constant('change-request' as const), id: count, command: mapCommand }),
   fc.record({ kind: fc.constant('change-reply' as const), id: count, outcome: changeOutcome }),
   fc.record({ kind: fc.constant('plan-request' as const), id: count, partitionCount: fc.option(partitionCount, { nil: undefined }) }),

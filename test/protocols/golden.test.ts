@@ -52,6 +52,11 @@ suite('the golden bytes', ({ test, after }) => {
   golden('cluster map record of a recovered partition', { ...map, partitions: map.partitions.map((partition, place) => place === 0 ? partition : { ...partition, recovery: { member: toMemberId(1), term: toTerm(2 ** 20), isEmpty: true } }) }, encodeClusterMap, decodeClusterMap)
   golden('cluster copies-reply of a copy that was split', [{ kind: 'copies-reply', id: 7, epoch: toEpoch(9), copies: [splitCopy] }], encodeClusterFrame, decodeClusterFrame)
   golden('map command recover from before a split', { kind: 'recover', lost: [toMemberId(2)], groups: [{ partition: toPartitionId(1), recovery: { member: toMemberId(1), term: toTerm(9), isEmpty: false, lastBucket: toBucket(511) } }] }, encodeMapCommand, decodeMapCommand)
+  golden('cluster settings-request without a file', [{ kind: 'settings-request', id: 13, file: undefined }], encodeClusterFrame, decodeClusterFrame)
+  golden('cluster settings-reply with the founding', [{
+    kind: 'settings-reply', id: 13, epoch: toEpoch(1), refusal: '',
+    requests: [{ setting: 'partitions', value: 'nodes: 8', source: 'founding', node: undefined, state: 'accepted', epoch: toEpoch(1), leaving: [], missing: [] }]
+  }], encodeClusterFrame, decodeClusterFrame)
   golden('map command scale alone', { kind: 'scale', partitionCount: 8, stepCount: 0, sizeBytes: 0, placement: undefined }, encodeMapCommand, decodeMapCommand)
   golden('map command scale that keeps the count', { kind: 'scale', partitionCount: 8, stepCount: 0, sizeBytes: 0, placement: undefined, keepsPartitionCount: true }, encodeMapCommand, decodeMapCommand)
   golden('log run', entries, encodeLogEntries, decodeLogEntries)

@@ -160,6 +160,14 @@ export const goldenBytes: Readonly<Record<string, string>> = {
     '0a05920102080b',
   'cluster copies-reply':
     '0a309a012d080b121808011007180620ac022801320301ac0238800440ff074801120c08ffff03100718002000500118ac02',
+  'cluster settings-request':
+    '0a1bb20118080d12140808120208031a0c080112086e6f6465733a2034',
+  'cluster settings-reply':
+    '0a26ba0123080d10091a00221b080112086e6f6465733a20381802200228093201613a0162420163',
+  'cluster settings-request without a file':
+    '0a05b20102080d',
+  'cluster settings-reply with the founding':
+    '0a1dba011a080d10011a002212080112086e6f6465733a2038180120022801',
   'cluster survey-request':
     '0a07a20104080c1001',
   'cluster survey-reply':

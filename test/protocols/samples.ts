@@ -249,6 +249,14 @@ export const clusterSamples: readonly ClusterMessage[] = [
       { partition: SYSTEM_PARTITION, term: toTerm(7), lastTerm: toTerm(0), lastIndex: toLogIndex(0), hasState: false, isMaster: false, isBarred: true, voters: [], range: undefined, mapEpoch: 0 }
     ]
   },
+  {
+    kind: 'settings-request', id: 13,
+    file: { partitionCount: 8, placement: { replicaCount: 3, names: [], groups: [] }, edits: [{ setting: 'partitions', before: ['nodes: 4'] }] }
+  },
+  {
+    kind: 'settings-reply', id: 13, epoch: toEpoch(9), refusal: '',
+    requests: [{ setting: 'partitions', value: 'nodes: 8', source: 'file', node: toNodeName('a'), state: 'accepted', epoch: toEpoch(9), leaving: [toNodeName('b')], missing: [toNodeName('c')] }]
+  },
   { kind: 'survey-request', id: 12, wantsReported: true },
   {
     kind: 'survey-reply', id: 12, condition: { version: '0.1.0', isReady: true, localHealth: 1, room: 'short', freeBytes: 2 ** 32 },

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import protobuf from 'protobufjs'
 import type {
-  ClusterMap, ClusterMessage, ClusterShape, Command, ConfiguredPlacement, GroupCopy, GroupPlacement, GroupRecovery, HardState, KvMessage, LogEntry,
+  ClusterMap, ClusterMessage, ClusterShape, Command, ConfiguredPlacement, FileSettings, SettingRequest, GroupCopy, GroupPlacement, GroupRecovery, HardState, KvMessage, LogEntry,
   MapCommand, MapPartition, MemberRecord, MembershipMessage, MemberVersion, NodeHeartbeat, OriginCommands, PlanView, ProbeHeader, ReplicationMessage,
   ScalePlan, SliceCommand, SnapshotFrame
 } from '../../protocols/index.js'
@@ -205,9 +205,20 @@ export function clusterMapPlain (map: ClusterMap): Plain {
     replicaCount: map.replicaCount, systemInitialVoters: map.systemInitialVoters, memberIdMax: map.memberIdMax,
     ...optional('partitionIdMax', map.partitionIdMax === count - 1 ? undefined : map.partitionIdMax),
     ...optional('foundingPartitionCount', map.foundingPartitionCount === count ? undefined : map.foundingPartitionCount),
-    ...optional('plan', map.plan === undefined ? undefined : scalePlanPlain(map.plan))
+    ...optional('plan', map.plan === undefined ? undefined : scalePlanPlain(map.plan)), ...requestsPlain(map.requests ?? [])
   }
 }
+
+const settingNumber = { partitions: 1, placement: 2 }
+
+const requestsPlain = (requests: readonly SettingRequest[]): Plain => repeated('requests', requests.map(({ setting, value, source, state, epoch, node, leaving, missing }) => ({
+  setting: settingNumber[setting], value, source: { founding: 1, file: 2, command: 3, unknown: 4 }[source], state: { waiting: 1, accepted: 2, cancelled: 3, overruled: 4 }[state],
+  epoch, ...optional('node', node), ...repeated('leaving', leaving), ...repeated('missing', missing)
+})))
+
+const filePlain = ({ partitionCount, placement, edits }: FileSettings): Plain => ({
+  partitionCount, placement: placementPlain(placement), ...repeated('edits', edits.map(({ setting, before }) => ({ setting: settingNumber[setting], ...repeated('before', before) })))
+})
 
 const placementPlain = ({ replicaCount, names, groups }: ConfiguredPlacement): Plain =>
   ({ replicaCount, ...repeated('names', names), ...repeated('groups', groups.map((positions) => ({ positions }))) })
@@ -279,6 +290,8 @@ function clusterMessagePlain (message: ClusterMessage): Plain {
     case 'plan-reply': return { planReply: { id: message.id, plan: planViewPlain(message.plan), ...message.underReplicatedCount === undefined ? {} : { underReplicatedCount: message.underReplicatedCount }, ...message.tolerance === undefined ? {} : { tolerance: message.tolerance } } }
     case 'copies-request': return { copiesRequest: { id: message.id } }
     case 'copies-reply': return { copiesReply: { id: message.id, epoch: message.epoch, ...repeated('copies', message.copies.map(groupCopyPlain)) } }
+    case 'settings-request': return { settingsRequest: { id: message.id, ...optional('file', message.file && filePlain(message.file)) } }
+    case 'settings-reply': return { settingsReply: { id: message.id, epoch: message.epoch, refusal: message.refusal, ...requestsPlain(message.requests) } }
     case 'survey-request': return { surveyRequest: { id: message.id, wantsReported: message.wantsReported } }
     case 'survey-reply': {
       const { id, condition, mastered, reported } = message

@@ -56,6 +56,29 @@ export const mapMutants: readonly Mutant[] = [
     seedsMax: 200
   },
   {
+    id: 'rolled-out-edit-counts-again',
+    area: 'map',
+    about: 'An edit counts as a new request on every node that is restarted with it.',
+    breaks: 'rolling out an edit does not undo a later command',
+    file: 'src/cluster-map/setting-decisions.ts',
+    find: 'positionOf(earlier) >= positionOf(value)',
+    replace: 'positionOf(earlier) + requests.length >= positionOf(value)',
+    seedsMax: 100,
+    scenarioKind: 'edits'
+  },
+  {
+    id: 'edit-proposes-stale-placement',
+    area: 'map',
+    about: 'A file in which only the number of partitions was edited also proposes its placement.',
+    breaks: 'a file proposes only what was edited in it',
+    file: 'src/cluster-map/setting-decisions.ts',
+    find: "due.has('placement') || isCompleted ? file.placement : undefined",
+    replace: 'file.placement',
+    scenario: 'edit-beside-stale-keys',
+    seedsMax: 100,
+    scenarioKind: 'edits'
+  },
+  {
     id: 'nobody-asks-to-be-admitted',
     area: 'map',
     about: 'A node that is missing in the map does not ask the coordinator to admit it.',

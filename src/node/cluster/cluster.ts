@@ -6,7 +6,7 @@ import { mapKey, withChecksum } from '../../disk-format/index.js'
 import type { NodeRecord } from '../../disk-format/index.js'
 import { promiseMsOf } from '../../replication/index.js'
 import { encodeClusterFrame, encodeClusterMap } from '../../../protocols/cluster/index.js'
-import type { ClusterMap, ClusterMessage, MapCommand, RefusalCode } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, ClusterMessage, MapCommand, RefusalCode, SettingEdit } from '../../../protocols/cluster/index.js'
 import type { NodeOptions, Transport, Turn } from '../../ports/index.js'
 import type { ClusterOwner } from './cluster-owner.js'
 import type { BootState } from '../persistence/boot.js'
@@ -309,9 +309,9 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     this.#record.update({ isNewcomer: false })
   }
 
-  /** The cluster has adopted the configuration that this node was started with. */
-  adoptConfiguration (configuration: string): void {
-    this.#record.update({ configuration })
+  /** Stores the edits of this node's configuration file that are still open. */
+  storeEdits (edits: readonly SettingEdit[]): void {
+    this.#record.update({ edits })
   }
 
   /** A peer's map has this epoch. If the epochs of the two maps differ, the node with the older map gets the newer one. */
@@ -377,19 +377,14 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
       case 'admit-request':
         if (isAccepted) this.#admit(from, message.name)
         return
-      case 'placement-report': // only from members
-      case 'change-reply':
-      case 'plan-reply':
-      case 'copies-request':
-      case 'copies-reply':
-      case 'survey-reply':
-      case 'forward':
-        if (isAccepted && this.memberOf(from) !== undefined) this.#owner.rebalancingMessage(from, message)
-        return
       case 'change-request': // requests of clients, which any peer of the cluster may pass on
       case 'plan-request':
       case 'survey-request':
+      case 'settings-request':
         if (isAccepted) this.#owner.rebalancingMessage(from, message)
+        return
+      default: // all other messages are only taken from members
+        if (isAccepted && this.memberOf(from) !== undefined) this.#owner.rebalancingMessage(from, message)
     }
   }
 

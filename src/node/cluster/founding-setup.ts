@@ -1,36 +1,14 @@
 import type { NodeName } from '../../base/index.js'
+import { placementOf } from '../../cluster-map/index.js'
 import type { FoundingRole, FoundingSetup } from '../../cluster-map/index.js'
 import { placeGroups } from '../../placement/index.js'
-import type { NodeRecord } from '../../disk-format/index.js'
-import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
-import type { MapCommand } from '../../../protocols/cluster/index.js'
+import type { FileSettings } from '../../../protocols/cluster/index.js'
 import type { NodeOptions } from '../../ports/index.js'
 
-/** The partitions and the placement that a configuration requests from the cluster. */
-export interface ConfiguredChange {
-  readonly command: MapCommand & { readonly kind: 'scale' }
-  /** Whether the configuration differs from the one that the cluster last adopted, as far as this node knows. */
-  readonly differsFromAdopted: boolean
-  /** Whether that difference includes the number of partitions. If not, the cluster keeps its number, which a command may have changed since. */
-  readonly changesPartitionCount: boolean
-}
-
-/** The change that this node's configuration requests; undefined if the node has no cluster, or if its configuration lists no nodes. */
-export function configuredChange (origin: NodeOptions['origin'], node: NodeRecord): ConfiguredChange | undefined {
-  if (origin.kind !== 'named' || node.clusterId === undefined) return undefined
-  const names = origin.peers.map(({ name }) => name)
-  const groups = (origin.groups ?? []).map(({ master, slaves }) => [master, ...slaves].map((name) => names.indexOf(name)))
-  const placement = { replicaCount: origin.groups === undefined ? origin.replicas : PLACED_BY_FILE, names, groups }
-  return {
-    command: { kind: 'scale', partitionCount: origin.partitions, placement, stepCount: 0, sizeBytes: 0 },
-    differsFromAdopted: origin.configuration !== node.configuration,
-    changesPartitionCount: origin.partitions !== partitionCountIn(node.configuration)
-  }
-}
-
-/** The number of partitions in a stored configuration, or undefined if the node was started without a file until now. */
-function partitionCountIn (configuration: string): number | undefined {
-  return configuration.startsWith('{') ? (JSON.parse(configuration) as { readonly nodes?: number }).nodes : undefined
+/** The settings in this node's configuration file, or undefined if it was started without one. */
+export function configuredSettings (origin: NodeOptions['origin']): Omit<FileSettings, 'edits'> | undefined {
+  if (origin.kind !== 'named') return undefined
+  return { partitionCount: origin.partitions, placement: placementOf(origin.replicas, origin.groups?.map(({ master, slaves }) => [master, ...slaves]) ?? []) }
 }
 
 /** How this node was started, in the form that the founding functions need. */

@@ -1,6 +1,6 @@
-import type { PeerId, Prng } from '../../base/index.js'
-import { applyMapCommand, memberByPeer } from '../../cluster-map/index.js'
-import type { ChangeOutcome, ClusterMap, ClusterMessage, MapCommand } from '../../../protocols/cluster/index.js'
+import type { NodeName, PeerId, Prng } from '../../base/index.js'
+import { applyMapCommand, memberByPeer, recordScale } from '../../cluster-map/index.js'
+import type { ChangeOutcome, ClusterMap, ClusterMessage, MapCommand, SettingRequest } from '../../../protocols/cluster/index.js'
 import type { ClusterView } from '../cluster/cluster-view.js'
 import type { MemberHealth } from '../presence/member-health.js'
 import type { SystemPartition } from '../replicas/system-partition.js'
@@ -50,6 +50,8 @@ export interface ChangeReview {
   objection (map: ClusterMap, command: MapCommand): string | undefined
   /** Completes a command with details that only the coordinator knows. Returns the complete command, or why the coordinator refuses it. */
   complete (map: ClusterMap, command: MapCommand, nowMs: number): MapCommand | Refused
+  /** Called when the coordinator has proposed to replace the map's record of requests for settings. */
+  recorded (map: ClusterMap, requests: readonly SettingRequest[]): void
 }
 
 /** The parts of the node that changes pass through. */
@@ -59,6 +61,8 @@ export interface ChangesParts {
   readonly relay: Pick<MessageRelay, 'send' | 'sendToVoters'>
   readonly health: Pick<MemberHealth, 'absentMapVoters'>
   readonly review: ChangeReview
+  /** This node's name. */
+  readonly self: NodeName
 }
 
 interface Asked {
@@ -76,6 +80,8 @@ interface Proposed {
   readonly peer: PeerId | undefined
   readonly id: number
   readonly command: MapCommand
+  /** Whether the command changes nothing, so that the map's epoch does not show when it is committed. */
+  readonly isOnlyRecorded: boolean
   readonly forgetAtMs: number
 }
 
@@ -173,12 +179,16 @@ export class Changes {
     const complete = this.#parts.review.complete(map, command, nowMs)
     if (complete.kind === 'refused') return complete
     const { outcome } = applyMapCommand(map, complete)
-    if (outcome === 'unchanged') return { kind: 'done' }
     if (typeof outcome === 'object') return { kind: 'refused', code: outcome.refused, reason: outcome.reason }
-    const objection = this.#parts.review.objection(map, complete)
+    const objection = outcome === 'changed' ? this.#parts.review.objection(map, complete) : undefined
     if (objection !== undefined) return { kind: 'refused', code: 'placement_impossible', reason: objection }
-    if (this.#proposed.length >= WAITING_MAX || !this.#parts.system.proposeMap(complete)) return { kind: 'not-coordinator' }
-    this.#proposed.push({ peer, id, command: complete, forgetAtMs: nowMs + FORGET_MS })
+    // A command is recorded even if the cluster has that number of partitions already, because it overrules older edits that are still waiting.
+    const requests = command.kind === 'scale' ? recordScale(map, peer === undefined ? this.#parts.self : memberByPeer(map, peer)?.name, command, complete) : undefined
+    if (outcome === 'unchanged' && requests === undefined) return { kind: 'done' }
+    if (requests !== undefined && this.#parts.system.isMapChanging) return undefined
+    if (this.#proposed.length >= WAITING_MAX || !this.#parts.system.proposeMap(complete, requests)) return { kind: 'not-coordinator' }
+    if (requests !== undefined) this.#parts.review.recorded(map, requests)
+    this.#proposed.push({ peer, id, command: complete, isOnlyRecorded: outcome === 'unchanged', forgetAtMs: nowMs + FORGET_MS })
     this.#askAtMs = Math.min(this.#askAtMs, nowMs)
     return undefined
   }
@@ -190,6 +200,7 @@ export class Changes {
     const map = this.#parts.system.coordinatorMap
     this.#proposed = this.#proposed.filter((proposed) => {
       if (map === undefined || nowMs >= proposed.forgetAtMs) return false
+      if (proposed.isOnlyRecorded && this.#parts.system.isMapChanging) return true
       const { outcome } = applyMapCommand(map, proposed.command)
       if (outcome === 'changed') return true
       this.#reply(proposed.peer, proposed.id, typeof outcome === 'object' ? { kind: 'refused', code: outcome.refused, reason: outcome.reason } : { kind: 'done' })

@@ -1,133 +1,136 @@
-import type { Logger } from '../../base/index.js'
-import { applyMapCommand, desiredShapeOf, wasGivenUp } from '../../cluster-map/index.js'
-import type { ClusterMap } from '../../../protocols/cluster/index.js'
+import type { Logger, NodeName } from '../../base/index.js'
+import { fileShapeOf, namedShapeOf, runningPlan, valuesOf } from '../../cluster-map/index.js'
+import type { SettingValues } from '../../cluster-map/index.js'
+import type { ClusterMap, FileSettings, SettingEdit, SettingName } from '../../../protocols/cluster/index.js'
 import type { NodeRecord } from '../../disk-format/index.js'
 import type { NodeOptions } from '../../ports/index.js'
 import type { Cluster } from '../cluster/cluster.js'
-import { configuredChange } from '../cluster/founding-setup.js'
-import type { ConfiguredChange } from '../cluster/founding-setup.js'
+import { configuredSettings } from '../cluster/founding-setup.js'
 import type { MemberHealth } from '../presence/member-health.js'
-import type { Changes } from './changes.js'
+import { editOutcome } from './edit-outcome.js'
+import type { EditOutcome } from './edit-outcome.js'
+import type { SettingsAnswer, SettingsQuestions } from './settings-questions.js'
 
 /** Milliseconds to wait for the coordinator's answer. */
 const PATIENCE_MS = 10_000
-/** Milliseconds between two attempts. */
-const RETRY_MS = 1000
-/** Milliseconds until the next attempt if the change was refused or cancelled because members are missing: these may return. */
-const RETRY_REFUSED_MS = 60_000
+/** Milliseconds between two looks at this node's map while an edit is open. */
+const CHECK_EVERY_MS = 1000
+/** Milliseconds until an edit that has to wait is proposed again, unless the map changes sooner. */
+const RETRY_MS = 10_000
+/** Milliseconds until a plan that the coordinator gave up is proposed again. No other plan can begin while it runs, so operators need a pause. */
+const RETRY_GIVEN_UP_MS = 60_000
 
-type Scale = ConfiguredChange['command']
+const MESSAGES = {
+  accepted: 'the cluster follows an edit of the configuration file',
+  waiting: 'an edit of the configuration file has to wait, and is proposed again until it is followed or a newer request replaces it',
+  dropped: 'the cluster does not follow an edit of the configuration file'
+} as const satisfies Record<EditOutcome['outcome'], string>
+
+const NO_ANSWER = 'no coordinator is elected, it cannot be reached, or it runs an older version and has to be upgraded first; "gokeydb members" shows which'
 
 /** The parts of the node that a proposal needs. */
 export interface FileProposalParts {
-  readonly cluster: Cluster
-  readonly health: MemberHealth
-  readonly changes: Changes
+  readonly cluster: Pick<Cluster, 'map' | 'selfMember' | 'storeEdits'>
+  readonly health: Pick<MemberHealth, 'isPresent'>
+  readonly questions: Pick<SettingsQuestions, 'ask'>
   readonly log: Logger
 }
 
 /**
- * Proposes a changed `cluster` section of this node's configuration to the coordinator, which decides on changes of the cluster. Other nodes that are
- * started with the same file make the same proposal. A refused change is proposed again at the next start. If it was refused because members are
- * missing, it is also retried every minute. A change that the cluster began and then cancelled because members were missing is proposed again once no
- * member is missing.
- *
- * The number of partitions is proposed only if it has changed in the file. Otherwise any small edit would undo an earlier `gokeydb scale`.
+ * Proposes the settings that were edited in this node's file to the coordinator, and logs what came of each (`../../cluster-map/DESIGN.md`, "Files
+ * and commands"). An edit is open, also across restarts, until its plan is completed or the edit is dropped.
  */
 export class FileProposal {
   readonly #parts: FileProposalParts
-  readonly #origin: NodeOptions['origin']
-  /** The change that this node's configuration asks for, if any. */
-  readonly #change: ConfiguredChange | undefined
-  #askAtMs: number
-  #refusal: string | undefined
-  /** Whether the cluster has accepted the change. It may have cancelled the change later. */
-  #isAdopted: boolean
-  /** Whether the change was refused for a reason other than missing members, and so is not proposed again by this process. */
-  #isRefused = false
+  readonly #self: NodeName
+  /** Undefined if this node was started without a file. */
+  readonly #file: Omit<FileSettings, 'edits'> & { readonly values: SettingValues } | undefined
+  #edits: readonly SettingEdit[]
+  /** The last outcome that was logged for each setting. */
+  readonly #outcomes = new Map<SettingName, EditOutcome>()
+  /** The epoch of the coordinator's map at its last answer. This node's map says nothing about the edits before it has reached that epoch. */
+  #answeredEpoch = 0
+  #askedMs = -Infinity
+  /** The last plan for an edit that the coordinator gave up, and when this node noticed that. */
+  #givenUp: { readonly epoch: number, readonly sinceMs: number } | undefined
+  #isSilenceLogged = false
+  #checkAtMs: number
 
-  /**
-   * @param origin contains the configuration that this node was started with
-   * @param record this node's record on disk, which contains the configuration that the cluster follows
-   */
-  constructor (parts: FileProposalParts, origin: NodeOptions['origin'], record: NodeRecord, nowMs: number) {
+  /** @param record this node's record on disk, which has the open edits */
+  constructor (parts: FileProposalParts, { name, origin }: Pick<NodeOptions, 'name' | 'origin'>, record: Pick<NodeRecord, 'edits'>, nowMs: number) {
+    const file = configuredSettings(origin)
     this.#parts = parts
-    this.#origin = origin
-    this.#change = configuredChange(origin, record)
-    this.#isAdopted = this.#change?.differsFromAdopted !== true
-    this.#askAtMs = this.#change === undefined ? Infinity : nowMs
+    this.#self = name
+    this.#file = file && { ...file, values: valuesOf(fileShapeOf(file.partitionCount, file.placement)) }
+    this.#edits = file === undefined ? [] : record.edits ?? []
+    this.#checkAtMs = this.#edits.length === 0 ? Infinity : nowMs
   }
 
   get nextDeadlineMs (): number {
-    return this.#askAtMs
+    return this.#checkAtMs
   }
 
-  /** Why the cluster has not adopted the configuration, as text for operators. Undefined if the cluster has adopted it, or has not answered yet. */
+  /** Why the cluster does not follow an edit of this process's file, as text for operators. Undefined if it does, or has not answered yet. */
   get refusal (): string | undefined {
-    return this.#refusal
+    const { map } = this.#parts.cluster
+    const present = this.#outcomes.size === 0 || map === undefined ? undefined : valuesOf(namedShapeOf(map))
+    return [...this.#outcomes].find(([setting, { outcome }]) => outcome !== 'accepted' && present?.[setting] !== this.#file?.values[setting])?.[1].detail
   }
 
   tick (nowMs: number): void {
-    const change = this.#change
-    const { cluster, changes, log } = this.#parts
-    if (nowMs < this.#askAtMs || change === undefined) return
-    this.#askAtMs = nowMs + RETRY_MS
-    const { map } = cluster
-    if (cluster.selfMember === undefined || map === undefined) return
-    const command = commandOf(change, map)
-    const isFollowed = applyMapCommand(map, command).outcome === 'unchanged' // another node may have proposed the same file
-    if (this.#isRefused && !isFollowed) {
-      this.#askAtMs = nowMs + RETRY_REFUSED_MS
-      return
-    }
-    const cancelled = this.#isAdopted ? this.#cancelled(map, command) : undefined
-    if (this.#isAdopted && cancelled?.isAnyMissing !== false) {
-      this.#refusal = cancelled && `${cancelled.reason}; it is proposed again once no member is missing`
-      this.#askAtMs = nowMs + RETRY_REFUSED_MS
-      return
-    }
-    this.#askAtMs = Infinity
-    changes.ask(command, PATIENCE_MS, nowMs, (answer) => {
-      switch (answer.kind) {
-        case 'done':
-          this.#logAdopted(command, map)
-          this.#refusal = undefined
-          this.#isAdopted = true
-          this.#isRefused = false
-          this.#askAtMs = nowMs + RETRY_REFUSED_MS
-          if (this.#origin.kind === 'named') cluster.adoptConfiguration(this.#origin.configuration)
-          return
-        case 'refused':
-          this.#askAtMs = nowMs + RETRY_REFUSED_MS
-          this.#isRefused = !this.#isAdopted && answer.code !== 'placement_impossible'
-          if (answer.reason === this.#refusal) return
-          this.#refusal = answer.reason
-          log.warn('the cluster does not follow the changed configuration; it is proposed again at the next start, and every minute where members are missing', { reason: answer.reason })
-          return
-        case 'timeout': this.#askAtMs = nowMs + PATIENCE_MS + RETRY_MS
-      }
+    const file = this.#file
+    if (nowMs < this.#checkAtMs || file === undefined) return
+    this.#checkAtMs = this.#edits.length === 0 ? Infinity : nowMs + CHECK_EVERY_MS
+    const { map, selfMember } = this.#parts.cluster
+    if (selfMember === undefined || map === undefined || map.epoch < this.#answeredEpoch) return
+    if (this.#edits.every(({ before }) => before.length === 0) && !this.#isRetryDue(map, file.values, nowMs)) return
+    this.#checkAtMs = Infinity
+    this.#askedMs = nowMs
+    this.#parts.questions.ask({ partitionCount: file.partitionCount, placement: file.placement, edits: this.#edits }, PATIENCE_MS, nowMs, (answer) => {
+      this.#checkAtMs = nowMs + CHECK_EVERY_MS
+      if (answer !== undefined) this.#answered(answer, file.values)
+      else if (!this.#isSilenceLogged) this.#parts.log.warn('an edit of the configuration file is not answered yet, and is proposed again', { reason: NO_ANSWER })
+      this.#isSilenceLogged = answer === undefined
     })
   }
 
-  /** @param before this node's map when it made the proposal */
-  #logAdopted ({ partitionCount, keepsPartitionCount }: Scale, before: ClusterMap): void {
-    const { log } = this.#parts
-    if (keepsPartitionCount === true) log.info('the cluster follows the changed configuration, and keeps its number of partitions, because cluster.nodes has not changed in the file')
-    else log.info('the cluster follows the changed configuration', { partitions: partitionCount, partitionsBefore: desiredShapeOf(before).partitionCount })
+  /** Follows the answered edits in this node's map: closes those that are completed, and returns whether the others are to be proposed again now. */
+  #isRetryDue (map: ClusterMap, values: SettingValues, nowMs: number): boolean {
+    const { health, log } = this.#parts
+    if (runningPlan(map) !== undefined) return false
+    const present = valuesOf(namedShapeOf(map))
+    const completed = this.#edits.filter(({ setting }) => this.#outcomes.get(setting)?.outcome === 'accepted' && present[setting] === values[setting])
+    for (const { setting } of completed) log.info('an edit of the configuration file is carried out completely', { setting, value: values[setting] })
+    if (completed.length > 0) this.#keep(this.#edits.filter((edit) => !completed.includes(edit)))
+    if (this.#edits.length === 0) return false
+    const { plan } = map
+    const abandoned = plan?.state === 'cancelled' && plan.cancelledByOperator !== true ? valuesOf(namedShapeOf(map, plan.to)) : undefined
+    const givenUp = this.#edits.filter(({ setting }) => abandoned?.[setting] === values[setting] && present[setting] !== values[setting])
+    if (plan === undefined || givenUp.length === 0) return map.epoch > this.#answeredEpoch || nowMs >= this.#askedMs + RETRY_MS
+    if (this.#givenUp?.epoch !== plan.epoch) {
+      this.#givenUp = { epoch: plan.epoch, sinceMs: nowMs }
+      for (const { setting } of givenUp) this.#report(setting, values, { outcome: 'waiting', detail: `${plan.reason}; it is proposed again once no member is missing`, isWarning: true })
+    }
+    return nowMs >= Math.max(this.#givenUp.sinceMs + RETRY_GIVEN_UP_MS, this.#askedMs + RETRY_MS) && map.members.every(({ id }) => health.isPresent(id))
   }
 
-  /** If the cluster began the change and then cancelled it, returns the reason and whether any member is missing now. */
-  #cancelled (map: ClusterMap, command: Scale): { readonly reason: string, readonly isAnyMissing: boolean } | undefined {
-    if (map.plan === undefined || !wasGivenUp(map, command)) return undefined
-    return { reason: map.plan.reason, isAnyMissing: map.members.some(({ id }) => !this.#parts.health.isPresent(id)) }
+  #answered (answer: SettingsAnswer, values: SettingValues): void {
+    this.#answeredEpoch = answer.epoch
+    for (const { setting } of this.#edits) this.#report(setting, values, editOutcome(answer, setting, values[setting], this.#self))
+    const open = this.#edits.filter(({ setting }) => this.#outcomes.get(setting)?.outcome !== 'dropped')
+    if (open.length < this.#edits.length || open.some(({ before }) => before.length > 0)) this.#keep(open.map(({ setting }) => ({ setting, before: [] })))
   }
-}
 
-/**
- * The command that proposes a change. It has the file's number of partitions if that number was edited, or if the cluster accepted it before a restart
- * of this node and then gave up the plan. Otherwise it keeps the cluster's number.
- */
-function commandOf ({ command, changesPartitionCount }: ConfiguredChange, map: ClusterMap): Scale {
-  if (changesPartitionCount || wasGivenUp(map, command)) return command
-  return { ...command, partitionCount: desiredShapeOf(map).partitionCount, keepsPartitionCount: true }
+  /** Logs an outcome, unless it is the same as the last one. */
+  #report (setting: SettingName, values: SettingValues, found: EditOutcome): void {
+    const { outcome, detail, isWarning } = found
+    if (this.#outcomes.get(setting)?.detail === detail) return
+    this.#outcomes.set(setting, found)
+    this.#parts.log[isWarning ? 'warn' : 'info'](MESSAGES[outcome], { setting, value: values[setting], outcome, detail })
+  }
+
+  #keep (edits: readonly SettingEdit[]): void {
+    this.#edits = edits
+    this.#parts.cluster.storeEdits(edits)
+  }
 }

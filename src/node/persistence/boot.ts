@@ -13,6 +13,7 @@ import { decodeClusterMap } from '../../../protocols/cluster/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import { decodeHardState, decodeLogEntries } from '../../../protocols/replication/index.js'
 import type { HardState, LogEntry, LoggedConfiguration } from '../../../protocols/replication/index.js'
+import { withEdits } from './file-edits.js'
 import type { LogRecordSpan } from './log-records.js'
 import type { DiskEntry, DiskOperation, NodeTuning } from '../../ports/index.js'
 import { START_AS_NEW_NODE, DiskError } from '../../ports/index.js'
@@ -224,11 +225,8 @@ export function claimDisk (
   if (before !== undefined && before.name !== self.name) {
     throw new DiskError('corrupt', `the database belongs to node "${before.name}", not to "${self.name}": start it under its own name, or give "${self.name}" a data directory of its own`)
   }
-  // A node that belongs to a cluster keeps the configuration that the cluster has adopted. A changed configuration file is only a proposal
-  // (`FileProposal`).
-  const configuration = before?.clusterId === undefined ? self.configuration : before.configuration
   const node: NodeRecord = {
-    ...self, configuration, generation: boot.generation, clusterId: before?.clusterId, memberId: before?.memberId,
+    ...self, ...withEdits(before, self.configuration), generation: boot.generation, clusterId: before?.clusterId, memberId: before?.memberId,
     // Lease promises of the previous process may still be valid. `OwnRecord` lowers `promiseMs` once they have expired.
     promiseMs: Math.max(before?.promiseMs ?? 0, promiseMsOf(tuning)),
     // The lineage, a list of random marks, distinguishes a disk from its copies. It gets a new mark only if a member has accepted a process on this

@@ -1,6 +1,6 @@
-import type { MemberId, NodeName, PeerId } from '../../base/index.js'
+import type { Logger, MemberId, NodeName, PeerId } from '../../base/index.js'
 import { desiredShapeOf } from '../../cluster-map/index.js'
-import type { ClusterMap, MapCommand } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, MapCommand, SettingRequest } from '../../../protocols/cluster/index.js'
 import { admissionOf } from '../cluster/admission.js'
 import type { Admission, Presence } from '../cluster/admission.js'
 import type { ChangeReview, Refused } from '../coordination/changes.js'
@@ -10,6 +10,7 @@ import type { ReplicaSet } from '../replicas/replica-set.js'
 import type { Coordinator } from './coordinator.js'
 import type { PlacementReports } from './placement-reports.js'
 import type { Recovery } from './recovery.js'
+import { logReplaced } from './settings-service.js'
 import { failureTolerance } from './tolerance.js'
 
 /** The parts of the node that the coordinator's answers come from. */
@@ -19,6 +20,7 @@ export interface CoordinatorServiceParts {
   readonly reports: PlacementReports
   readonly health: MemberHealth
   readonly replicas: ReplicaSet
+  readonly log: Logger
 }
 
 /**
@@ -87,6 +89,10 @@ export class CoordinatorService implements ChangeReview, PlanSource {
         return { kind: 'lose', member: command.member }
       default: return command
     }
+  }
+
+  recorded (map: ClusterMap, requests: readonly SettingRequest[]): void {
+    logReplaced(this.#parts.log, map, requests)
   }
 
   /** How to answer a peer that asks to be admitted. */

@@ -12,6 +12,7 @@ import { MessageRelay } from '../coordination/message-relay.js'
 import { Newcomer } from '../coordination/newcomer.js'
 import { PlanQuestions } from '../coordination/plan-questions.js'
 import { ReportedTolerance } from '../coordination/reported-tolerance.js'
+import { SettingsQuestions } from '../coordination/settings-questions.js'
 import { Surveys } from '../coordination/survey.js'
 import type { SurveySource } from '../coordination/survey.js'
 import type { BootState } from '../persistence/boot.js'
@@ -26,6 +27,7 @@ import { Departures } from './departures.js'
 import { PlacementReports } from './placement-reports.js'
 import { Reconciler } from './reconciler.js'
 import { Recovery } from './recovery.js'
+import { SettingsService } from './settings-service.js'
 
 /** The parts of the node that the rebalancer works with. */
 export interface RebalancerParts {
@@ -51,6 +53,9 @@ export class Rebalancer {
   readonly reports: PlacementReports
   /** Asks the other members about themselves, for the reports of this node's clients. */
   readonly surveys: Surveys
+  /** Asks the coordinator about the cluster's settings. */
+  readonly settings: SettingsQuestions
+  readonly #settingsService: SettingsService
   readonly #parts: RebalancerParts
   readonly #coordinator: Coordinator
   readonly #departures: Departures
@@ -70,7 +75,7 @@ export class Rebalancer {
   #isPlaced = false
   #map: ClusterMap | undefined
 
-  constructor (parts: RebalancerParts, { peer: self, origin, tuning, seed }: NodeOptions, boot: BootState & { readonly node: NodeRecord }, random: Prng, nowMs: number) {
+  constructor (parts: RebalancerParts, { peer: self, name, origin, tuning, seed }: NodeOptions, boot: BootState & { readonly node: NodeRecord }, random: Prng, nowMs: number) {
     this.#parts = parts
     const { cluster, replicas, outbox, log } = parts
     const health = new MemberHealth(self, cluster, parts.peers, this.#hanging)
@@ -78,7 +83,7 @@ export class Rebalancer {
     const coordinator = new Coordinator({ system: replicas, cluster, health }, tuning)
     const reports = new PlacementReports(cluster, relay, coordinator)
     const recovery = new Recovery({ cluster, replicas, health, relay }, random)
-    const service = new CoordinatorService({ coordinator, recovery, reports, health, replicas }, tuning.replaceAfterMs)
+    const service = new CoordinatorService({ coordinator, recovery, reports, health, replicas, log }, tuning.replaceAfterMs)
     this.service = service
     this.health = health
     this.reports = reports
@@ -88,11 +93,13 @@ export class Rebalancer {
     this.#recovery = recovery
     this.#departures = new Departures(replicas, health, coordinator, log)
     this.#reconciler = new Reconciler({ replicas, health, reports, log }, tuning)
-    this.#changes = new Changes({ cluster, system: replicas, relay, health, review: service }, random)
+    this.#changes = new Changes({ cluster, system: replicas, relay, health, review: service, self: name }, random)
     this.#questions = new PlanQuestions(cluster, relay, service, random)
     this.#newcomer = new Newcomer(cluster, replicas, this.#questions)
     this.#tolerance = new ReportedTolerance(this.#questions)
-    this.#file = new FileProposal({ cluster, health, changes: this.#changes, log }, origin, boot.node, nowMs)
+    this.#settingsService = new SettingsService({ system: replicas, coordinator, log })
+    this.settings = new SettingsQuestions({ cluster, relay, source: this.#settingsService }, name, new Prng(`${seed}/settings`))
+    this.#file = new FileProposal({ cluster, health, questions: this.settings, log }, { name, origin }, boot.node, nowMs)
     this.client = new CoordinatorClient({ cluster, health, changes: this.#changes, questions: this.#questions, outbox, replicas }, boot.generation)
   }
 
@@ -127,11 +134,11 @@ export class Rebalancer {
 
   /** Clients' changes and questions that wait for the coordinator or for other members. */
   get underWay (): Readonly<Record<string, number>> {
-    return { clusterChanges: this.#changes.count, planQuestions: this.#questions.count, surveyClients: this.surveys.count }
+    return { clusterChanges: this.#changes.count, planQuestions: this.#questions.count, surveyClients: this.surveys.count, settingsQuestions: this.settings.count }
   }
 
   get nextDeadlineMs (): number {
-    return Math.min(this.#coordinator.nextDeadlineMs, this.#isPlaced ? this.#reconciler.nextDeadlineMs : Infinity, this.#changes.nextDeadlineMs, this.#questions.nextDeadlineMs, this.#newcomer.nextDeadlineMs, this.#tolerance.nextDeadlineMs, this.#file.nextDeadlineMs, this.surveys.nextDeadlineMs)
+    return Math.min(this.#coordinator.nextDeadlineMs, this.#isPlaced ? this.#reconciler.nextDeadlineMs : Infinity, this.#changes.nextDeadlineMs, this.#questions.nextDeadlineMs, this.#newcomer.nextDeadlineMs, this.#tolerance.nextDeadlineMs, this.#file.nextDeadlineMs, this.surveys.nextDeadlineMs, this.settings.nextDeadlineMs, this.#settingsService.nextDeadlineMs)
   }
 
   tick (nowMs: number): void {
@@ -142,9 +149,11 @@ export class Rebalancer {
     const lateMs = Math.max(0, nowMs - commit.flushDueMs)
     if (this.#hanging.tick(lateMs, nowMs)) this.reports.send([], lateMs)
     if (map !== undefined && self !== undefined) this.#reconciler.tick(replicas.all, replicas.activity, map, self, nowMs)
+    this.#settingsService.tick(nowMs)
     this.#departures.tick(nowMs)
     this.#coordinator.tick(nowMs)
     this.#file.tick(nowMs)
+    this.settings.tick(nowMs)
     this.#changes.tick(nowMs)
     this.#newcomer.tick(nowMs)
     this.#tolerance.tick(nowMs)
@@ -173,6 +182,8 @@ export class Rebalancer {
       case 'plan-reply': this.#questions.reply(message); return
       case 'survey-request': this.surveys.request(from, message); return
       case 'survey-reply': if (member !== undefined) this.surveys.reply(member, message); return
+      case 'settings-request': this.settings.request(from, message, nowMs); return
+      case 'settings-reply': this.settings.reply(message); return
       case 'copies-request': this.#recovery.request(from, message.id); return
       case 'copies-reply': if (member !== undefined) this.#recovery.reply(member, message, nowMs)
     }

@@ -6,8 +6,8 @@ import { encodeInstalling, encodeLogStart, installingKey, logRange, logStartKey,
 import { bucketRange } from '../../placement/index.js'
 import { SendWindows } from '../../replication/index.js'
 import type { Fitness, GroupOptions } from '../../replication/index.js'
-import type { ClusterMap, MapCommand, MapPartition } from '../../../protocols/cluster/index.js'
-import { encodeMapCommand } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, MapCommand, MapPartition, SettingRequest } from '../../../protocols/cluster/index.js'
+import { encodeMapEntry } from '../../../protocols/cluster/index.js'
 import type { NodeHeartbeat, ReplicationMessage } from '../../../protocols/replication/index.js'
 import type { Disk, DiskUse, NodeTuning, Turn } from '../../ports/index.js'
 import type { KeysBoot, PartitionBoot } from '../persistence/boot.js'
@@ -379,9 +379,9 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     return group !== undefined && (!group.isLeaderReady || group.appliedIndex < group.commitIndex)
   }
 
-  proposeMap (command: MapCommand): boolean {
+  proposeMap (command: MapCommand, requests?: readonly SettingRequest[]): boolean {
     return this.#system !== undefined && this.#system.replica.isMaster &&
-      this.#system.replica.propose('map', encodeMapCommand(command)).kind === 'accepted'
+      this.#system.replica.propose('map', encodeMapEntry({ command, requests })).kind === 'accepted'
   }
 
   tick (nowMs: number): void {

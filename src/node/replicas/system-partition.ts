@@ -1,5 +1,5 @@
 import type { Term } from '../../base/index.js'
-import type { ClusterMap, MapCommand } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, MapCommand, SettingRequest } from '../../../protocols/cluster/index.js'
 
 /**
  * This node's access to the system partition. The log of that partition orders all changes of the cluster map, and its master is the coordinator of
@@ -12,8 +12,11 @@ export interface SystemPartition {
   readonly isMapChanging: boolean
   /** Whether this node has only just become the coordinator, and may not yet have applied all changes that its predecessor committed. */
   readonly isMapOutdated: boolean
-  /** Proposes a change of the map. Returns false if this node is not the coordinator. */
-  proposeMap (command: MapCommand): boolean
+  /**
+   * Proposes a change of the map. Returns false if this node is not the coordinator.
+   * @param requests the new record of requests for settings; only to be given while `isMapChanging` is false
+   */
+  proposeMap (command: MapCommand, requests?: readonly SettingRequest[]): boolean
   /**
    * Revives the system partition on this node after it has permanently lost its quorum. It continues from this node's replica or, if the replica has
    * no state, from this node's copy of the cluster map.

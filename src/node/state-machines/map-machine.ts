@@ -2,8 +2,8 @@ import { DecodeError, SYSTEM_PARTITION, toRevision } from '../../base/index.js'
 import type { Logger, LogIndex, PartitionId, Revision } from '../../base/index.js'
 import { applyMapCommand } from '../../cluster-map/index.js'
 import { encodeReplicaState, replicaStateKey, systemMapKey, verifiedPayload, withChecksum } from '../../disk-format/index.js'
-import { decodeClusterMap, decodeMapCommand, encodeClusterMap } from '../../../protocols/cluster/index.js'
-import type { ClusterMap, MapCommand } from '../../../protocols/cluster/index.js'
+import { decodeClusterMap, decodeMapEntry, encodeClusterMap } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, MapCommand, MapEntry } from '../../../protocols/cluster/index.js'
 import type { LogEntry } from '../../../protocols/replication/index.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import type { AppliedPosition, Machine } from './machine.js'
@@ -66,19 +66,18 @@ export class MapMachine implements Machine {
 
   apply (entry: LogEntry): boolean {
     if (entry.kind !== 'map') return true
-    let command: MapCommand
+    let decoded: MapEntry
     try {
-      command = decodeMapCommand(entry.payload)
+      decoded = decodeMapEntry(entry.payload)
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error
       this.#log.error('skipped a change of the cluster map that cannot be decoded', { index: entry.index, reason: error.message })
       return true
     }
+    const { command, requests } = decoded
     const { map, outcome } = applyMapCommand(this.#map, command)
-    if (outcome === 'changed') {
-      this.#map = map
-      this.#listener.mapApplied(map, command)
-    }
+    this.#map = requests === undefined ? map : { ...map, requests }
+    if (outcome === 'changed') this.#listener.mapApplied(this.#map, command)
     return true
   }
 

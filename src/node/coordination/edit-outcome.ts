@@ -1,0 +1,50 @@
+import type { NodeName } from '../../base/index.js'
+import { describeRequest, editTo, followedRequest, newestRequest } from '../../cluster-map/index.js'
+import type { SettingName, SettingRequest } from '../../../protocols/cluster/index.js'
+import type { SettingsAnswer } from './settings-questions.js'
+
+/** What came of an edit of this node's file. */
+export interface EditOutcome {
+  /** An edit that is `waiting` is proposed again. One that is `dropped` is not. */
+  readonly outcome: 'accepted' | 'waiting' | 'dropped'
+  /** What happened, and what an operator can do about it. */
+  readonly detail: string
+  /** Whether an operator may not expect this outcome: the edit is not followed, or it undoes a command. */
+  readonly isWarning: boolean
+}
+
+/** Reads from the coordinator's answer what came of editing a setting to `value` in the file of the node `self`. */
+export function editOutcome ({ requests, refusal }: SettingsAnswer, setting: SettingName, value: string, self: NodeName): EditOutcome {
+  const edit = editTo(requests, setting, value)
+  const followed = followedRequest(requests, setting)
+  const newest = newestRequest(requests, setting)
+  const kept = followed === undefined ? 'its setting' : describeRequest(followed)
+  if (edit !== undefined && edit === newest && edit.state === 'waiting') {
+    return { outcome: 'waiting', detail: `${refusal}; until then the cluster keeps ${kept}`, isWarning: true }
+  }
+  if (edit !== undefined && edit === followed && edit.node === self) return acceptedOutcome(requests, edit)
+  if (followed?.value === value) return { outcome: 'accepted', detail: `the cluster already has ${kept}`, isWarning: false }
+  const again = setting === 'partitions'
+    ? `to get the file's value, run "gokeydb scale ${value.replace(/\D/g, '')} HOST:PORT"`
+    : 'to get the file\'s value, restart this node with the value that the cluster has, and then with the edit again'
+  return { outcome: 'dropped', detail: `${whyDropped(edit, newest)}; the cluster keeps ${kept}; ${again}`, isWarning: true }
+}
+
+function acceptedOutcome (requests: readonly SettingRequest[], edit: SettingRequest): EditOutcome {
+  const older = followedRequest(requests.slice(0, requests.indexOf(edit)), edit.setting)
+  const isSame = older?.value === edit.value
+  const details = [
+    older === undefined ? 'it is the newest request' : isSame ? `the cluster already has ${describeRequest(older)}` : `it replaces ${describeRequest(older)}`,
+    ...edit.leaving.length === 0 ? [] : [`it takes back "gokeydb leave" for ${edit.leaving.join(', ')}, because the groups place copies there`],
+    ...edit.missing.length === 0 ? [] : [`it adds members that are new or had left, and waits until they run with this file: ${edit.missing.join(', ')}`]
+  ]
+  return { outcome: 'accepted', detail: details.join('; '), isWarning: (older?.source === 'command' && !isSame) || edit.leaving.length > 0 }
+}
+
+function whyDropped (edit: SettingRequest | undefined, newest: SettingRequest | undefined): string {
+  if (edit === undefined || newest === undefined) return 'the coordinator has no record of this edit any more'
+  const first = `this edit was first proposed by ${edit.node ?? 'a node'}`
+  if (edit.state === 'cancelled') return `${first}, and its plan was cancelled by "gokeydb scale cancel"`
+  if (edit.state === 'overruled') return `${first}, and after that, members of its groups were asked to leave: ${edit.leaving.join(', ')}`
+  return `${first}, and ${describeRequest(newest)} is newer`
+}

@@ -1,0 +1,41 @@
+import { SETTING_NAMES, valuesOf } from '../../cluster-map/index.js'
+import type { SettingValues } from '../../cluster-map/index.js'
+import type { NodeRecord } from '../../disk-format/index.js'
+import { SETTING_NAME_COUNT_MAX } from '../../../protocols/cluster/index.js'
+import type { SettingEdit } from '../../../protocols/cluster/index.js'
+
+/** The earlier value of a setting on a node that had no file until now. */
+const NO_FILE = 'no file'
+
+/** The keys of `NodeOrigin.configuration` that can change while a cluster exists. */
+interface Section {
+  readonly nodes: number
+  readonly replicas: number
+  readonly master_slaves: ReadonlyArray<{ readonly master: string, readonly slaves: readonly string[] }> | null
+}
+
+/** The settings in a stored configuration, or undefined if it stands for a start without a file. */
+function valuesIn (configuration: string): SettingValues | undefined {
+  if (!configuration.startsWith('{')) return undefined
+  const { nodes, replicas, master_slaves: groups } = JSON.parse(configuration) as Section
+  return valuesOf({ partitionCount: nodes, replicaCount: replicas, groups: groups?.map(({ master, slaves }) => [master, ...slaves]) ?? [] })
+}
+
+/**
+ * Compares the configuration of this start with that of the last one, and returns what the node's record has to contain. A node that belongs to no
+ * cluster yet has nothing to propose. A start without a file leaves the last file and its open edits as they are.
+ */
+export function withEdits (before: NodeRecord | undefined, configuration: string): Pick<NodeRecord, 'configuration' | 'edits'> {
+  if (before?.clusterId === undefined) return { configuration }
+  const now = valuesIn(configuration)
+  const last = valuesIn(before.configuration)
+  const edits = SETTING_NAMES.flatMap((setting): SettingEdit[] => {
+    const open = before.edits?.find((edit) => edit.setting === setting)
+    if (now === undefined || now[setting] === last?.[setting]) return open === undefined ? [] : [open]
+    // If the last edit was never answered, the coordinator may or may not have recorded it.
+    const earlier = new Set([...open?.before ?? [], last?.[setting] ?? NO_FILE])
+    earlier.delete(now[setting])
+    return [{ setting, before: [...earlier].slice(-SETTING_NAME_COUNT_MAX) }]
+  })
+  return { configuration: now === undefined ? before.configuration : configuration, ...(edits.length === 0 ? {} : { edits }) }
+}

@@ -1,0 +1,43 @@
+import { describeSource, fileShapeOf, followedRequest, fullValuesOf, namedShapeOf, newestRequest, runningPlan, SETTING_NAMES, valuesOf } from '../../cluster-map/index.js'
+import type { ClusterMap, SettingRequest } from '../../../protocols/cluster/index.js'
+import type { NodeOptions, RequestReport, SettingsReport } from '../../ports/index.js'
+import { configuredSettings } from '../cluster/founding-setup.js'
+import type { SettingsAnswer } from '../coordination/settings-questions.js'
+
+/**
+ * The cluster's settings and their origins, as `GET /v1/cluster/config` returns them.
+ * @param answer the coordinator's answer. Without it, the values are those of this node's map, and their origins are unknown
+ */
+export function settingsReport (map: ClusterMap, { name, origin }: Pick<NodeOptions, 'name' | 'origin'>, answer: SettingsAnswer | undefined): SettingsReport {
+  const requests = answer?.requests ?? []
+  const shape = namedShapeOf(map)
+  const configured = configuredSettings(origin)
+  const file = configured && fullValuesOf(fileShapeOf(configured.partitionCount, configured.placement))
+  return {
+    node: name,
+    epoch: answer?.epoch ?? map.epoch,
+    confirmed: answer !== undefined,
+    changing: runningPlan(map) !== undefined,
+    settings: SETTING_NAMES.map((setting) => {
+      const followed = followedRequest(requests, setting)
+      // The coordinator's text may be shortened, and this node's map may be outdated.
+      const value = followed === undefined || followed.value === valuesOf(shape)[setting] ? fullValuesOf(shape)[setting] : followed.value
+      return { setting, value, origin: followed && requestReport(requests, followed), file: file?.[setting] }
+    }),
+    requests: requests.map((request) => requestReport(requests, request))
+  }
+}
+
+function requestReport (requests: readonly SettingRequest[], request: SettingRequest): RequestReport {
+  const { setting, value, source, node, epoch } = request
+  return { setting, value, source, node, from: describeSource(request), epoch, state: stateOf(requests, request) }
+}
+
+function stateOf (requests: readonly SettingRequest[], request: SettingRequest): RequestReport['state'] {
+  switch (request.state) {
+    case 'accepted': return request === followedRequest(requests, request.setting) ? 'followed' : 'replaced'
+    case 'waiting': return request === newestRequest(requests, request.setting) ? 'waiting' : 'dropped'
+    case 'overruled': return 'dropped'
+    case 'cancelled': return 'cancelled'
+  }
+}
