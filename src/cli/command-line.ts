@@ -34,7 +34,7 @@ export type Command =
   | { readonly kind: 'start', readonly options: Options }
   | { readonly kind: 'local', readonly options: Options }
   /** `url` is the HTTP address of the node to ask. */
-  | { readonly kind: 'members' | 'partitions', readonly url: string, readonly json: boolean }
+  | { readonly kind: 'members' | 'partitions' | 'config', readonly url: string, readonly json: boolean }
   /** `member` is the name of the member that should leave. If it is undefined, the node at `url` itself leaves. */
   | { readonly kind: 'leave', readonly url: string, readonly member: string | undefined }
   /** `url` is the HTTP address of the node to ask. */
@@ -64,6 +64,7 @@ const READERS: Readonly<Record<CommandName, Reader>> = {
   local: nodesReader('local'),
   members: (given, words, problems) => readReport('members', given, words, problems),
   partitions: (given, words, problems) => readReport('partitions', given, words, problems),
+  config: (given, words, problems) => readReport('config', given, words, problems),
   scale: readScale,
   leave: readLeave,
   recover: readRecover,
@@ -138,7 +139,7 @@ function nodesReader (kind: 'start' | 'local'): Reader {
   }
 }
 
-function readReport (kind: 'members' | 'partitions', given: GivenFlags, [address, ...extra]: readonly string[], problems: ConfigProblem[]): Command | UsageError {
+function readReport (kind: 'members' | 'partitions' | 'config', given: GivenFlags, [address, ...extra]: readonly string[], problems: ConfigProblem[]): Command | UsageError {
   for (const word of extra) problems.push(problem(word, `"${kind}" takes one address`))
   const url = readUrl(address, problems)
   return problems.length > 0 || url === undefined ? usageError(problems) : { kind, url, json: given.has('json') }

@@ -37,6 +37,11 @@ the file's keys instead, from which the ports of all nodes are counted up. Lists
     details: 'It also says how many members may be lost now, and what to do if some are.'
   },
   partitions: { usage: 'partitions [HOST:PORT]', summary: 'lists all partitions with their masters and slaves' },
+  config: {
+    usage: 'config [HOST:PORT]',
+    summary: 'shows the settings that the cluster follows, and where they came from',
+    details: 'It also lists earlier edits of files and commands with their outcomes, and says where the file of that node differs.'
+  },
   scale: {
     usage: 'scale [COUNT|cancel] [HOST:PORT]',
     summary: 'changes the number of partitions while the cluster is in use',

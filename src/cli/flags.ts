@@ -44,7 +44,7 @@ export const FLAGS = {
   leave: { commands: ['start'], variable: 'GOKEYDB_LEAVE', help: 'when stopped, this node first hands over its data and leaves its cluster for good' },
   'log-level': { commands: NODE_COMMANDS, value: 'LEVEL', choices: LOG_LEVELS, variable: 'GOKEYDB_LOG_LEVEL', help: 'debug, info, warn, error or silent (info)' },
   lost: { commands: ['recover'], value: 'NAMES', help: 'the nodes that are lost for good, with their disks, separated by commas' },
-  json: { commands: ['members', 'partitions'], help: 'prints JSON instead of a table' },
+  json: { commands: ['members', 'partitions', 'config'], help: 'prints JSON instead of a table' },
   'dry-run': { commands: ['scale'], help: 'shows every split, merge and move that would be needed, and changes nothing' },
   help: { commands: COMMAND_NAMES, help: 'shows this help' },
   version: { commands: COMMAND_NAMES, help: 'shows the version' }

@@ -15,7 +15,7 @@ import { toJson } from './report-routes.js'
 const memberFields = formFields('member', 'timeout')
 const recoveryFields = formFields('lost', 'timeout')
 const planFields = formFields('partitions', 'timeout')
-const cancelFields = formFields('timeout')
+const timeoutFields = formFields('timeout')
 
 /** `POST /v1/cluster/leave?member=NAME`: the member (default: this node) hands over its replicas and leaves the cluster. */
 export const leave: Route = changeMember('leave')
@@ -70,7 +70,7 @@ export function scale (exchange: Exchange, query: string): void {
 
 /** `POST /v1/cluster/cancel`: cancels the current plan and reverts what it has done. */
 export function cancelPlan (exchange: Exchange, query: string): void {
-  readFields(exchange, query, cancelFields, ([timeout]) => {
+  readFields(exchange, query, timeoutFields, ([timeout]) => {
     const timeoutMs = checkTimeout(timeout, exchange.shared.options.timeoutMsDefault)
     if (timeoutMs instanceof Refusal) return exchange.fail(timeoutMs.detail)
     exchange.shared.api.cancelPlan({ timeoutMs }, answerChange(exchange, { cancelling: true }))
@@ -88,6 +88,18 @@ export function plan (exchange: Exchange, query: string): void {
   exchange.shared.api.plan({ partitions, timeoutMs }, exchange.awaitAnswer((answer) => {
     if (answer.kind === 'failed') exchange.fail(answer.detail)
     else exchange.succeedJson(toJson(answer.plan))
+  }))
+}
+
+/** `GET /v1/cluster/config`: the settings that the cluster follows, and the files and commands that they came from. */
+export function config (exchange: Exchange, query: string): void {
+  const fields = parseQuery(query, timeoutFields)
+  if (fields instanceof Refusal) return exchange.fail(fields.detail)
+  const timeoutMs = checkTimeout(fields[0], exchange.shared.options.timeoutMsDefault)
+  if (timeoutMs instanceof Refusal) return exchange.fail(timeoutMs.detail)
+  exchange.shared.api.settings({ timeoutMs }, exchange.awaitAnswer((report) => {
+    if (report === undefined) exchange.fail({ code: 'not_ready', reason: 'it belongs to no cluster yet' })
+    else exchange.succeedJson(toJson(report))
   }))
 }
 

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http'
 import type { KvErrorDetail } from '../base/index.js'
-import { cancelPlan, leave, plan, recover, scale, stay } from './cluster-routes.js'
+import { cancelPlan, config, leave, plan, recover, scale, stay } from './cluster-routes.js'
 import { type Route, deleteByBody, deleteByQuery, get, set } from './data-routes.js'
 import type { Exchange } from './exchange.js'
 import { map } from './map-routes.js'
@@ -22,6 +22,7 @@ const routes: ReadonlyMap<string, ReadonlyMap<string, Route>> = new Map([
   ['/v1/cluster/scale', methods({ POST: scale })],
   ['/v1/cluster/cancel', methods({ POST: cancelPlan })],
   ['/v1/cluster/plan', methods({ GET: plan, HEAD: plan })],
+  ['/v1/cluster/config', methods({ GET: config, HEAD: config })],
   ['/v1/cluster/map', methods({ GET: map, HEAD: map })],
   ['/livez', methods({ GET: livez, HEAD: livez })],
   ['/readyz', methods({ GET: readyz, HEAD: readyz })]

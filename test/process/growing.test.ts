@@ -72,6 +72,9 @@ suite('a cluster that grows and shrinks, in real processes', ({ before, test, af
     const scale = new NodeProcess(['scale', '8', address])
     expect.equal(await scale.exited, { code: 0, signal: null }, scale.err + scale.out)
     await becomes(8)
+    const shown = new NodeProcess(['config', address])
+    expect.equal(await shown.exited, { code: 0, signal: null }, shown.err)
+    expect.match(shown.out, /nodes: 8 +the command "gokeydb scale" through node4 [^]*master_slaves: .* the file of node2 [^]*the file of node4 says "nodes: 4"/)
     await complete('node2')
   }, { limitMs: 90_000 })
 

@@ -1,0 +1,56 @@
+import { NodeClient, isObject, refusalOf } from './ask-node.js'
+import { alignedText, jsonText, UNKNOWN } from './text.js'
+
+/** One request in `GET /v1/cluster/config`. */
+interface Request {
+  readonly setting: string
+  readonly value: string
+  readonly from: string
+  readonly epoch: number
+  readonly state: string
+}
+
+/** The answer to `GET /v1/cluster/config`. */
+export interface Settings {
+  readonly node: string
+  readonly confirmed: boolean
+  readonly changing: boolean
+  readonly settings: ReadonlyArray<{ readonly setting: string, readonly value: string, readonly origin: Request | null, readonly file: string | null }>
+  readonly requests: readonly Request[]
+}
+
+/**
+ * Asks the node at `url` for the cluster's settings, and renders them as tables with explanations, or as JSON.
+ * @throws {Error} if the node does not answer, or cannot answer this question; the message says what to do
+ */
+export async function configText (url: string, { json }: { readonly json: boolean }): Promise<string> {
+  const node = new NodeClient(url, 'config', json ? ['--json'] : [])
+  const { status, body } = await node.ask('/v1/cluster/config?timeout=3000')
+  if (status === 404 && refusalOf(body) !== undefined) throw new Error(`the node at ${url} runs an older version, which has no such report; ask an upgraded node`)
+  if (status !== 200 || !isSettings(body)) throw refusalOf(body) ?? node.unexpectedAnswer(status)
+  return json ? jsonText(body) : renderConfig(body, url.replace('http://', ''))
+}
+
+const isSettings = (body: unknown): body is Settings => isObject(body) && Array.isArray(body['settings']) && Array.isArray(body['requests'])
+
+/**
+ * Renders what the cluster follows, then the other requests from the newest to the oldest, and then what an operator should know.
+ * @param address the address of the asked node, as it is written on the command line
+ */
+export function renderConfig ({ node, confirmed, changing, settings, requests }: Settings, address: string): string {
+  const followed = settings.map(({ value, origin }) => [value, origin?.from ?? UNKNOWN, String(origin?.epoch ?? UNKNOWN)])
+  const others = requests.filter(({ state }) => state !== 'followed').toReversed().map(({ value, from, epoch, state }) => [value, from, String(epoch), state])
+  const notes = [
+    ...confirmed ? [] : [`the coordinator did not answer, so these are the values in the map of ${node}; it may be lost or run an older version: "gokeydb members ${address}" shows which\n`],
+    ...changing ? [`a plan is still in progress; "gokeydb scale ${address}" shows it\n`] : [],
+    ...requests.flatMap(({ state, value, from }) => state === 'waiting' ? [`"${value}" from ${from} has to wait; the log of that node says why\n`] : []),
+    ...settings.flatMap(({ setting, value, file }) => file === null || file === value || requests.some((each) => each.setting === setting && each.state === 'waiting' && each.value === file)
+      ? []
+      : [`the file of ${node} says "${file}"; a file only proposes the settings that were edited since the last start of its node\n`])
+  ]
+  return [
+    alignedText([['THE CLUSTER FOLLOWS', 'FROM', 'EPOCH'], ...followed]),
+    ...others.length === 0 ? [] : [alignedText([['OTHER REQUESTS', 'FROM', 'EPOCH', 'OUTCOME'], ...others])],
+    ...notes.length === 0 ? [] : [notes.join('')]
+  ].join('\n')
+}
