@@ -258,8 +258,12 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
         if (!absorbing.serves) this.#oldHalves.add(partition)
         continue
       }
+      // If the map has split the merged partition again, the left neighbour may still have the merge in its log (simulator, `--edits 7100044`).
+      const { first } = machine.slice.range
+      const mayBeAbsorbed = !replica.isDamaged && this.#replicas.some(({ machine: { slice }, group, failure: stopped }) =>
+        slice?.range.last === first - 1 && stopped === undefined && !group.isInstalling && group.appliedIndex < group.lastIndex)
       // If the newer copies are permanently lost, this one may be the last (`RecoveredGroups`).
-      if (!this.#owner.isMajorityPresent(placed.replicas) || (this.#self !== undefined && this.recoveredGroups.isPending(placed, this.#self))) {
+      if (mayBeAbsorbed || !this.#owner.isMajorityPresent(placed.replicas) || (this.#self !== undefined && this.recoveredGroups.isPending(placed, this.#self))) {
         this.#sweepAtMs = this.#nowMs + SWEEP_AGAIN_MS
         continue
       }
