@@ -86,9 +86,15 @@ export class Commands {
     const command = this.#ask(`scale ${partitions}`, through, () => hasBegun ? undefined : 'no node\'s map ever had such a plan')
     /** Looks for the plan in the maps of all nodes: it appears in the coordinator's map immediately, and in the others soon after. */
     const check = (leftUs: number): void => {
-      hasBegun = this.#world.running().some(({ driver }) => driver?.map()?.partitions.length === partitions || driver?.map()?.plan?.partitions.to === partitions)
+      hasBegun ||= this.#world.running().some(({ driver }) => driver?.map()?.partitions.length === partitions || driver?.map()?.plan?.partitions.to === partitions)
       if (!hasBegun && leftUs > 0) this.#world.events.after(CHECK_EVERY_US, () => { check(leftUs - CHECK_EVERY_US) })
     }
+    // The plan may have ended, and another one begun, before a paused node receives the answer.
+    const watch = (): void => {
+      check(0)
+      if (!hasBegun && command.answer === undefined && through.processNumber === command.processNumber) this.#world.events.after(CHECK_EVERY_US, watch)
+    }
+    this.#world.events.after(CHECK_EVERY_US, watch)
     const decided = this.settings.scaled(partitions, through.name)
     through.driver?.scale(partitions, { timeoutMs: TIMEOUT_MS }, (failure) => {
       settle(command, failure, decided)
