@@ -122,7 +122,7 @@ function limitMemory (settings: StartSettings, log: Logger): StartSettings | und
   const budgets = memoryBudgetsOf(memory.bytes)
   if (budgets !== undefined) {
     guardMemory(budgets.heapBytesMax)
-    log.info('caches, buffers and queues are sized for a memory limit', { limitBytes: memory.bytes, setBy: settings.memoryBytes === undefined ? 'container' : 'storage.memory' })
+    log.info('caches, buffers and queues are sized for a memory limit', { limitBytes: memory.bytes, setBy: settings.memoryBytes === undefined ? 'container' : '--memory or storage.memory' })
   }
   return { ...settings, memoryBytes: memory.bytes }
 }

@@ -46,7 +46,7 @@ export function renderConfig ({ node, confirmed, changing, settings, requests }:
     ...requests.flatMap(({ state, value, from }) => state === 'waiting' ? [`"${value}" from ${from} has to wait; the log of that node says why\n`] : []),
     ...settings.flatMap(({ setting, value, file }) => file === null || file === value || requests.some((each) => each.setting === setting && each.state === 'waiting' && each.value === file)
       ? []
-      : [`the file of ${node} says "${file}"; a file only proposes the settings that were edited since the last start of its node\n`])
+      : [`the file of ${node} said "${file}" when that node started; a file is read only at a start, and proposes only the settings that were edited since the start before\n`])
   ]
   return [
     alignedText([['THE CLUSTER FOLLOWS', 'FROM', 'EPOCH'], ...followed]),

@@ -65,14 +65,14 @@ export async function leaveCluster (url: string, name: string | undefined, io: L
       return io.say(OTHER_NAME_ADVICE)
     }
     if (found === undefined) {
-      io.say(`${member} ${named !== undefined ? 'is lost, and another node has its name and its place' : isLost ? 'is no longer a member' : 'has left: it no longer holds any data, and its process can be stopped'}`)
+      io.say(`${member} ${named !== undefined ? 'is lost, and another node has its name and its place' : isLost ? 'is no longer a member' : 'has left: it no longer holds any data, and its process stops by itself'}`)
       if (named === undefined && isLost && members.length < MEMBERS_TO_LOSE_ONE) io.say(REPLACEMENT_ADVICE)
       return
     }
     staysCount = found.leaving === true ? 0 : staysCount + 1
     if (staysCount > STAYS_COUNT_MAX) throw new Error(`${member} stays a member: either that was requested, or its data cannot be moved any more, because too few other nodes are left or the configuration places it there`)
     const replicas = found.replicas ?? undefined
-    if (replicas !== before && replicas !== undefined) io.say(replicas === 0 ? `${member}: the last replicas are being moved` : `${member}: ${replicas} partitions still to be placed elsewhere`)
+    if (replicas !== before && replicas !== undefined) io.say(replicas === 0 ? `${member}: its last replicas are being removed` : `${member}: ${replicas} partitions still list it as a replica`)
     idleCount = replicas === before && found.leaving === true ? idleCount + 1 : 0
     if (idleCount > 0 && idleCount % IDLE_COUNT_MAX === 0) {
       await checkCoordinator(node, member)

@@ -52,7 +52,8 @@ export function summaryOf ({ partitions, left, bytes }: Plan): string {
 export function progressOf (plan: Plan): string {
   const { steps, bytes, stages, state } = plan
   const stage = stages.find((each) => each.state === 'running')
-  const doing = state === 'cancelling' ? 'reverting' : stage === undefined ? 'preparing' : VERB_BY_KIND[stage.kind]
+  const betweenStages = steps.total > 0 && steps.done === steps.total ? 'finishing' : 'preparing'
+  const doing = state === 'cancelling' ? 'reverting' : stage === undefined ? betweenStages : VERB_BY_KIND[stage.kind]
   const parts = [percentOf(plan), doing, `${steps.done} of ${countText(steps.total, 'step')}`]
   if (bytes.total > 0) parts.push(`${sizeText(bytes.done)} of ${sizeText(bytes.total)}`)
   return parts.join(', ')

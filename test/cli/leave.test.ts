@@ -35,7 +35,7 @@ suite('gokeydb leave', ({ test }) => {
   test('requests the leave once, then reports the progress until the member has left', async () => {
     let lines: string[] = []
     const asked = await answeringInTurn([stays, leaving, stays, held(3), held(0), members({ name: 'b c', peer: 'P2', memberId: null })], async (url) => { lines = await said(url, 'b c') })
-    expect.equal(lines, [GOES, 'b c: 3 partitions still to be placed elsewhere', 'b c: the last replicas are being moved', 'b c has left: it no longer holds any data, and its process can be stopped'])
+    expect.equal(lines, [GOES, 'b c: 3 partitions still list it as a replica', 'b c: its last replicas are being removed', 'b c has left: it no longer holds any data, and its process stops by itself'])
     expect.equal(asked, ['GET /v1/members', 'POST /v1/cluster/leave?timeout=20000&member=b%20c', ...Array<string>(4).fill('GET /v1/members')])
   })
 
@@ -48,7 +48,7 @@ suite('gokeydb leave', ({ test }) => {
 
   test('a dead member is declared lost', async () => {
     await answeringInTurn([stays, leaving, members({ name: 'b c', peer: 'P2', memberId: 2, health: 'dead', replicas: 3, leaving: true }), members()], async (url) => {
-      expect.equal(await said(url, 'b c'), ['b c is declared lost: the cluster no longer waits for it', 'b c: 3 partitions still to be placed elsewhere', 'b c is no longer a member', REPLACE])
+      expect.equal(await said(url, 'b c'), ['b c is declared lost: the cluster no longer waits for it', 'b c: 3 partitions still list it as a replica', 'b c is no longer a member', REPLACE])
     })
   })
 
@@ -62,7 +62,7 @@ suite('gokeydb leave', ({ test }) => {
 
   test('a member that dies while it is leaving is not reported as running', async () => {
     await answeringInTurn([stays, leaving, held(3), members({ name: 'b c', peer: 'P2', memberId: 2, health: 'dead', replicas: 0, leaving: true }), members()], async (url) => {
-      expect.equal(await said(url, 'b c'), [GOES, 'b c: 3 partitions still to be placed elsewhere', 'b c: the last replicas are being moved', 'b c is no longer a member', REPLACE])
+      expect.equal(await said(url, 'b c'), [GOES, 'b c: 3 partitions still list it as a replica', 'b c: its last replicas are being removed', 'b c is no longer a member', REPLACE])
     })
   })
 

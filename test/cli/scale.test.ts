@@ -82,6 +82,7 @@ suite('a plan as text', ({ test }) => {
     expect.is(progressBar(RUNNING), `${'█'.repeat(12)}${'░'.repeat(12)} ${PROGRESS}`)
     expect.match(progressBar({ ...RUNNING, steps: { done: 999, total: 1000 }, bytes: { done: 0, total: 0 } }), /^█{23}░ 99 %/)
     expect.match(progressBar({ ...NONE, state: 'running' }), /^░{24} 0 %, preparing, 0 of 0 steps$/)
+    expect.match(progressBar({ ...NONE, state: 'running', steps: { ...NONE.steps, done: 4, total: 4 } }), /, finishing, 4 of 4 steps$/)
   })
 
   test('lists every step', () => {
