@@ -8,7 +8,7 @@ import { stepsOf } from './three.js'
 
 const [pack, install] = stepsOf('three-machines', 'Install') as [Step, Step]
 const NOT_COPIED: readonly string[] = ['.git', 'node_modules', 'data']
-const QUIET_NPM = { NO_COLOR: '1', npm_config_fund: 'false', npm_config_audit: 'false', npm_config_update_notifier: 'false' }
+export const QUIET_NPM = { NO_COLOR: '1', npm_config_fund: 'false', npm_config_audit: 'false', npm_config_update_notifier: 'false' }
 
 /**
  * A shell in a copy of this checkout with its build, so that recipes cannot disturb other tests that run this checkout. npm does not build again
@@ -16,9 +16,14 @@ const QUIET_NPM = { NO_COLOR: '1', npm_config_fund: 'false', npm_config_audit: '
  */
 export function copyOfCheckout (): Shell {
   const directory = temporaryDirectory()
+  copyCheckoutTo(directory)
+  return new Shell({ ...userEnvironment(), npm_config_ignore_scripts: 'true' }, [], directory)
+}
+
+/** Copies this checkout with its build. The copy's `node_modules` is a link. */
+export function copyCheckoutTo (directory: string): void {
   for (const name of readdirSync('.')) if (!NOT_COPIED.includes(name)) cpSync(name, join(directory, name), { recursive: true, preserveTimestamps: true })
   symlinkSync(realpathSync('node_modules'), join(directory, 'node_modules'))
-  return new Shell({ ...userEnvironment(), npm_config_ignore_scripts: 'true' }, [], directory)
 }
 
 /** This process's environment, without the directories that `npm run` has added to it. */
@@ -49,6 +54,8 @@ async function packAndInstall (): Promise<Installed> {
   const cache = temporaryDirectory()
   chmodSync(prefix, 0o755)
   try {
+    // npm does not pack dependencies that are behind a link.
+    await shell.paste('modules=$(realpath node_modules) && rm node_modules && cp -a "$modules" node_modules')
     await shell.paste('npm pkg set version=0.1.0')
     await shell.follow(pack)
     const registry = (await shell.paste('npm config get registry')).trim()

@@ -12,6 +12,7 @@ import type { Recipe } from './recipe.js'
 import { SERVICE_RECIPE } from './service.js'
 import { Site } from './site.js'
 import { pages } from './three.js'
+import { TOUR_RECIPE } from './tour.js'
 
 /** Recipes mostly wait, so several run at the same time. More would finish sooner, but would disturb other tests on the machine. */
 const CONCURRENCY = 4
@@ -24,7 +25,7 @@ const NOTHING_UNREAD: Recipe = {
     return unread.length === 0 ? Promise.resolve(`${pages.size} pages`) : Promise.reject(new Error(`no test runs\n${unread.join('')}`))
   }
 }
-const RECIPES = [...PACKAGE_RECIPES, ...CLUSTER_RECIPES, SERVICE_RECIPE, CONTAINER_RECIPE, NOTHING_UNREAD]
+const RECIPES = [...PACKAGE_RECIPES, TOUR_RECIPE, ...CLUSTER_RECIPES, SERVICE_RECIPE, CONTAINER_RECIPE, NOTHING_UNREAD]
 
 const totals = { passed: 0, failed: 0 }
 

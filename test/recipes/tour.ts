@@ -1,0 +1,30 @@
+import { expect } from '../harness.js'
+import { Page } from '../process/followed-page.js'
+import { eventually, temporaryDirectory } from '../process/processes.js'
+import { copyCheckoutTo, QUIET_NPM } from './archive.js'
+import type { Recipe } from './recipe.js'
+import type { Site } from './site.js'
+
+const READY_MS_MAX = 120_000
+
+/** Pastes the commands of the README's tour one at a time. Each must succeed, and each get must return the value that was set last. */
+async function followTour (site: Site): Promise<string> {
+  const laptop = await site.machine('laptop', 1, { ...QUIET_NPM, HOME: temporaryDirectory(), npm_config_ignore_scripts: 'true' })
+  copyCheckoutTo(laptop.directory)
+  const isReady = (port: string): Promise<unknown> =>
+    eventually(`the node at ${port} is ready`, async () => (await laptop.attempt(`curl --fail http://localhost:${port}/readyz`)).status === 0, READY_MS_MAX, 250)
+  await laptop.paste('npm start > gokeydb.log 2>&1 &')
+  for (const port of ['8080', '8085']) await isReady(port)
+  const lines = new Page('README.md').steps('A tour in five minutes').flatMap(({ commands }) => commands.split('\n')).filter((line) => /^\w/.test(line))
+  let value: string | undefined
+  for (const line of lines) {
+    const output = await laptop.paste(line.endsWith('&') ? `{ ${line} } >> gokeydb.log` : line)
+    value = /&value=(.*)'/.exec(line)?.[1] ?? value
+    if (line.includes('/set')) expect.match(output, /"revision":/)
+    if (line.includes('/get')) expect.ok(value !== undefined && output.includes(value), `${line} prints ${output}`)
+    if (line.endsWith('&')) await isReady(/--port (\d+)/.exec(line)?.[1] ?? '8080')
+  }
+  return `${lines.length} commands`
+}
+
+export const TOUR_RECIPE: Recipe = { name: 'the tour of the README', follow: followTour }
