@@ -66,6 +66,7 @@ export class NodeDriver extends LocalApi implements Turn {
     this.nowMs = nowMs
     if (this.#failed !== undefined) return
     this.parts.fitnessMonitor.turn(this.parts.commit.flushDueMs, nowMs)
+    this.parts.replicas.queues.beginTurn(nowMs)
     const inputs = this.#inputs
     this.#inputs = []
     for (const input of inputs) this.#take(input, nowMs)

@@ -30,4 +30,21 @@ suite('reads of more bytes than one turn may answer', ({ test }) => {
       }
     })
   }
+
+  for (const [clientCount, consistency] of [[12, 'linearizable'], [3, 'local']] as const) {
+    test(`do not keep other ${consistency} reads waiting for as long as they go on`, async () => {
+      const world = await grown('large reads', 'a', 4, { tuning: { turnReadBytesMax: 2.5 * VALUE_BYTES } })
+      expect.is((await world.set('a', 'large', 'v'.repeat(VALUE_BYTES))).kind, 'set')
+      await world.run(1000)
+      const options = { timeoutMs: 5000, consistency }
+      let largeCount = 0
+      const readLarge = (): void => { world.node('a').get(Buffer.from('large'), options, () => { if (++largeCount < 600) readLarge() }) }
+      for (let i = 0; i < clientCount; i++) readLarge()
+      const largeCountsAtAnswers: number[] = []
+      for (let i = 0; i < READ_COUNT; i++) world.node('a').get(Buffer.from(`key ${i}`), options, () => largeCountsAtAnswers.push(largeCount))
+      expect.ok(await world.until(() => largeCount >= 600 && largeCountsAtAnswers.length === READ_COUNT, 5000), 'all reads are answered')
+      const passedCount = Math.max(...largeCountsAtAnswers)
+      expect.ok(passedCount <= 3 * clientCount, `a read waited for ${passedCount} large ones`)
+    })
+  }
 })

@@ -159,7 +159,7 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /** Answers as many postponed reads as this turn has room for. If the state has been replaced by an older one, a read needs a new read index. */
-  #answerPostponed (nowMs: number): void {
+  answerPostponed (nowMs: number): void {
     while (this.#owner.readRoomBytes > 0) {
       const read = this.#postponed.shift()
       if (read === undefined) return
@@ -313,9 +313,8 @@ export class RequestQueue implements ReplicaListener {
     this.replica.readFailed(error.message)
   }
 
-  /** Answers postponed reads, and requests one read index for all gathered reads. */
+  /** Requests one read index for all gathered reads. */
   submitReads (nowMs: number): void {
-    if (this.#postponed.length > 0) this.#answerPostponed(nowMs)
     if (this.#reads.length === 0) return
     const { replica } = this
     const reads = this.#reads

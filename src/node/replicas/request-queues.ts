@@ -26,6 +26,8 @@ export class RequestQueues implements RequestQueueOwner {
   /** When to check again on writes that are held back while slaves catch up. Infinity if no writes are held back. */
   #holdEndsMs = Infinity
   #expireProposedAtMs = 0
+  /** Whether the last turn used up its room for reads, so that some may have been postponed. */
+  #wasFull = false
 
   constructor (commit: GroupCommit, { commitDelayMsMax, turnReadBytesMax }: Pick<NodeTuning, 'commitDelayMsMax' | 'turnReadBytesMax'>) {
     this.readRoomBytes = turnReadBytesMax
@@ -89,11 +91,26 @@ export class RequestQueues implements RequestQueueOwner {
     }
   }
 
+  /**
+   * Called at the start of each turn: answers postponed reads before newer ones can take the room. A queue that uses up the room moves to the end of
+   * the line, so that one partition cannot keep the others waiting.
+   */
+  beginTurn (nowMs: number): void {
+    if (!this.#wasFull) return
+    for (const queue of this.#busy) {
+      queue.answerPostponed(nowMs)
+      if (this.readRoomBytes > 0) continue
+      this.#busy.delete(queue)
+      this.#busy.add(queue)
+      return
+    }
+  }
+
   /** Called at the end of each turn. @returns whether reads may have been postponed, and need another turn */
   endTurn (): boolean {
-    const wasFull = this.readRoomBytes <= 0
+    this.#wasFull = this.readRoomBytes <= 0
     this.readRoomBytes = this.#turnReadBytesMax
-    return wasFull
+    return this.#wasFull
   }
 
   /** The latest time at which `submit` must be called to release waiting writes, or Infinity if no writes are waiting. */
