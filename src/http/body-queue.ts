@@ -1,14 +1,15 @@
 /** Bodies of up to this many bytes never wait. A waiting connection has already read about as much. */
 const SMALL_BYTES = 64 * 1024
-/** A body that is still arriving keeps its place for at most this many ms, so that slow clients do not hold up the others. */
+/**
+ * A body keeps its place for at most this many ms, so that neither slow clients nor writes to a partition without a master hold up the others. After
+ * that, it only counts towards the server's limit for all bodies.
+ */
 const PLACE_MS_MAX = 2000
 /** A body waits for at most this many ms. Its request is then refused. */
 const WAIT_MS_MAX = 5000
 
 /** The part of a request that the queue controls. */
 export interface PausableBody {
-  /** Whether all of it has arrived. */
-  readonly complete: boolean
   pause (): unknown
   resume (): unknown
 }
@@ -72,7 +73,7 @@ export class BodyQueue {
       this.#placedBytes += entry.sizeBytes
       entry.hasPlace = true
       entry.cancelTimer()
-      entry.cancelTimer = this.#after(PLACE_MS_MAX, () => { if (!entry.body.complete) this.#leave(entry) })
+      entry.cancelTimer = this.#after(PLACE_MS_MAX, () => { this.#leave(entry) })
       entry.body.resume()
     }
   }

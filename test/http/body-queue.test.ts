@@ -14,8 +14,8 @@ class Rig {
     return () => { this.timers.delete(timer) }
   })
 
-  enter (name: string, sizeBytes: number, complete = false): (() => void) | undefined {
-    return this.#queue.enter({ complete, pause: () => this.paused.add(name), resume: () => this.paused.delete(name) }, sizeBytes, () => this.refused.push(name))
+  enter (name: string, sizeBytes: number): (() => void) | undefined {
+    return this.#queue.enter({ pause: () => this.paused.add(name), resume: () => this.paused.delete(name) }, sizeBytes, () => this.refused.push(name))
   }
 
   /** Fires the oldest timer of this length. */
@@ -42,10 +42,9 @@ suite('the queue of large bodies', ({ test }) => {
     expect.equal([rig.enter('small', 1000), rig.enter('chunked', NaN), rig.paused.size], [undefined, undefined, 0])
   })
 
-  test('gives the place of a slow client to the next, and refuses a body that has waited too long', () => {
+  test('gives the place of a slow request to the next, and refuses a body that has waited too long', () => {
     const rig = new Rig()
-    for (const name of ['slow', 'next', 'last']) rig.enter(name, 2 * MIB, name === 'next')
-    rig.fire(2000)
+    for (const name of ['slow', 'next', 'last']) rig.enter(name, 2 * MIB)
     rig.fire(2000)
     expect.equal([...rig.paused], ['last'])
     rig.fire(5000)

@@ -33,6 +33,17 @@ async function untilStatus (fixture: Fixture, size: number, status: number): Pro
 }
 
 suite('the memory of request bodies', ({ test }) => {
+  test('is not kept from other large writes by one that waits for a partition without a master', () => withFixture({ queuedBodiesBytesMax: 150_000 }, async (fixture) => {
+    const { node, port } = fixture
+    const { mode } = node
+    node.mode = { kind: 'never' }
+    const stuck = new RawClient(port).send(setOf(100_000))
+    await until('the first write reaches the node', () => node.calls.length > 0)
+    node.mode = mode
+    expect.is(await trySet(fixture, 100_000), 200)
+    stuck.close()
+  }))
+
   test('is limited: more bytes are 429, until the client that uses them is done or has disconnected', () => withFixture({ bodiesBytesMax: 10_000 }, async (fixture) => {
     const request = setOf(6000)
     const first = new RawClient(fixture.port).send(request.subarray(0, request.length - 1))
