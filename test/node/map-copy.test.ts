@@ -112,6 +112,9 @@ suite('a node\'s copy of the map', ({ test }) => {
   })
 })
 
+/** The record of requests stays in the system partition, and does not spread with changes (`src/cluster-map/DESIGN.md`, "Files and commands"). */
+const spreadPart = (map: ClusterMap): ClusterMap => ({ ...map, requests: [] })
+
 suite('the distribution of the map', ({ test }) => {
   test('sends only changes, never the whole map, while a cluster scales', async () => {
     const world = await grown('spread', 'abcdefg', 4)
@@ -122,7 +125,7 @@ suite('the distribution of the map', ({ test }) => {
     await ends(world)
     expect.ok(mapOn(world, 'a').epoch > epoch + 3)
     expect.equal(kinds.filter((kind) => kind === 'map'), [])
-    for (const name of 'bcdefg') expect.equal(mapOn(world, name), mapOn(world, 'a'), name)
+    for (const name of 'bcdefg') expect.equal(spreadPart(mapOn(world, name)), spreadPart(mapOn(world, 'a')), name)
   })
 
   test('is not disturbed by a peer that sends invented changes', async () => {
@@ -141,6 +144,6 @@ suite('the distribution of the map', ({ test }) => {
     expect.equal(world.node('a').driver?.map()?.epoch, epoch)
     expect.is(await ask(world, 'a', 4), undefined)
     await ends(world)
-    for (const name of 'bc') expect.equal(mapOn(world, name), mapOn(world, 'a'), name)
+    for (const name of 'bc') expect.equal(spreadPart(mapOn(world, name)), spreadPart(mapOn(world, 'a')), name)
   })
 })

@@ -74,7 +74,7 @@ suite('a cluster that grows and shrinks, in real processes', ({ before, test, af
     await becomes(8)
     const shown = new NodeProcess(['config', address])
     expect.equal(await shown.exited, { code: 0, signal: null }, shown.err)
-    expect.match(shown.out, /nodes: 8 +the command "gokeydb scale" through node4 [^]*master_slaves: .* the file of node2 [^]*the file of node4 says "nodes: 4"/)
+    expect.match(shown.out, /nodes: 8 +the command "gokeydb scale" through node4 [^]*master_slaves: .* the file of node2 [^]*the file of node4 said "nodes: 4"/)
     await complete('node2')
   }, { limitMs: 90_000 })
 
