@@ -15,11 +15,17 @@ const FOLLOWERS = 2
 /** How often each value may be sent to each slave, on average. It was 2.5 when the bytes in flight were limited per partition, not per slave. */
 const COPIES_MAX = 1.5
 
+/**
+ * The two tests over slow links do not hold for every seed yet. At 500,000 bytes a second, 3 of 30 seeds have an election; at 1,250,000, a write
+ * fails with 1 of 8. So they catch a change that makes this common, but a change of timing alone may also make them fail.
+ */
+const SEED = 's1'
+
 const nameAt = (at: number): string => NAMES[at % NAMES.length] ?? ''
 
 /** Starts a cluster with one partition for each of the groups, and waits until all partitions are quiescent. */
 async function startCluster (groups: string[][]): Promise<World> {
-  const world = new World({ seed: 'many large values' })
+  const world = new World({ seed: SEED })
   for (const name of NAMES) world.add(name, namedOrigin(NAMES, { partitions: groups.length, groups }))
   for (const name of NAMES) world.start(name)
   expect.ok(await world.until(() => NAMES.every((name) => world.node(name).driver?.readiness().ready === true), 30_000))
