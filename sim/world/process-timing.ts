@@ -58,10 +58,12 @@ export class ProcessTiming implements Scheduler {
   wakeAt (atMs: number): void {
     this.#wakeMs = atMs
     const { nowUs } = this.#events
-    this.#overdueTurns = atMs > this.#machine.clock.nowMs(nowUs) ? 0 : this.#overdueTurns + 1
+    const isAhead = atMs > this.#machine.clock.nowMs(nowUs)
+    this.#overdueTurns = isAhead ? 0 : this.#overdueTurns + 1
     if (this.#overdueTurns > OVERDUE_TURNS_MAX) throw new Error(`a node is in a busy loop: each of ${OVERDUE_TURNS_MAX} turns left a deadline in the past`)
     if (atMs === Infinity) return
-    const atUs = nowUs + Math.ceil(this.#machine.clock.delayUs(atMs, nowUs))
+    // A deadline may be ahead by no more than a rounding error. With a delay of 0, the wake-up would then repeat for ever at the same virtual time.
+    const atUs = nowUs + Math.max(isAhead ? 1 : 0, Math.ceil(this.#machine.clock.delayUs(atMs, nowUs)))
     if (atUs >= this.#wakeEventUs) return
     this.#wakeEventUs = atUs
     this.#events.after(atUs - nowUs, () => { this.#wake(atUs) })

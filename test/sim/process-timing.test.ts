@@ -1,0 +1,16 @@
+import { EventQueue } from '../../sim/kernel/event-queue.js'
+import { NodeClock } from '../../sim/world/node-clock.js'
+import { ProcessTiming } from '../../sim/world/process-timing.js'
+import { expect, suite } from '../harness.js'
+
+suite('the timing of a simulated process', ({ test }) => {
+  test('runs a turn for a deadline that is later than a whole microsecond only by a rounding error', () => {
+    const deadlineMs = 2111.0190000000002
+    const events = new EventQueue()
+    const turns: number[] = []
+    const machine = { clock: new NodeClock({ offsetUs: 0, driftPpm: 0 }), slowness: 1, pausedUntilUs: 0 }
+    new ProcessTiming(events, machine, 20, (nowMs) => { turns.push(nowMs) }).wakeAt(deadlineMs)
+    for (let count = 0; count < 10; count++) events.step(3_000_000)
+    expect.equal(turns.map((nowMs) => nowMs >= deadlineMs), [true])
+  })
+})
