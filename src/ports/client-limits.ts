@@ -17,7 +17,7 @@ export function keyProblem (key: Uint8Array): KvErrorDetail | undefined {
   return isShortAscii(key) || isUtf8(key) ? undefined : { code: 'bad_request', field: 'key', reason: 'is not UTF-8' }
 }
 
-/** A loop checks this many bytes in the time that one call of `isUtf8`, which is written in C++, takes. */
+/** Keys of up to this many bytes are checked in a loop, which saves the call into C++ that `isUtf8` makes. */
 const LOOPED_BYTES_MAX = 64
 
 function isShortAscii (key: Uint8Array): boolean {

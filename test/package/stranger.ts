@@ -51,7 +51,7 @@ export interface Setup {
 }
 
 /**
- * Somebody who has Node.js, npm and the archive, and nothing else. The home directory is empty, so npm has no settings and no cache from this machine,
+ * A clean environment with only Node.js, npm and the archive. The home directory is empty, so npm has no settings and no cache from this machine,
  * and every warning is about our package. npm is offline, so a dependency that is missing in the archive cannot come from a registry.
  */
 export class Stranger {

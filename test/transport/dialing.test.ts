@@ -286,7 +286,7 @@ suite('transport secret', ({ test, afterEach }) => {
     })
   }
 
-  test('a fallback admits nobody who lacks both secrets, and does not connect to them', async () => {
+  test('a node with a fallback secret neither accepts nor connects to a peer that has neither secret', async () => {
     const [changing, open, other] = await Promise.all([startTestNode({ secret: 'new', fallback: { secret: 'old' } }), startTestNode(), startTestNode({ secret: 'other' })])
     await refused(open, changing)
     await refused(other, changing)
