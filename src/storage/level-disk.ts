@@ -103,6 +103,11 @@ export class LevelDisk implements Disk {
     return this.#opened.free.room(pendingBytes)
   }
 
+  /** Whether LevelDB's background work is so far behind that bulk writes should wait (`Backlog`). */
+  get isBehind (): boolean {
+    return this.#opened.backlog.isLarge
+  }
+
   /** Returns all entries of a range, read in bounded chunks, for data that has to be in memory. @throws {DiskError} */
   async scan (range: KeyRange): Promise<DiskEntry[]> {
     const found: DiskEntry[] = []

@@ -85,6 +85,7 @@ export class LevelTarget implements WriteTarget {
       sizeBytes += operation.key.length + (operation.kind === 'put' ? operation.value.length : 0)
     }
     this.#opened.free.spend(sizeBytes)
+    this.#opened.backlog.wrote(sizeBytes, operations.length)
     if (performance.now() >= this.#checkAtMs) await this.#checkExistence()
     // Usually nothing is awaited here: an `await` would delay the write until the node's turn is over.
     if (!isRepeated && this.#opened.free.isShort) await this.#awaitRoom(sizeBytes)

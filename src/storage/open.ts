@@ -4,6 +4,7 @@ import { Level } from 'level'
 import { assert } from '../base/index.js'
 import { START_AS_NEW_NODE, DiskError } from '../ports/index.js'
 import type { MemoryBudgets } from '../ports/index.js'
+import { Backlog } from './backlog.js'
 import { Ballast } from './ballast.js'
 import { claimDirectory, describeHolder, writePid } from './claim.js'
 import { openWithLowPriorityCompactions } from './compaction-thread.js'
@@ -75,7 +76,7 @@ async function openClaimed (directory: string, options: LevelDiskOptions, releas
     const startBytes = startBytesOf(options)
     const firstLevels = new FirstLevels(database, startBytes)
     const free = await FreeSpace.watch(directory, { reserveBytes: options.reserveBytes, startBytes, ballast, firstLevels })
-    return new LevelDisk({ directory, database, free, firstLevels, reclaimIntervalMs: options.reclaimIntervalMs, batchBytesMax: options.writeBufferBytes / 2, marked: first !== undefined, release })
+    return new LevelDisk({ directory, database, free, firstLevels, backlog: new Backlog(database, options), reclaimIntervalMs: options.reclaimIntervalMs, batchBytesMax: options.writeBufferBytes / 2, marked: first !== undefined, release })
   } catch (thrown) {
     await database.close()
     throw thrown

@@ -1,3 +1,4 @@
+import type { Backlog } from './backlog.js'
 import type { FirstLevels } from './first-levels.js'
 import type { FreeSpace } from './free-space.js'
 import type { Database } from './level-entries.js'
@@ -8,6 +9,7 @@ export interface OpenedDirectory {
   readonly database: Database
   readonly free: FreeSpace
   readonly firstLevels: FirstLevels
+  readonly backlog: Backlog
   readonly reclaimIntervalMs: number
   readonly batchBytesMax: number
   /** Whether the marker file exists, which says that the database contains data. */
