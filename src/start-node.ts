@@ -86,6 +86,7 @@ async function open (settings: StartSettings, log: Logger, ends: Pick<NodePorts,
     fallback: settings.fallback,
     clusterName: settings.clusterName,
     limits: { connectionsMax: connections.peers, sendQueueBytesMax: (budgets ?? transportLimits).sendQueueBytesMax },
+    isDiskBehind: () => disk.isBehind,
     logger: log
   }, input)
   undo.push(() => transport.stop())

@@ -13,18 +13,15 @@ const EMPTY_TURN_MS = 0.2
  */
 const WAIT_MS_MAX = 10
 
-interface Waiting {
-  readonly untilMs: number
-  readonly resolve: () => void
-}
-
 /**
  * Delays background work until the node is idle: after each empty turn of the event loop, one waiting caller continues. So under load, clients are
  * served first. On an idle node, the delay is only two empty turns.
  */
 export class IdleTurns {
   readonly #loop: Loop
-  readonly #waiting: Waiting[] = []
+  readonly #waiting: Array<() => void> = []
+  /** The time at which the first waiting caller continues, even if no turn was empty. */
+  #untilMs = Infinity
   /** Start of the turn that is being measured. */
   #turnMs = NaN
 
@@ -32,11 +29,12 @@ export class IdleTurns {
     this.#loop = loop
   }
 
-  /** Resolves after an empty turn, or after `WAIT_MS_MAX`. */
+  /** Resolves after an empty turn, or after `WAIT_MS_MAX`. This wait begins once all earlier callers have continued. */
   async wait (): Promise<void> {
     await new Promise<void>((resolve) => {
-      this.#waiting.push({ untilMs: this.#loop.nowMs() + WAIT_MS_MAX, resolve })
+      this.#waiting.push(resolve)
       if (this.#waiting.length > 1) return
+      this.#untilMs = this.#loop.nowMs() + WAIT_MS_MAX
       this.#turnMs = NaN // the current turn may have begun long ago, and may already have read its input: it does not count as empty
       this.#loop.nextTurn(() => { this.#check() })
     })
@@ -44,10 +42,9 @@ export class IdleTurns {
 
   #check (): void {
     const nowMs = this.#loop.nowMs()
-    const [first] = this.#waiting
-    if (first !== undefined && (nowMs - this.#turnMs <= EMPTY_TURN_MS || nowMs >= first.untilMs)) {
-      this.#waiting.shift()
-      first.resolve()
+    if (nowMs - this.#turnMs <= EMPTY_TURN_MS || nowMs >= this.#untilMs) {
+      this.#untilMs = nowMs + WAIT_MS_MAX
+      this.#waiting.shift()?.()
     }
     this.#turnMs = nowMs
     if (this.#waiting.length > 0) this.#loop.nextTurn(() => { this.#check() })

@@ -15,12 +15,16 @@ import { messageOf } from './errors.js'
 import { IdleTurns } from './idle-turns.js'
 import { startNode } from './libp2p-node.js'
 import type { Node } from './libp2p-node.js'
-import type { TransportLimits } from './options.js'
+import type { TransportLimits, TransportOptions } from './options.js'
 import type { PeerLink } from './peer-link.js'
 import { PeerLinks } from './peer-links.js'
+import { SnapshotPace } from './snapshot-pace.js'
 import { SnapshotReceiver } from './snapshot-receiver.js'
-import { sendSnapshot, pacedByIdleTurns } from './snapshot-sender.js'
+import { sendSnapshot } from './snapshot-sender.js'
 import { awaitPeersRead, closeConnection, stopNode } from './stop-node.js'
+
+/** An incoming snapshot waits for the disk for at most this share of `snapshotStallMs`, and then reads a few more frames. */
+const DISK_WAIT_SHARE = 1 / 30
 
 /** The connections between nodes, over libp2p: TCP, noise, yamux, a private DHT. */
 export interface Libp2pTransport extends Transport {
@@ -53,7 +57,7 @@ export class NodeTransport implements Libp2pTransport {
   readonly #dialer: Dialer
   readonly #links: PeerLinks
   readonly #snapshots: SnapshotReceiver
-  readonly #idleTurns = new IdleTurns()
+  readonly #sendingPace: SnapshotPace
   readonly #discovery: Discovery
   /** Addresses that are being dialled. Another call of `dial` for one of them does nothing. */
   readonly #dials = new Set<string>()
@@ -63,16 +67,19 @@ export class NodeTransport implements Libp2pTransport {
   #inputsBeforeStart: TransportInput[] | undefined = []
   #stopped: Promise<void> | undefined
 
-  constructor (node: Node, limits: TransportLimits, log: Logger, onInput: (input: TransportInput) => void, hasFallbackSecret: boolean) {
+  constructor (node: Node, limits: TransportLimits, { logger: log, fallback, isDiskBehind = () => false }: TransportOptions, onInput: (input: TransportInput) => void) {
     this.self = toPeerId(node.peerId.toString())
     this.#node = node
     this.#limits = limits
     this.#log = log
     this.#onInput = onInput
     const deliver = (input: TransportInput): void => { this.#deliver(input) }
-    this.#dialer = new Dialer(node, limits, this.#counters, hasFallbackSecret)
+    this.#dialer = new Dialer(node, limits, this.#counters, fallback !== undefined)
     this.#links = new PeerLinks({ node, limits, log, deliver, counters: this.#counters, dialer: this.#dialer })
-    this.#snapshots = new SnapshotReceiver(limits, this.#counters, deliver)
+    const idleTurns = new IdleTurns()
+    this.#sendingPace = new SnapshotPace(idleTurns)
+    const receivingPace = new SnapshotPace(idleTurns, { isBehind: isDiskBehind, waitMsMax: limits.snapshotStallMs * DISK_WAIT_SHARE })
+    this.#snapshots = new SnapshotReceiver(limits, this.#counters, receivingPace, deliver)
     this.#discovery = new Discovery({
       node,
       limits,
@@ -218,7 +225,7 @@ export class NodeTransport implements Libp2pTransport {
   async #sendSnapshot (peer: PeerId, frames: AsyncIterable<Uint8Array>, isUrgent: () => boolean): Promise<void> {
     const link = this.#links.get(peer)
     if (link?.connected !== true || this.#stopped !== undefined) throw new Error('the peer is not connected')
-    await sendSnapshot(await link.openStream(SNAPSHOT_PROTOCOL), pacedByIdleTurns(frames, this.#idleTurns, isUrgent), link.writeScheduler, this.#limits.snapshotStallMs)
+    await sendSnapshot(await link.openStream(SNAPSHOT_PROTOCOL), this.#sendingPace.pass(frames, isUrgent), link.writeScheduler, this.#limits.snapshotStallMs)
   }
 
   #connected (connection: Connection): void {

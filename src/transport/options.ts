@@ -19,6 +19,8 @@ export interface TransportOptions {
   /** Addresses remembered from an earlier run. */
   readonly knownPeers?: ReadonlyMap<PeerId, readonly Multiaddr[]>
   readonly logger: Logger
+  /** Whether the disk has a backlog of work (`LevelDisk.isBehind`). While it has, incoming snapshots wait. By default they never wait. */
+  readonly isDiskBehind?: () => boolean
   /** Overrides of `transportLimits`. */
   readonly limits?: Partial<TransportLimits>
 }

@@ -8,6 +8,7 @@ import type { Counters } from './counters.js'
 import { messageOf, toError } from './errors.js'
 import { decodeFrames } from './frame-decoder.js'
 import type { TransportLimits } from './options.js'
+import type { SnapshotPace } from './snapshot-pace.js'
 import { ANSWER_FAILED, ANSWER_OK, REASON_BYTES_MAX } from './snapshot-sender.js'
 import { Watchdog } from './watchdog.js'
 
@@ -32,13 +33,15 @@ const CLOSE_GRACE_MS = 5000
 export class SnapshotReceiver {
   readonly #limits: TransportLimits
   readonly #counters: Counters
+  readonly #pace: SnapshotPace
   readonly #deliver: (input: TransportInput) => void
   readonly #snapshots = new Map<number, InboundSnapshot>()
   #lastNumber = 0
 
-  constructor (limits: TransportLimits, counters: Counters, deliver: (input: TransportInput) => void) {
+  constructor (limits: TransportLimits, counters: Counters, pace: SnapshotPace, deliver: (input: TransportInput) => void) {
     this.#limits = limits
     this.#counters = counters
+    this.#pace = pace
     this.#deliver = deliver
   }
 
@@ -60,7 +63,7 @@ export class SnapshotReceiver {
       number,
       stream,
       source,
-      frames: pipe(source, decodeFrames(SNAPSHOT_FRAME_SIZE_BYTES_MAX)),
+      frames: this.#pace.pass(pipe(source, decodeFrames(SNAPSHOT_FRAME_SIZE_BYTES_MAX))),
       watchdog: new Watchdog(snapshotStallMs, () => { this.#fail(snapshot, `no progress for ${snapshotStallMs} ms`) }),
       wanted: 0,
       pumping: false

@@ -4,7 +4,6 @@ import { PIECE_BYTES } from './backpressure.js'
 import { SNAPSHOT_FRAME_SIZE_BYTES_MAX } from '../../protocols/snapshot/index.js'
 import { toError } from './errors.js'
 import { FrameQueue } from './frame-queue.js'
-import type { IdleTurns } from './idle-turns.js'
 import { toSink } from './snapshot-sink.js'
 import type { WriteScheduler } from './write-scheduler.js'
 import { Watchdog } from './watchdog.js'
@@ -37,24 +36,6 @@ export async function sendSnapshot (stream: Stream, frames: AsyncIterable<Uint8A
     throw failure
   } finally {
     watchdog.stop()
-  }
-}
-
-/**
- * After this many bytes, the sender waits until this node is idle. A wait takes at least two turns of the event loop, and a turn takes milliseconds
- * if the machine is short of CPU time. With a higher value, snapshots are sent faster under load; with a lower one, clients of a busy node wait less.
- */
-const BYTES_PER_WAIT = 192 * 1024
-
-/** Passes frames on, but waits from time to time until this node is idle. It does not wait while `isUrgent` returns true. */
-export async function * pacedByIdleTurns (frames: AsyncIterable<Uint8Array>, idleTurns: IdleTurns, isUrgent: () => boolean): AsyncGenerator<Uint8Array, void, undefined> {
-  let bytes = 0
-  for await (const frame of frames) {
-    yield frame
-    bytes += frame.length
-    if (bytes < BYTES_PER_WAIT || isUrgent()) continue
-    bytes = 0
-    await idleTurns.wait()
   }
 }
 

@@ -37,7 +37,7 @@ export async function createTransport (options: TransportOptions, onInput: (inpu
   })
   node.addEventListener('transport:listening', ({ detail }) => { listeners.add(detail) })
   node.addEventListener('transport:close', ({ detail }) => { listeners.delete(detail) })
-  const transport = new NodeTransport(node, limits, options.logger, onInput, options.fallback !== undefined)
+  const transport = new NodeTransport(node, limits, options, onInput)
   await transport.start()
   for (const [peer, addresses] of options.knownPeers ?? []) transport.setAddresses(peer, addresses)
   options.logger.info('listening for other nodes', { cluster: options.clusterName, peer: self, multiaddrs: transport.multiaddrs(), secret: options.secret !== undefined })

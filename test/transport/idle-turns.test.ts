@@ -68,6 +68,15 @@ suite('background work', ({ test }) => {
     expect.equal(done, ['a'])
   })
 
+  test('lets only one caller continue every 10 ms on a node that is always busy, however many are waiting', async () => {
+    const { loop, done, wait } = start()
+    for (const name of ['a', 'b', 'c']) wait(name)
+    for (let turn = 0; turn < 7; turn++) await loop.turn(3)
+    expect.equal(done, ['a'])
+    await loop.turn(3)
+    expect.equal(done, ['a', 'b'])
+  })
+
   test('does not wait any longer after a single turn that took more than 10 ms', async () => {
     const { loop, done, wait } = start()
     wait('a')

@@ -49,6 +49,25 @@ async function pair (limits = {}): Promise<[TestNode, TestNode]> {
 suite('transport snapshots', ({ test, afterEach }) => {
   afterEach(async () => { await stopTestNodes() })
 
+  test('a receiver stops reading while its disk is behind, and continues when the disk has caught up', async () => {
+    let checkCount = 0
+    let isBehind = true
+    const isDiskBehind = (): boolean => {
+      checkCount++
+      return isBehind
+    }
+    const [a, b] = await Promise.all([startTestNode(), startTestNode({ isDiskBehind, limits: { snapshotStallMs: 3_600_000 } })])
+    await connect(a, b)
+    send(a, b, sourceOf(['v'.repeat(200_000), 'next']))
+    const stream = await opened(b)
+    await nextInput(b, stream)
+    b.transport.snapshotNext(stream)
+    await until('the receiver has checked its disk three times', () => checkCount >= 3)
+    expect.is(b.of('snapshot-frame').length, 1)
+    isBehind = false
+    await until('the next frame is delivered', () => b.of('snapshot-frame').length === 2)
+  })
+
   test('frames are delivered one by one on request, and the end is confirmed to the sender', async () => {
     const [a, b] = await pair()
     let ended = false

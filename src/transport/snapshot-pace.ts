@@ -1,0 +1,53 @@
+import { setTimeout as pause } from 'node:timers/promises'
+import type { IdleTurns } from './idle-turns.js'
+
+/**
+ * After this many bytes, a stream waits until this node is idle. A wait takes at least two turns of the event loop, and a turn takes milliseconds if
+ * the machine is short of CPU time. With a higher value, snapshots are faster under load; with a lower one, clients of a busy node wait less.
+ */
+const BYTES_PER_WAIT = 192 * 1024
+/** A stream that waits for the disk checks it again after this many ms. */
+const DISK_CHECK_MS = 20
+
+/** The disk to which incoming snapshots are written. */
+export interface ReceivingDisk {
+  /** Whether the disk has so much work left from earlier writes that more data would soon stall all writes, including those of clients. */
+  isBehind (): boolean
+  /** The longest wait for the disk, in ms. It must be shorter than the time after which a sender gives up. */
+  readonly waitMsMax: number
+}
+
+/**
+ * Slows down snapshots while this node is busy, so that clients come first. The bytes of all streams in one direction are counted together, so many
+ * snapshots at once disturb clients no more than a single one.
+ */
+export class SnapshotPace {
+  readonly #idleTurns: Pick<IdleTurns, 'wait'>
+  readonly #disk: ReceivingDisk | undefined
+  #bytes = 0
+
+  /** @param disk undefined for outgoing snapshots */
+  constructor (idleTurns: Pick<IdleTurns, 'wait'>, disk?: ReceivingDisk) {
+    this.#idleTurns = idleTurns
+    this.#disk = disk
+  }
+
+  /** Counts the bytes of a frame, and resolves when its stream may continue. */
+  async #after (frameBytes: number): Promise<void> {
+    this.#bytes += frameBytes
+    if (this.#bytes < BYTES_PER_WAIT) return
+    this.#bytes = 0
+    await this.#idleTurns.wait()
+    const disk = this.#disk
+    if (disk === undefined) return
+    for (const endMs = performance.now() + disk.waitMsMax; disk.isBehind() && performance.now() < endMs;) await pause(DISK_CHECK_MS, undefined, { ref: false })
+  }
+
+  /** Passes frames on at this pace. It does not wait while `isUrgent` returns true. */
+  async * pass (frames: AsyncIterable<Uint8Array>, isUrgent = (): boolean => false): AsyncGenerator<Uint8Array, void, undefined> {
+    for await (const frame of frames) {
+      yield frame
+      if (!isUrgent()) await this.#after(frame.length)
+    }
+  }
+}
