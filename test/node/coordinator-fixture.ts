@@ -8,8 +8,8 @@ import { clusterIdOf, nodeName, peerOf } from '../cluster-map/harness.js'
 import { expect } from '../harness.js'
 
 export const REPLACE_AFTER_MS = 10_000
-/** Time between moves that only balance the load. */
-export const EVEN_EVERY_MS = 4000
+/** A coordinator that has proposed no move for this long has finished. */
+const CALM_MS = 4000
 
 /** A coordinator for a cluster with the given numbers of members, partitions and copies. */
 export class CoordinatorFixture {
@@ -95,16 +95,16 @@ export class CoordinatorFixture {
     this.coordinator.report(groups.filter(({ partition }) => !except.includes(partition)).map((group) => ({ ...group, full: [...group.voters, ...group.learners].filter((id) => this.full.has(id)), silent: [...group.voters, ...group.learners].filter((id) => this.silent.has(id)), term: toTerm(1), index: toLogIndex(this.#index++), mapEpoch: this.map.epoch })), toMemberId(master))
   }
 
-  /** Runs until the coordinator has proposed no move for `EVEN_EVERY_MS`, which means that it has finished. @returns the time then, in ms */
+  /** Runs until the coordinator has proposed no move for `CALM_MS`. @returns the time then, in ms */
   settle (fromMs: number): number {
     let calmMs = fromMs
-    for (let nowMs = fromMs; nowMs <= calmMs + EVEN_EVERY_MS; nowMs += 500) {
+    for (let nowMs = fromMs; nowMs <= calmMs + CALM_MS; nowMs += 500) {
       this.report()
       const count = this.commands(nowMs).filter((command) => command.kind === 'place' && command.partition !== SYSTEM_PARTITION).length
       expect.ok(count <= 8, `${count} partitions at once`)
       if (count > 0) calmMs = nowMs
     }
-    return calmMs + EVEN_EVERY_MS + 500
+    return calmMs + CALM_MS + 500
   }
 
   get load (): number[] {

@@ -30,7 +30,7 @@ suite('the coordinator', ({ test }) => {
     for (const command of commands) if (command.kind === 'place') expect.not(command.to.includes(toMemberId(4)) && !command.from.includes(toMemberId(4)))
   })
 
-  test('makes one balancing move every four seconds, but replaces missing copies at once', () => {
+  test('begins the next balancing move of a large partition as soon as the last one has ended', () => {
     const fixture = new CoordinatorFixture(4, 8)
     const nowMs = fixture.settle(0)
     for (const { id, replicas } of fixture.map.partitions) {
@@ -39,17 +39,14 @@ suite('the coordinator', ({ test }) => {
     const movedMs: number[] = []
     for (let atMs = nowMs; atMs < nowMs + 10_000; atMs += 500) {
       fixture.report()
-      if (fixture.commands(atMs).some(({ kind }) => kind === 'place')) movedMs.push(atMs - nowMs)
+      for (const command of fixture.commands(atMs)) {
+        if (command.kind === 'place' && command.to.some((member) => !command.from.includes(member))) movedMs.push(atMs - nowMs)
+      }
     }
-    expect.equal(movedMs, [0, 4000, 8000])
-    leave(fixture, 1)
-    fixture.report()
-    fixture.commands(nowMs + 10_000)
-    fixture.report()
-    expect.ok(fixture.commands(nowMs + 11_000).some(({ kind }) => kind === 'place'))
+    expect.equal(movedMs, [0, 500, 1000, 1500, 2000, 2500])
   })
 
-  test('moves many small partitions at a time beside large ones, and partitions of 100 KB nearly as fast', () => {
+  test('moves many small partitions at a time beside large ones, and partitions of 100 KB or 1 MB nearly as fast', () => {
     /** Counts the checks until a new member has its share of the small partitions, and of the large ones. */
     const checksUntilBalanced = (largeBytes: number, largeCount: number): [small: number, large: number] => {
       const fixture = new CoordinatorFixture(3, 128)
@@ -76,8 +73,10 @@ suite('the coordinator', ({ test }) => {
       const [small] = checksUntilBalanced(largeBytes, largeCount)
       expect.ok(small <= 2 * alone, `${small} checks beside ${largeCount} of ${largeBytes} bytes, ${alone} alone`)
     }
-    const [, medium] = checksUntilBalanced(100_000, 128)
-    expect.ok(medium <= 4 * alone, `${medium} checks for 128 of 100 KB`)
+    for (const sizeBytes of [100_000, 1_000_000]) {
+      const [, medium] = checksUntilBalanced(sizeBytes, 128)
+      expect.ok(medium <= 2 * alone, `${medium} checks for 128 partitions of ${sizeBytes} bytes`)
+    }
   })
 
   test('places the copies of all partitions evenly, a few partitions at a time', () => {

@@ -28,14 +28,6 @@ const CHECK_AT_REST_EVERY_MS = 2000
 const RECHECK_MS = 20
 
 /**
- * After moves that only balance the cluster, there is a pause: 1 ms per this many bytes moved, up to `BALANCE_PAUSE_MS_MAX`. No client needs these
- * moves, but each of them slows down requests. With a higher value, the pauses are shorter, and more requests are slow; with a lower value, new
- * members get their share of the replicas later. Small partitions move without a pause.
- */
-const BALANCE_BYTES_PER_MS = 2048
-const BALANCE_PAUSE_MS_MAX = 4000
-
-/**
  * If the map has more members than this, those that have been gone for too long and hold no replicas are removed. Without this cleanup, a cluster
  * whose machines always get new names would eventually fill its map and admit no more nodes. A higher value leaves less room for many nodes that join
  * at once; with a lower value, a node that returns after weeks is more likely to have been removed.
@@ -92,8 +84,6 @@ export class Coordinator {
   #nowMs = -Infinity
   #checkAtMs = 0
   #checkedMs = 0
-  /** The time from which larger partitions may be moved for balance again. */
-  #balanceAtMs = -Infinity
   readonly #fullDisks: FullDisks
   readonly #links: BrokenLinks
   readonly #unusable: Setbacks<UnusableCopy>
@@ -231,7 +221,7 @@ export class Coordinator {
     if (leavingCount !== this.#leaving.count) this.#leaving = { count: leavingCount, sinceMs: leavingCount > this.#leaving.count ? nowMs : -Infinity }
     if (plan === undefined && nowMs < this.#leaving.sinceMs + LEAVING_PAUSE_MS) return commands
     if (plan !== undefined) commands.push(...this.#scaling.nextCommands(map, plan, nowMs))
-    else commands.push(...map.replicaCount !== PLACED_BY_FILE ? this.#repairAndBalance(map, candidates, nowMs) : this.#placer.completeGroups(map))
+    else commands.push(...map.replicaCount !== PLACED_BY_FILE ? this.#placer.placeCopies(map, candidates, 'balance', nowMs) : this.#placer.completeGroups(map))
     const voters = this.#systemVoters(map, nowMs)
     if (voters !== undefined) commands.push({ kind: 'place', partition: SYSTEM_PARTITION, from: map.systemVoters, to: voters })
     commands.push(...this.#removeLongGone(map, nowMs))
@@ -273,19 +263,6 @@ export class Coordinator {
   /** Whether a group's member should be replaced although it runs: the master does not reach it, or its copy is of no use. */
   #isUseless (placement: GroupPlacement, member: MemberId): boolean {
     return this.#isOutOfReach(placement, member) || placement.unusable?.includes(member) === true
-  }
-
-  /**
-   * Replaces missing copies, and balances replicas. While copies are missing, no move is delayed. Otherwise there are pauses between moves of larger
-   * partitions.
-   */
-  #repairAndBalance (map: ClusterMap, candidates: readonly MemberId[], nowMs: number): readonly MapCommand[] {
-    const moves = this.#placer.placeCopies(map, candidates, 'balance', nowMs)
-    const weight = moves.reduce((sum, move) => sum + this.#placer.weightOf(move), 0)
-    if (weight === 0 || this.#placer.placeCopies(map, candidates, 'repair', nowMs).length > 0) return moves
-    if (nowMs < this.#balanceAtMs) return moves.filter((move) => this.#placer.weightOf(move) === 0)
-    this.#balanceAtMs = nowMs + Math.min(BALANCE_PAUSE_MS_MAX, weight / BALANCE_BYTES_PER_MS)
-    return moves
   }
 
   /** Whether a member is present or expected back. */

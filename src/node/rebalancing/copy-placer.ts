@@ -14,7 +14,7 @@ import { groupAt } from './plan-steps.js'
 import type { CopyPlacement } from './scaling.js'
 import type { Setbacks } from './setbacks.js'
 
-/** The most partitions whose desired replicas or preferred master may change in one check. Small partitions are not counted. */
+/** The most partitions whose placement may change in one check without getting a new copy. Small partitions are not counted. */
 const LARGE_CHANGES_MAX = 8
 
 const NO_ROLES: GroupRoles = { voters: [], learners: [] }
@@ -128,10 +128,10 @@ export class CopyPlacer implements CopyPlacement {
       return to.length === 0 || isSameList(to, replicas) ? [] : [{ kind: 'place', partition: id, from: replicas, to }]
     })
     if (how === 'repair-all') return this.#limitTrials(commands)
-    // Commands that only change the preferred master are counted too. They move no data, but each costs an entry and an epoch of the map, and clients
-    // wait for the new master.
+    // Commands that only change the preferred master move no data, so the limits on moves do not apply to them. They have a limit of their own,
+    // because clients wait for each new master.
     let largeCount = 0
-    return this.#limitTrials(commands).filter((command) => this.weightOf(command) === 0 || ++largeCount <= LARGE_CHANGES_MAX).slice(0, MOVES_MAX)
+    return this.#limitTrials(commands).filter((command) => !this.#isLargeWithoutCopy(command) || ++largeCount <= LARGE_CHANGES_MAX).slice(0, MOVES_MAX)
   }
 
   /**
@@ -297,9 +297,9 @@ export class CopyPlacer implements CopyPlacement {
     return surplus.get(member)?.has(id) === true || this.#parts.isUseless(placement, member)
   }
 
-  /** Bytes that count towards the limits on moves, or 0 if the partition is small. */
-  weightOf (command: MapCommand): number {
-    return command.kind === 'place' ? this.#reports.weightOf(command.partition) : 0
+  /** Whether a command changes the placement of a partition that is not small, and makes no new copy of it. */
+  #isLargeWithoutCopy (command: MapCommand): boolean {
+    return command.kind === 'place' && this.#reports.weightOf(command.partition) > 0 && command.to.every((member) => command.from.includes(member))
   }
 
   /**

@@ -9,11 +9,12 @@ import type { ClusterMap } from '../../../protocols/cluster/index.js'
 export const MOVES_MAX = 64
 const MOVES_PER_MEMBER_MAX = 16
 /**
- * The most bytes that may move to one member at once, as a multiple of `NodeTuning.smallPartitionBytes`: 1 MiB. The limit is low because client
- * requests come first. Small partitions do not count towards it (`MasterReports.weightOf`). A partition that is larger than the limit may still move
- * to a member if only small partitions are moving there.
+ * The most bytes that may move to one member at once, as a multiple of `NodeTuning.smallPartitionBytes`: 32 MiB. This is enough to keep a receiver
+ * working until the coordinator's next check. The limit does not set the speed of moves: the transport slows snapshots down while their nodes are
+ * busy. Small partitions do not count towards the limit (`MasterReports.weightOf`). A partition that is larger than the limit may still move to a
+ * member if only small partitions are moving there.
  */
-const BYTES_PER_MEMBER_FACTOR = 16
+const BYTES_PER_MEMBER_FACTOR = 512
 /**
  * The byte limit of the whole cluster is the byte limit of one member times a factor. The factor is the number of members divided by 8, rounded up,
  * and at most 8. This way, most members are not slowed down by moves.
