@@ -20,11 +20,13 @@ export class JoinedNodes {
   readonly #nodes = new Map<string, JoinedNode>()
   readonly #partitions: number
   readonly #environment: Readonly<Record<string, string>>
+  readonly #logLevel: 'warn' | 'info'
 
   /** @param partitions of the cluster that the first node founds */
-  constructor (partitions: number, environment: Readonly<Record<string, string>> = {}) {
+  constructor (partitions: number, environment: Readonly<Record<string, string>> = {}, logLevel: 'warn' | 'info' = 'warn') {
     this.#partitions = partitions
     this.#environment = environment
+    this.#logLevel = logLevel
   }
 
   /** Names of the running nodes. */
@@ -50,7 +52,7 @@ export class JoinedNodes {
   async start (name: string): Promise<void> {
     const doors = this.names.slice(0, DOORS_MAX).flatMap((member) => ['--join', this.#node(member).multiaddr])
     const origin = doors.length === 0 ? ['--partitions', String(this.#partitions)] : doors
-    const process = new NodeProcess(['start', '--name', name, '--data', join(this.#directory, name), '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0', '--log-level', 'warn', ...origin], this.#environment)
+    const process = new NodeProcess(['start', '--name', name, '--data', join(this.#directory, name), '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0', '--log-level', this.#logLevel, ...origin], this.#environment)
     const { http, multiaddr } = await process.listening()
     await eventually(`${name} is admitted`, async () => (await json(http, '/status') as { admitted: boolean }).admitted, 60_000, CHECK_EVERY_MS)
     this.#nodes.set(name, { process, http, multiaddr })

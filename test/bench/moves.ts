@@ -1,5 +1,7 @@
 import { ask, each, eventually, getKey, json, setKey, Stop } from '../process/processes.js'
+import type { NodeProcess } from '../process/processes.js'
 import { findLost, writeKeys } from './all-keys.js'
+import { copyingSeconds } from './copying-time.js'
 import { CHECK_EVERY_MS, JoinedNodes } from './joined-nodes.js'
 import { Ledger } from './ledger.js'
 import type { Options } from './options.js'
@@ -9,14 +11,14 @@ import type { Phase } from './steady-load.js'
 const NODES = ['n1', 'n2', 'n3', 'n4']
 /** The number of requests in flight while the cluster's maximum rate is measured. */
 const WIDTH = 64
-/** s for which the maximum rate is measured. */
-const PEAK_SECONDS = 10
-/** s of load before the first change: long enough for far more requests than a p99 needs. */
-const BEFORE_SECONDS = 20
+/** s for which the maximum rate is measured. An equally long run comes first, in which the nodes compile their code. */
+const PEAK_SECONDS = 20
+/** s of load before the first change: long enough to include the compactions that this load causes by itself. */
+const BEFORE_SECONDS = 60
 const LIMIT_MS = 1_800_000
 /**
- * Under load, a change may take this many times as long as without load, plus one check interval. During the change, the p99 latency may be this many
- * times the p99 before all changes.
+ * Under load, a change may take this many times as long as without load, plus one check interval. During the change, the p99 latency of sets may be
+ * this many times the p99 before all changes.
  */
 const RATIO_MAX = 2
 
@@ -24,6 +26,8 @@ const RATIO_MAX = 2
 interface Timed {
   readonly change: string
   readonly seconds: number
+  /** The part of `seconds` in which at least one snapshot was being installed. The rest was spent on steps of the change, and on waiting. */
+  readonly copyingSeconds: number
 }
 
 /**
@@ -38,7 +42,7 @@ export async function reportMoves (options: Options, say: (line: string) => void
   const valueBytes = options.number('--value-bytes', 1024)
   const rate = options.number('--rate', 0, { min: 0 }) // 0: half of the cluster's maximum rate
   options.end()
-  const nodes = new JoinedNodes(partitions)
+  const nodes = new JoinedNodes(partitions, {}, 'info')
   const ledger = new Ledger(keyCount, valueBytes)
   try {
     for (const name of NODES) await nodes.start(name)
@@ -49,6 +53,7 @@ export async function reportMoves (options: Options, say: (line: string) => void
     say(`without requests: ${quiet.map(({ change, seconds }) => `${change} ${seconds.toFixed(1)} s`).join(', ')}`)
     await nodes.start('n4b')
     await nodes.settle(partitions, LIMIT_MS)
+    await peak(nodes, ledger)
     const perSecond = rate === 0 ? await peak(nodes, ledger) / 2 : rate
     say(`then under ${perSecond.toFixed(0)} sets and gets a second, timed from when they were due`)
     const load = new SteadyLoad({ ledger, perSecond, targets: () => nodes.urls, refuges: () => nodes.urls })
@@ -71,9 +76,10 @@ async function moveAll (nodes: JoinedNodes, partitions: number, lost: string, ne
   const timed: Timed[] = []
   const during = async (change: string, work: () => Promise<void>): Promise<void> => {
     begin(change)
-    const begunMs = performance.now()
+    const begunMs = Date.now() // the clock of the nodes' logs
+    const logs = nodes.processes.map(followLog)
     await work()
-    timed.push({ change, seconds: (performance.now() - begunMs) / 1000 })
+    timed.push({ change, seconds: (Date.now() - begunMs) / 1000, copyingSeconds: copyingSeconds(logs.map((end) => end()), begunMs) })
   }
   await during('one is lost', async () => {
     await nodes.lose(lost)
@@ -94,6 +100,17 @@ async function moveAll (nodes: JoinedNodes, partitions: number, lost: string, ne
     await nodes.gone(newcomer, LIMIT_MS)
   })
   return timed
+}
+
+/** Collects a node's log, because `NodeProcess.err` keeps only its end. Returns a function that stops collecting and returns the text. */
+function followLog ({ child, err }: NodeProcess): () => string {
+  let log = err
+  const add = (text: string): void => { log += text }
+  child.stderr?.on('data', add)
+  return () => {
+    child.stderr?.off('data', add)
+    return log
+  }
 }
 
 async function leave (nodes: JoinedNodes, name: string): Promise<void> {
@@ -146,17 +163,19 @@ async function peak (nodes: JoinedNodes, ledger: Ledger): Promise<number> {
 function compare (quiet: readonly Timed[], loaded: readonly Timed[], phases: readonly Phase[], say: (line: string) => void): string[] {
   const problems: string[] = []
   const row = (name: string, ...cells: readonly string[]): void => { say(`${name.padEnd(20)}${cells.map((cell) => cell.padStart(10)).join('')}`) }
-  row('change', 'quiet, s', 'loaded, s', '×', 'p50 ms', 'p99 ms', 'p99 ×', 'failed')
-  const before = phases[0]?.quantile(0.99) ?? NaN
+  row('change', 'quiet, s', 'copying', 'loaded, s', 'copying', '× quiet', 'p50 ms', 'p99 ms', 'p99 ×', 'failed')
+  const before = phases[0]?.quantile(0.99, 'sets') ?? NaN
   for (const phase of phases) {
-    const copying = quiet.find(({ change }) => change === phase.name)?.seconds ?? NaN
-    const seconds = loaded.find(({ change }) => change === phase.name)?.seconds ?? NaN
-    const ratio = phase.quantile(0.99) / before
-    row(phase.name, copying.toFixed(1), phase.seconds.toFixed(1), (seconds / copying).toFixed(1), phase.quantile(0.5).toFixed(1), phase.quantile(0.99).toFixed(1), ratio.toFixed(1), String(phase.failedTwice))
+    const [alone, busy] = [quiet, loaded].map((all) => all.find(({ change }) => change === phase.name))
+    const quietSeconds = alone?.seconds ?? NaN
+    const seconds = busy?.seconds ?? NaN
+    const ratio = phase.quantile(0.99, 'sets') / before
+    const figures = [quietSeconds, alone?.copyingSeconds, phase.seconds, busy?.copyingSeconds, seconds / quietSeconds, phase.quantile(0.5, 'sets'), phase.quantile(0.99, 'sets'), ratio]
+    row(phase.name, ...figures.map((figure = NaN) => Number.isNaN(figure) ? '' : figure.toFixed(1)), String(phase.failedTwice))
     for (const [reason, count] of phase.reasons) say(`  ${count} × ${reason}`)
     if (phase.failedTwice + phase.wrong > 0) problems.push(`${phase.name}: ${phase.failedTwice} requests failed after one retry, ${phase.wrong} reads were wrong`)
     if (Number.isNaN(seconds)) continue // the start of a node has no targets: it takes one of the processors from the other nodes
-    if (seconds > RATIO_MAX * copying + CHECK_EVERY_MS / 1000) problems.push(`${phase.name}: ${(seconds / copying).toFixed(1)} × the time that it takes without requests`)
+    if (seconds > RATIO_MAX * quietSeconds + CHECK_EVERY_MS / 1000) problems.push(`${phase.name}: ${(seconds / quietSeconds).toFixed(1)} × the time that it takes without requests`)
     if (ratio > RATIO_MAX) problems.push(`${phase.name}: p99 is ${ratio.toFixed(1)} × what it was before`)
   }
   return problems

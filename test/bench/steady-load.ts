@@ -12,6 +12,8 @@ export class Phase {
   endMs = Infinity
   /** ms of each request, from the time when it was due to its last answer. */
   readonly latenciesMs: number[] = []
+  /** The same, for sets only. */
+  readonly setLatenciesMs: number[] = []
   failedFirst = 0
   failedTwice = 0
   /** Reads that found no value, or one older than a write that was acknowledged before. */
@@ -27,9 +29,9 @@ export class Phase {
     return (this.endMs - this.begunMs) / 1000
   }
 
-  /** The latency that this share of the requests did not exceed. */
-  quantile (share: number): number {
-    const sorted = Float64Array.from(this.latenciesMs).sort()
+  /** The latency that this share of the requests, or of the sets, did not exceed. */
+  quantile (share: number, of: 'requests' | 'sets' = 'requests'): number {
+    const sorted = Float64Array.from(of === 'sets' ? this.setLatenciesMs : this.latenciesMs).sort()
     return sorted[Math.max(0, Math.ceil(sorted.length * share) - 1)] ?? NaN
   }
 
@@ -110,7 +112,9 @@ export class SteadyLoad {
     const write = number % 2 === 0 ? ledger.begin(key) : undefined
     if (write === undefined) await this.#get(number, key, phase)
     else ledger.end(key, write, await this.#twice(number, phase, (base) => setKey(base, nameOf(key), ledger.valueOf(key, write)), () => { ledger.doubt(key, write) }) !== undefined)
-    phase.latenciesMs.push(performance.now() - dueMs)
+    const latencyMs = performance.now() - dueMs
+    phase.latenciesMs.push(latencyMs)
+    if (write !== undefined) phase.setLatenciesMs.push(latencyMs)
   }
 
   async #get (number: number, key: number, phase: Phase): Promise<void> {
