@@ -20,6 +20,7 @@ export class CoordinatorFixture {
   isMapChanging = false
   isMapOutdated = false
   partitionBytes = 2 ** 30
+  keyCount = 0
   /** Sizes that differ from `partitionBytes`, by partition. */
   readonly sizesBytes = new Map<number, number>()
   readonly goneSince = new Map<number, number>()
@@ -89,7 +90,7 @@ export class CoordinatorFixture {
   /** Reports that the replicas of all partitions are where the map places them. Partitions in `except` send no report. */
   report (except: readonly number[] = [], master = 1): void {
     const groups = [
-      ...this.map.partitions.map(({ id, range, replicas }) => ({ partition: id, ...rolesOf(replicas), slice: { range, keyCount: 0, sizeBytes: this.sizesBytes.get(id) ?? this.partitionBytes, seal: undefined } })),
+      ...this.map.partitions.map(({ id, range, replicas }) => ({ partition: id, ...rolesOf(replicas), slice: { range, keyCount: this.keyCount, sizeBytes: this.sizesBytes.get(id) ?? this.partitionBytes, seal: undefined } })),
       { partition: SYSTEM_PARTITION, ...rolesOf(this.map.systemVoters), slice: undefined }
     ]
     this.coordinator.report(groups.filter(({ partition }) => !except.includes(partition)).map((group) => ({ ...group, full: [...group.voters, ...group.learners].filter((id) => this.full.has(id)), silent: [...group.voters, ...group.learners].filter((id) => this.silent.has(id)), term: toTerm(1), index: toLogIndex(this.#index++), mapEpoch: this.map.epoch })), toMemberId(master))

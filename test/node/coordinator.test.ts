@@ -79,6 +79,19 @@ suite('the coordinator', ({ test }) => {
     }
   })
 
+  test('moves fewer partitions at a time if the same bytes are many small keys', () => {
+    const firstMoves = (keyCount: number): number => {
+      const fixture = new CoordinatorFixture(3, 32)
+      const nowMs = fixture.settle(0)
+      fixture.partitionBytes = 3_000_000
+      fixture.keyCount = keyCount
+      fixture.map = applyMapCommand(fixture.map, { kind: 'admit', name: nodeName(4), peer: peerOf(4) }).map
+      fixture.report()
+      return fixture.commands(nowMs).filter((command) => command.kind === 'place' && command.partition !== SYSTEM_PARTITION).length
+    }
+    expect.equal([firstMoves(3), firstMoves(25_000)], [11, 1])
+  })
+
   test('places the copies of all partitions evenly, a few partitions at a time', () => {
     const fixture = new CoordinatorFixture(4, 16)
     fixture.report()

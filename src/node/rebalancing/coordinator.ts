@@ -59,7 +59,7 @@ export interface CoordinatorParts {
  * proposes changes.
  *
  * Terms used here: a member is *awaited* if it is present or expected back (`Attendance`); a *bucket* is one of 1,024 parts of the key space; a
- * partition is *settled* if its master has reported that it has its desired replicas and buckets; its *weight* is its size in bytes, or 0 if it is
+ * partition is *settled* if its master has reported that it has its desired replicas and buckets; its *weight* is the work of copying it, or 0 if it is
  * too small for clients to notice a move; a *plan* is a change of the number of partitions.
  */
 export class Coordinator {

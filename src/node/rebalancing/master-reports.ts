@@ -3,6 +3,9 @@ import type { MemberId, PartitionId } from '../../base/index.js'
 import { hasSameRoles, isMergedAway, rolesOf } from '../../cluster-map/index.js'
 import type { ClusterMap, GroupPlacement, MapPartition } from '../../../protocols/cluster/index.js'
 
+/** Copying a key takes work even if its value is tiny. In the limits on moves, that work counts as this many bytes. */
+const BYTES_PER_KEY = 1024
+
 /** A partition's last report, and the master that sent it. */
 export interface ReportedPlacement extends GroupPlacement {
   readonly master: MemberId
@@ -54,10 +57,13 @@ export class MasterReports {
     return this.hasCopy(partition, member) && this.#placements.get(partition)?.incomplete?.includes(member) !== true
   }
 
-  /** Bytes of a partition that count towards the limits on moves: 0 if it is small, and Infinity if its size has not been reported yet. */
+  /**
+   * What a partition counts towards the limits on moves: its bytes, plus `BYTES_PER_KEY` for each key. The result is 0 if the partition is small, and
+   * Infinity if its size has not been reported yet.
+   */
   weightOf (partition: PartitionId): number {
-    const sizeBytes = this.#placements.get(partition)?.slice?.sizeBytes ?? Infinity
-    return sizeBytes <= this.smallPartitionBytes ? 0 : sizeBytes
+    const { sizeBytes, keyCount } = this.#placements.get(partition)?.slice ?? { sizeBytes: Infinity, keyCount: 0 }
+    return sizeBytes <= this.smallPartitionBytes ? 0 : sizeBytes + BYTES_PER_KEY * keyCount
   }
 
   /**
