@@ -96,7 +96,7 @@ const FIXED_TUNING = {
   /** Bytes of log that all replicas of a node together keep for slow slaves. A higher value means fewer snapshots; a lower one takes less memory. */
   logRetainBytes: 64 * 1024 * 1024,
   /**
-   * Minimum bytes of log that a single replica keeps, regardless of its share of `logRetainBytes`. With many partitions, a higher value means fewer
+   * A replica's share of `logRetainBytes` is at least this many bytes. With many partitions, a higher value means fewer
    * snapshots; a lower one takes less memory.
    */
   logBytesMin: 64 * 1024,

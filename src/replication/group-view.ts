@@ -146,6 +146,14 @@ export class GroupView {
     return needed
   }
 
+  /** Whether a follower that has answered within an election timeout still needs entries up to `index`. */
+  isNeededByAnswering (index: LogIndex): boolean {
+    const { log: { startIndex }, nowMs } = this.#state
+    const role = this.#roles.current
+    if (role.role !== 'leader') return false
+    return [...role.followers].some((follower) => !follower.isUnreachable(nowMs) && (follower.neededFrom(startIndex, nowMs) ?? index) < index)
+  }
+
   /** The members, including this one, whose disks this leader knows to be nearly full. Empty if this replica does not lead. */
   get fullMembers (): readonly MemberId[] {
     const role = this.#roles.current

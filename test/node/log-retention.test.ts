@@ -9,17 +9,22 @@ import { expect, suite } from '../harness.js'
 const RECORDS = Array.from({ length: 10 }, (_, at) => ({ first: toLogIndex(at + 1), last: toLogIndex(at + 1), bytes: 1000 - 512 }))
 
 /** The last entry that a node with four logs drops from a log of ten entries of 1000 bytes. Slaves need the entries after `neededIndex`. */
-function dropped (neededIndex: number, { allBytes, otherBytes, isSendingSnapshot = false }: { readonly allBytes: number, readonly otherBytes: number, readonly isSendingSnapshot?: boolean }): number | undefined {
+function dropped (neededIndex: number, { allBytes, otherBytes, isSendingSnapshot = false, isAnswering = false }: { readonly allBytes: number, readonly otherBytes: number, readonly isSendingSnapshot?: boolean, readonly isAnswering?: boolean }): number | undefined {
   const budget = new LogBudget({ logRetainBytes: allBytes, logBytesMin: 1, logBytesMax: Infinity }, { all: [1, 2, 3, 4], logBytes: 10_000 + otherBytes })
   const retention = new LogRetention(budget, new LogRecords(toPartitionId(0), undefined as unknown as GroupCommit, RECORDS))
-  return retention.compactable(toLogIndex(10), { firstIndex: toLogIndex(1), neededIndex: toLogIndex(neededIndex), isSendingSnapshot })
+  return retention.compactable(toLogIndex(10), { firstIndex: toLogIndex(1), neededIndex: toLogIndex(neededIndex), isSendingSnapshot, isNeededByAnswering: () => isAnswering })
 }
 
 suite('a log that is longer than its share', ({ test }) => {
   test('keeps what slaves need only as long as all logs together have space', () => {
-    expect.is(dropped(10, { allBytes: 12_000, otherBytes: 0 }), 7, 'no slave needs more than the share')
+    expect.is(dropped(10, { allBytes: 12_000, otherBytes: 0 }), 9, 'no slave needs anything: half of the share is kept')
     expect.is(dropped(2, { allBytes: 12_000, otherBytes: 0 }), 2, 'other logs leave space')
-    expect.is(dropped(2, { allBytes: 12_000, otherBytes: 3000 }), 7, 'they do not')
+    expect.is(dropped(2, { allBytes: 12_000, otherBytes: 4000 }), 7, 'they do not')
+  })
+
+  test('keeps up to two shares for a slave that answers, even if other logs leave no space', () => {
+    expect.is(dropped(5, { allBytes: 12_000, otherBytes: 9000, isAnswering: true }), 5)
+    expect.is(dropped(4, { allBytes: 12_000, otherBytes: 9000, isAnswering: true }), 7, 'two shares are 6000 bytes')
   })
 
   test('keeps up to eight shares while a slave receives a snapshot, even if other logs leave no space', () => {

@@ -81,6 +81,16 @@ export class LogRecords {
     return isUrgent
   }
 
+  /** Bytes of the records that would be left if the log were compacted up to `index`. */
+  bytesAfter (index: LogIndex): number {
+    let bytes = this.#bytes
+    for (const span of this.#spans) {
+      if (span.last > index) break
+      bytes -= costOf(span)
+    }
+    return bytes
+  }
+
   /** The index up to which entries have to be removed so that the log's records take at most `bytesMax`, or undefined if they already fit. */
   compactable (bytesMax: number): LogIndex | undefined {
     let bytes = this.#bytes

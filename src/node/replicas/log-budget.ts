@@ -18,6 +18,15 @@ export class LogBudget {
     return Math.min(logBytesMax, Math.max(logBytesMin, logRetainBytes / Math.max(1, this.#replicas.all.length)))
   }
 
+  /**
+   * Bytes that a replica keeps although no slave needs them: its share, but all replicas together at most half of the space. Otherwise, after enough
+   * writes, idle partitions would fill the whole space, and leave nothing for a busy one.
+   */
+  get spareBytes (): number {
+    const { shareBytes } = this
+    return Math.min(shareBytes, Math.max(shareBytes, this.#tuning.logRetainBytes / Math.max(1, this.#replicas.all.length)) / 2)
+  }
+
   /** Bytes by which all logs together may still grow. A busy partition may use space that idle partitions do not need. */
   get roomBytes (): number {
     return this.#tuning.logRetainBytes - this.#replicas.logBytes

@@ -22,10 +22,10 @@ export interface SnapshotProgress {
   sentBytes: number
 }
 
-/** The size of a log that slaves still need, and its limits. */
+/** The size of the entries that slaves still need, and its limit. */
 export interface NeededLog {
   readonly bytes: number
-  /** If the log reaches this size, entries are dropped even if slaves still need them. */
+  /** If they reach this size, entries may be dropped even if slaves still need them. */
   readonly bytesMax: number
   /** Slaves still need the log entries after this index. */
   readonly neededIndex: LogIndex

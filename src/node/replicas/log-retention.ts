@@ -8,7 +8,7 @@ import type { SnapshotProgress } from './log-pace.js'
 
 /** While a slave receives a snapshot, the master's log may grow to this many times its share of the log space, even if other logs leave no space. */
 const SNAPSHOT_LOG_FACTOR = 8
-/** If the log is larger than this many times its share, snapshots for slaves are urgent, and clients' writes may be held back. */
+/** If the log is larger than this many times its share, snapshots for slaves are urgent. */
 const URGENT_LOG_FACTOR = 2
 /** Entries whose changes are not yet in the stored state may fill this fraction of a log's share. Beyond that, the state has to be stored. */
 const UNSTORED_LOG_SHARE = 0.5
@@ -21,7 +21,7 @@ export class LogRetention {
   readonly #budget: LogBudget
   readonly #records: LogRecords
   readonly #pace = new LogPace()
-  /** The log's size limit while it exceeds its share because slaves still need its entries. Undefined if the share is enough for all slaves. */
+  /** The size limit of the entries that slaves still need. Undefined if those that answer need no more than the log keeps anyway. */
   #neededBytesMax: number | undefined
 
   constructor (budget: LogBudget, records: LogRecords) {
@@ -52,7 +52,9 @@ export class LogRetention {
   /** Whether clients' next writes have to wait for slaves that are catching up. */
   holdsWrites (group: Pick<ReplicationGroup, 'neededIndex'>, nowMs: number): boolean {
     const bytesMax = this.#neededBytesMax
-    return bytesMax !== undefined && this.isUrgent && this.#pace.holds({ bytes: this.#records.bytes, bytesMax, neededIndex: group.neededIndex }, nowMs)
+    if (bytesMax === undefined) return false
+    const { neededIndex } = group
+    return this.#pace.holds({ bytes: this.#records.bytesAfter(neededIndex), bytesMax, neededIndex }, nowMs)
   }
 
   /**
@@ -68,24 +70,26 @@ export class LogRetention {
   }
 
   /**
-   * The index up to which a log that exceeds its share can be compacted, or undefined if no entry can be removed. Entries are only removed once the
+   * The index up to which the log can be compacted, or undefined if no entry has to be removed. Entries are only removed once the
    * stored state includes them. A slave that still needs them then gets a snapshot of that state.
    * @param applied the last entry that the state on the disk contains
    */
-  compactable (applied: LogIndex, group: Pick<ReplicationGroup, 'firstIndex' | 'neededIndex' | 'isSendingSnapshot'>): LogIndex | undefined {
+  compactable (applied: LogIndex, group: Pick<ReplicationGroup, 'firstIndex' | 'neededIndex' | 'isSendingSnapshot' | 'isNeededByAnswering'>): LogIndex | undefined {
+    const bytesMaxBefore = this.#neededBytesMax ?? 0
     this.#neededBytesMax = undefined
-    const shareBytes = this.#budget.shareBytes
-    let upTo = this.#leaving(shareBytes, applied)
+    const { shareBytes, spareBytes } = this.#budget
+    let upTo = this.#leaving(spareBytes, applied)
     if (upTo < group.firstIndex) return undefined
     // Entries after `neededIndex` are kept if possible: without them, a slave that is slow, briefly disconnected or receiving a snapshot would need
     // the whole state again.
     const { neededIndex, isSendingSnapshot } = group
     if (neededIndex < upTo) {
-      const { bytes } = this.#records
+      const isAnswering = group.isNeededByAnswering(upTo)
       const keptBytes = isSendingSnapshot ? SNAPSHOT_LOG_FACTOR * shareBytes : shareBytes
-      const bytesMax = Math.max(bytes + this.#budget.roomBytes, keptBytes)
-      if (bytes < bytesMax) {
-        this.#neededBytesMax = bytesMax
+      const bytesMax = Math.max(this.#records.bytes + this.#budget.roomBytes, keptBytes)
+      // All logs count on the same free space, so the limit can fall suddenly. A slave that answers gets one more share while clients are slowed down.
+      if (this.#records.bytesAfter(neededIndex) < (isAnswering ? Math.max(bytesMax, bytesMaxBefore) + shareBytes : bytesMax)) {
+        if (isAnswering || isSendingSnapshot) this.#neededBytesMax = bytesMax
         upTo = neededIndex
       } else upTo = this.#leaving(keptBytes, applied)
     }
