@@ -4,6 +4,7 @@ import { yamux } from '@chainsafe/libp2p-yamux'
 import type { YamuxMuxerInit } from '@chainsafe/libp2p-yamux'
 import type { Chunks } from './frame-decoder.js'
 import { joinFrames, avoidLengthErrors } from './joined-writes.js'
+import { limitServiceStreams } from './service-streams.js'
 
 /** The yamux header: version (1 byte), type (1), flags (2), stream id (4), length (4); https://github.com/hashicorp/yamux/blob/master/spec.md. */
 const HEADER_BYTES = 12
@@ -27,7 +28,7 @@ export function guardedYamux (init: YamuxMuxerInit, frameBytesMax: number): () =
         })
         avoidLengthErrors(connection)
         joinFrames(connection)
-        return inner.createStreamMuxer(connection)
+        return limitServiceStreams(inner.createStreamMuxer(connection))
       }
     }
   }
