@@ -7,11 +7,10 @@ type Key = Parameters<Datastore['put']>[0]
 const DHT_PREFIX = '/dht/'
 /** Maximum number of the DHT's records. Each node of a cluster stores one here, and replaces it every half hour. */
 export const DHT_RECORDS_MAX = 4096
-/**
- * Maximum bytes of one record and its key. A node's DHT record takes about 150 bytes, and the record of a peer with many addresses takes a few
- * thousand.
- */
-const RECORD_SIZE_BYTES_MAX = 64 * 1024
+/** Maximum bytes of one of the DHT's records and its key. A node's record takes about 150 bytes. */
+const DHT_RECORD_SIZE_BYTES_MAX = 512
+/** Maximum bytes of a record of the peer store and its key. That of a peer with many addresses takes a few thousand. */
+const PEER_RECORD_SIZE_BYTES_MAX = 64 * 1024
 
 /**
  * Limits what other nodes can store in libp2p's datastore, which is in memory. kad-dht 16 accepts any number of records from every peer that can
@@ -24,8 +23,9 @@ export function limitRecords (datastore: Datastore): void {
   const remove = datastore.delete.bind(datastore)
   datastore.put = (key, value, options) => {
     const text = key.toString()
-    if (text.length + value.length > RECORD_SIZE_BYTES_MAX) return key
-    if (text.startsWith(DHT_PREFIX)) {
+    const isOfDht = text.startsWith(DHT_PREFIX)
+    if (text.length + value.length > (isOfDht ? DHT_RECORD_SIZE_BYTES_MAX : PEER_RECORD_SIZE_BYTES_MAX)) return key
+    if (isOfDht) {
       keys.delete(text)
       keys.set(text, key)
       const [oldest] = keys.values()

@@ -55,6 +55,7 @@ suite('the records that other nodes store in a node\'s part of the DHT', ({ test
     const keyOf = (name: string | number) => ({ toString: () => `/dht/provider/${name}` }) as Parameters<typeof datastore.put>[0]
     for (let i = 0; i < DHT_RECORDS_MAX + 10; i++) await datastore.put(keyOf(i), new Uint8Array(8))
     await datastore.put(keyOf('large'), new Uint8Array(1_000_000))
-    expect.equal([9, 10, DHT_RECORDS_MAX + 9, 'large'].map((name) => datastore.has(keyOf(name))), [false, true, true, false])
+    await datastore.put(keyOf('k'.repeat(1000)), new Uint8Array(8))
+    expect.equal([9, 10, DHT_RECORDS_MAX + 9, 'large', 'k'.repeat(1000)].map((name) => datastore.has(keyOf(name))), [false, true, true, false, false])
   })
 })
