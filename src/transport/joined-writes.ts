@@ -14,6 +14,11 @@ const JOINED_BYTES_MAX = 65_519
  * window, so no sender has to wait for an update.
  */
 const HELD_WINDOW_BYTES_MAX = 64 * 1024
+/**
+ * A connection is closed if yamux sends this many frames while the socket is full. Streams wait for the socket, but yamux answers each ping and each
+ * new stream at once. So a peer that asks and never reads would make this node keep all the answers.
+ */
+export const FRAMES_WHILE_FULL_MAX = 4096
 
 /**
  * Passes every noise message to the socket in one piece. @libp2p/tcp 11 makes one system call for each chunk of a list, and
@@ -64,7 +69,11 @@ export function joinFrames (connection: MessageStream): void {
   }, () => connection.status === 'open')
   connection.addEventListener('drain', () => { joiner.drained() })
   connection.addEventListener('close', () => { joiner.close() })
-  connection.send = (data) => joiner.send(data)
+  connection.send = (data) => {
+    if (joiner.framesWhileFull < FRAMES_WHILE_FULL_MAX) return joiner.send(data)
+    connection.abort(new Error('the other side sends requests, and does not read the answers'))
+    return false
+  }
 }
 
 /** Collects the yamux frames of one connection, and sends them together at the end of the microtask (see `joinFrames`). */
@@ -77,6 +86,8 @@ export class FrameJoiner {
   #bytes = 0
   #isFlushDue = false
   #isFull = false
+  /** Number of frames, except window updates, that were accepted since the connection became full. */
+  framesWhileFull = 0
   /** Window updates that wait, by stream. Updates of one stream are added up in one header. */
   #windowUpdates = new Map<number, Buffer>()
   #windowUpdateBytes = 0
@@ -92,6 +103,7 @@ export class FrameJoiner {
       this.#holdWindowUpdate(frame)
       return !this.#isFull
     }
+    if (this.#isFull) this.framesWhileFull++
     if (this.#bytes + frame.byteLength > JOINED_BYTES_MAX) this.#flush()
     this.#onlyFrame = this.#bytes === 0 ? frame : undefined
     if (frame instanceof Uint8Array) this.#chunks.push(frame)
@@ -103,6 +115,7 @@ export class FrameJoiner {
 
   drained (): void {
     this.#isFull = false
+    this.framesWhileFull = 0
   }
 
   /** Drops everything that is not sent yet. */

@@ -1,5 +1,5 @@
 import type { MessageStream } from '@libp2p/interface'
-import { FrameJoiner, joinFrames } from '../../src/transport/joined-writes.js'
+import { FrameJoiner, FRAMES_WHILE_FULL_MAX, joinFrames } from '../../src/transport/joined-writes.js'
 import { expect, suite } from '../harness.js'
 
 const WINDOW_UPDATE = 1
@@ -103,6 +103,24 @@ suite('joined writes', ({ test }) => {
     connection.send(data(1, 'one'))
     await tick()
     expect.equal(aborted, [refusal])
+  })
+
+  test('closes a connection whose peer keeps asking, but does not read the answers', async () => {
+    let isAborted = false
+    const events = new EventTarget()
+    const connection = Object.assign(events, { status: 'open', send: () => false, abort: () => { isAborted = true } }) as unknown as MessageStream
+    joinFrames(connection)
+    const answerPings = async (count: number): Promise<void> => {
+      connection.send(data(1, 'fills the socket'))
+      await tick()
+      for (let ping = 0; ping < count; ping++) connection.send(frame(2, 2, 0, ping))
+    }
+    await answerPings(FRAMES_WHILE_FULL_MAX)
+    events.dispatchEvent(new Event('drain'))
+    await answerPings(FRAMES_WHILE_FULL_MAX - 1)
+    expect.not(isAborted)
+    await answerPings(1)
+    expect.ok(isAborted)
   })
 
   test('sends nothing on a closed connection', async () => {
