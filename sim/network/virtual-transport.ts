@@ -249,7 +249,8 @@ export class VirtualTransport implements Transport, EndOwner {
     this.events.after(0, () => { for (const end of [...this.#peers.get(peerId)?.ends ?? []]) end.close('closed by this node') })
   }
 
-  trust (peer: PeerId): void {
+  /** Frames arrive whole here, so those of non-members need no shared space. */
+  trust (peer: PeerId, _isMember?: boolean): void {
     this.peer(peer).isTrusted = true
   }
 

@@ -114,8 +114,8 @@ export class ProcessTransport implements Transport {
     if (this.#budget.take()) this.#transport.hangUp(peer)
   }
 
-  trust (peer: PeerId): void {
-    this.#transport.trust(peer)
+  trust (peer: PeerId, isMember?: boolean): void {
+    this.#transport.trust(peer, isMember)
   }
 
   findAddresses (peer: PeerId): void {

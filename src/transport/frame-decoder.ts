@@ -18,7 +18,7 @@ export class FrameTooLongError extends Error {
 
 /**
  * Splits a stream into frames: a big-endian u32 length, then that many bytes. A frame within one chunk is passed on as a view of it. A frame that
- * spans chunks is copied to a buffer, or skipped if it is longer than `UNTRUSTED_FRAME_SIZE_BYTES_MAX` and the peer is not trusted yet.
+ * spans chunks is copied to a buffer, or skipped if it is longer than `UNTRUSTED_FRAME_SIZE_BYTES_MAX` and not allowed.
  */
 export class FrameDecoder {
   readonly #frameBytesMax: number
@@ -28,13 +28,13 @@ export class FrameDecoder {
   /** The buffer of the current frame, and its number of received bytes. */
   #gathered: Buffer | undefined
   #gatheredBytes = 0
-  readonly #isTrusted: () => boolean
+  readonly #allows: (frameBytes: number) => boolean
   #skips = false
 
-  /** @param isTrusted called at the start of each frame that is longer than allowed for untrusted peers */
-  constructor (frameBytesMax: number, isTrusted: () => boolean = () => true) {
+  /** @param allows called at the start of each frame that is longer than allowed for untrusted peers */
+  constructor (frameBytesMax: number, allows: (frameBytes: number) => boolean = () => true) {
     this.#frameBytesMax = frameBytesMax
-    this.#isTrusted = isTrusted
+    this.#allows = allows
   }
 
   /** Whether the stream is between two frames. */
@@ -63,7 +63,7 @@ export class FrameDecoder {
       } else {
         const bytes = chunk.subarray(at, at + this.#length - this.#gatheredBytes)
         at += bytes.length
-        if (this.#gatheredBytes === 0) this.#skips = this.#length > UNTRUSTED_FRAME_SIZE_BYTES_MAX && !this.#isTrusted()
+        if (this.#gatheredBytes === 0) this.#skips = this.#length > UNTRUSTED_FRAME_SIZE_BYTES_MAX && !this.#allows(this.#length)
         if (!this.#skips) this.#gather(bytes)
         this.#gatheredBytes += bytes.length
         if (this.#gatheredBytes < this.#length) return

@@ -6,10 +6,19 @@ import type { Counters } from './counters.js'
 import { messageOf, toError } from './errors.js'
 import { FrameDecoder, FrameTooLongError } from './frame-decoder.js'
 
+/** Bytes that the incomplete long frames of all trusted peers that are not members may take together. Every frame that they need to send fits. */
+export const NON_MEMBER_FRAME_BYTES_MAX = 8 * 1024 * 1024
+
+/** What is left of `NON_MEMBER_FRAME_BYTES_MAX`. One object is shared by all peers. */
+export interface NonMemberSpace {
+  freeBytes: number
+}
+
 /** What the receiving half needs from its peer. */
 export interface InboundHost {
   readonly counters: Counters
   readonly log: Logger
+  readonly nonMemberSpace: NonMemberSpace
   /** Passes a frame to the node's main loop; never throws. */
   receive (channel: ChannelName, payload: Uint8Array): void
 }
@@ -24,6 +33,7 @@ export class InboundChannels {
   /** Whether a warning about invalid data was logged. There is only one warning per peer, because a hostile peer could otherwise fill the log. */
   #hasWarned = false
   #isTrusted = false
+  #isMember = false
 
   constructor (host: InboundHost) {
     this.#host = host
@@ -34,8 +44,21 @@ export class InboundChannels {
     const older = this.#streams.get(channel)
     this.#streams.set(channel, stream)
     older?.abort(new Error('replaced by a newer stream'))
-    const decoder = new FrameDecoder(channelTable[channel].frameBytesMax, () => this.#isTrusted)
+    const space = this.#host.nonMemberSpace
+    let takenBytes = 0
+    const release = (): void => {
+      space.freeBytes += takenBytes
+      takenBytes = 0
+    }
+    const decoder = new FrameDecoder(channelTable[channel].frameBytesMax, (frameBytes) => {
+      if (!this.#isTrusted || this.#isMember) return this.#isTrusted
+      if (frameBytes > space.freeBytes) return false
+      space.freeBytes -= frameBytes
+      takenBytes = frameBytes
+      return true
+    })
     const onFrame = (payload: Uint8Array): void => {
+      if (takenBytes > 0) release()
       if (this.#streams.get(channel) !== stream) return
       const { counters } = this.#host
       counters.framesReceived++
@@ -51,6 +74,7 @@ export class InboundChannels {
       }
     })
     stream.addEventListener('close', () => {
+      release()
       if (this.#streams.get(channel) === stream) this.#streams.delete(channel)
     })
     // the stream is one-way: our writing end is closed at once, so that the stream ends when the peer closes its own
@@ -69,8 +93,9 @@ export class InboundChannels {
   }
 
   /** From now on, snapshots and frames above the size limit for untrusted peers are accepted too. */
-  trust (): void {
+  trust (isMember: boolean): void {
     this.#isTrusted = true
+    this.#isMember = isMember
   }
 
   #refuse (channel: ChannelName, stream: Stream, error: unknown): void {

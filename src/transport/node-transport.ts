@@ -145,8 +145,8 @@ export class NodeTransport implements Libp2pTransport {
     this.#hangUp(peer).catch((error: unknown) => { this.#log.debug('hanging up failed', { peer, reason: messageOf(error) }) })
   }
 
-  trust (peer: PeerId): void {
-    this.#links.get(peer)?.inbound.trust()
+  trust (peer: PeerId, isMember = true): void {
+    this.#links.get(peer)?.inbound.trust(isMember)
   }
 
   findAddresses (peer: PeerId): void {

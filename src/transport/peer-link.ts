@@ -10,6 +10,7 @@ import type { Dialer } from './dialer.js'
 import { dialFailureOf } from './dial-errors.js'
 import type { DialFailure } from './dial-errors.js'
 import { InboundChannels } from './inbound-channels.js'
+import type { NonMemberSpace } from './inbound-channels.js'
 import type { Processes } from './processes.js'
 import { OutboundChannel } from './outbound-channel.js'
 import type { ChannelHost } from './outbound-channel.js'
@@ -23,6 +24,7 @@ export interface LinkHost {
   readonly log: Logger
   readonly dialer: Dialer
   readonly processes: Processes
+  readonly nonMemberSpace: NonMemberSpace
   /** Passes an input, such as a received frame, to the node's main loop (`NodeDriver`); never throws. */
   deliver (input: TransportInput): void
   /** Addresses that libp2p itself has learned, from identify or the DHT. */
@@ -78,6 +80,7 @@ export class PeerLink implements ChannelHost {
     this.inbound = new InboundChannels({
       counters: host.counters,
       log: host.log,
+      nonMemberSpace: host.nonMemberSpace,
       receive: (channel, payload) => { if (this.connected) host.deliver({ kind: 'frame', peer, channel, payload }) }
     })
   }

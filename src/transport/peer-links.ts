@@ -9,6 +9,7 @@ import { addressesOfPeer } from './addresses.js'
 import type { Counters } from './counters.js'
 import type { Dialer } from './dialer.js'
 import { messageOf } from './errors.js'
+import { NON_MEMBER_FRAME_BYTES_MAX } from './inbound-channels.js'
 import type { Node } from './libp2p-node.js'
 import { PeerLink } from './peer-link.js'
 import type { LinkHost } from './peer-link.js'
@@ -38,6 +39,7 @@ export class PeerLinks implements LinkHost {
   readonly log: Logger
   readonly dialer: Dialer
   readonly processes: Processes
+  readonly nonMemberSpace = { freeBytes: NON_MEMBER_FRAME_BYTES_MAX }
   readonly deliver: (input: TransportInput) => void
   readonly #node: Node
   readonly #links = new Map<string, PeerLink>()

@@ -277,10 +277,12 @@ export class Handshakes {
     }
   }
 
-  /** The map has changed: remembers the marks of connected peers that have become members. */
+  /** The map has changed: trusts connected peers that have become members, and remembers their marks. */
   mapChanged (nowMs: number): void {
     for (const [peer, { accepted, hello, sinceMs }] of this.#links) {
-      if (accepted && hello !== undefined) this.#remember(peer, hello, nowMs - sinceMs >= UNCONTRADICTED_MS)
+      if (!accepted || hello === undefined) continue
+      this.#parts.transport.trust(peer, this.#parts.cluster.isMember(peer))
+      this.#remember(peer, hello, nowMs - sinceMs >= UNCONTRADICTED_MS)
     }
   }
 
@@ -310,7 +312,7 @@ export class Handshakes {
     const isStillForeign = !link.accepted && link.hello?.clusterId !== undefined && hello.clusterId !== this.#parts.cluster.introduction.clusterId
     if (!isStillForeign) link.sinceMs = nowMs
     link.hello = hello
-    if (this.#parts.cluster.introduction.clusterId === undefined) this.#parts.transport.trust(from) // the peer may send the map that this node needs to join
+    if (this.#parts.cluster.introduction.clusterId === undefined) this.#parts.transport.trust(from, false) // the peer may send the map that this node needs to join
     this.#parts.cluster.peerIntroduced(from, hello)
     this.#acceptIfSameCluster(from, link)
   }
@@ -432,12 +434,12 @@ export class Handshakes {
     const isNew = accepted && !link.accepted
     link.accepted = accepted
     if (!accepted) return
-    this.#parts.transport.trust(peer)
+    const isMember = this.#parts.cluster.isMember(peer)
+    this.#parts.transport.trust(peer, isMember)
     this.#remember(peer, hello)
     if (hello.lineage === undefined) link.hasWelcomed = true // the peer runs an older version, which sends no `welcome`
     this.#parts.outbox.cluster(peer, { kind: 'welcome' }) // also after a repeated handshake, since the first `welcome` may be lost
     if (!isNew) return
-    const isMember = this.#parts.cluster.isMember(peer)
     // A new node needs the marks of all disks. A member only needs those of disks that have been copied.
     for (const [member, known] of this.#marks) if (!isMember || this.#copied.has(member)) this.#parts.outbox.cluster(peer, { kind: 'mark', peer: member, mark: known })
     this.#parts.cluster.peerAccepted(peer, hello)

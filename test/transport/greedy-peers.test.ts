@@ -1,0 +1,49 @@
+import type { MessageStream } from '@libp2p/interface'
+import { channelTable, DHT_PROTOCOL } from '../../src/transport/channel-table.js'
+import { expect, suite } from '../harness.js'
+import { startHostileNode, stopHostileNodes } from './hostile-node.js'
+import { addressOf, pause, startTestNode, stopTestNodes, until } from './transport-helpers.js'
+
+function frameOf (payloadBytes: number): Buffer {
+  const frame = Buffer.alloc(4 + payloadBytes)
+  frame.writeUInt32BE(payloadBytes)
+  return frame
+}
+
+suite('a peer that tries to fill a node\'s memory', ({ test, afterEach }) => {
+  afterEach(async () => { await Promise.all([stopTestNodes(), stopHostileNodes()]) })
+
+  test('loses a stream of the DHT on which it sends more than a request', async () => {
+    const node = await startTestNode()
+    const connection = await (await startHostileNode()).connect(addressOf(node))
+    const stream = await connection.newStream(DHT_PROTOCOL)
+    stream.send(Buffer.concat([Buffer.from([0x80, 0x80, 0x40]), Buffer.alloc(20_000)])) // the beginning of a message of 1 MiB
+    await until('the stream is reset', () => stream.status === 'reset', 3000)
+    expect.is(connection.status, 'open')
+  })
+
+  test('shares the space for long frames with other peers that are not members, but not with members', async () => {
+    const node = await startTestNode()
+    const frame = frameOf(channelTable.membership.frameBytesMax)
+    const open = async (isMember: boolean) => {
+      const hostile = await startHostileNode()
+      const connection = await hostile.connect(addressOf(node))
+      await until('it is connected', () => node.transport.isConnected(hostile.peer))
+      node.transport.trust(hostile.peer, isMember)
+      return await connection.newStream(channelTable.membership.protocol)
+    }
+    /** Whether the long frame arrives. A short frame after it shows when it has been read. */
+    const arrives = async (stream: MessageStream): Promise<boolean> => {
+      node.inputs.length = 0
+      stream.send(Buffer.concat([frame, frameOf(1)]))
+      await until('the short frame arrives', () => node.of('frame').at(-1)?.payload.length === 1)
+      return node.of('frame').length === 2
+    }
+    const [greedy, other, member] = [await open(false), await open(false), await open(true)]
+    greedy.send(frame.subarray(0, 1000))
+    expect.equal([await arrives(member), await arrives(other)], [true, false])
+    greedy.abort(new Error('given up'))
+    await pause(50)
+    expect.equal([await arrives(other), await arrives(other)], [true, true])
+  })
+})
