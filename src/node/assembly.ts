@@ -14,6 +14,7 @@ import { MapWatches } from './cluster/map-watches.js'
 import { EarlyFrames } from './connections/early-frames.js'
 import type { Hello } from './connections/handshakes.js'
 import { Outbox } from './connections/outbox.js'
+import { RequestLimits } from './connections/request-limits.js'
 import type { SurveySource } from './coordination/survey.js'
 import { PeerManager } from './peers/peer-manager.js'
 import type { BootState } from './persistence/boot.js'
@@ -57,6 +58,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
   readonly commit: GroupCommit
   readonly outbox: Outbox
   readonly cluster: Cluster
+  readonly requestLimits: RequestLimits
   readonly watches: MapWatches
   readonly peerManager: PeerManager
   readonly replicas: ReplicaSet
@@ -85,12 +87,13 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     const { replicas } = this
     this.cluster = new Cluster({ system: replicas, commit, outbox, transport, log, turn }, this, options, boot, nowMs)
     const { cluster } = this
+    this.requestLimits = new RequestLimits(cluster)
     this.watches = new MapWatches(cluster)
     this.peerManager = new PeerManager({ cluster, commit, outbox, transport, signatures, log, turn }, options, boot, peersRandom, nowMs)
     this.rebalancer = new Rebalancer({ cluster, replicas, peers: this.peerManager, commit, outbox, log, source: turn }, options, boot, rebalancerRandom, nowMs)
     this.housekeeping = new Housekeeping([cluster, this.peerManager, this.rebalancer, this.watches])
     this.gateway = this.#newGateway()
-    this.receivedRequests = new ReceivedRequests({ cluster, replicas, gateway: this.gateway, outbox, turn }, REMOTE_REQUESTS_FACTOR * options.tuning.requestsMax)
+    this.receivedRequests = new ReceivedRequests({ cluster, replicas, gateway: this.gateway, outbox, turn, mapComparisons: new RequestLimits(cluster) }, REMOTE_REQUESTS_FACTOR * options.tuning.requestsMax)
     this.snapshots = new SnapshotReceiver({ cluster, replicas, commit, disk, sides, transport, log, turn }, options.tuning)
     this.#sender = new SnapshotSender({ cluster, replicas, commit, disk, transport, log, turn })
   }

@@ -8,6 +8,7 @@ import type { Fitness } from '../replication/index.js'
 import type { AnswerCallback, DiskError, DiskUse, KvAnswer, NodeInput, NodeOptions, Turn } from '../ports/index.js'
 import { NodeParts } from './assembly.js'
 import type { NodePorts } from './assembly.js'
+import { isCostly } from './connections/request-limits.js'
 import { TICK_MS } from './housekeeping.js'
 import { LocalApi } from './local-api.js'
 import type { BootState } from './persistence/boot.js'
@@ -187,10 +188,11 @@ export class NodeDriver extends LocalApi implements Turn {
 
   #frame (input: NodeInput & { kind: 'frame' }, nowMs: number): void {
     const { peer, channel, payload } = input
+    const { requestLimits } = this.parts
     this.parts.peerManager.heard(peer)
     try {
       if (channel === 'cluster') {
-        for (const message of decodeClusterFrame(payload)) this.parts.cluster.step(peer, message, nowMs)
+        for (const message of decodeClusterFrame(payload)) if (!isCostly(message) || requestLimits.allows(peer, nowMs)) this.parts.cluster.step(peer, message, nowMs)
         return
       }
       // Until a peer's handshake is accepted, only a few of its frames are kept. Replication messages are dropped, because Raft resends them.
@@ -210,7 +212,7 @@ export class NodeDriver extends LocalApi implements Turn {
           return
         }
         case 'membership':
-          for (const message of decodeMembershipFrame(payload)) this.parts.peerManager.step(peer, message, nowMs)
+          for (const message of decodeMembershipFrame(payload)) if (message.kind !== 'digest' || requestLimits.allows(peer, nowMs)) this.parts.peerManager.step(peer, message, nowMs)
           return
         case 'kv':
           for (const message of decodeKvFrame(payload)) {

@@ -2,6 +2,8 @@ import { toBatchNumber, toClusterId, toEpoch, toGeneration, toLogIndex, toNodeNa
 import type { Multiaddr, PeerId } from '../../src/base/index.js'
 import { decodeClusterFrame, encodeClusterFrames } from '../../protocols/cluster/index.js'
 import type { ClusterMessage } from '../../protocols/cluster/index.js'
+import { decodeMembershipFrame, encodeMembershipFrames } from '../../protocols/membership/index.js'
+import type { MembershipMessage } from '../../protocols/membership/index.js'
 import { VirtualTransport } from '../../sim/network/virtual-transport.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
@@ -9,6 +11,8 @@ import { joinedAfterLoss, recover } from './recovery-life.js'
 import { grown, mapOn } from './scaling-world.js'
 
 type Hello = Extract<ClusterMessage, { readonly kind: 'hello' }>
+
+const DIGEST: MembershipMessage = { kind: 'digest', reply: true, listed: [], remembered: [] }
 
 /** A peer that connects to a node's port, reads its handshake and can send any message. */
 class Stranger {
@@ -36,6 +40,12 @@ class Stranger {
 
   say (...messages: ClusterMessage[]): void {
     for (const frame of encodeClusterFrames(messages)) if (this.#to !== undefined) this.#transport.send(this.#to, 'cluster', frame)
+  }
+
+  /** Asks for the node's member list. */
+  sendDigests (count: number): void {
+    const digests = Array.from({ length: count }, () => DIGEST)
+    for (const frame of encodeMembershipFrames(digests)) if (this.#to !== undefined) this.#transport.send(this.#to, 'membership', frame)
   }
 
   /** Opens a snapshot stream. The result tells how many frames the node has read, and why the stream has ended. */
@@ -164,6 +174,27 @@ suite('a peer that is not a member of a node\'s cluster', ({ test }) => {
       stranger.greet()
       await world.run(1000)
     }
+  })
+
+  test('gets only a few large answers, however many requests it puts into one frame', async () => {
+    const { world, stranger } = await visited('many requests')
+    const requests: ClusterMessage[] = [
+      { kind: 'map-request', epoch: undefined, changesOnly: false }, { kind: 'plan-request', id: 1, partitionCount: 8 }, { kind: 'settings-request', id: 1, file: undefined }
+    ]
+    for (const request of requests) {
+      await world.run(300)
+      stranger.greet()
+      stranger.heard.length = 0
+      stranger.say(...Array.from({ length: 500 }, () => request))
+      await world.run(100)
+      expect.is(stranger.heard.filter(({ kind }) => kind !== 'hello' && kind !== 'welcome').length, 4, request.kind)
+    }
+    await world.run(300)
+    let lists = 0
+    world.network.onSent = (_from, _to, channel, payload) => { if (channel === 'membership') lists += decodeMembershipFrame(payload).filter((message) => message.kind === 'digest' && !message.reply).length }
+    stranger.sendDigests(500)
+    await world.run(100)
+    expect.is(lists, 4)
   })
 
   test('cannot make the node leave its cluster by claiming to be in another cluster', async () => {

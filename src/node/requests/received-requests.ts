@@ -5,6 +5,7 @@ import type { KvRequestMessage, KvResponseMessage } from '../../../protocols/kv/
 import type { Turn } from '../../ports/index.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { Outbox } from '../connections/outbox.js'
+import type { RequestLimits } from '../connections/request-limits.js'
 import type { Gateway } from './gateway.js'
 import { RelayedWrites } from './relayed-writes.js'
 import type { ReplicaSet } from '../replicas/replica-set.js'
@@ -18,6 +19,8 @@ export interface ReceivedRequestsParts {
   readonly gateway: Pick<Gateway, 'nextId'>
   readonly outbox: Outbox
   readonly turn: Turn
+  /** Limits how often misrouted requests make this node send its map. They are counted apart, so that they do not displace other requests. */
+  readonly mapComparisons: RequestLimits
 }
 
 /** Answers the requests that other nodes forward to the replicas on this node. */
@@ -70,7 +73,7 @@ export class ReceivedRequests {
     const bucket = bucketOf(key)
     const queue = this.#parts.replicas.queueAt(bucket)
     if (queue === undefined) {
-      this.#parts.cluster.compare(from, request.epoch) // one of the two nodes has an old map
+      if (this.#parts.mapComparisons.allows(from, nowMs)) this.#parts.cluster.compare(from, request.epoch) // one of the two nodes has an old map
       settle(failed('misrouted', 'this node holds no replica of the partition'))
       return
     }
