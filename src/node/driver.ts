@@ -12,6 +12,7 @@ import { isCostly } from './connections/request-limits.js'
 import { TICK_MS } from './housekeeping.js'
 import { LocalApi } from './local-api.js'
 import type { BootState } from './persistence/boot.js'
+import { MasterlessTime } from './status/masterless-time.js'
 import type { NodeView } from './status/reports.js'
 
 /** Milliseconds between two checks of waiting requests for timeouts. */
@@ -30,8 +31,7 @@ export class NodeDriver extends LocalApi implements Turn {
   readonly #boot: BootState
   protected readonly parts: NodeParts
   readonly #startedMs: number
-  /** Since when this node has been unable to reach any master. Undefined while it can reach one, and -Infinity if it never could. */
-  #masterlessSinceMs: number | undefined = -Infinity
+  readonly #masterless = new MasterlessTime()
   #inputs: NodeInput[] = []
   /** Answers to this node's clients, delivered at the end of the turn. */
   #answers: Array<{ readonly tell: AnswerCallback, readonly answer: KvAnswer }> = []
@@ -78,6 +78,7 @@ export class NodeDriver extends LocalApi implements Turn {
       this.#expireAtMs = nowMs + EXPIRE_EVERY_MS
       this.parts.replicas.expire(nowMs)
       this.parts.receivedRequests.giveUp(nowMs)
+      this.#masterless.tick(this.parts.replicas.all, () => this.view(), nowMs)
       if (this.isStopping) this.parts.replicas.handOver(nowMs)
       if (this.parts.fitnessMonitor.fitness !== 'fit' || this.#fitness !== 'fit') this.#updateFitness(nowMs)
     }
@@ -286,10 +287,7 @@ export class NodeDriver extends LocalApi implements Turn {
       startedMs: this.#startedMs,
       nowMs: this.nowMs,
       counts: () => this.counts(),
-      masterlessMs: (isMasterless) => {
-        this.#masterlessSinceMs = isMasterless ? this.#masterlessSinceMs ?? this.nowMs : undefined
-        return isMasterless ? this.nowMs - (this.#masterlessSinceMs ?? this.nowMs) : 0
-      }
+      masterlessTime: this.#masterless
     }
   }
 }

@@ -3,7 +3,7 @@ import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
 import type { ReadinessReport } from '../../ports/index.js'
 import { START_AS_NEW_NODE } from '../../ports/index.js'
 import { absentNames } from '../presence/member-health.js'
-import { masterless, partitionReports } from './reports.js'
+import { partitionReports } from './reports.js'
 import type { NodeView } from './reports.js'
 
 /** A node is not ready if all partitions have been without a master for more than this many ms. Elections take less time. */
@@ -39,7 +39,7 @@ export function readinessReport (view: NodeView): ReadinessReport {
   const reports = partitionReports(view)
   const withoutMaster = reports.filter((report) => report.role !== 'none' && report.master === undefined).map((report) => report.partition)
   const missed = map === undefined ? [] : absentNames(map, [...new Set(withoutMaster.flatMap((index) => map.partitions[index]?.replicas ?? []))], (member) => view.peerManager.isPresent(member))
-  const isMasterless = map !== undefined && view.masterlessMs(masterless(view) === map.partitions.length) > ELECTION_MS_MAX
+  const isMasterless = view.masterlessTime.measure(view) > ELECTION_MS_MAX
   // A contradicted replica has acknowledged writes that its master lacks. It is kept even if its partition is merged into another one, so it is
   // reported under the partition that now has its first bucket (part of the key space).
   const contradicted = map === undefined ? [] : [...new Set(replicas.all.flatMap(({ group, machine: { slice } }) => group.isContradicted && slice !== undefined ? partitionAt(map, slice.range.first).position : []))]

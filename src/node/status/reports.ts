@@ -30,12 +30,8 @@ export interface NodeView {
   readonly failed: string | undefined
   readonly startedMs: number
   readonly nowMs: number
-  /**
-   * Measures for how long no partition has had a master.
-   * @param isMasterless whether no partition has a master now
-   * @returns ms since `isMasterless` changed to true, Infinity if it has been true since the start, or 0 if it is false
-   */
-  masterlessMs (isMasterless: boolean): number
+  /** For how many ms no partition has had a master. `MasterlessTime` implements it. */
+  readonly masterlessTime: { measure (view: NodeView): number }
   counts (): NodeCounts
 }
 
