@@ -33,7 +33,7 @@ suite('nodes that have swapped addresses while all were stopped', ({ test, after
   VirtualTransport.prototype.findAddresses = () => {} // such a lookup needs a connection to another node, and no node has one here
   after(() => { VirtualTransport.prototype.findAddresses = findAddresses })
 
-  test('find each other in the DHT', async () => {
+  test('find each other at the addresses that they know', async () => {
     const world = new World({ seed: 'moved' })
     const names = ['a', 'b', 'c']
     for (const name of names) {
@@ -50,6 +50,34 @@ suite('nodes that have swapped addresses while all were stopped', ({ test, after
       world.start(name)
     })
     expect.ok(await world.until(() => names.every((name) => world.node(name).driver?.members().filter(({ health }) => health === 'alive').length === names.length), 30_000))
+  })
+
+  /** Restarts all nodes. Each gets the address of the node at its position in `formerOwners`. */
+  function restartAt (world: World, formerOwners: string): void {
+    const addresses = [...formerOwners].map((name) => world.node(name).address)
+    const nodes = world.running()
+    for (const { name } of nodes) world.crash(name)
+    nodes.forEach((node, i) => { Object.assign(node, { address: addresses[i], join: [] }).start() })
+  }
+
+  const areTogether = (world: World) => (): boolean => world.running().every(({ driver }) => driver?.members().filter(({ health }) => health === 'alive').length === world.nodes.size)
+
+  test('find each other if they are only two, so that each knows no address but its own', async () => {
+    const world = await grown('two swapped', 'ab', 1)
+    await world.run(5000)
+    restartAt(world, 'ba')
+    await world.run(1000)
+    expect.ok(await world.until(areTogether(world), 30_000))
+  })
+
+  test('find each other after a network partition, if the nodes on each side have found each other first', async () => {
+    const world = await grown('two sides', 'abcdef', 1)
+    await world.run(5000)
+    restartAt(world, 'bcaefd')
+    world.partition([...'abc'], [...'def'])
+    await world.run(20_000)
+    world.network.heal()
+    expect.ok(await world.until(areTogether(world), 60_000))
   })
 })
 

@@ -21,7 +21,7 @@ const PATIENCE_MS = 1000
  * costs").
  */
 const DIAL_WAIT_MS = 2000
-/** Milliseconds between two attempts to find a member that this node has never heard of, while other members are connected. */
+/** Milliseconds between two attempts to find members whose addresses are unknown, while other members are connected. */
 const DIAL_FOR_UNKNOWN_EVERY_MS = 10_000
 /**
  * How many addresses are dialled at one time in a cluster that is too large for a full mesh. One node that answers is enough, because it knows all
@@ -46,13 +46,13 @@ export class Bootstrap {
   readonly #random: Prng
   /** Addresses from the join option and from disk, dialled until a peer of the cluster is connected. */
   readonly #addresses: readonly Multiaddr[]
-  /** The same addresses without peer ids, so that any peer may answer. */
-  readonly #addressesWithoutPeer: readonly Multiaddr[]
+  /** The addresses that this node had when it last met a peer of its cluster. Another node may have them now. */
+  ownAddresses: readonly Multiaddr[]
   /** Whether the last attempt used the addresses without peer ids. */
   #acceptsAnyPeer = false
   readonly #startedMs: number
   #dialAtMs: number
-  /** The earliest time of the next attempt to find a member that this node has never heard of. */
+  /** The earliest time of the next attempt to find members whose addresses are unknown. */
   #dialForUnknownAtMs = -Infinity
 
   constructor (parts: BootstrapParts, options: NodeOptions, remembered: readonly MemberRecord[], random: Prng, nowMs: number) {
@@ -61,9 +61,9 @@ export class Bootstrap {
     this.#random = random
     this.#addresses = [
       ...options.join,
-      ...remembered.flatMap((record) => record.multiaddrs.map((multiaddr) => withPeer(multiaddr, record.peer)))
+      ...remembered.flatMap(({ peer, multiaddrs }) => peer === options.peer ? [] : multiaddrs.map((multiaddr) => withPeer(multiaddr, peer)))
     ]
-    this.#addressesWithoutPeer = [...new Set(this.#addresses.map(withoutPeer))]
+    this.ownAddresses = remembered.find(({ peer }) => peer === options.peer)?.multiaddrs ?? []
     this.#startedMs = nowMs
     this.#dialAtMs = nowMs
   }
@@ -88,8 +88,9 @@ export class Bootstrap {
   }
 
   /**
-   * Dials configured nodes that are not connected. Also dials other known addresses while no peer of the cluster is connected, or while the map
-   * lists a member that this node has never heard of: that member may have restarted without knowing any other node.
+   * Dials configured nodes that are not connected. Also dials other known addresses while no peer of the cluster is connected, while half of the
+   * members are absent, or while the map lists a member that this node has never heard of: that member may have restarted without knowing any other
+   * node.
    */
   #dialMissing (nowMs: number): void {
     const { cluster, transport, membership } = this.#parts
@@ -104,14 +105,29 @@ export class Bootstrap {
     if (membership.usesOverlay) this.#dialAdmitters()
     if (this.waitsForDials(nowMs)) return
     if (cluster.acceptedCount > 0) {
-      if (nowMs < this.#dialForUnknownAtMs || !this.#isMemberUnknown) return
+      if (nowMs < this.#dialForUnknownAtMs || !(this.#isMemberUnknown || this.#isInMinority)) return
       this.#dialForUnknownAtMs = nowMs + DIAL_FOR_UNKNOWN_EVERY_MS
     }
     // After some time alone, accept any peer at a known address: a router that lost power may have given the nodes each other's addresses.
     this.#acceptsAnyPeer = !this.#acceptsAnyPeer && !this.#isStarting(nowMs)
     const connected = new Set(membership.members().flatMap(({ record }) => transport.isConnected(record.peer) ? record.multiaddrs : []))
-    const addresses = (this.#acceptsAnyPeer ? this.#addressesWithoutPeer : this.#addresses).filter((multiaddr) => !connected.has(withoutPeer(multiaddr)))
+    const addresses = (this.#acceptsAnyPeer ? this.#addressesWithoutPeer() : this.#addresses).filter((multiaddr) => !connected.has(withoutPeer(multiaddr)))
     for (const multiaddr of this.#isMesh(addresses.length) ? addresses : this.#few(addresses)) transport.dial(multiaddr)
+  }
+
+  /** All addresses at which a missing node may run now, without peer ids, so that any peer may answer. */
+  #addressesWithoutPeer (): Multiaddr[] {
+    const { transport, membership } = this.#parts
+    const ofAbsent = membership.members().flatMap((view) => isAliveOrSuspect(view) ? [] : view.record.multiaddrs)
+    const own = new Set(transport.multiaddrs().map(withoutPeer))
+    return [...new Set([...this.#addresses, ...this.ownAddresses, ...ofAbsent].map(withoutPeer))].filter((multiaddr) => !own.has(multiaddr))
+  }
+
+  /** Whether at most half of the members are present. The others may have found each other, but not this node. */
+  get #isInMinority (): boolean {
+    const { cluster: { map }, membership } = this.#parts
+    const peers = map?.members.flatMap(({ peer }) => peer ?? []) ?? []
+    return peers.length > 0 && 2 * peers.filter((peer) => isAliveOrSuspect(membership.get(peer))).length <= peers.length
   }
 
   /** Whether the map lists a member for which no address is known, because this node has never heard of it. */

@@ -112,7 +112,7 @@ export class PeerManager implements PeerHealth {
       return { peer, name, generation, incarnation, health: known.left ? 'left' : 'alive', multiaddrs, http, signature }
     })
     this.#membership.remember(remembered, nowMs)
-    for (const { peer, multiaddrs } of remembered) transport.setAddresses(peer, multiaddrs)
+    for (const { peer, multiaddrs } of remembered) if (peer !== options.peer) transport.setAddresses(peer, multiaddrs)
     this.#bootstrap = new Bootstrap({ cluster, transport, membership: this.#membership }, options, remembered, random, nowMs)
     this.#nowMs = nowMs
     this.#random = random
@@ -225,7 +225,16 @@ export class PeerManager implements PeerHealth {
     this.#idle.connected(peer)
     this.#parts.transport.setAddresses(peer, hello.multiaddrs)
     this.#membership.connectionOpened(peer, nowMs)
+    this.#storeOwnAddresses()
     this.#carryOut()
+  }
+
+  /** Stores this node's own record if its addresses have changed. Two nodes that swap addresses can only find each other at their own old ones. */
+  #storeOwnAddresses (): void {
+    const record = this.#membership.get(this.#options.peer)?.record
+    if (record === undefined || record.multiaddrs.join() === this.#bootstrap.ownAddresses.join()) return
+    this.#bootstrap.ownAddresses = record.multiaddrs
+    this.#store(record)
   }
 
   step (from: PeerId, message: MembershipMessage, nowMs: number): void {
