@@ -85,7 +85,8 @@ export type FoundingInput =
   | { readonly kind: 'hello', readonly peer: PeerId, readonly name: NodeName, readonly clusterName: string, readonly clusterId: ClusterId | undefined }
   | { readonly kind: 'proposal', readonly peer: PeerId, readonly name: NodeName, readonly clusterId: ClusterId, readonly configuration: string, readonly supersedes: ClusterId | undefined }
   | { readonly kind: 'acceptance', readonly peer: PeerId, readonly name: NodeName, readonly clusterId: ClusterId }
-  | { readonly kind: 'refusal', readonly peer: PeerId, readonly name: NodeName, readonly code: RefusalCode, readonly clusterId: ClusterId | undefined }
+  /** `isFounded` is true if the peer belongs to the cluster that it names, and has not just accepted it. */
+  | { readonly kind: 'refusal', readonly peer: PeerId, readonly name: NodeName, readonly code: RefusalCode, readonly clusterId: ClusterId | undefined, readonly isFounded?: boolean }
   | { readonly kind: 'map', readonly peer: PeerId, readonly name: NodeName, readonly map: ClusterMap }
   | { readonly kind: 'tick' }
 

@@ -99,16 +99,19 @@ function answerLateAcceptance (state: FoundingState, { peer, clusterId }: Input<
   return phase.kind === 'member' && phase.clusterId === clusterId ? [{ kind: 'offer-map', peer }] : withdraw(state, peer, clusterId)
 }
 
-/** Tells a peer that the cluster which it has accepted will never be founded. Only this node, which proposed that cluster, can know this. */
+/**
+ * Tells a peer that the cluster which it has accepted will never be founded. This node knows that if it proposed that cluster and belongs to another
+ * one, or if it has founded another one itself.
+ */
 function withdraw ({ record, phase }: FoundingState, peer: PeerId, clusterId: ClusterId): FoundingEffect[] {
-  if (record.proposed !== clusterId || phase.kind !== 'member' || phase.clusterId === clusterId) return []
+  if (phase.kind !== 'member' || phase.clusterId === clusterId || (record.proposed !== clusterId && record.proposed !== phase.clusterId)) return []
   return [refuse(peer, 'founding_withdrawn', `cluster ${clusterId} will not be founded: this node belongs to cluster ${phase.clusterId}`, clusterId)]
 }
 
 /** Clears the acceptance of a cluster that its proposer has withdrawn. */
-function considerRefusal (setup: FoundingSetup, state: FoundingState, { peer, name, code, clusterId }: Input<'refusal'>, nowMs: number): FoundingStep {
+function considerRefusal (setup: FoundingSetup, state: FoundingState, { peer, name, code, clusterId, isFounded }: Input<'refusal'>, nowMs: number): FoundingStep {
   if (clusterId === undefined) return { state, effects: [] }
-  if (code !== 'founding_withdrawn') return { state, effects: withdraw(state, peer, clusterId) }
+  if (code !== 'founding_withdrawn') return { state, effects: isFounded === true ? [] : withdraw(state, peer, clusterId) }
   const isPromise = state.phase.kind === 'promised' && state.phase.clusterId === clusterId && name === setup.names[0]
   if (!isPromise || setup.role !== 'named') return { state, effects: [] }
   const { accepted, contender } = state.record

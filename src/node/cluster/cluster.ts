@@ -335,14 +335,14 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
       this.#handshakes.hello(from, message, nowMs)
       return
     }
-    const name = this.#handshakes.helloOf(from)?.name
+    const { name, clusterId } = this.#handshakes.helloOf(from) ?? {}
     if (name === undefined) return // messages before the handshake are ignored
     const isAccepted = this.isAccepted(from)
     switch (message.kind) {
       case 'refuse':
         if (message.mark !== undefined && message.mark !== newestMark(this.#identity.lineage)?.mark) return // meant for another process with this identity, or about an older handshake
         this.#refused(from, name, message.code, message.reason)
-        this.#founder.step({ kind: 'refusal', peer: from, name, code: message.code, clusterId: message.clusterId }, this.#nowMs)
+        this.#founder.step({ kind: 'refusal', peer: from, name, code: message.code, clusterId: message.clusterId, isFounded: clusterId === message.clusterId }, this.#nowMs)
         return
       case 'welcome':
         this.#handshakes.welcomed(from)
