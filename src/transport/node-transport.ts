@@ -1,10 +1,11 @@
 import { peerIdFromString } from '@libp2p/peer-id'
 import type { Connection, Stream } from '@libp2p/interface'
+import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
 import { toPeerId } from '../base/index.js'
 import type { Logger, Multiaddr, PeerId } from '../base/index.js'
 import type { ChannelName, Transport, TransportInput } from '../ports/index.js'
 import { SNAPSHOT_PROTOCOL } from '../../protocols/snapshot/index.js'
-import { bareText, parseMultiaddr, peerOfMultiaddr, toMultiaddr, addressesToAnnounce } from './addresses.js'
+import { bareText, parseMultiaddr, peerOfMultiaddr, resolvedHost, toMultiaddr, addressesToAnnounce } from './addresses.js'
 import { channelNames, channelTable } from './channel-table.js'
 import { createCounters } from './counters.js'
 import type { TransportCounters } from './counters.js'
@@ -61,8 +62,11 @@ export class NodeTransport implements Libp2pTransport {
   readonly #discovery: Discovery
   /** Addresses that are being dialled. Another call of `dial` for one of them does nothing. */
   readonly #dials = new Set<string>()
-  /** The peer that answered at an address without `/p2p/…`. While it is connected, dialling that address would only add a second connection. */
-  readonly #peerByAddress = new Map<string, string>()
+  /**
+   * The peer that answered at an address without `/p2p/…`, and what the address's host name stood for then. While that peer is connected and the name
+   * has not changed, dialling the address would only add a second connection.
+   */
+  readonly #peerByAddress = new Map<string, { readonly peer: string, readonly host: Promise<string | undefined> }>()
   /** Inputs that are held until `createTransport` has returned the transport to its caller. Undefined from then on. */
   #inputsBeforeStart: TransportInput[] | undefined = []
   #stopped: Promise<void> | undefined
@@ -199,7 +203,7 @@ export class NodeTransport implements Libp2pTransport {
     const named = peerOfMultiaddr(address)
     if (named === this.self) throw new Error(SELF)
     await Promise.resolve() // so that no input is delivered before `dial` has returned
-    const known = this.#links.get(named ?? this.#peerByAddress.get(bareText(address)) ?? '')
+    const known = this.#links.get(named ?? await this.#connectedPeerAt(address) ?? '')
     if (known?.connected === true) {
       known.announce()
       return
@@ -210,8 +214,16 @@ export class NodeTransport implements Libp2pTransport {
     const link = this.#links.get(peer)
     if (link?.connected !== true) throw new Error('the connection closed at once')
     if (this.#peerByAddress.size >= this.#limits.peersMax) this.#peerByAddress.clear()
-    this.#peerByAddress.set(bareText(address), peer)
+    this.#peerByAddress.set(bareText(address), { peer, host: resolvedHost(address) })
     if (link.announcement <= before) link.announce()
+  }
+
+  /** The connected peer that answered at this address, unless the address's host name now stands for another machine. */
+  async #connectedPeerAt (address: Libp2pMultiaddr): Promise<string | undefined> {
+    const earlier = this.#peerByAddress.get(bareText(address))
+    if (earlier === undefined || this.#links.get(earlier.peer)?.connected !== true) return undefined
+    const host = await resolvedHost(address)
+    return host === undefined || host === await earlier.host ? earlier.peer : undefined
   }
 
   async #hangUp (peer: PeerId): Promise<void> {
