@@ -118,7 +118,7 @@ function mustWait ({ isSafe, key }: OrderedRequest, earlier: OrderedRequest): bo
   return key === undefined || earlierKey === undefined || isSame(key, earlierKey)
 }
 
-/** How many bytes at the end of two keys `isSame` compares in a loop first. Most keys differ there, and the loop is cheaper than `Buffer.compare`. */
+/** `isSame` first compares this many bytes at the end of the keys, in a loop. Most keys differ there, and a loop is cheaper than `Buffer.compare`. */
 const END_BYTES = 16
 
 function isSame (a: Uint8Array, b: Uint8Array): boolean {

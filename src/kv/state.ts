@@ -26,9 +26,11 @@ export interface KvBoot {
 type SplitState = Pick<KvBoot, 'revision' | 'slice'> & { readonly sessions: readonly Session[] }
 
 /**
- * The state machine of one partition, without the values themselves. In memory, it keeps the revision counter, the slice (the partition's buckets and
- * their key counts), and a session for each node that has sent commands (with their results). The same log entries produce the same states, results
- * and session records on every replica. It does not matter how the entries are grouped into calls, or whether a replica has restarted in between.
+ * The state machine of one partition, without the values themselves. In memory, it keeps the revision counter, the partition's buckets with their key
+ * counts, and one session for each node that has sent commands. A session holds the results of these commands.
+ *
+ * The same log entries produce the same states, results and session records on every replica. It does not matter how the entries are grouped into
+ * calls, or whether a replica has restarted in between.
  *
  * The operations and their fields are defined in `protocols/kv/commands.ts`: start there to add a new kind of operation.
  */
@@ -233,8 +235,8 @@ export class KvState {
 
   /**
    * Extends the partition to the right, up to the bucket `last`. Called when an operator recovers the cluster, and this partition replaces lost ones.
-   * `pieces` are old states of the lost partitions, from left to right, and must not be used afterwards. Their buckets are taken over with their
-   * keys. All other buckets are added without keys.
+   * `pieces` are old states of the lost partitions, from left to right, and must not be used afterwards. This partition takes over their buckets
+   * and keys. Any new bucket that no piece covers starts empty.
    * @returns the peers of changed sessions
    */
   extend (pieces: readonly KvState[], last: Bucket): readonly PeerId[] {

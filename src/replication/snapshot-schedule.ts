@@ -17,8 +17,8 @@ export class SnapshotSchedule {
    */
   #fromIndex: LogIndex | undefined
   /**
-   * The leader's newest round (of numbered appends) when the follower finished reading the last snapshot stream. Answers to later rounds show whether
-   * that snapshot was installed. Infinity if the last snapshot failed, or if its result is already known.
+   * The leader stamps its appends with a growing number, called the round. This is the round in which the follower finished reading the last
+   * snapshot. Answers to later rounds show whether the snapshot was installed. Infinity if the snapshot failed, or if its result is already known.
    */
   #readRound = Infinity
 
@@ -79,8 +79,8 @@ export class SnapshotSchedule {
   }
 
   /**
-   * Handles the follower's newest answer. It cancels the delay before the next snapshot in two cases. Either the follower no longer needs a snapshot,
-   * or it still needs one even though it has read the last stream to its end.
+   * Handles the follower's newest answer. If the follower no longer needs a snapshot, the retry delay is reset. It is also reset if the
+   * follower has read the last snapshot to its end but still needs one, so that the next is sent immediately.
    */
   answered (isNeeded: boolean, round: number): void {
     if (isNeeded && round <= this.#readRound) return

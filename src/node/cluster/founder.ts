@@ -26,7 +26,7 @@ export interface FounderParts {
 
 /**
  * Founds a cluster, or joins one. Functions without I/O (`../../cluster-map/founding.ts`) make the decisions and return effects, which this class
- * carries out. A message may make a promise that an earlier effect records on disk. So messages are sent only when all earlier records are durable.
+ * carries out. Messages are sent only when all earlier records are durable, so that this node keeps its promises even after a crash.
  */
 export class Founder {
   readonly #parts: FounderParts

@@ -72,7 +72,7 @@ export class GroupCommit {
   /**
    * @param durable the newest batch on the disk
    * @param flushed called outside any turn when a flush has ended; has to request a turn that calls `complete`
-   * @param lazyFlushMs after this many ms, records are flushed even if nothing waits for them. Such records are applied values and positions, which
+   * @param lazyFlushMs after this many ms, records are flushed even if nothing waits for them. Such records hold the state machine's changes, which
    * the log would restore after a crash. Usually they are written earlier, with the next urgent batch. Deferring them halves the number of fsyncs. It
    * also keeps clients' writes from queueing behind flushes that contain nothing urgent.
    */
@@ -212,9 +212,8 @@ export class GroupCommit {
   }
 
   /**
-   * Returns a test write, which only stores the number of the newest durable batch again. It does not use a new number, because that number would be
-   * announced to other nodes. Many disks lose their last writes in a power failure. If the test write were lost, the other nodes would mistake this
-   * disk for an old copy, although no data is missing.
+   * Returns a test write, which only stores the number of the newest durable batch again. Other nodes compare batch numbers to detect a disk that
+   * has lost writes. With a new number, the loss of a mere test write in a power failure would make them distrust a disk that has all its data.
    */
   #proof (): Batch {
     const batch = new Batch(this.#durable)

@@ -6,15 +6,18 @@ import type { MemberHealth } from './member-health.js'
 
 /**
  * Tells which members are *awaited*: present, or absent and expected back. The coordinator, which decides where replicas are placed, waits for
- * awaited members only. So a member that never returns blocks nothing. A member is no longer awaited if it has been gone for `replaceAfterMs`, has
- * not joined within that time, is absent while it is leaving, or has been absent too often (even if it is present now). Such a member may still be
- * running, so its data and votes are moved in steps that are safe even then.
+ * awaited members only. So a member that never returns blocks nothing. A member is not awaited in these cases:
+ * - It has been gone for `replaceAfterMs`, or has not joined within that time.
+ * - It was asked to leave the cluster, and is absent.
+ * - It keeps coming and going. This is the only case in which a present member is not awaited.
+ *
+ * Such a member may still be running, so its data and votes are moved in steps that are safe even then.
  */
 export class Attendance {
   readonly #health: Pick<MemberHealth, 'goneSinceMs' | 'generationOf' | 'isSuspect'>
   readonly #replaceAfterMs: number
   readonly #absences: Absences
-  /** The time since which this node can tell which members are gone. Undefined while it is cut off or its disk hangs. */
+  /** When this node began to watch the members. Undefined while it is cut off or its disk hangs. */
   #watchingSinceMs: number | undefined
 
   /** @param replaceAfterMs ms of absence after which a member is no longer awaited */
@@ -29,7 +32,7 @@ export class Attendance {
     this.#watchingSinceMs ??= nowMs
     const present = members.filter(this.isPresent)
     const answering = present.filter((member) => !this.#health.isSuspect(member))
-    // Suspect members count as absent. But if most members are suspect, this node itself is probably cut off, and they count as present.
+    // A member that SWIM suspects counts as absent. But if most members are suspected, the fault is probably here, so suspicions are ignored.
     const counted = new Set(2 * answering.length > present.length ? answering : present)
     this.#absences.update(members, (member) => counted.has(member), (member) => this.#health.generationOf(member), nowMs)
   }

@@ -16,7 +16,7 @@ export interface PlannedPartition {
 }
 
 /**
- * The members on which the configuration places the partition that begins with this bucket (a part of the key space). Returns undefined if the
+ * Finds the partition whose range of hash buckets begins at this bucket, and returns its configured members. Returns undefined if the
  * coordinator chooses the members.
  */
 export function groupAt ({ partitionCount, groups }: ClusterShape, firstBucket: number): readonly MemberId[] | undefined {
@@ -24,8 +24,8 @@ export function groupAt ({ partitionCount, groups }: ClusterShape, firstBucket: 
 }
 
 /**
- * All steps from the current partitions to the desired number and placement, in the order of execution. Partitions that are too large split first, on
- * the members that have them. Partitions that are too small are then merged in pairs, after both neighbours have moved to the same members. All other
+ * All steps from the current partitions to the desired number and placement, in the order of execution. First, partitions with too many buckets are
+ * split in place. Then those with too few buckets are merged in pairs, after both neighbours have moved to the same members. All other
  * moves come last.
  * @param members the members that may hold replicas, if the coordinator places them
  */
