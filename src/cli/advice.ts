@@ -21,6 +21,7 @@ export interface AdvisedStatus {
   /** null if not known yet. */
   readonly failureTolerance?: number | null
   readonly storage?: { readonly room?: string }
+  /** `count` is 0 if the node belongs to no cluster yet. */
   readonly partitions?: { readonly count: number, readonly masterless?: number }
 }
 
@@ -47,7 +48,7 @@ export function adviceOf (members: readonly AdvisedMember[], status: AdvisedStat
       : missing.map((member) => missingAdvice(member, members, address)),
     ...admitted.filter(({ health, reached, sinceMs = 0 }) => health === 'alive' && reached === false && sinceMs >= CONNECT_GRACE_MS)
       .map((member) => `${member.name} is alive, but ${name} cannot reach it: requests between them go through other nodes; repair the network between the two`),
-    ...failureTolerance === undefined || failureTolerance === null || masterless > 0 ? [] : [toleranceText(failureTolerance, missing.length > 0, admitted.length)]
+    ...failureTolerance === undefined || failureTolerance === null || masterless > 0 || partitions?.count === 0 ? [] : [toleranceText(failureTolerance, missing.length > 0, admitted.length)]
   ]
 }
 

@@ -56,6 +56,10 @@ suite('advice below the table of members', ({ test }) => {
     expect.is(advice(all, { failureTolerance: 1 }).length, 1)
   })
 
+  test('does not say how many nodes may be lost before there is a cluster', () => {
+    expect.equal(advice([{ name: 'a', health: 'alive', peer: 'P', memberId: null }], { failureTolerance: 0, partitions: { count: 0, masterless: 0 } }), [])
+  })
+
   test('says why the asked node is not ready, and that its disk is nearly full', () => {
     expect.equal(advice(members('alive'), { reasons: ['admitted: why'], storage: { room: 'short' } }), ['a is not ready: admitted: why', 'the disk of a is nearly full: free some space, or delete keys'])
     expect.equal(advice(members('alive'), {}), [], 'an older node')

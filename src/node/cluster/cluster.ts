@@ -72,7 +72,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     this.#nowMs = nowMs
     this.#clusterId = boot.node.clusterId
     this.#setup = foundingSetup(options)
-    this.#notices = new Notices(log, nowMs)
+    this.#notices = new Notices(log, options.origin, nowMs)
     this.#record = new OwnRecord(commit, boot.node, this, promiseMsOf(options.tuning), nowMs)
     this.#trust = new MapTrust(this, owner, system, nowMs)
     this.#identity = new Identity(this, commit, this.#record, options.seed, boot.durableBatch, nowMs)
@@ -134,10 +134,8 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   /** Why this node is not a member yet, as text for operators. */
   get situation (): string {
     if (this.#admission.hasLeft) return 'this node has left its cluster'
-    const waiting = this.#founder.waiting
-    const { obstacle } = this.#notices
-    if (obstacle !== undefined) return waiting === '' ? obstacle : `${waiting}; ${obstacle}`
-    return waiting === '' ? 'waiting for the coordinator to admit this node' : waiting
+    const reasons = [this.#founder.waiting, ...this.#notices.obstacles(this.connectedNames())].filter((reason) => reason !== '')
+    return reasons.length === 0 ? 'waiting for the coordinator to admit this node' : reasons.join('; ')
   }
 
   memberOf (peer: PeerId): MemberId | undefined {

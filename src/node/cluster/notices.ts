@@ -1,6 +1,7 @@
 import type { Logger, Multiaddr, NodeName, PeerId } from '../../base/index.js'
 import type { RefusalCode } from '../../../protocols/cluster/index.js'
 import { WRONG_SECRET } from '../../ports/index.js'
+import type { NamedPeer, NodeOrigin } from '../../ports/index.js'
 
 /** For this many ms after the start, unreachable nodes are logged as information, not as warnings. */
 const START_MS = 10_000
@@ -15,26 +16,44 @@ export class Notices {
   readonly #log: Logger
   readonly #startedMs: number
   readonly #logged = new Set<string>()
+  /** The nodes that the configuration file lists, in its order. */
+  readonly #listed: readonly NamedPeer[]
+  /** Why the last dial to each of the listed nodes failed, while this node has no cluster. */
+  readonly #dialFailures = new Map<NodeName, string>()
   #obstacle: string | undefined
 
-  constructor (log: Logger, nowMs: number) {
+  constructor (log: Logger, origin: NodeOrigin, nowMs: number) {
     this.#log = log
+    this.#listed = origin.kind === 'named' ? origin.peers : []
     this.#startedMs = nowMs
   }
 
-  /** The last known reason why this node is not a member, if any. */
-  get obstacle (): string | undefined {
-    return this.#obstacle
+  /**
+   * The known reasons why this node is not a member. Of the listed nodes that cannot be reached, the first is named, because that one founds the
+   * cluster. But a wrong secret goes before that, since waiting does not repair it.
+   */
+  obstacles (connected: readonly NodeName[]): string[] {
+    const unreached = this.#listed.filter(({ name }) => this.#dialFailures.has(name) && !connected.includes(name))
+    const named = unreached.find(({ name }) => this.#dialFailures.get(name) === WRONG_SECRET) ?? unreached[0]
+    return [
+      ...named === undefined ? [] : [`${named.name} cannot be reached at ${named.multiaddr}: ${this.#dialFailures.get(named.name)}`],
+      ...this.#obstacle === undefined ? [] : [this.#obstacle]
+    ]
   }
 
   /** To be called once nothing keeps this node from being a member. */
   clearObstacle (): void {
     this.#obstacle = undefined
+    this.#dialFailures.clear()
   }
 
   /** @param hasNoCluster this node belongs to no cluster yet */
   dialFailed (target: string, reason: string, hasNoCluster: boolean, nowMs: number): void {
-    if (hasNoCluster) this.#obstacle = `${target} cannot be reached: ${reason}`
+    if (hasNoCluster) {
+      const listed = this.#listed.find(({ multiaddr }) => multiaddr === target)
+      if (listed === undefined) this.#obstacle = `${target} cannot be reached: ${reason}`
+      else this.#dialFailures.set(listed.name, reason)
+    }
     // Nodes are started one after another, so some may not be running yet. A wrong secret is a mistake at any time.
     const level = nowMs - this.#startedMs < START_MS && reason !== WRONG_SECRET ? 'info' : 'warn'
     this.#once(`${target} ${reason} ${level}`, () => { this.#log[level]('a node cannot be reached', { target, reason }) })

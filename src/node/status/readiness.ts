@@ -23,7 +23,8 @@ export function readinessReport (view: NodeView): ReadinessReport {
   const broken = replicas.all.filter((replica) => replica.failure !== undefined)
   const decisive = [
     { name: 'cluster', ok: map !== undefined, detail: map === undefined ? cluster.situation : `cluster ${map.clusterId}, epoch ${map.epoch}` },
-    { name: 'admitted', ok: cluster.selfMember !== undefined, detail: cluster.selfMember === undefined ? cluster.situation : `member ${cluster.selfMember}` },
+    // Without a map, this check would only repeat the first one.
+    ...map === undefined ? [] : [{ name: 'admitted', ok: cluster.selfMember !== undefined, detail: cluster.selfMember === undefined ? cluster.situation : `member ${cluster.selfMember}` }],
     {
       name: 'identity',
       ok: cluster.isRecognised,
