@@ -161,6 +161,7 @@ const nodeOptionsOf = (settings: StartSettings, own: Pick<NodeOptions, 'peer' | 
   ...own,
   clusterName: own.origin.kind === 'joiner' ? '' : settings.clusterName,
   join: settings.join,
+  memoryBytes: settings.memoryBytes === Infinity ? undefined : settings.memoryBytes,
   version: VERSION,
   seed: randomSeed(),
   freshClusterId: toClusterId(randomSeed())

@@ -62,7 +62,8 @@ export interface StatusReport {
   readonly ready: boolean
   /** Why the node is not ready, in human-readable form. Empty if the node is ready. */
   readonly reasons: readonly string[]
-  readonly limits: { readonly keyBytesMax: number, readonly valueBytesMax: number, readonly timeoutMsMax: number, readonly requestsMax: number }
+  /** `memoryBytes`: the limit of the container or of `--memory`, or undefined if there is none. */
+  readonly limits: { readonly keyBytesMax: number, readonly valueBytesMax: number, readonly timeoutMsMax: number, readonly requestsMax: number, readonly memoryBytes: number | undefined }
   readonly requests: { readonly waiting: number, readonly answered: number, readonly failed: number }
   /** What the node keeps in memory for pending requests and other nodes. If these counts keep growing, there is a memory leak. */
   readonly remembered: NodeCounts

@@ -43,6 +43,8 @@ export interface NodeOptions {
   readonly http: string
   readonly version: string
   readonly tuning: NodeTuning
+  /** The memory limit that `tuning` was sized for, if there is one. It is only reported. */
+  readonly memoryBytes?: number | undefined
   /** Unique text that seeds the node's random numbers. */
   readonly seed: string
   /** A random cluster id, to be used if this node founds a cluster. */

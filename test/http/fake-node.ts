@@ -155,7 +155,7 @@ export class FakeNode implements NodeApi {
       admitted: true,
       ready: true,
       reasons: [],
-      limits: { keyBytesMax: 1024, valueBytesMax: 1024 * 1024, timeoutMsMax: 60_000, requestsMax: 10 },
+      limits: { keyBytesMax: 1024, valueBytesMax: 1024 * 1024, timeoutMsMax: 60_000, requestsMax: 10, memoryBytes: undefined },
       requests: { waiting: 0, answered: 0, failed: 0 },
       remembered: { underWay: { requests: 0 }, perPeer: { connected: 0 }, peers: 1 },
       storage: { healthy: true, durableBatch: 1, freeBytes: 1, room: 'ample', unstoredBytes: 0, logBytes: 0 },

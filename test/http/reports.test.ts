@@ -16,7 +16,7 @@ suite('reports', ({ test, before, after }) => {
 
   test('the status contains the limits, with null for unknown fields', async () => {
     const status = await read('/status')
-    expect.equal(status['limits'], { keyBytesMax: 1024, valueBytesMax: 1048576, timeoutMsMax: 60_000, requestsMax: 10 })
+    expect.equal(status['limits'], { keyBytesMax: 1024, valueBytesMax: 1048576, timeoutMsMax: 60_000, requestsMax: 10, memoryBytes: null })
     expect.is(status['memberId'], null)
     expect.equal(Object.keys(status).sort(), [...Object.keys(fixture.node.status()), 'routes'].sort())
   })

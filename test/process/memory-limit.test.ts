@@ -34,6 +34,7 @@ suite('a node with a memory limit', ({ test }) => {
       await each(keys, CONNECTIONS, async (key) => { await answered(() => ask(http, 'POST', '/set', `key=${key}&value=${value}`)) })
       await each(keys, CONNECTIONS, async (key) => { expect.ok(await answered(() => getKey(http, key)) === value, key) })
       expect.match(node.err, `"limitBytes":${LIMIT_MIB * 1024 * 1024}`)
+      expect.match((await ask(http, 'GET', '/status')).body, `"memoryBytes":${LIMIT_MIB * 1024 * 1024}`)
       expect.ok(peakMib < LIMIT_MIB, `the node took ${peakMib} MiB`)
     } finally {
       await node.kill()

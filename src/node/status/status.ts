@@ -31,7 +31,7 @@ export function statusReport (view: NodeView): StatusReport {
     admitted: cluster.selfMember !== undefined,
     ready: readiness.ready,
     reasons: readiness.checks.filter((check) => !check.ok).map((check) => `${check.name}: ${check.detail}`),
-    limits: { keyBytesMax: KEY_BYTES_MAX, valueBytesMax: VALUE_BYTES_MAX, timeoutMsMax: TIMEOUT_MS_MAX, requestsMax: options.tuning.requestsMax },
+    limits: { keyBytesMax: KEY_BYTES_MAX, valueBytesMax: VALUE_BYTES_MAX, timeoutMsMax: TIMEOUT_MS_MAX, requestsMax: options.tuning.requestsMax, memoryBytes: options.memoryBytes },
     requests: view.gateway.counts,
     remembered: view.counts(),
     storage: { healthy: view.commit.failure === undefined, durableBatch: view.commit.durable, freeBytes: view.commit.freeBytes, room: view.commit.room, unstoredBytes: view.unstoredBytes, logBytes: view.logBytes },
