@@ -21,8 +21,8 @@ cluster:
   #   Replicas of each partition if master_slaves is not given: 1 to 7, default 3. With 2n + 1 replicas any n may fail;
   #   one more replica would not vote. More replicas survive more failures, but each write waits for more disks.
   # name: gokeydb
-  #   The cluster's name, default gokeydb: 1 to 64 letters, digits, ".", "_", "-". Nodes with another cluster name are
-  #   refused.
+  #   The cluster's name, default gokeydb: 1 to 64 letters, digits, ".", "_", "-". New nodes with another cluster name are
+  #   refused. It cannot be changed once the cluster is founded.
   # secret: "a long random text"
   # secret_file: ./cluster-secret
   #   Makes the cluster private: only nodes that know the secret can connect. Give either the secret itself, 1 to 1024

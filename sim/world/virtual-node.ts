@@ -57,6 +57,8 @@ export class VirtualNode implements Machine {
   readonly chance: Prng
   /** The start options for the next process. The configuration file may change between two starts. */
   origin: NodeOrigin
+  /** `cluster.name` in the file with which the next process starts. */
+  clusterName = 'simulated'
   join: readonly Multiaddr[]
   peer: PeerId
   slowness = 1
@@ -122,7 +124,7 @@ export class VirtualNode implements Machine {
       const figures = { ...defaultTuning, valueCacheBytes: 0, ...tuning }
       const { boot, operations } = claimDisk(loaded, { peer: this.peer, name, configuration: this.origin.kind === 'named' ? this.origin.configuration : '' }, new Prng(`${seed}/${this.name}/${processNumber}/mark`).uint32(), figures)
       const options: NodeOptions = {
-        peer: this.peer, name, clusterName: 'simulated', origin: this.origin, join: this.join, http: '', version: '0.0.0',
+        peer: this.peer, name, clusterName: this.clusterName, origin: this.origin, join: this.join, http: '', version: '0.0.0',
         tuning: figures, seed: `${seed}/${this.name}/${processNumber}`,
         freshClusterId: toClusterId(hex32(new Prng(`${seed}/${this.name}/${processNumber}/id`)))
       }

@@ -50,7 +50,7 @@ export const SETTINGS = {
   'cluster.name': {
     ...text(clusterNameSchema),
     default: 'gokeydb',
-    comment: 'The cluster\'s name, default {default}: 1 to 64 letters, digits, ".", "_", "-". Nodes with another cluster name are refused.'
+    comment: 'The cluster\'s name, default {default}: 1 to 64 letters, digits, ".", "_", "-". New nodes with another cluster name are refused. It cannot be changed once the cluster is founded.'
   },
   'cluster.nodes': {
     ...number(partitionsSchema),

@@ -155,6 +155,13 @@ suite('edits of files, and commands', ({ test }) => {
     await nodes.logged(/^n4 info accepted: it replaces "nodes: 2" from the file of n4/)
   })
 
+  test('an edit of the cluster\'s name is not followed, and the log says so', async () => {
+    const nodes = await new Nodes('renamed').found({ partitions: 1 })
+    nodes.world.node('n2').clusterName = 'other'
+    expect.match(await nodes.edit('n2', { partitions: 1 }), /^n2 warn dropped: .* set cluster.name to simulated again$/)
+    await isReady(nodes.world, 'n2')
+  })
+
   test('a run in which they are mixed at random ends with the newest requests', async () => {
     const { violations } = await runScenario(editingScenario('1', { durationUs: 5_000_000 }), { seed: '1' })
     expect.equal(violations, [], 'npm run sim -- --edits --seed 1 --time 5s')

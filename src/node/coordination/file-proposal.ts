@@ -57,13 +57,22 @@ export class FileProposal {
   #checkAtMs: number
 
   /** @param record this node's record on disk, which has the open edits */
-  constructor (parts: FileProposalParts, { name, origin }: Pick<NodeOptions, 'name' | 'origin'>, record: Pick<NodeRecord, 'edits'>, nowMs: number) {
+  constructor (parts: FileProposalParts, { name, origin, clusterName }: Pick<NodeOptions, 'name' | 'origin' | 'clusterName'>, record: Pick<NodeRecord, 'edits'>, nowMs: number) {
     const file = configuredSettings(origin)
     this.#parts = parts
     this.#self = name
     this.#file = file && { ...file, values: valuesOf(fileShapeOf(file.partitionCount, file.placement)) }
     this.#edits = file === undefined ? [] : record.edits ?? []
     this.#checkAtMs = this.#edits.length === 0 ? Infinity : nowMs
+    if (file !== undefined) this.#reportName(clusterName)
+  }
+
+  /** A cluster's name cannot change. This is logged at every start with another name, because such a file keeps new nodes out. */
+  #reportName (value: string): void {
+    const kept = this.#parts.cluster.map?.clusterName
+    if (kept === undefined || kept === value) return
+    const detail = `a cluster keeps the name with which it was founded; this node stays a member, but a new node cannot join with this file: set cluster.name to ${kept} again`
+    this.#parts.log.warn(MESSAGES.dropped, { setting: 'name', value, outcome: 'dropped', detail })
   }
 
   get nextDeadlineMs (): number {

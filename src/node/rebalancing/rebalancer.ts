@@ -75,7 +75,7 @@ export class Rebalancer {
   #isPlaced = false
   #map: ClusterMap | undefined
 
-  constructor (parts: RebalancerParts, { peer: self, name, origin, tuning, seed }: NodeOptions, boot: BootState & { readonly node: NodeRecord }, random: Prng, nowMs: number) {
+  constructor (parts: RebalancerParts, { peer: self, name, origin, clusterName, tuning, seed }: NodeOptions, boot: BootState & { readonly node: NodeRecord }, random: Prng, nowMs: number) {
     this.#parts = parts
     const { cluster, replicas, outbox, log } = parts
     const health = new MemberHealth(self, cluster, parts.peers, this.#hanging)
@@ -99,7 +99,7 @@ export class Rebalancer {
     this.#tolerance = new ReportedTolerance(this.#questions)
     this.#settingsService = new SettingsService({ system: replicas, coordinator, log })
     this.settings = new SettingsQuestions({ cluster, relay, source: this.#settingsService }, name, new Prng(`${seed}/settings`))
-    this.#file = new FileProposal({ cluster, health, questions: this.settings, log }, { name, origin }, boot.node, nowMs)
+    this.#file = new FileProposal({ cluster, health, questions: this.settings, log }, { name, origin, clusterName }, boot.node, nowMs)
     this.client = new CoordinatorClient({ cluster, health, changes: this.#changes, questions: this.#questions, outbox, replicas }, boot.generation)
   }
 
