@@ -67,7 +67,7 @@ function missingAdvice ({ name, peer, replicas }: AdvisedMember, members: readon
 }
 
 /** Copies that the file places wait for a node with a certain name. A new node alone does not change that, whatever its own file says. */
-export const OTHER_NAME_ADVICE = 'for a node with another name to get its copies, put that name in its place in master_slaves, and restart a member with that file'
+export const OTHER_NAME_ADVICE = 'for a node with another name to get its copies, put that name in its place in master_slaves, and restart a member with that file: stop it, and run gokeydb -config=FILE -node=NAME'
 
 /**
  * Advice for when partitions have no master (Raft leader): start a missing member, or else declare all missing members lost with `gokeydb recover`.

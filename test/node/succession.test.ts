@@ -135,7 +135,7 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
     world.start('d')
     expect.ok(await world.until(() => d.driver?.readiness().ready === true, 20_000), 'it is a member')
     expect.is(copiesOf(world, 'd'), 0)
-    expect.match(d.driver?.readiness().checks.map(({ detail }) => detail).join() ?? '', /restart a member with this file/)
+    expect.match(d.driver?.readiness().checks.map(({ detail }) => detail).join() ?? '', /restart a member with this file: .* gokeydb -config=FILE -node=a/)
     world.node('a').origin = d.origin
     world.crash('a')
     world.start('a')

@@ -10,7 +10,6 @@ import type { NodeView } from './reports.js'
 const ELECTION_MS_MAX = 5000
 
 const ROLLED_BACK = `The disks of other members that had these writes were rolled back. The copies here are kept, but not read. ${START_AS_NEW_NODE}`
-const OLDER_FILE = 'the file places copies on this node, and the cluster follows an older one: restart a member with this file, and the copies move here'
 
 /**
  * A node is ready if it has a cluster map and is a member, a member has accepted its identity, its storage works, it is not stopping, and some
@@ -45,7 +44,7 @@ export function readinessReport (view: NodeView): ReadinessReport {
   // reported under the partition that now has its first bucket (part of the key space).
   const contradicted = map === undefined ? [] : [...new Set(replicas.all.flatMap(({ group, machine: { slice } }) => group.isContradicted && slice !== undefined ? partitionAt(map, slice.range.first).position : []))]
   const informative = [
-    ...cluster.isNewcomer && cluster.selfMember !== undefined ? [{ name: 'copies', ok: false, detail: isPlacedOnlyByOwnFile(view) ? OLDER_FILE : newcomerText(view.rebalancer.missingCopies) }] : [],
+    ...cluster.isNewcomer && cluster.selfMember !== undefined ? [{ name: 'copies', ok: false, detail: isPlacedOnlyByOwnFile(view) ? olderFileText(view) : newcomerText(view.rebalancer.missingCopies) }] : [],
     ...contradicted.length === 0 ? [] : [{ name: 'history', ok: true, detail: `this node has acknowledged writes that the masters of these partitions lack: ${contradicted.join(', ')}. ${ROLLED_BACK}` }],
     ...fileNotes(view).map((detail) => ({ name: 'configuration', ok: true, detail })),
     {
@@ -71,12 +70,18 @@ const newcomerText = (missing: number | undefined): string => missing === undefi
   ? 'this node is new, and waits until the coordinator reports that no copies are missing'
   : `this node is new, and the cluster is still making missing copies (of ${missing} ${missing === 1 ? 'partition' : 'partitions'}): if another node was replaced now, data could be lost with it`
 
+/** The first start of a node proposes nothing, because its file may be old. So this names a running member that can propose the file. */
+function olderFileText ({ cluster: { map, selfMember }, peerManager }: NodeView): string {
+  const name = map?.members.find(({ id, leaving }) => id !== selfMember && !leaving && peerManager.isPresent(id))?.name ?? 'NAME'
+  return `the file places copies on this node, and the cluster follows an older one; the copies move here once you restart a member with this file: copy it to ${name}, stop that node, and start it with: gokeydb -config=FILE -node=${name}`
+}
+
 /** The differences between the cluster and the configuration file that this node was started with. */
 function fileNotes (view: NodeView): readonly string[] {
   const { rebalancer: { fileRefusal }, options: { origin }, cluster: { map } } = view
   if (fileRefusal !== undefined) return [`the cluster does not follow the changed file: ${fileRefusal}`]
   if (origin.kind !== 'named' || map === undefined || runningPlan(map) !== undefined) return []
-  if (isPlacedOnlyByOwnFile(view)) return [OLDER_FILE]
+  if (isPlacedOnlyByOwnFile(view)) return [olderFileText(view)]
   if (map.partitions.length === origin.partitions) return []
   return [`the file says ${origin.partitions} partitions and the cluster has ${map.partitions.length}: cluster.nodes is only proposed to the cluster after it has been edited; "gokeydb scale ${origin.partitions}" changes the number now`]
 }
