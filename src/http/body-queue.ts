@@ -5,6 +5,10 @@ const SMALL_BYTES = 64 * 1024
  * that, it only counts towards the server's limit for all bodies.
  */
 const PLACE_MS_MAX = 2000
+/** A body enters the queue once more than this many bytes of it have arrived. So a client that only announces a body holds up no other. */
+export const PROGRESS_BYTES_MIN = 16 * 1024
+/** An incomplete body loses its place early if no more than `PROGRESS_BYTES_MIN` arrive in this many ms. */
+const PROGRESS_MS = 250
 /** A body waits for at most this many ms. Its request is then refused. */
 const WAIT_MS_MAX = 5000
 
@@ -12,14 +16,21 @@ const WAIT_MS_MAX = 5000
 export interface PausableBody {
   pause (): unknown
   resume (): unknown
+  /** How many bytes of the body have been read. */
+  readBytes (): number
 }
 
 /** Calls `body` after `ms` ms, unless the returned function is called first. */
 export type After = (ms: number, body: () => void) => () => void
 
+/** Sockets are read once more before `body` is called, so that a client does not seem slow because this process was busy. */
 const afterByTimer: After = (ms, body) => {
-  const timer = setTimeout(body, ms)
-  return () => { clearTimeout(timer) }
+  let immediate: NodeJS.Immediate | undefined
+  const timer = setTimeout(() => { immediate = setImmediate(body) }, ms)
+  return () => {
+    clearTimeout(timer)
+    clearImmediate(immediate)
+  }
 }
 
 interface Entry {
@@ -73,9 +84,20 @@ export class BodyQueue {
       this.#placedBytes += entry.sizeBytes
       entry.hasPlace = true
       entry.cancelTimer()
-      entry.cancelTimer = this.#after(PLACE_MS_MAX, () => { this.#leave(entry) })
+      this.#watch(entry, PLACE_MS_MAX)
       entry.body.resume()
     }
+  }
+
+  /** Takes the place away after `leftMs`, or sooner if the body stops arriving. */
+  #watch (entry: Entry, leftMs: number): void {
+    const beforeBytes = entry.body.readBytes()
+    entry.cancelTimer = this.#after(PROGRESS_MS, () => {
+      const readBytes = entry.body.readBytes()
+      const isStalled = readBytes < entry.sizeBytes && readBytes - beforeBytes <= PROGRESS_BYTES_MIN
+      if (isStalled || leftMs <= PROGRESS_MS) this.#leave(entry)
+      else this.#watch(entry, leftMs - PROGRESS_MS)
+    })
   }
 
   #leave (entry: Entry): void {

@@ -1,4 +1,5 @@
 import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from '../ports/index.js'
+import { PROGRESS_BYTES_MIN } from './body-queue.js'
 import type { Exchange } from './exchange.js'
 import type { BodyFormat } from './media.js'
 
@@ -36,11 +37,17 @@ export function readBody (exchange: Exchange, sizeBytesMax: number, done: (body:
   let body: Buffer | undefined
   let length = 0
   let ended = false
+  let mayQueue = exchange.shared.bodyQueue !== undefined
   request.on('data', (chunk: Buffer) => {
     if (exchange.settled) return
     if (length + chunk.length > sizeBytesMax) {
       exchange.refuseBody(sizeBytesMax)
       return
+    }
+    if (mayQueue && length + chunk.length > PROGRESS_BYTES_MIN) {
+      mayQueue = false
+      // The chunk is read again when the body's turn comes, so that waiting bodies do not use up the limit for all bodies.
+      if (exchange.queueBody()) return request.unshift(chunk)
     }
     if (!exchange.reserveBodyBytes(chunk.length)) return
     body = body === undefined ? chunk : append(body, length, chunk)
@@ -52,7 +59,6 @@ export function readBody (exchange: Exchange, sizeBytesMax: number, done: (body:
     exchange.run(() => { done(body === undefined ? Buffer.alloc(0) : body.subarray(0, length)) })
   })
   request.on('close', () => { if (!ended) exchange.abandon() })
-  exchange.queueBody()
 }
 
 /**

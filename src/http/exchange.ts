@@ -66,9 +66,15 @@ export class Exchange extends BaseExchange {
     if (this.request.headers.expect !== undefined && this.request.httpVersion === '1.1') this.response.writeContinue()
   }
 
-  /** Pauses a large body until its turn comes, if the server has a `BodyQueue`. */
-  queueBody (): void {
-    this.#leaveBodyQueue = this.shared.bodyQueue?.enter(this.request, Number(this.request.headers['content-length']), () => { this.fail(bodiesOverloaded) })
+  /**
+   * Pauses a large body until its turn comes, if the server has a `BodyQueue`.
+   * @returns whether the body has entered the queue, or was refused
+   */
+  queueBody (): boolean {
+    const { request } = this
+    const body = { pause: () => request.pause(), resume: () => request.resume(), readBytes: () => this.bodyBytes }
+    this.#leaveBodyQueue = this.shared.bodyQueue?.enter(body, Number(request.headers['content-length']), () => { this.fail(bodiesOverloaded) })
+    return this.#leaveBodyQueue !== undefined || this.settled
   }
 
   /** Answers that the body is too large, and closes the connection instead of reading the rest. */

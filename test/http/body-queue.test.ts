@@ -7,6 +7,8 @@ const MIB = 1024 * 1024
 class Rig {
   readonly paused = new Set<string>()
   readonly refused: string[] = []
+  /** Bodies that are not listed have arrived completely. */
+  readonly readBytes = new Map<string, number>()
   readonly timers = new Set<{ readonly ms: number, readonly body: () => void }>()
   readonly #queue = new BodyQueue(2 * MIB, (ms, body) => {
     const timer = { ms, body }
@@ -15,12 +17,15 @@ class Rig {
   })
 
   enter (name: string, sizeBytes: number): (() => void) | undefined {
-    return this.#queue.enter({ pause: () => this.paused.add(name), resume: () => this.paused.delete(name) }, sizeBytes, () => this.refused.push(name))
+    const body = { pause: () => this.paused.add(name), resume: () => this.paused.delete(name), readBytes: () => this.readBytes.get(name) ?? sizeBytes }
+    return this.#queue.enter(body, sizeBytes, () => this.refused.push(name))
   }
 
   /** Fires the oldest timer of this length. */
   fire (ms: number): void {
-    [...this.timers].find((timer) => timer.ms === ms)?.body()
+    const found = [...this.timers].find((timer) => timer.ms === ms)
+    if (found !== undefined) this.timers.delete(found)
+    found?.body()
   }
 }
 
@@ -45,10 +50,25 @@ suite('the queue of large bodies', ({ test }) => {
   test('gives the place of a slow request to the next, and refuses a body that has waited too long', () => {
     const rig = new Rig()
     for (const name of ['slow', 'next', 'last']) rig.enter(name, 2 * MIB)
-    rig.fire(2000)
+    for (let ms = 0; ms < 2000; ms += 250) {
+      expect.is(rig.paused.size, 2)
+      rig.fire(250)
+    }
     expect.equal([...rig.paused], ['last'])
     rig.fire(5000)
     expect.equal(rig.refused, ['last'])
+  })
+
+  test('gives the place of a body to the next as soon as it stops arriving', () => {
+    const rig = new Rig()
+    rig.readBytes.set('stalled', 0)
+    for (const name of ['stalled', 'next']) rig.enter(name, 2 * MIB)
+    rig.readBytes.set('stalled', 100_000)
+    rig.fire(250)
+    expect.equal([...rig.paused], ['next'])
+    rig.readBytes.set('stalled', 100_001)
+    rig.fire(250)
+    expect.equal([...rig.paused], [])
   })
 
   test('holds a limited number of bodies, and refuses the others', () => {

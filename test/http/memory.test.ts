@@ -44,6 +44,15 @@ suite('the memory of request bodies', ({ test }) => {
     stuck.close()
   }))
 
+  test('is not kept from large writes by clients that announce a large body, and send next to nothing', () => withFixture({ queuedBodiesBytesMax: 150_000 }, async (fixture) => {
+    const request = setOf(100_000)
+    const silent = Array.from({ length: 10 }, () => new RawClient(fixture.port).send(request.subarray(0, 500)))
+    expect.is(await trySet(fixture, 100), 200) // by now the server has read the ten heads
+    expect.is(await trySet(fixture, 100_000), 200)
+    expect.is((await silent[0]?.send(request.subarray(500)).answer())?.status, 200)
+    for (const client of silent) client.close()
+  }))
+
   test('is limited: more bytes are 429, until the client that uses them is done or has disconnected', () => withFixture({ bodiesBytesMax: 10_000 }, async (fixture) => {
     const request = setOf(6000)
     const first = new RawClient(fixture.port).send(request.subarray(0, request.length - 1))
