@@ -3,11 +3,7 @@ import { memberByPeer } from '../../cluster-map/index.js'
 import type { FileSettings, SettingsReply, SettingsRequest } from '../../../protocols/cluster/index.js'
 import type { ClusterView } from '../cluster/cluster-view.js'
 import type { MessageRelay } from './message-relay.js'
-
-/** Milliseconds between two attempts to reach the coordinator (the master of the system partition). */
-const ASK_EVERY_MS = 300
-/** The most questions that may wait on this node. Operators ask one at a time. */
-const WAITING_MAX = 64
+import { OpenQuestions } from './open-questions.js'
 
 /** What the coordinator says about the cluster's settings. */
 export type SettingsAnswer = Omit<SettingsReply, 'kind' | 'id'>
@@ -28,34 +24,25 @@ export interface SettingsQuestionsParts {
   readonly source: SettingsSource
 }
 
-interface Asked {
-  readonly file: FileSettings | undefined
-  readonly deadlineMs: number
-  readonly answer: (found: SettingsAnswer | undefined) => void
-}
-
 /** Passes edits of this node's file, and questions about the cluster's settings, on to the coordinator. Only its record of requests is complete. */
 export class SettingsQuestions {
   readonly #parts: SettingsQuestionsParts
   readonly #self: NodeName
-  readonly #asked = new Map<number, Asked>()
-  /** Starts at a random number. Otherwise a late answer to a request of an earlier process could match a new request. */
-  #nextId: number
-  #askAtMs = Infinity
+  readonly #open: OpenQuestions<FileSettings | undefined, SettingsAnswer>
 
   constructor (parts: SettingsQuestionsParts, self: NodeName, random: Prng) {
     this.#parts = parts
     this.#self = self
-    this.#nextId = random.uint32()
+    this.#open = new OpenQuestions(random, this.#attempt.bind(this))
   }
 
   /** Number of unanswered questions. */
   get count (): number {
-    return this.#asked.size
+    return this.#open.count
   }
 
   get nextDeadlineMs (): number {
-    return this.#asked.size > 0 ? this.#askAtMs : Infinity
+    return this.#open.nextDeadlineMs
   }
 
   /**
@@ -63,9 +50,7 @@ export class SettingsQuestions {
    * @param answer is called once, with undefined if the coordinator has not answered in time
    */
   ask (file: FileSettings | undefined, timeoutMs: number, nowMs: number, answer: (found: SettingsAnswer | undefined) => void): void {
-    if (this.#asked.size >= WAITING_MAX) return answer(undefined)
-    this.#asked.set(this.#nextId++, { file, deadlineMs: nowMs + timeoutMs, answer })
-    this.#askAtMs = nowMs
+    this.#open.ask(file, timeoutMs, nowMs, answer)
   }
 
   /** Answers another node, if this node is the coordinator. */
@@ -75,22 +60,16 @@ export class SettingsQuestions {
   }
 
   reply (message: SettingsReply): void {
-    this.#settle(message.id, message)
+    this.#open.settle(message.id, message)
   }
 
   tick (nowMs: number): void {
-    if (nowMs < this.#askAtMs) return
-    this.#askAtMs = nowMs + ASK_EVERY_MS
-    for (const [id, { file, deadlineMs }] of this.#asked) {
-      if (nowMs >= deadlineMs) this.#settle(id, undefined)
-      else this.#parts.source.consider(this.#self, file, nowMs, (answer) => { this.#settle(id, answer) })
-      if (this.#asked.has(id)) this.#parts.relay.sendToVoters({ kind: 'settings-request', id, file })
-    }
+    this.#open.tick(nowMs)
   }
 
-  #settle (id: number, found: SettingsAnswer | undefined): void {
-    const asked = this.#asked.get(id)
-    this.#asked.delete(id)
-    asked?.answer(found)
+  #attempt (id: number, file: FileSettings | undefined, isOverdue: boolean, nowMs: number): void {
+    if (isOverdue) this.#open.settle(id, undefined)
+    else this.#parts.source.consider(this.#self, file, nowMs, (answer) => { this.#open.settle(id, answer) })
+    if (this.#open.isOpen(id)) this.#parts.relay.sendToVoters({ kind: 'settings-request', id, file })
   }
 }

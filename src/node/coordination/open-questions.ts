@@ -1,0 +1,61 @@
+import type { Prng } from '../../base/index.js'
+
+/** Milliseconds between two attempts to reach the coordinator (the master of the system partition) with a question. */
+const ASK_EVERY_MS = 300
+/** The most questions of one kind that may wait on this node. Operators ask one at a time. */
+const WAITING_MAX = 64
+
+/** Tries once to get an answer to a question, which is then given to `OpenQuestions.settle`. A question that is overdue has to be settled now. */
+export type Attempt<Question> = (id: number, question: Question, isOverdue: boolean, nowMs: number) => void
+
+interface Asked<Question, Answer> {
+  readonly question: Question
+  readonly deadlineMs: number
+  readonly answer: (found: Answer | undefined) => void
+}
+
+/** Questions to the coordinator, each of which is repeated until it is settled. */
+export class OpenQuestions<Question, Answer> {
+  readonly #attempt: Attempt<Question>
+  readonly #asked = new Map<number, Asked<Question, Answer>>()
+  /** Starts at a random number. Otherwise a late answer to a request of an earlier process could match a new request. */
+  #nextId: number
+  #askAtMs = Infinity
+
+  constructor (random: Prng, attempt: Attempt<Question>) {
+    this.#attempt = attempt
+    this.#nextId = random.uint32()
+  }
+
+  get count (): number {
+    return this.#asked.size
+  }
+
+  get nextDeadlineMs (): number {
+    return this.#asked.size > 0 ? this.#askAtMs : Infinity
+  }
+
+  isOpen (id: number): boolean {
+    return this.#asked.has(id)
+  }
+
+  /** @param answer is called once, with undefined if too many questions wait or no answer arrives in time */
+  ask (question: Question, timeoutMs: number, nowMs: number, answer: (found: Answer | undefined) => void): void {
+    if (this.#asked.size >= WAITING_MAX) return answer(undefined)
+    this.#asked.set(this.#nextId++, { question, deadlineMs: nowMs + timeoutMs, answer })
+    this.#askAtMs = nowMs
+  }
+
+  /** Answers a question, unless it is settled already. */
+  settle (id: number, found: Answer | undefined): void {
+    const asked = this.#asked.get(id)
+    this.#asked.delete(id)
+    asked?.answer(found)
+  }
+
+  tick (nowMs: number): void {
+    if (nowMs < this.#askAtMs) return
+    this.#askAtMs = nowMs + ASK_EVERY_MS
+    for (const [id, { question, deadlineMs }] of this.#asked) this.#attempt(id, question, nowMs >= deadlineMs, nowMs)
+  }
+}
