@@ -40,7 +40,7 @@ storage:
   path: ./data
   # The directory for data, relative to the working directory; node1 uses path/node1. Default ./data.
   # memory: 512MiB
-  #   The memory that each node may use: at least 192MiB, with a unit (256MiB, 2GiB), or "unlimited". Caches, buffers
+  #   The memory that each node may use: at least 256MiB, with a unit (256MiB, 2GiB), or "unlimited". Caches, buffers
   #   and queues are sized by it; with less memory, clients wait or get 429 sooner. Default: the limit of the node's
   #   container (cgroup), or else unlimited.
 

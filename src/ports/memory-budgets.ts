@@ -1,7 +1,10 @@
 const MIB = 1024 * 1024
 
-/** A node does not start with less memory than this. Under load, it needs nearly all of it even with the smallest budgets. */
-export const MEMORY_BYTES_MIN = 192 * MIB
+/**
+ * A node does not start with less memory than this. With large values, about half of a node's memory is free but kept by glibc's allocator, which
+ * Node.js cannot be told to change once it runs (`docs/measured.md`, "Where the memory of a busy node is").
+ */
+export const MEMORY_BYTES_MIN = 256 * MIB
 /** With this much memory, every budget has the value that it has without a limit. */
 export const MEMORY_BYTES_AMPLE = 1536 * MIB
 
@@ -37,7 +40,7 @@ export const MEMORY_BUDGETS = {
   /** `TransportLimits`. A queue holds the entries in flight to its peer, and two of the largest values more. */
   sendQueueBytesMax: { least: 4 * MIB, most: 16 * MIB },
   /** Above this many bytes of V8's objects and buffers, garbage collections are forced (`MemoryGuard`). Without a limit, they never are. */
-  heapBytesMax: { least: 56 * MIB, most: 640 * MIB }
+  heapBytesMax: { least: 64 * MIB, most: 640 * MIB }
 } as const satisfies Readonly<Record<string, { readonly least: number, readonly most: number }>>
 
 export type MemoryBudgetName = keyof typeof MEMORY_BUDGETS

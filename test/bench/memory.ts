@@ -9,7 +9,7 @@ import { startGoKeyDb } from './systems.js'
 /** `npm run bench -- memory`: prints the table in README's section "Memory". @returns whether every node kept to its limit */
 export async function measureMemory (options: Options, say: (line: string) => void): Promise<boolean> {
   const keyCount = options.number('--keys', 0)
-  const limits = options.numbers('--limits', [192, 256, 0], { min: 0 })
+  const limits = options.numbers('--limits', [256, 512, 0], { min: 0 })
   const nodeCounts = options.numbers('--nodes', [1, 3], { max: 5 })
   const sizes = options.numbers('--value-bytes', [1000, 100_000, VALUE_BYTES_MAX], { max: VALUE_BYTES_MAX })
   const inGroups = !options.flag('--flag') && canLimitMemory()

@@ -44,12 +44,12 @@ suite('a node with a memory limit', ({ test }) => {
 
   test('does not start in a container that is too small, and says what to do', async () => {
     if (!canLimitMemory()) return skipped('no memory cgroup can be made here')
-    const group = new MemoryGroup(128)
+    const group = new MemoryGroup(192)
     const node = startIn(group)
     try {
       await eventually('the node ends or starts', () => node.exit !== undefined || node.out !== '')
       expect.is(node.exit?.code, 2)
-      expect.match(node.err, /^the container \(cgroup\): allows 128MiB of memory, but a node needs at least 192MiB; raise the limit/)
+      expect.match(node.err, /^the container \(cgroup\): allows 192MiB of memory, but a node needs at least 256MiB; raise the limit/)
     } finally {
       await node.kill()
       group.remove()
