@@ -7,7 +7,8 @@ import { completionScript, configText, DECISION_MS_MAX, drainMsOf, firstWords, S
 import type { Options, ScaleAction, StartSettings, StopSignal } from './cli/index.js'
 import type { Logger } from './base/index.js'
 import { chooseMemory, formatProblem } from './config/index.js'
-import { DEPARTED_MS, memoryBudgetsOf } from './ports/index.js'
+import { DEPARTED_MS, liveBytesMaxOf, memoryBudgetsOf } from './ports/index.js'
+import type { MemoryGauge } from './ports/index.js'
 import { containerMemoryBytes, createLogger, guardMemory, stderrStream } from './runtime/index.js'
 import { leavingCheck } from './leaving-check.js'
 import { VERSION } from './version.js'
@@ -112,7 +113,7 @@ function tell (sentences: readonly string[], log: Logger): void {
 }
 
 /** Applies the memory limit to this process, and returns the settings with that limit. If it is too low, says so and returns undefined. */
-function limitMemory (settings: StartSettings, log: Logger): StartSettings | undefined {
+function limitMemory (settings: StartSettings, log: Logger): StartSettings & { readonly memory?: MemoryGauge } | undefined {
   const memory = chooseMemory(settings.memoryBytes, containerMemoryBytes())
   if (!memory.ok) {
     process.stderr.write(`${formatProblem(memory.problem)}\n`)
@@ -120,11 +121,9 @@ function limitMemory (settings: StartSettings, log: Logger): StartSettings | und
   }
   if (memory.warning !== undefined) log.warn(memory.warning)
   const budgets = memoryBudgetsOf(memory.bytes)
-  if (budgets !== undefined) {
-    guardMemory(budgets.heapBytesMax)
-    log.info('caches, buffers and queues are sized for a memory limit', { limitBytes: memory.bytes, setBy: settings.memoryBytes === undefined ? 'container' : '--memory or storage.memory' })
-  }
-  return { ...settings, memoryBytes: memory.bytes }
+  if (budgets === undefined) return { ...settings, memoryBytes: Infinity }
+  log.info('caches, buffers and queues are sized for a memory limit', { limitBytes: memory.bytes, setBy: settings.memoryBytes === undefined ? 'container' : '--memory or storage.memory' })
+  return { ...settings, memoryBytes: memory.bytes, memory: guardMemory({ budgetBytes: budgets.heapBytesMax, liveBytesMax: liveBytesMaxOf(memory.bytes) }) }
 }
 
 async function start (options: Options): Promise<void> {

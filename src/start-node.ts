@@ -7,7 +7,7 @@ import type { HttpOptions, HttpServer } from './http/index.js'
 import { openDataDirectory } from './data-directory.js'
 import { memoryBudgetsOf, nodeTuningOf } from './ports/index.js'
 import { NodeDriver, Shutdown, SHUTDOWN_CHECK_MS } from './node/index.js'
-import type { MemoryBudgets, NodeApi, NodeInput, NodeOptions, NodeOrigin } from './ports/index.js'
+import type { MemoryBudgets, MemoryGauge, NodeApi, NodeInput, NodeOptions, NodeOrigin } from './ports/index.js'
 import type { NodePorts } from './node/index.js'
 import { createScheduler, descriptorsMax, nowMs, randomSeed, shareDescriptors } from './runtime/index.js'
 import { createSignatures, createTransport, transportLimits } from './transport/index.js'
@@ -22,6 +22,9 @@ const LAST_REQUESTS_MS_MAX = 2000
 const CLOSE_CONNECTIONS_MS = 1000
 /** ms for which idle connections stay open after a draining node has closed its port. A last request on them is answered with `Connection: close`. */
 const LAST_ANSWER_MS = 1000
+
+/** `memory` is given by the owner of the process, if it watches the memory (`guardMemory`). */
+type NodeSettings = StartSettings & { readonly memory?: MemoryGauge }
 
 /** A running node. */
 export interface RunningNode {
@@ -46,7 +49,7 @@ export interface RunningNode {
  * @param departed called once if the node has permanently left its cluster and no longer holds any data. The caller should then stop it
  * @throws {DiskError | TransportError | HttpListenError} with a message for the operator; nothing is left open
  */
-export async function startNode (settings: StartSettings, log: Logger, fatal: (reason: string) => void, departed: () => void = () => {}): Promise<RunningNode> {
+export async function startNode (settings: NodeSettings, log: Logger, fatal: (reason: string) => void, departed: () => void = () => {}): Promise<RunningNode> {
   const undo: Array<() => Promise<void>> = []
   try {
     return await open(settings, log, { fatal, departed }, undo)
@@ -56,7 +59,7 @@ export async function startNode (settings: StartSettings, log: Logger, fatal: (r
   }
 }
 
-async function open (settings: StartSettings, log: Logger, ends: Pick<NodePorts, 'fatal' | 'departed'>, undo: Array<() => Promise<void>>): Promise<RunningNode> {
+async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 'fatal' | 'departed'>, undo: Array<() => Promise<void>>): Promise<RunningNode> {
   const budgets = memoryBudgetsOf(settings.memoryBytes ?? Infinity)
   const tuning = nodeTuningOf(settings.tuning, budgets)
   const { disk, identity, name, boot, configurationBefore } = await openDataDirectory(settings.dataDirectory, {
@@ -95,7 +98,7 @@ async function open (settings: StartSettings, log: Logger, ends: Pick<NodePorts,
   const options = nodeOptionsOf(settings, { peer: identity.peer, name, http, tuning, origin: originOf(settings, configurationBefore) })
   const scheduler = createScheduler(() => { driver?.turn(nowMs()) })
   undo.push(() => { scheduler.stop(); return Promise.resolve() })
-  const started = new NodeDriver(options, boot, { disk, transport, scheduler, log, signatures: createSignatures(identity.privateKey), fatal: ends.fatal, departed: ends.departed }, nowMs())
+  const started = new NodeDriver(options, boot, { disk, transport, scheduler, log, memory: settings.memory, signatures: createSignatures(identity.privateKey), fatal: ends.fatal, departed: ends.departed }, nowMs())
   driver = started
   for (const each of early) started.input(each)
   disk.reclaim(() => started.diskUses)

@@ -59,6 +59,8 @@ export class VirtualNode implements Machine {
   origin: NodeOrigin
   /** `cluster.name` in the file with which the next process starts. */
   clusterName = 'simulated'
+  /** Memory is not simulated; a test may say that it is short. */
+  readonly memory = { isShort: false }
   join: readonly Multiaddr[]
   peer: PeerId
   slowness = 1
@@ -158,6 +160,7 @@ export class VirtualNode implements Machine {
       disk: new ProcessDisk(this.disk, budget, (operations) => { this.#surroundings.watcher?.submitted(events.nowUs, this.name, operations) }),
       transport: new ProcessTransport(transport, budget),
       log,
+      memory: this.memory,
       scheduler: timing,
       signatures: simulatedSignatures(this.#surroundings.signaturesKey, this.peer),
       fatal: (reason) => { this.#end(reason) },

@@ -4,7 +4,7 @@ import { Overlay } from '../kv/index.js'
 import type { AppliedCommand } from '../kv/index.js'
 import { batchKey, encodeBatchNumber } from '../disk-format/index.js'
 import type { NodeRecord } from '../disk-format/index.js'
-import type { Disk, NodeOptions, Scheduler, Transport, Turn } from '../ports/index.js'
+import type { Disk, MemoryGauge, NodeOptions, Scheduler, Transport, Turn } from '../ports/index.js'
 import type { ClusterMap, MapCommand, RebalancingMessage } from '../../protocols/cluster/index.js'
 import type { NodeHeartbeat, ReplicationMessage } from '../../protocols/replication/index.js'
 import type { Admission } from './cluster/admission.js'
@@ -37,6 +37,8 @@ export interface NodePorts {
   readonly transport: Transport
   readonly scheduler: Scheduler
   readonly log: Logger
+  /** Undefined if the node has no memory limit. */
+  readonly memory?: MemoryGauge | undefined
   /** Signs with this node's key, and checks other nodes' signatures. */
   readonly signatures: Signatures
   /** The node cannot continue: the process must exit and be restarted. */
@@ -83,7 +85,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     this.outbox = new Outbox(transport, (peer, isAnswer) => { this.peerManager.sent(peer, isAnswer) })
     const { commit, outbox, overlay } = this
     const sides = new BucketSides({ commit, disk, turn }, boot)
-    this.replicas = new ReplicaSet({ commit, disk, sides, overlay, log, turn }, this, { tuning: options.tuning, promisedMs: boot.node.promiseMs }, replicasRandom)
+    this.replicas = new ReplicaSet({ commit, disk, sides, overlay, log, turn, memory: ports.memory }, this, { tuning: options.tuning, promisedMs: boot.node.promiseMs }, replicasRandom)
     const { replicas } = this
     this.cluster = new Cluster({ system: replicas, commit, outbox, transport, log, turn }, this, options, boot, nowMs)
     const { cluster } = this

@@ -46,10 +46,25 @@ export const MEMORY_BUDGETS = {
 export type MemoryBudgetName = keyof typeof MEMORY_BUDGETS
 export type MemoryBudgets = { readonly [Name in MemoryBudgetName]: number }
 
+/** What a node's process has measured about its memory. Reading it costs nothing. */
+export interface MemoryGauge {
+  /** Whether more than `liveBytesMaxOf` the limit are in use, and cannot be collected. */
+  readonly isShort: boolean
+}
+
+/** 0 at `MEMORY_BYTES_MIN` or less, 1 at `MEMORY_BYTES_AMPLE`, and more beyond that. */
+const shareOf = (limitBytes: number): number => Math.max(0, (limitBytes - MEMORY_BYTES_MIN) / (MEMORY_BYTES_AMPLE - MEMORY_BYTES_MIN))
+
+/** With more live bytes of V8's objects and buffers, a node is short of memory. This is the heap's budget, but it grows beyond `MEMORY_BYTES_AMPLE`. */
+export function liveBytesMaxOf (limitBytes: number): number {
+  const { least, most } = MEMORY_BUDGETS.heapBytesMax
+  return Math.floor(least + shareOf(limitBytes) * (most - least))
+}
+
 /** The budgets of a node that may use `limitBytes` of memory, or undefined if that is Infinity. Every part of the node then keeps its defaults. */
 export function memoryBudgetsOf (limitBytes: number): MemoryBudgets | undefined {
   if (limitBytes === Infinity) return undefined
-  const share = Math.min(1, Math.max(0, (limitBytes - MEMORY_BYTES_MIN) / (MEMORY_BYTES_AMPLE - MEMORY_BYTES_MIN)))
+  const share = Math.min(1, shareOf(limitBytes))
   const budgets = Object.entries(MEMORY_BUDGETS).map(([name, { least, most }]) => [name, Math.floor(least + share * (most - least))])
   return Object.fromEntries(budgets) as MemoryBudgets // a constant table has no other keys than its type says
 }

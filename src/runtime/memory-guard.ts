@@ -1,6 +1,7 @@
 import { totalmem } from 'node:os'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
+import type { MemoryGauge } from '../ports/index.js'
 
 const MIB = 1024 * 1024
 /** The guard checks again before the room that is left can be used up at this rate, which is faster than any node was seen to allocate. */
@@ -9,6 +10,8 @@ const CHECK_MS_MIN = 4
 const CHECK_MS_MAX = 1000
 /** The heap may always grow by this share of its budget between two collections. Otherwise a heap of live objects would be collected without end. */
 const GROWTH_SHARE_MIN = 1 / 5
+/** While memory is short, the whole heap is collected at least once in this many ms, to find out whether it still is. */
+const SHORT_COLLECT_MS = 500
 /** With a lower budget for the heap, V8's young generation keeps its first size. It would otherwise grow to 32 MiB. */
 const YOUNG_GROWS_FROM_BYTES = 128 * MIB
 
@@ -28,19 +31,35 @@ export interface Heap {
   collectAll (): void
 }
 
+export interface HeapLimits {
+  /** Garbage is collected if more is used. */
+  readonly budgetBytes: number
+  /** Memory is short if more is left after a collection. */
+  readonly liveBytesMax: number
+}
+
 /**
  * Keeps the heap and its buffers within a budget by forcing garbage collections. V8 itself collects when its objects take too much space, but lets
- * dead buffers pile up to more than 64 MiB, whatever the memory limit is. The guard does nothing while the budget is kept.
+ * dead buffers pile up to more than 64 MiB, whatever the memory limit is. The guard does nothing while the budget is kept. What a
+ * collection cannot free, only less work can: the guard then reports that memory is short.
  */
-export class MemoryGuard {
+export class MemoryGuard implements MemoryGauge {
   readonly #heap: Heap
   readonly #budgetBytes: number
+  readonly #liveBytesMax: number
+  /** The pauses between checks since the last full collection, in ms. */
+  #pausedMs = 0
   /** The least that was in use since the last full collection. */
   #liveBytes = 0
 
-  constructor (heap: Heap, budgetBytes: number) {
+  constructor (heap: Heap, { budgetBytes, liveBytesMax }: HeapLimits) {
     this.#heap = heap
     this.#budgetBytes = budgetBytes
+    this.#liveBytesMax = liveBytesMax
+  }
+
+  get isShort (): boolean {
+    return this.#liveBytes > this.#liveBytesMax
   }
 
   get #allowedBytes (): number {
@@ -51,23 +70,31 @@ export class MemoryGuard {
   check (): number {
     let usedBytes = this.#heap.usedBytes()
     this.#liveBytes = Math.min(this.#liveBytes, usedBytes)
-    if (usedBytes >= this.#allowedBytes) {
+    if (this.isShort && this.#pausedMs >= SHORT_COLLECT_MS) usedBytes = this.#collectAll()
+    else if (usedBytes >= this.#allowedBytes) {
       this.#heap.collectYoung()
       usedBytes = this.#heap.usedBytes()
-      if (usedBytes >= this.#allowedBytes - GROWTH_SHARE_MIN / 2 * this.#budgetBytes) {
-        this.#heap.collectAll()
-        usedBytes = this.#liveBytes = this.#heap.usedBytes()
-      }
+      if (usedBytes >= this.#allowedBytes - GROWTH_SHARE_MIN / 2 * this.#budgetBytes) usedBytes = this.#collectAll()
     }
-    return Math.min(CHECK_MS_MAX, Math.max(CHECK_MS_MIN, Math.floor((this.#allowedBytes - usedBytes) / ALLOCATED_BYTES_PER_MS_MAX)))
+    const pauseMs = Math.min(CHECK_MS_MAX, Math.max(CHECK_MS_MIN, Math.floor((this.#allowedBytes - usedBytes) / ALLOCATED_BYTES_PER_MS_MAX)))
+    this.#pausedMs += pauseMs
+    return pauseMs
+  }
+
+  /** @returns the bytes that are left */
+  #collectAll (): number {
+    this.#heap.collectAll()
+    this.#pausedMs = 0
+    this.#liveBytes = this.#heap.usedBytes()
+    return this.#liveBytes
   }
 }
 
 /** Runs a `MemoryGuard` until the process ends. This changes V8's flags, so only the owner of the process may call it. */
-export function guardMemory (budgetBytes: number): void {
+export function guardMemory (limits: HeapLimits): MemoryGauge {
   setFlagsFromString('--expose-gc')
   setFlagsFromString('--no-concurrent-array-buffer-sweeping') // otherwise dead buffers are still counted when a collection returns
-  if (budgetBytes < YOUNG_GROWS_FROM_BYTES) setFlagsFromString('--semi-space-growth-factor=1') // V8 reads its maximum size only at the start
+  if (limits.budgetBytes < YOUNG_GROWS_FROM_BYTES) setFlagsFromString('--semi-space-growth-factor=1') // V8 reads its maximum size only at the start
   const collect = runInNewContext('gc') as (options?: { readonly type: 'minor' }) => void
   const guard = new MemoryGuard({
     usedBytes: () => {
@@ -76,7 +103,8 @@ export function guardMemory (budgetBytes: number): void {
     },
     collectYoung: () => { collect({ type: 'minor' }) },
     collectAll: () => { collect() }
-  }, budgetBytes)
+  }, limits)
   const check = (): void => { setTimeout(check, guard.check()).unref() }
   check()
+  return guard
 }

@@ -3,6 +3,7 @@ import type { Heap } from '../../src/runtime/memory-guard.js'
 import { expect, suite } from '../harness.js'
 
 const MIB = 1024 * 1024
+const LIMITS = { budgetBytes: 100 * MIB, liveBytesMax: 100 * MIB }
 
 /** A heap with so many MiB of live objects, old garbage and young garbage. */
 class FakeHeap implements Heap {
@@ -31,14 +32,27 @@ suite('the memory guard', ({ test }) => {
     ['collects everything if it is not', new FakeHeap(20, 75, 10), ['young', 'all'], 80]
   ] as const) {
     test(what, () => {
-      expect.is(new MemoryGuard(heap, 100 * MIB).check(), pauseMs)
+      expect.is(new MemoryGuard(heap, LIMITS).check(), pauseMs)
       expect.equal(heap.collections, collections)
     })
   }
 
+  test('reports that memory is short only if a collection leaves too much, and finds out by itself when that has ended', () => {
+    const heap = new FakeHeap(20, 130, 0)
+    const guard = new MemoryGuard(heap, LIMITS)
+    guard.check()
+    expect.is(guard.isShort, false)
+    heap.mib.live = 150
+    let passedMs = guard.check()
+    expect.is(guard.isShort, true)
+    heap.mib = { live: 20, old: 130, young: 0 }
+    while (guard.isShort && passedMs < 1000) passedMs += guard.check()
+    expect.is(guard.isShort, false)
+  })
+
   test('does not collect again and again if the live objects exceed the budget, and returns to the budget when they are gone', () => {
     const heap = new FakeHeap(150, 0, 0)
-    const guard = new MemoryGuard(heap, 100 * MIB)
+    const guard = new MemoryGuard(heap, LIMITS)
     for (const mib of [heap.mib, { live: 150, old: 19, young: 0 }, { live: 20, old: 0, young: 0 }]) {
       heap.mib = mib
       guard.check()

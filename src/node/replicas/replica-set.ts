@@ -9,7 +9,7 @@ import type { Fitness, GroupOptions } from '../../replication/index.js'
 import type { ClusterMap, MapCommand, MapPartition, SettingRequest } from '../../../protocols/cluster/index.js'
 import { encodeMapEntry } from '../../../protocols/cluster/index.js'
 import type { NodeHeartbeat, ReplicationMessage } from '../../../protocols/replication/index.js'
-import type { Disk, DiskUse, NodeTuning, Turn } from '../../ports/index.js'
+import type { Disk, DiskUse, MemoryGauge, NodeTuning, Turn } from '../../ports/index.js'
 import type { KeysBoot, PartitionBoot } from '../persistence/boot.js'
 import { emptyPartition } from '../persistence/boot.js'
 import { restartedMap } from './group-restart.js'
@@ -49,6 +49,7 @@ export interface ReplicaSetParts {
   readonly disk: Disk
   readonly sides: BucketSides
   readonly overlay: Overlay
+  readonly memory?: MemoryGauge | undefined
   readonly log: Logger
   readonly turn: Pick<Turn, 'input' | 'diskFailed'>
 }
@@ -102,7 +103,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     this.#parts = parts
     this.#owner = owner
     this.#options = options
-    this.queues = new RequestQueues(commit, tuning)
+    this.queues = new RequestQueues(commit, parts.memory, tuning)
     this.#schedule = new ReplicaSchedule(this, owner, tuning, random)
     this.#room = new RoomReports(commit, log)
     this.#replicaParts = { replicas: this, owner, liveness: this.#schedule.liveness, windows: this.windows, budget: new LogBudget(tuning, this), commit, log, random }

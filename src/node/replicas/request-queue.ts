@@ -5,6 +5,7 @@ import { encodeOriginCommands } from '../../../protocols/kv/index.js'
 import type { Command } from '../../../protocols/kv/index.js'
 import { DiskError } from '../../ports/index.js'
 import type { KvMachine } from '../state-machines/kv-machine.js'
+import type { LargeWrites } from './large-writes.js'
 import { ProposedWrites } from './proposed-writes.js'
 import type { Replica } from './replica.js'
 import type { ReplicaListener } from './replica-listener.js'
@@ -53,6 +54,7 @@ export interface RequestQueueOwner {
   readonly isUnfit: boolean
   /** Bytes of values with which reads may still be answered in this turn (`NodeTuning.turnReadBytesMax`). The queues subtract what they answer. */
   readRoomBytes: number
+  readonly largeWrites: Pick<LargeWrites, 'admits'>
   /** Requests wait in this queue. The queue has to be handled in every turn of the main loop until `isBusy` is false. */
   busy (queue: RequestQueue): void
 }
@@ -201,13 +203,13 @@ export class RequestQueue implements ReplicaListener {
       return
     }
     while (this.#writes.length > 0 && !replica.holdsWrites(nowMs)) {
-      const accepted = this.#proposeSome()
+      const accepted = this.#proposeSome(nowMs)
       if (!accepted) return
     }
   }
 
   /** Proposes one log entry of waiting writes. @returns false if the writes have to wait, because mastership is being handed over */
-  #proposeSome (): boolean {
+  #proposeSome (nowMs: number): boolean {
     const { replica } = this
     const taken: WriteWork[] = []
     const origins = new Map<PeerId, { peer: PeerId, generation: Generation, floor: number, commands: Command[] }>()
@@ -220,6 +222,10 @@ export class RequestQueue implements ReplicaListener {
       if (known !== undefined && known.generation !== work.generation) break
       used++
       if (this.#settledEarly(work, hasRoom, needsFullLog)) continue
+      if (work.operation.op === 'set' && !this.#owner.largeWrites.admits(work.operation.value.length, nowMs)) {
+        work.settle(failed('overloaded', 'the master is short of memory, and takes only a few large values'))
+        continue
+      }
       bytes += work.operation.key.length + (work.operation.op === 'set' ? work.operation.value.length : 0)
       taken.push(work)
       const command = { sequence: work.sequence, write: work.operation }

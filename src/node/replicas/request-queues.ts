@@ -1,9 +1,10 @@
 import type { PartitionId } from '../../base/index.js'
-import type { NodeTuning } from '../../ports/index.js'
+import type { MemoryGauge, NodeTuning } from '../../ports/index.js'
 import type { Fitness } from '../../replication/index.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import type { KvMachine } from '../state-machines/kv-machine.js'
 import { CommitDelay } from './commit-delay.js'
+import { LargeWrites } from './large-writes.js'
 import { RequestQueue } from './request-queue.js'
 import type { RequestQueueOwner } from './request-queue.js'
 
@@ -17,6 +18,7 @@ export class RequestQueues implements RequestQueueOwner {
   /** Whether this node's disk and event loop are fast enough for it to be a master. */
   fitness: Fitness = 'fit'
   readRoomBytes: number
+  readonly largeWrites: LargeWrites
   readonly #turnReadBytesMax: number
   readonly #commit: GroupCommit
   readonly #delay: CommitDelay
@@ -29,10 +31,11 @@ export class RequestQueues implements RequestQueueOwner {
   /** Whether the last turn used up its room for reads, so that some may have been postponed. */
   #wasFull = false
 
-  constructor (commit: GroupCommit, { commitDelayMsMax, turnReadBytesMax }: Pick<NodeTuning, 'commitDelayMsMax' | 'turnReadBytesMax'>) {
+  constructor (commit: GroupCommit, memory: MemoryGauge | undefined, { commitDelayMsMax, turnReadBytesMax }: Pick<NodeTuning, 'commitDelayMsMax' | 'turnReadBytesMax'>) {
     this.readRoomBytes = turnReadBytesMax
     this.#turnReadBytesMax = turnReadBytesMax
     this.#commit = commit
+    this.largeWrites = new LargeWrites(memory)
     this.#delay = new CommitDelay(commitDelayMsMax)
   }
 
