@@ -25,7 +25,7 @@ export function drawScenario (seed: string, options: DrawOptions): Scenario {
   const nodes = options.nodes ?? pick(random, [1, 2, 3, 3, 3, 3, 3, 4, 5, 5, 5, 6])
   const partitions = 2 ** random.below(4)
   const names = Array.from({ length: nodes }, (_, i) => `node${i + 1}`)
-  const tuning = drawTuning(random)
+  const tuning = { ...drawTuning(random), ...drawBudgets(new Prng(`${seed}/memory-budgets`)) }
   const groups = nodes === 6 ? [names.slice(0, 3), names.slice(3)] : nodes >= 4 && random.chance(1, 3) ? overlapping(names) : undefined
   const late = drawLate(new Prng(`${seed}/late`), names, groups ?? [], options.durationUs)
   const scenario: Omit<Scenario, 'steps'> = {
@@ -189,6 +189,21 @@ function drawTuning (random: Prng): Scenario['tuning'] {
     valueCacheBytes: { 1: 0, 2: 1500, 64: 1024 * 1024 }[drawn.inflightAppendsMax] ?? 0,
     // With such a low limit, even the simulator's small values queue up on a stream, so that votes and heartbeats overtake them.
     ...(drawn.lazyFlushMs === 1 ? { inflightBytesMax: 50 } : {})
+  }
+}
+
+/**
+ * One scenario in six has the budgets of a memory limit (`src/ports/memory-budgets.ts`), scaled down to the simulator's small values. They have a
+ * generator of their own, so that the other scenarios stay as they were.
+ */
+function drawBudgets (random: Prng): Scenario['tuning'] {
+  if (!random.chance(1, 6)) return {}
+  return {
+    turnReadBytesMax: pick(random, [1, 1, 30]),
+    snapshotInstallsMax: pick(random, [1, 2]),
+    logBytesMax: pick(random, [2000, 20_000]),
+    uncommittedBytesMax: pick(random, [300, 5000]),
+    unroutedBytesMax: pick(random, [100, 2000])
   }
 }
 
