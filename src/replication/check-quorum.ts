@@ -13,6 +13,8 @@ export class CheckQuorum {
   #seenContactMs: number
   /** The time until which the leader stays in office. */
   #endsAtMs: number
+  /** Whether the leader has stopped its heartbeats, because the group is quiescent (idle). */
+  #isSuspended = false
 
   constructor (options: GroupTuning, nowMs: number) {
     this.#options = options
@@ -28,9 +30,27 @@ export class CheckQuorum {
   onHeartbeat (contactMs: number, lateMs: number, nowMs: number): void {
     const { heartbeatMs, electionTimeoutMsMin } = this.#options
     if (lateMs >= electionTimeoutMsMin) this.#endsAtMs = nowMs
-    else if (contactMs > this.#seenContactMs) this.#endsAtMs = nowMs + electionTimeoutMsMin
+    else if (this.#isSuspended || contactMs > this.#seenContactMs) this.#endsAtMs = nowMs + electionTimeoutMsMin
     else if (lateMs >= heartbeatMs) this.#endsAtMs += lateMs
     this.#seenContactMs = contactMs
+    this.#isSuspended = false
+  }
+
+  /** To be called when the group becomes quiescent. The leader asks nothing from now on, so its next heartbeat gets a whole timeout for its answers. */
+  suspend (): void {
+    this.#isSuspended = true
+  }
+
+  /**
+   * Whether the leader of a quiescent group stays in office although its contact with a quorum is not recent. Node heartbeats are rare, and their
+   * echoes are slow on a busy link. So it is enough that they keep arriving. The limit on the contact's age is for a leader whose process was paused,
+   * and which now reads old heartbeats.
+   * @param heardMs the time at which a quorum was last heard
+   * @param contactMs the time at which a quorum last followed the leader
+   */
+  mayLeadQuiescent (heardMs: number, contactMs: number, nowMs: number): boolean {
+    const { electionTimeoutMsMin } = this.#options
+    return this.#isSuspended && nowMs - heardMs < electionTimeoutMsMin && nowMs - contactMs < 2 * electionTimeoutMsMin
   }
 
   /** Whether the leader stays in office even without a recent answer from a quorum. */

@@ -119,7 +119,8 @@ export class Leadership {
 
   /** Whether this leader has heard from a quorum recently enough to remain the leader, and to refuse elections. */
   get hearsLeader (): boolean {
-    return this.#checkQuorum.mayLead(this.#state.nowMs) || this.#hasFreshQuorum
+    const { nowMs, voters } = this.#state
+    return this.#checkQuorum.mayLead(nowMs) || this.#hasFreshQuorum || this.#checkQuorum.mayLeadQuiescent(voters.quorumValue(this.#heardOf), this.quorumContactMs, nowMs)
   }
 
   /**
@@ -133,6 +134,7 @@ export class Leadership {
   }
 
   readonly #contactOf = (member: MemberId): number => this.#progress.get(member)?.contactMs ?? Infinity
+  readonly #heardOf = (member: MemberId): number => this.#progress.get(member)?.answeredMs ?? Infinity
   readonly #promiseOf = (member: MemberId): number => this.#progress.get(member)?.promisedUntilMs ?? Infinity
   readonly #roundOf = (member: MemberId): number => this.#progress.get(member)?.echoedRound ?? this.#rounds.newest
   /** This replica's own log counts only as far as it is durable (thesis section 10.2.1). */
@@ -438,6 +440,7 @@ export class Leadership {
       this.#mustSend = true
       return true
     }
+    this.#checkQuorum.suspend()
     this.#mustSendToAwake = [...this.#progress.values()].some(({ isQuiescent }) => !isQuiescent)
     // A new round is needed, because a follower answers each round only once, and its last answer may have been lost.
     if (this.#mustSendToAwake) this.#rounds.beginTimed(nowMs)

@@ -145,6 +145,25 @@ suite('a quiescent leader', ({ test }) => {
     expect.is(bench.group.nextDeadlineMs, Infinity)
   })
 
+  test('stays in office while node heartbeats arrive with slow echoes, and gives its next heartbeat a whole timeout', () => {
+    const bench = quiescentLeader()
+    bench.nowMs += 900
+    bench.group.woken({ partition, member: member(2), heardMs: bench.nowMs - 500, contactMs: 0 }, bench.nowMs)
+    bench.pass(1000)
+    expect.is(bench.steppedDown, 0)
+    bench.pass(200)
+    expect.is(bench.steppedDown, 1)
+  })
+
+  test('steps down at once if it reads old node heartbeats after a long pause', () => {
+    const bench = quiescentLeader()
+    const contactMs = bench.nowMs
+    bench.nowMs += 2000
+    bench.group.woken({ partition, member: member(2), heardMs: bench.nowMs, contactMs }, bench.nowMs)
+    bench.take()
+    expect.is(bench.steppedDown, 1)
+  })
+
   test('sends heartbeats to a follower that the heartbeats between nodes no longer cover, and steps down if no quorum answers', () => {
     const bench = quiescentLeader()
     const contactMs = bench.nowMs
