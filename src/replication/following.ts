@@ -109,7 +109,9 @@ export class Following {
    */
   woken (heardMs: number, contactMs: number): void {
     if (!this.#isQuiescent) return
-    const { options, random, freshness } = this.#state
+    const { options, random, freshness, liveness, partition, term } = this.#state
+    // The heartbeat that woke this replica may be older than the offer that it has accepted. The leader then still considers it quiescent.
+    if (this.#leader !== 0) liveness.checkAcceptance(this.#leader, partition, term)
     freshness.reached(this.#quiescentAsOfMs(contactMs))
     this.#isQuiescent = false
     if (heardMs > this.#state.leaderContactMs) this.#state.leaderContactMs = heardMs
@@ -173,7 +175,8 @@ export class Following {
     }
     if (message.round > this.#round) this.#round = message.round
     this.#state.freshness.heard(message.term, message.heardRound, message.commitIndex, message.quorumAgeMs, this.#state.appliedIndex)
-    if (message.quiesceSession === 0) this.wake()
+    // An append of an outdated round was overtaken, perhaps by the offer. It says nothing about whether the group has work now.
+    if (message.quiesceSession === 0 && message.round === this.#round) this.wake()
     this.#offeredSession = 0
     if (outcome.kind === 'refused') {
       this.#refusal = outcome

@@ -141,7 +141,8 @@ export class NodeLiveness {
   /**
    * To be called for every answer that accepts an offer of quiescence, after the group has handled it. Call it even if the local replica has stopped.
    * The offer may have reached the peer only after the heartbeats that listed the group as woken, so the peer may wrongly consider the group
-   * quiescent. If this node no longer vouches for the group, the next heartbeats therefore list it as woken again.
+   * quiescent. If this node no longer vouches for the group, the next heartbeats therefore list it as woken again. A follower calls this when
+   * it wakes, to take back its own acceptance.
    */
   checkAcceptance (member: MemberId, partition: PartitionId, term: Term): void {
     const link = this.#links.get(member)

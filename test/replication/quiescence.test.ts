@@ -1,4 +1,5 @@
 import { toMemberId } from '../../src/base/index.js'
+import type { NodeHeartbeat } from '../../protocols/replication/index.js'
 import { expect, suite } from '../harness.js'
 import { accepted, append, Bench, member, partition, voteRequest } from './bench.js'
 import { Cluster } from './cluster.js'
@@ -70,6 +71,24 @@ suite('a quiescent follower', ({ test }) => {
     bench.group.step(member(2), append({ term: 1, prev: [1, 1], commit: 2, round: 30 }), bench.nowMs)
     bench.step(2, append({ term: 1, prev: [1, 1], commit: 1, round: 3, quiesceSession: SESSION }))
     expect.equal(bench.takeSent('append-reply').map(({ round, quiesceSession }) => [round, quiesceSession]), [[30, 0]])
+  })
+
+  test('is not woken by an append that the offer has overtaken', () => {
+    const bench = quiescentFollower()
+    bench.step(2, append({ term: 1, prev: [1, 1], commit: 1, round: 1 }))
+    expect.is(bench.group.nextDeadlineMs, Infinity)
+  })
+
+  test('tells its leader when a node heartbeat wakes it, because the offer may have overtaken that heartbeat', () => {
+    const bench = quiescentFollower()
+    const heartbeatAt = (nowMs: number): NodeHeartbeat | undefined => {
+      bench.liveness.tick(nowMs)
+      return bench.liveness.takeEffects().heartbeats[0]?.heartbeat
+    }
+    const woken = [{ partition, term: bench.group.term }]
+    bench.liveness.step(member(2), { kind: 'node-heartbeat', session: SESSION, peerSession: heartbeatAt(400)?.session ?? 0, round: 1, echo: 0, woken }, 410)
+    for (const wakeUp of bench.liveness.takeEffects().wakeUps) bench.group.woken(wakeUp, 410)
+    expect.equal(heartbeatAt(1000)?.woken, woken)
   })
 
   test('starts its election timeout again after an append without an offer to become quiescent', () => {
