@@ -117,9 +117,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     const peer = this.cluster.peerOf(to)
     if (peer === undefined) return
     const isAccepted = this.cluster.isAccepted(peer)
-    // Appends must stay in order, so an append takes the urgent channel only if its Raft group asks for that. Any other message also takes it when
-    // the normal channel is backed up.
-    if (isAccepted && (isUrgent || (message.kind !== 'append' && this.replicas.windows.isBackedUp(to, nowMs)))) this.outbox.urgent(peer, message)
+    if (isAccepted && (isUrgent || this.replicas.windows.isUrgent(to, message.kind, nowMs))) this.outbox.urgent(peer, message)
     else if (isAccepted || !this.peerManager.waitsForDials(nowMs)) this.outbox.replication(peer, message)
   }
 

@@ -1,4 +1,5 @@
 import type { MemberId, PartitionId } from '../base/index.js'
+import type { NodeHeartbeat, ReplicationMessage } from '../../protocols/replication/index.js'
 
 /** Bytes that may always be under way, so that small entries never wait for a slow link. */
 const BYTES_MIN = 256 * 1024
@@ -13,8 +14,13 @@ const RETRY_LATER_MS = 100
 const GIVEN_UP_MS = 300
 /** After this many ms without a report, a group's bytes no longer count as under way. A group stops reporting when this node no longer leads it. */
 const OUTDATED_MS = 1000
-/** A stream counts as backed up for this many ms after it had `BYTES_MIN` under way. The delay keeps messages from constantly switching streams. */
+/**
+ * A stream counts as backed up for this many ms after it had `BYTES_MIN` under way, or `SLOW_SHARE` of that and an overdue heartbeat. The delay keeps
+ * messages from constantly switching streams.
+ */
 const BACKED_UP_MS = 5000
+/** On a slow link, this share of `BYTES_MIN` is enough to delay heartbeats. Fewer bytes are all on the wire, where nothing can overtake them. */
+const SLOW_SHARE = 1 / 4
 /**
  * After a late heartbeat, heartbeats are also sent on the urgent stream for this many ms, where they overtake entries. Then the regular stream alone
  * is tried again.
@@ -65,6 +71,11 @@ export class SendWindow {
     if (this.#bytes >= this.#bytesMin) this.#backedUpUntilMs = nowMs + BACKED_UP_MS
   }
 
+  /** Whether enough bytes are under way to delay other messages if the link is slow. */
+  get mayDelay (): boolean {
+    return this.#bytes >= SLOW_SHARE * this.#bytesMin
+  }
+
   /** Whether so many bytes are under way, or were a moment ago, that small messages may have to wait behind them. */
   isBackedUp (nowMs: number): boolean {
     return nowMs < this.#backedUpUntilMs
@@ -72,6 +83,7 @@ export class SendWindow {
 
   /** To be called when the answer to a heartbeat is overdue. If the entries under way can be the cause, the next heartbeats overtake them. */
   heartbeatOverdue (sentMs: number, nowMs: number): void {
+    if (this.mayDelay) this.#backedUpUntilMs = nowMs + BACKED_UP_MS
     if (!this.isBackedUp(nowMs)) return
     this.#lower(sentMs, nowMs)
     this.#overtakingUntilMs = nowMs + OVERTAKING_MS
@@ -157,8 +169,14 @@ export class SendWindows {
     return window
   }
 
-  /** As `SendWindow.isBackedUp`, for the window to this member. */
-  isBackedUp (member: MemberId, nowMs: number): boolean {
-    return this.#windows.get(member)?.isBackedUp(nowMs) === true
+  /**
+   * Whether a message to this member takes the urgent stream. Appends must stay in order, so they take it only if their group asks for that. The
+   * frequent kinds of messages take it once the regular stream is backed up. Votes and node heartbeats are rare, and one late message can cost a
+   * leadership. So they take it as soon as a delay is possible.
+   */
+  isUrgent (member: MemberId, kind: (ReplicationMessage | NodeHeartbeat)['kind'], nowMs: number): boolean {
+    const window = kind === 'append' ? undefined : this.#windows.get(member)
+    if (window === undefined) return false
+    return window.isBackedUp(nowMs) || (window.mayDelay && kind !== 'append-reply' && kind !== 'read-request' && kind !== 'read-reply')
   }
 }

@@ -41,6 +41,19 @@ suite('the window of one member', ({ test }) => {
     expect.ok(!window.admits(b, 501))
   })
 
+  test('lets heartbeats and votes overtake fewer bytes too, which take seconds on a slow link', () => {
+    const windows = new SendWindows()
+    const window = windows.of(member(2), 8 * MIB, 0)
+    const urgent = (nowMs: number): boolean[] => (['node-heartbeat', 'vote-reply', 'append-reply', 'append'] as const).map((kind) => windows.isUrgent(member(2), kind, nowMs))
+    window.report(a, 1000, 0)
+    expect.equal(urgent(0), [false, false, false, false])
+    window.report(a, 100_000, 0)
+    expect.equal(urgent(0), [true, true, false, false])
+    window.heartbeatOverdue(0, 200)
+    expect.equal(urgent(200), [true, true, true, false])
+    expect.ok(window.isOvertaking(200))
+  })
+
   test('changes its limit once in a round trip', () => {
     const window = new SendWindow(8 * MIB)
     const fits = (bytes: number): boolean => {
