@@ -11,9 +11,9 @@ const NOISE_LENGTH_BYTES = 2
 const JOINED_BYTES_MAX = 65_519
 /**
  * Window updates are held back until another frame is sent, or until they grant the peer this many bytes in total. This is a quarter of a stream's
- * window, so no sender has to wait for an update.
+ * window. A sender may rely on an update once it has sent this much (`WireLimit`), so the value must never be raised.
  */
-const HELD_WINDOW_BYTES_MAX = 64 * 1024
+export const HELD_WINDOW_BYTES_MAX = 64 * 1024
 /**
  * A connection is closed if yamux sends this many frames while the socket is full. Streams wait for the socket, but yamux answers each ping and each
  * new stream at once. So a peer that asks and never reads would make this node keep all the answers.

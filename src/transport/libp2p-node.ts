@@ -36,7 +36,8 @@ export interface NodeOptions {
  * long. A probe cannot overtake bytes that are already in the kernel's buffers, and the kernel accepts megabytes. So a probe may have to wait until a
  * full window of every bulk stream on its connection is sent (replication, kv and 4 snapshots make 1.5 MiB). This takes 126 ms at 100 Mb/s. With
  * windows of up to 1 MiB, we measured 430 ms. Raising the window speeds up single streams over long distances, which transfer one window per round
- * trip (5 MB/s at 50 ms). The window cannot be lowered, because the other side assumes 256 KiB.
+ * trip (5 MB/s at 50 ms). The window cannot be lowered, because the other side assumes 256 KiB. On slow links, the sender uses only a part of it
+ * (`wire-limit.ts`).
  */
 const STREAM_WINDOW_BYTES_MAX = 256 * 1024
 /**

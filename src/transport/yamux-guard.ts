@@ -5,6 +5,7 @@ import type { YamuxMuxerInit } from '@chainsafe/libp2p-yamux'
 import type { Chunks } from './frame-decoder.js'
 import { joinFrames, avoidLengthErrors } from './joined-writes.js'
 import { limitServiceStreams } from './service-streams.js'
+import { limitWire } from './wire-limit.js'
 
 /** The yamux header: version (1 byte), type (1), flags (2), stream id (4), length (4); https://github.com/hashicorp/yamux/blob/master/spec.md. */
 const HEADER_BYTES = 12
@@ -28,7 +29,9 @@ export function guardedYamux (init: YamuxMuxerInit, frameBytesMax: number): () =
         })
         avoidLengthErrors(connection)
         joinFrames(connection)
-        return limitServiceStreams(inner.createStreamMuxer(connection))
+        const muxer = inner.createStreamMuxer(connection)
+        limitWire(muxer, frameBytesMax)
+        return limitServiceStreams(muxer)
       }
     }
   }

@@ -1,0 +1,109 @@
+import type { StreamMuxer } from '@libp2p/interface'
+import { HELD_WINDOW_BYTES_MAX } from './joined-writes.js'
+
+/**
+ * The bytes on the wire may make a round trip this many ms longer. With a higher value, votes, heartbeats and probes wait longer on a slow link. With
+ * a lower one, short stalls of either node lower the limit.
+ */
+const QUEUE_MS = 150
+
+/**
+ * Limits the bytes of one stream that are on the wire: passed to the socket, and not yet confirmed by a window update. No message can overtake these
+ * bytes, whatever its priority. So the limit is what the link carries in a round trip and `QUEUE_MS`. It is never below `HELD_WINDOW_BYTES_MAX`,
+ * because the receiver need not confirm less.
+ */
+export class WireLimit {
+  readonly #bytesMax: number
+  #bytesAllowed = HELD_WINDOW_BYTES_MAX
+  #bytes = 0
+  /** Measures how long it takes until all bytes are confirmed that were on the wire when the limit was reached. */
+  #sample: { readonly beganMs: number, readonly bytes: number, leftBytes: number } | undefined
+
+  constructor (bytesMax: number) {
+    this.#bytesMax = bytesMax
+  }
+
+  /** The bytes that may be sent now. */
+  get roomBytes (): number {
+    return Math.max(0, this.#bytesAllowed - this.#bytes)
+  }
+
+  sent (bytes: number): void {
+    this.#bytes += bytes
+  }
+
+  /** To be called when data have to wait for the limit. */
+  reached (nowMs: number): void {
+    this.#sample ??= { beganMs: nowMs, bytes: this.#bytes, leftBytes: this.#bytes }
+  }
+
+  /** @returns whether this ends a measurement. The caller then has to call `adapt` */
+  confirmed (bytes: number): boolean {
+    this.#bytes = Math.max(0, this.#bytes - bytes)
+    if (this.#sample === undefined) return false
+    this.#sample.leftBytes -= bytes
+    return this.#sample.leftBytes <= 0
+  }
+
+  /**
+   * @param roundTripMs the time of a round trip on the idle link
+   * @param isWaiting whether data still wait. If not, the limit is not lowered, because the receiver may have held back its last confirmation.
+   */
+  adapt (roundTripMs: number, isWaiting: boolean, nowMs: number): void {
+    if (this.#sample === undefined) return
+    const { bytes, beganMs } = this.#sample
+    this.#sample = undefined
+    const carriedBytes = Math.floor(bytes * (roundTripMs + QUEUE_MS) / Math.max(1, nowMs - beganMs))
+    const bytesMin = isWaiting ? HELD_WINDOW_BYTES_MAX : this.#bytesAllowed
+    this.#bytesAllowed = Math.min(Math.max(carriedBytes, bytesMin), 2 * this.#bytesAllowed, this.#bytesMax)
+  }
+}
+
+interface Bytes {
+  readonly byteLength: number
+  sublist (begin: number, end: number): Bytes
+}
+
+/** The internals of a stream of @chainsafe/libp2p-yamux 8. If `sendData` refuses bytes, it is called again after the next window update. */
+interface YamuxStream {
+  readonly writeBufferLength: number
+  sendData (data: Bytes): { sentBytes: number, canSendMore: boolean }
+  handleWindowUpdate (frame: { readonly header: { readonly length: number } }): void
+}
+
+/** The internals of its muxer, which calls `ping` when it starts and from time to time after that. */
+interface YamuxMuxer {
+  _newStream (...args: unknown[]): YamuxStream
+  ping (options?: unknown): Promise<number>
+}
+
+/** Gives each stream of a yamux muxer a `WireLimit`. Yamux itself cannot make a window smaller than 256 KiB, which takes seconds on a slow link. */
+export function limitWire (streamMuxer: StreamMuxer, windowBytes: number): void {
+  const muxer = streamMuxer as unknown as YamuxMuxer
+  const [newStream, ping] = [muxer._newStream.bind(muxer), muxer.ping.bind(muxer)]
+  let shortestPingMs: number | undefined
+  muxer.ping = async (options) => {
+    const ms = await ping(options)
+    shortestPingMs = Math.min(ms, shortestPingMs ?? ms)
+    return ms
+  }
+  muxer._newStream = (...args) => limitStream(newStream(...args), new WireLimit(windowBytes), () => shortestPingMs ?? 0)
+}
+
+function limitStream (stream: YamuxStream, limit: WireLimit, roundTripMs: () => number): YamuxStream {
+  const [sendData, handleWindowUpdate] = [stream.sendData.bind(stream), stream.handleWindowUpdate.bind(stream)]
+  stream.sendData = (data) => {
+    const { roomBytes } = limit
+    const fits = data.byteLength <= roomBytes
+    const result = sendData(fits ? data : data.sublist(0, roomBytes))
+    limit.sent(result.sentBytes)
+    if (fits) return result
+    limit.reached(performance.now())
+    return { sentBytes: result.sentBytes, canSendMore: false }
+  }
+  stream.handleWindowUpdate = (frame) => {
+    if (limit.confirmed(frame.header.length)) limit.adapt(roundTripMs(), stream.writeBufferLength > 0, performance.now())
+    handleWindowUpdate(frame)
+  }
+  return stream
+}
