@@ -1,5 +1,7 @@
 /** The libp2p protocol id. Nodes with another major version do not speak this protocol. */
 export const KV_PROTOCOL = '/gokeydb/kv/1.0.0'
+/** A second stream with the same frames, for messages with large values. Small requests and answers then do not wait behind these. */
+export const KV_VALUES_PROTOCOL = '/gokeydb/kv-values/1.0.0'
 
 const MIB = 1024 * 1024
 

@@ -22,7 +22,8 @@ export class ChannelQueue<Item extends Queued> {
   readonly #dropped: (item: Item) => void
   /** The number and total size of the queued frames of each channel. */
   readonly #loads: Readonly<Record<ChannelName, { count: number, bytes: number }>> = {
-    cluster: { count: 0, bytes: 0 }, membership: { count: 0, bytes: 0 }, replication: { count: 0, bytes: 0 }, urgent: { count: 0, bytes: 0 }, kv: { count: 0, bytes: 0 }
+    cluster: { count: 0, bytes: 0 }, membership: { count: 0, bytes: 0 }, replication: { count: 0, bytes: 0 }, urgent: { count: 0, bytes: 0 },
+    kv: { count: 0, bytes: 0 }, values: { count: 0, bytes: 0 }
   }
 
   #items: Item[] = []

@@ -26,6 +26,7 @@ function describeMessages (channel: ChannelName, payload: Uint8Array): string[] 
   switch (channel) {
     case 'urgent':
     case 'replication': return decodeReplicationFrame(payload).map((message) => message.kind === 'node-heartbeat' ? describeNodeHeartbeat(message) : describeReplication(message))
+    case 'values':
     case 'kv': return decodeKvFrame(payload).map(describeKv)
     case 'membership': return decodeMembershipFrame(payload).map(describeMembership)
     case 'cluster': return decodeClusterFrame(payload).map(describeCluster)

@@ -198,7 +198,7 @@ export class NodeDriver extends LocalApi implements Turn {
       }
       // Until a peer's handshake is accepted, only a few of its frames are kept. Replication messages are dropped, because Raft resends them.
       if (!this.parts.cluster.isAccepted(peer)) {
-        if (channel === 'membership' || channel === 'kv') this.parts.early.keep(peer, { channel, payload })
+        if (channel === 'membership' || channel === 'kv' || channel === 'values') this.parts.early.keep(peer, { channel, payload })
         return
       }
       switch (channel) {
@@ -216,6 +216,7 @@ export class NodeDriver extends LocalApi implements Turn {
           for (const message of decodeMembershipFrame(payload)) if (message.kind !== 'digest' || requestLimits.allows(peer, nowMs)) this.parts.peerManager.step(peer, message, nowMs)
           return
         case 'kv':
+        case 'values':
           for (const message of decodeKvFrame(payload)) {
             if (message.kind === 'request') this.parts.receivedRequests.request(peer, message.request, nowMs)
             else if (!this.parts.receivedRequests.answered(peer, message.response)) this.parts.gateway.response(peer, message.response)

@@ -56,6 +56,6 @@ export class Housekeeping {
 }
 
 function isDataTraffic (input: NodeInput): boolean {
-  if (input.kind === 'frame') return input.channel === 'replication' || input.channel === 'kv'
+  if (input.kind === 'frame') return input.channel === 'replication' || input.channel === 'kv' || input.channel === 'values'
   return input.kind === 'get' || input.kind === 'write' || input.kind === 'flushed'
 }

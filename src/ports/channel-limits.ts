@@ -11,7 +11,7 @@ const MIB = 1024 * KIB
 export type Overflow =
   /** The oldest unsent frames are dropped, because newer ones supersede them (membership, urgent). Frames selected by `keeps` are dropped last. */
   | 'drop-oldest'
-  /** The new frame is dropped. Requests that remain unanswered are repeated, or fail at their deadlines (cluster, kv). */
+  /** The new frame is dropped. Requests that remain unanswered are repeated, or fail at their deadlines (cluster, kv, values). */
   | 'drop-newest'
   /**
    * The stream is reset, and all queued frames are dropped, including the new one (replication). If only some frames were dropped, the follower would
@@ -61,6 +61,16 @@ export const snapshotLimits = {
   stallMs: 30_000
 } as const
 
+const requestLimit: ChannelLimit = {
+  frameBytesMax: KV_FRAME_SIZE_BYTES_MAX,
+  queueBytesMax: 16 * MIB,
+  queueFramesMax: BULK_FRAMES_MAX,
+  waitingBytesMax: 4 * MIB,
+  waitingFramesMax: 1024,
+  overflow: 'drop-newest',
+  keeps: keepsNone
+}
+
 /** The limits on all other streams, for the real transport and the simulated one. */
 export const channelLimits: ChannelLimits = {
   cluster: {
@@ -99,13 +109,6 @@ export const channelLimits: ChannelLimits = {
     overflow: 'drop-oldest',
     keeps: keepsNone
   },
-  kv: {
-    frameBytesMax: KV_FRAME_SIZE_BYTES_MAX,
-    queueBytesMax: 16 * MIB,
-    queueFramesMax: BULK_FRAMES_MAX,
-    waitingBytesMax: 4 * MIB,
-    waitingFramesMax: 1024,
-    overflow: 'drop-newest',
-    keeps: keepsNone
-  }
+  kv: requestLimit,
+  values: requestLimit
 }

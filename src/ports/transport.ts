@@ -2,9 +2,10 @@ import type { Multiaddr, PeerId } from '../base/index.js'
 
 /**
  * The long-lived streams between two peers, each with its own protocol id and frame limit. `urgent` carries the same kinds of messages as
- * `replication`. Votes, heartbeats and answers use it while large entries fill the `replication` stream.
+ * `replication`. Votes, heartbeats and answers use it while large entries fill the `replication` stream. `values` carries those messages of `kv`
+ * that contain a large value.
  */
-export type ChannelName = 'cluster' | 'membership' | 'replication' | 'urgent' | 'kv'
+export type ChannelName = 'cluster' | 'membership' | 'replication' | 'urgent' | 'kv' | 'values'
 
 /** The reason of a `dial-failed` if the two nodes do not have the same secret. Unlike most other reasons, it does not go away by waiting. */
 export const WRONG_SECRET = "the other side refused the handshake: this node's cluster.secret is missing or different; give all nodes the same one, or to change it without a stop, follow docs/the-secret.md"

@@ -1,4 +1,4 @@
-import { CLUSTER_PROTOCOL, KV_PROTOCOL, MEMBERSHIP_PROTOCOL, REPLICATION_PROTOCOL, URGENT_REPLICATION_PROTOCOL } from '../../protocols/index.js'
+import { CLUSTER_PROTOCOL, KV_PROTOCOL, KV_VALUES_PROTOCOL, MEMBERSHIP_PROTOCOL, REPLICATION_PROTOCOL, URGENT_REPLICATION_PROTOCOL } from '../../protocols/index.js'
 import { channelLimits } from '../ports/index.js'
 import type { ChannelLimit, ChannelName } from '../ports/index.js'
 import type { Priority } from './write-scheduler.js'
@@ -12,16 +12,17 @@ export interface ChannelRules extends ChannelLimit {
   readonly fallback?: ChannelName
 }
 
-/** The five long-lived protocols between two peers. */
+/** The six long-lived protocols between two peers. */
 export const channelTable: Readonly<Record<ChannelName, ChannelRules>> = {
   cluster: { protocol: CLUSTER_PROTOCOL, priority: 'control', ...channelLimits.cluster },
   membership: { protocol: MEMBERSHIP_PROTOCOL, priority: 'probes', ...channelLimits.membership },
   replication: { protocol: REPLICATION_PROTOCOL, priority: 'bulk', ...channelLimits.replication },
   urgent: { protocol: URGENT_REPLICATION_PROTOCOL, priority: 'control', fallback: 'replication', ...channelLimits.urgent },
-  kv: { protocol: KV_PROTOCOL, priority: 'bulk', ...channelLimits.kv }
+  kv: { protocol: KV_PROTOCOL, priority: 'bulk', ...channelLimits.kv },
+  values: { protocol: KV_VALUES_PROTOCOL, priority: 'bulk', fallback: 'kv', ...channelLimits.values }
 }
 
-export const channelNames: readonly ChannelName[] = ['cluster', 'membership', 'replication', 'urgent', 'kv']
+export const channelNames: readonly ChannelName[] = ['cluster', 'membership', 'replication', 'urgent', 'kv', 'values']
 
 /** The private Kademlia DHT; its own name keeps other libp2p networks out of its routing table. */
 export const DHT_PROTOCOL = '/gokeydb/kad/1.0.0'

@@ -59,6 +59,13 @@ export class FrameQueue {
     return count
   }
 
+  /** Removes all frames, and returns them whole. */
+  takeFrames (): Uint8Array[] {
+    const frames = this.#frames.filter((frame) => frame !== undefined)
+    this.clear()
+    return frames
+  }
+
   /** The stream has ended: its partly sent frame will be sent again from its beginning. */
   rewind (): void {
     this.#bytes += this.#headTaken

@@ -47,7 +47,7 @@ const STREAM_WINDOW_BYTES_MAX = 256 * 1024
 const STREAM_READ_BUFFER_BYTES_MAX = 2 * STREAM_WINDOW_BYTES_MAX
 /** This is larger than any of our queues. Our writers wait for `drain`, so they can reach this limit only because of a bug. */
 const STREAM_WRITE_BUFFER_BYTES_MAX = 16 * 1024 * 1024
-/** Maximum streams per connection and direction: our 5 protocols, snapshots, 32 of the DHT, identify and ping. */
+/** Maximum streams per connection and direction: our 6 protocols, snapshots, 32 of the DHT, identify and ping. */
 const STREAMS_PER_CONNECTION_MAX = 128
 const CLOSE_TIMEOUT_MS = 500
 /**

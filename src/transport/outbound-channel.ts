@@ -2,6 +2,7 @@ import { assert } from '../base/index.js'
 import type { Logger } from '../base/index.js'
 import type { Stream } from '@libp2p/interface'
 import { FRAME_LENGTH_BYTES } from '../ports/index.js'
+import type { ChannelName } from '../ports/index.js'
 import { Backoff } from './backoff.js'
 import { isFull, PIECE_BYTES } from './backpressure.js'
 import type { ChannelRules } from './channel-table.js'
@@ -21,6 +22,8 @@ export interface ChannelHost {
   readonly writeScheduler: WriteScheduler
   /** Opens a stream on any open connection. @throws {Error} if that fails */
   openStream (protocol: string): Promise<Stream>
+  /** Queues a frame on another channel to the same peer. */
+  send (channel: ChannelName, frame: Uint8Array): void
 }
 
 /**
@@ -120,8 +123,9 @@ export class OutboundChannel implements Writer {
     } catch (error) {
       this.#host.log.debug('a stream could not be opened', { protocol: this.#rules.protocol, reason: messageOf(error) })
       this.#backoff.failed(performance.now())
-      this.#isUnsupported = this.#rules.fallback !== undefined && toError(error).name === 'UnsupportedProtocolError'
-      if (this.#isUnsupported) this.#dropQueue()
+      const { fallback } = this.#rules
+      this.#isUnsupported = fallback !== undefined && toError(error).name === 'UnsupportedProtocolError'
+      if (fallback !== undefined && this.#isUnsupported) for (const frame of this.#queue.takeFrames()) this.#host.send(fallback, frame)
     } finally {
       this.#opening = false
     }

@@ -19,7 +19,8 @@ import { filled, grown, mapOn } from './scaling-world.js'
 type Append = Extract<ReplicationMessage, { readonly kind: 'append' }>
 
 const decoders: Record<ChannelName, (payload: Uint8Array) => readonly unknown[]> = {
-  cluster: decodeClusterFrame, membership: decodeMembershipFrame, replication: decodeReplicationFrame, urgent: decodeReplicationFrame, kv: decodeKvFrame
+  cluster: decodeClusterFrame, membership: decodeMembershipFrame, replication: decodeReplicationFrame, urgent: decodeReplicationFrame, kv: decodeKvFrame,
+  values: decodeKvFrame
 }
 
 /**
@@ -114,6 +115,7 @@ class Liar {
       switch (channel) {
         case 'append': return this.send('replication', encodeReplicationFrames([this.#append()]))
         case 'cluster': return this.send(channel, encodeClusterFrames([this.#sample(clusterMessage.filter(({ kind }) => !POWERFUL.includes(kind)))]))
+        case 'values':
         case 'kv': return this.send(channel, encodeKvFrames([this.#sample(kvMessage)]))
         case 'membership': return this.send(channel, encodeMembershipFrames([this.#sample(membershipMessage)]))
         case 'urgent':

@@ -25,7 +25,7 @@ const nameAt = (at: number): string => NAMES[at % NAMES.length] ?? ''
 
 /** Starts a cluster with one partition for each of the groups, and waits until all partitions are quiescent. */
 async function startCluster (groups: string[][]): Promise<World> {
-  const world = new World({ seed: SEED })
+  const world = new World({ seed: 'many large values' })
   for (const name of NAMES) world.add(name, namedOrigin(NAMES, { partitions: groups.length, groups }))
   for (const name of NAMES) world.start(name)
   expect.ok(await world.until(() => NAMES.every((name) => world.node(name).driver?.readiness().ready === true), 30_000))
@@ -38,11 +38,11 @@ function keyIn (world: World, partition: number): string {
 }
 
 /** Starts a cluster, limits its links, and starts clients that write one large value after another. The counts that are returned keep changing. */
-async function startWriting (bandwidth: number, writerCount: number): Promise<{ world: World, sentBytes: Record<'replication' | 'kv', number>, answers: string[] }> {
+async function startWriting (bandwidth: number, writerCount: number): Promise<{ world: World, sentBytes: Record<'replication' | 'values', number>, answers: string[] }> {
   const world = await startCluster(Array.from({ length: PARTITIONS }, (_, at) => NAMES.map((_name, place) => nameAt(at + place))))
   world.network.setDefault({ ...calmLink, bandwidth })
-  const sentBytes = { replication: 0, kv: 0 }
-  world.network.onDelivered = (_to, _from, channel, payload) => { if (channel === 'replication' || channel === 'kv') sentBytes[channel] += payload.length }
+  const sentBytes = { replication: 0, values: 0 }
+  world.network.onDelivered = (_to, _from, channel, payload) => { if (channel === 'replication' || channel === 'values') sentBytes[channel] += payload.length }
   const answers: string[] = []
   let count = 0
   const write = (writer: number): void => {
@@ -75,9 +75,19 @@ suite('large values for many partitions', ({ test }) => {
       }
       expect.equal(terms(), termsBefore)
       expect.equal([...new Set(answers)], ['set'])
-      expect.ok(sentBytes.kv <= (answers.length + writerCount) * VALUE.length, `${sentBytes.kv} bytes were forwarded for ${answers.length} values`)
+      expect.ok(sentBytes.values <= (answers.length + writerCount) * VALUE.length, `${sentBytes.values} bytes were forwarded for ${answers.length} values`)
     })
   }
+})
+
+suite('a large value that is being forwarded', ({ test }) => {
+  test('does not delay a small write to the same master', async () => {
+    const world = await startCluster([NAMES, NAMES])
+    world.network.setDefault({ ...calmLink, bandwidth: 500_000 })
+    world.node('b').write({ op: 'set', key: Buffer.from(keyIn(world, 1)), value: VALUE }, { timeoutMs: 5000 }, () => {})
+    await world.run(30)
+    expect.is((await world.set('b', keyIn(world, 0), 'small', 1000)).kind, 'set')
+  })
 })
 
 suite('a quiescent partition beside a large value', ({ test }) => {

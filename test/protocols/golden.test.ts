@@ -3,7 +3,7 @@ import {
   CLUSTER_PROTOCOL, decodeClusterFrame, decodeClusterMap, decodeHardState, decodeKvFrame, decodeLogEntries, decodeMapCommand,
   decodeMembershipFrame, decodeOriginCommands, decodeReplicationFrame, decodeSliceCommand, decodeSnapshotFrame, encodeClusterFrame,
   encodeClusterMap, encodeHardState, encodeKvFrame, encodeLogEntries, encodeMapCommand, encodeMembershipFrame,
-  encodeOriginCommands, encodeReplicationFrame, encodeSliceCommand, encodeSnapshotFrame, KV_PROTOCOL, MEMBERSHIP_PROTOCOL, REPLICATION_PROTOCOL, URGENT_REPLICATION_PROTOCOL,
+  encodeOriginCommands, encodeReplicationFrame, encodeSliceCommand, encodeSnapshotFrame, KV_PROTOCOL, KV_VALUES_PROTOCOL, MEMBERSHIP_PROTOCOL, REPLICATION_PROTOCOL, URGENT_REPLICATION_PROTOCOL,
   SNAPSHOT_PROTOCOL
 } from '../../protocols/index.js'
 import type { KvMessage, ScalePlan } from '../../protocols/index.js'
@@ -93,9 +93,9 @@ suite('the golden bytes', ({ test, after }) => {
   })
 
   test('the protocol ids are frozen', () => {
-    expect.equal([MEMBERSHIP_PROTOCOL, REPLICATION_PROTOCOL, SNAPSHOT_PROTOCOL, KV_PROTOCOL, CLUSTER_PROTOCOL, URGENT_REPLICATION_PROTOCOL], [
+    expect.equal([MEMBERSHIP_PROTOCOL, REPLICATION_PROTOCOL, SNAPSHOT_PROTOCOL, KV_PROTOCOL, CLUSTER_PROTOCOL, URGENT_REPLICATION_PROTOCOL, KV_VALUES_PROTOCOL], [
       '/gokeydb/membership/1.0.0', '/gokeydb/replication/1.0.0', '/gokeydb/snapshot/1.0.0', '/gokeydb/kv/1.0.0',
-      '/gokeydb/cluster/1.0.0', '/gokeydb/replication-urgent/1.0.0'
+      '/gokeydb/cluster/1.0.0', '/gokeydb/replication-urgent/1.0.0', '/gokeydb/kv-values/1.0.0'
     ])
   })
 

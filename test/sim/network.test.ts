@@ -163,7 +163,8 @@ suite('links of the virtual network', ({ test }) => {
     const small = { frameBytesMax: 1000, queueBytesMax: 400, queueFramesMax: 100, waitingBytesMax: 500, waitingFramesMax: 4, keeps: () => false }
     const limits: ChannelLimits = {
       cluster: { ...small, overflow: 'drop-newest' }, membership: { ...small, overflow: 'drop-oldest' },
-      replication: { ...small, overflow: 'restart' }, urgent: { ...small, overflow: 'drop-oldest' }, kv: { ...small, overflow: 'drop-newest' }
+      replication: { ...small, overflow: 'restart' }, urgent: { ...small, overflow: 'drop-oldest' }, kv: { ...small, overflow: 'drop-newest' },
+      values: { ...small, overflow: 'drop-newest' }
     }
     const arrivals = (channel: ChannelName): string => {
       const { bench, a, b } = pair({}, 'overflow', limits)

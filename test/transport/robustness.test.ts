@@ -139,10 +139,10 @@ suite('transport robustness', ({ test, afterEach }) => {
     })
     await old.connect(addressOf(node))
     await until('it is connected', () => node.transport.isConnected(old.peer))
-    await until('a repeated frame arrives', () => {
-      node.transport.send(old.peer, 'urgent', bytes('heartbeat'))
-      return received.includes('heartbeat')
-    })
+    node.transport.send(old.peer, 'urgent', bytes('first'))
+    await until('the frame that waited for the stream arrives', () => received.includes('first'))
+    node.transport.send(old.peer, 'urgent', bytes('second'))
+    await until('a later frame arrives', () => received.includes('second'))
     node.transport.setAddresses(old.peer, ['/ip4/127.0.0.1/tcp/1' as Multiaddr]) // a peer without addresses would be forgotten when it disconnects
     let urgent = ''
     await old.node.handle(channelTable.urgent.protocol, (stream) => { stream.addEventListener('message', ({ data }) => { urgent += Buffer.from(data.subarray()).toString() }) })

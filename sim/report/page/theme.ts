@@ -36,7 +36,7 @@ export function readColours (): Colours {
     bad: value('bad'), badSoft: value('bad-soft'), fault: value('fault'), faultSoft: value('fault-soft'), up: value('up'), paused: value('paused'), down: value('down'),
     slave: value('slave'), candidate: value('candidate'), vote: value('vote'), commit: value('commit'), install: value('install'),
     set: value('set'), get: value('get'), delete: value('delete'), onFill: value('on-fill'),
-    channels: { replication: value('replication'), urgent: value('replication'), kv: value('kv'), membership: value('membership'), cluster: value('cluster') },
+    channels: { replication: value('replication'), urgent: value('replication'), kv: value('kv'), values: value('kv'), membership: value('membership'), cluster: value('cluster') },
     terms: Array.from({ length: TERM_COLOURS }, (_, i) => value(`term${i}`))
   }
 }

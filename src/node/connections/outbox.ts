@@ -16,16 +16,22 @@ import type { ChannelName, Transport } from '../../ports/index.js'
  */
 const WAITING_REPLICATION_MAX = 32
 
+/** Requests and answers with a longer value than this take a stream of their own, so that other requests and answers do not wait behind them. */
+export const SMALL_VALUE_BYTES_MAX = 16 * 1024
+
 class PeerBox {
   readonly cluster: ClusterMessage[] = []
   readonly membership: MembershipMessage[] = []
   readonly replication: Array<ReplicationMessage | NodeHeartbeat> = []
   readonly urgent: Array<ReplicationMessage | NodeHeartbeat> = []
   readonly kv: KvMessage[] = []
+  /** Undefined if there are none, which is the usual case. */
+  values: KvMessage[] | undefined
 
   /** Whether all messages answer probes, so that the peer need not react to them. */
   get isAnswer (): boolean {
-    return this.cluster.length + this.replication.length + this.urgent.length + this.kv.length === 0 && this.membership.every(({ kind }) => kind === 'ack' || kind === 'nack')
+    const count = this.cluster.length + this.replication.length + this.urgent.length + this.kv.length
+    return count === 0 && this.values === undefined && this.membership.every(({ kind }) => kind === 'ack' || kind === 'nack')
   }
 }
 
@@ -62,7 +68,9 @@ export class Outbox {
   }
 
   kv (to: PeerId, message: KvMessage): void {
-    this.#box(to).kv.push(message)
+    const box = this.#box(to)
+    if (valueBytesOf(message) <= SMALL_VALUE_BYTES_MAX) box.kv.push(message)
+    else (box.values ??= []).push(message)
   }
 
   /** Hands every frame to the transport. */
@@ -75,6 +83,7 @@ export class Outbox {
       this.#send(peer, 'urgent', box.urgent, encodeReplicationFrames)
       this.#send(peer, 'replication', box.replication, encodeReplicationFrames)
       this.#send(peer, 'kv', box.kv, encodeKvFrames)
+      if (box.values !== undefined) this.#send(peer, 'values', box.values, encodeKvFrames)
       this.#send(peer, 'membership', box.membership, encodeMembershipFrames)
     }
     this.#boxes = new Map() // after `clear`, V8 would keep the sent messages in memory until the next full garbage collection
@@ -93,4 +102,10 @@ export class Outbox {
     }
     return box
   }
+}
+
+function valueBytesOf (message: KvMessage): number {
+  if (message.kind === 'response') return message.response.kind === 'value' ? message.response.value.length : 0
+  const { request } = message
+  return request.op === 'write' && request.command.write.op === 'set' ? request.command.write.value.length : 0
 }

@@ -1,4 +1,5 @@
 import type { PeerId } from '../../base/index.js'
+import { SMALL_VALUE_BYTES_MAX } from '../connections/outbox.js'
 import type { ClientRequest } from './client-request.js'
 
 /** If a forwarded request gets no answer for this many ms, it is sent again: its frame may have been dropped on the way. */
@@ -10,12 +11,10 @@ const RESEND_AFTER_MS = 1000
 const RESEND_BYTES_PER_MS = 64
 /**
  * Large values wait at this node while this many bytes of values are already in flight to their master. Up to 256 KiB are on the wire, and the rest
- * waits in the transport's queue. A higher value gives more throughput if masters are slow to commit. With a lower one, small requests wait less
- * behind large values. Also, more of the writes that time out were never sent, so they are known to have had no effect.
+ * waits in the transport's queue. A higher value gives more throughput if masters are slow to commit. With a lower one, more of the writes that
+ * time out were never sent, so they are known to have had no effect.
  */
 const BYTES_MAX = 2 * 1024 * 1024
-/** Values of up to this many bytes never wait for `BYTES_MAX`. */
-const SMALL_BYTES = 16 * 1024
 
 /** The requests that this node has sent to other nodes and that have no answer yet, by the id of the message. */
 export class ForwardedRequests {
@@ -39,7 +38,7 @@ export class ForwardedRequests {
 
   /** Whether a request may be sent to the peer now. If not, it has to wait until other large writes have been answered. */
   admits ({ bytes }: ClientRequest, peer: PeerId): boolean {
-    return bytes <= SMALL_BYTES || (this.#bytes.get(peer) ?? 0) < BYTES_MAX
+    return bytes <= SMALL_VALUE_BYTES_MAX || (this.#bytes.get(peer) ?? 0) < BYTES_MAX
   }
 
   /** Adds a request that is sent to `peer` now, under the message id `id`. */
