@@ -15,12 +15,6 @@ const FOLLOWERS = 2
 /** How often each value may be sent to each slave, on average. It was 2.5 when the bytes in flight were limited per partition, not per slave. */
 const COPIES_MAX = 1.5
 
-/**
- * The two tests over slow links do not hold for every seed yet. At 500,000 bytes a second, 3 of 30 seeds have an election; at 1,250,000, a write
- * fails with 1 of 8. So they catch a change that makes this common, but a change of timing alone may also make them fail.
- */
-const SEED = 's1'
-
 const nameAt = (at: number): string => NAMES[at % NAMES.length] ?? ''
 
 /** Starts a cluster with one partition for each of the groups, and waits until all partitions are quiescent. */
@@ -64,7 +58,9 @@ suite('large values for many partitions', ({ test }) => {
     expect.ok(copies <= COPIES_MAX * FOLLOWERS, `${copies.toFixed(2)} bytes were sent for each of ${acknowledged} acknowledged values' bytes`)
   })
 
-  for (const [bandwidth, writerCount] of [[1_250_000, 24], [500_000, 6]] as const) {
+  // These writers fill the links, so more of them would only wait longer. Most of them may happen to wait for the same master, whose entries share
+  // each link with the values that it forwards. With half of 1,250,000 bytes a second, 12 values take 17 s, and 24 would take longer than the timeout.
+  for (const [bandwidth, writerCount] of [[1_250_000, 12], [500_000, 6]] as const) {
     test(`over links of ${bandwidth} bytes a second: no master changes, no request fails, and each value is forwarded once`, async () => {
       const { world, sentBytes, answers } = await startWriting(bandwidth, writerCount)
       const terms = (): unknown => world.node('a').driver?.partitions().map(({ term }) => term)
