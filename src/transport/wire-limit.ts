@@ -6,6 +6,8 @@ import { HELD_WINDOW_BYTES_MAX } from './joined-writes.js'
  * a lower one, short stalls of either node lower the limit.
  */
 const QUEUE_MS = 150
+/** The limit is lowered only if no measurement has supported it for this many ms. A slow link delays every round trip, but a busy node only some. */
+const KEPT_MS = 1000
 
 /**
  * Limits the bytes of one stream that are on the wire: passed to the socket, and not yet confirmed by a window update. No message can overtake these
@@ -15,6 +17,7 @@ const QUEUE_MS = 150
 export class WireLimit {
   readonly #bytesMax: number
   #bytesAllowed = HELD_WINDOW_BYTES_MAX
+  #supportedMs = -Infinity
   #bytes = 0
   /** Measures how long it takes until all bytes are confirmed that were on the wire when the limit was reached. */
   #sample: { readonly beganMs: number, readonly bytes: number, leftBytes: number } | undefined
@@ -54,7 +57,8 @@ export class WireLimit {
     const { bytes, beganMs } = this.#sample
     this.#sample = undefined
     const carriedBytes = Math.floor(bytes * (roundTripMs + QUEUE_MS) / Math.max(1, nowMs - beganMs))
-    const bytesMin = isWaiting ? HELD_WINDOW_BYTES_MAX : this.#bytesAllowed
+    if (carriedBytes >= this.#bytesAllowed) this.#supportedMs = nowMs
+    const bytesMin = isWaiting && nowMs - this.#supportedMs >= KEPT_MS ? HELD_WINDOW_BYTES_MAX : this.#bytesAllowed
     this.#bytesAllowed = Math.min(Math.max(carriedBytes, bytesMin), 2 * this.#bytesAllowed, this.#bytesMax)
   }
 }

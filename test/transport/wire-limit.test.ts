@@ -8,12 +8,14 @@ const KIB = 1024
 
 /** Fills the limit again and again, and returns its values in KiB. All bytes are confirmed after `tookMs` each time. */
 function limitsAfter (limit: WireLimit, tookMs: readonly number[], roundTripMs = 0, isWaiting = true): number[] {
+  let nowMs = 0
   return tookMs.map((ms) => {
     const { roomBytes } = limit
     limit.sent(roomBytes)
-    limit.reached(0)
+    limit.reached(nowMs)
+    nowMs += ms
     expect.ok(limit.confirmed(roomBytes))
-    limit.adapt(roundTripMs, isWaiting, ms)
+    limit.adapt(roundTripMs, isWaiting, nowMs)
     return limit.roomBytes / KIB
   })
 }
@@ -25,7 +27,11 @@ suite('the bytes of a stream on the wire', ({ test, afterEach }) => {
   })
 
   test('follow what the link carries, between what a receiver must confirm and the window', () => {
-    expect.equal(limitsAfter(new WireLimit(256 * KIB), [1, 1, 1, 300, 5000]), [128, 256, 256, 128, 64])
+    expect.equal(limitsAfter(new WireLimit(256 * KIB), [1, 1, 1, 300, 300, 300, 300, 5000]), [128, 256, 256, 256, 256, 256, 128, 64])
+  })
+
+  test('are not lowered by a busy node that is slow now and then', () => {
+    expect.equal(limitsAfter(new WireLimit(256 * KIB), [1, 1, 400, 400, 100, 400, 400]), [128, 256, 256, 256, 256, 256, 256])
   })
 
   test('fill the window over a long distance', () => {
