@@ -11,6 +11,8 @@ export interface NodeCondition {
   /** The room on the node's disk, with the same meaning as in the replication protocol. */
   readonly room: 'ample' | 'short' | 'none'
   readonly freeBytes: number
+  /** Members that the node has long tried in vain to connect to, and does not know to be gone. Older versions send none. */
+  readonly unreached: readonly MemberId[]
 }
 
 /** A partition whose master is the sender, and how far its log is there. */

@@ -1,16 +1,17 @@
 import { assert, DecodeError } from '../types/index.js'
-import type { Reader, Writer } from '../types/index.js'
+import type { MemberId, Reader, Writer } from '../types/index.js'
 import {
   fieldSet, indexFrom, markSeen, memberFrom, namesByNumber, partitionFrom, readUints, requireFields, revisionFrom, termFrom, writeTruncatedString
 } from '../fields.js'
-import { SURVEY_PARTITION_COUNT_MAX, VERSION_SIZE_BYTES_MAX } from './limits.js'
+import { MAP_MEMBER_COUNT_MAX, SURVEY_PARTITION_COUNT_MAX, VERSION_SIZE_BYTES_MAX } from './limits.js'
+import { readMembers, writeMembers } from './members.js'
 import type { MasteredPartition, NodeCondition, ReportedMaster, SurveyReply, SurveyRequest } from './survey-messages.js'
 
 const numberByRoom = { ample: 1, short: 2, none: 3 } as const satisfies Record<NodeCondition['room'], number>
 const roomByNumber = namesByNumber(numberByRoom)
 
 /** Estimates the bytes of a reply. A mastered partition takes about 24 bytes, and a reported master about 10. */
-export const surveyReplySizeGuess = ({ mastered, reported }: SurveyReply): number => 96 + 24 * mastered.length + 10 * reported.length
+export const surveyReplySizeGuess = ({ condition, mastered, reported }: SurveyReply): number => 96 + 2 * condition.unreached.length + 24 * mastered.length + 10 * reported.length
 
 export function writeSurveyRequest (writer: Writer, { id, wantsReported }: SurveyRequest): void {
   writer.uint(1, id).bool(2, wantsReported)
@@ -34,6 +35,7 @@ export function writeSurveyReply (writer: Writer, { id, condition, mastered, rep
     const mark = writer.begin(8)
     writer.uint(1, partition).uint(2, term).uint(3, master).end(mark)
   }
+  if (condition.unreached.length > 0) writeMembers(writer, 9, condition.unreached)
 }
 
 const REPLY_REQUIRED = fieldSet(1, 2, 3, 4, 5, 6)
@@ -49,6 +51,7 @@ export function readSurveyReply (reader: Reader): SurveyReply | undefined {
   let localHealth = 0
   let room: NodeCondition['room'] | undefined
   let freeBytes = 0
+  let unreached: MemberId[] = []
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1: id = reader.uint(); break
@@ -59,12 +62,13 @@ export function readSurveyReply (reader: Reader): SurveyReply | undefined {
       case 6: freeBytes = reader.uint(); break
       case 7: readInto(mastered, reader, readMastered); continue
       case 8: readInto(reported, reader, readReported); continue
+      case 9: unreached = readMembers(reader.message(), MAP_MEMBER_COUNT_MAX); break
       default: reader.skip(); continue
     }
     seen = markSeen(seen, field)
   }
   requireFields('survey reply', seen, REPLY_REQUIRED)
-  return room === undefined ? undefined : { kind: 'survey-reply', id, condition: { version, isReady, localHealth, room, freeBytes }, mastered, reported }
+  return room === undefined ? undefined : { kind: 'survey-reply', id, condition: { version, isReady, localHealth, room, freeBytes, unreached }, mastered, reported }
 }
 
 function readInto<Item> (list: Item[], reader: Reader, read: (reader: Reader) => Item): void {

@@ -12,6 +12,9 @@ export interface AdvisedMember {
   readonly reached?: boolean | null
   /** Milliseconds since the member's health last changed. */
   readonly sinceMs?: number
+  readonly multiaddrs?: readonly string[]
+  /** The running members that this member cannot connect to. Null if it has not answered, and missing if the queried node runs an older version. */
+  readonly cannotReach?: readonly string[] | null
 }
 
 /** The fields of `GET /status` that the advice uses; nodes of older versions may omit some. */
@@ -46,10 +49,21 @@ export function adviceOf (members: readonly AdvisedMember[], status: AdvisedStat
     ...masterless > 0
       ? [`${masterless} of ${partitions?.count} partitions ${masterless === 1 ? 'has no master: it accepts' : 'have no master: they accept'} no writes, and can only be read with consistency=local`, ...masterlessAdvice(away, address, members.some(({ memberId, health }) => typeof memberId === 'number' && !isUnreachable(health)))]
       : missing.map((member) => missingAdvice(member, members, address)),
-    ...admitted.filter(({ health, reached, sinceMs = 0 }) => health === 'alive' && reached === false && sinceMs >= CONNECT_GRACE_MS)
+    ...unreachedAdvice(members),
+    // An older version only tells whom it is connected to itself.
+    ...admitted.filter(({ cannotReach, health, reached, sinceMs = 0 }) => cannotReach === undefined && health === 'alive' && reached === false && sinceMs >= CONNECT_GRACE_MS)
       .map((member) => `${member.name} is alive, but ${name} cannot reach it: requests between them go through other nodes; repair the network between the two`),
     ...failureTolerance === undefined || failureTolerance === null || masterless > 0 || partitions?.count === 0 ? [] : [toleranceText(failureTolerance, missing.length > 0, admitted.length)]
   ]
+}
+
+/** One sentence for each running member that others cannot connect to. */
+function unreachedAdvice (members: readonly AdvisedMember[]): readonly string[] {
+  return members.flatMap(({ name, memberId, multiaddrs = [] }) => {
+    const names = members.filter(({ cannotReach }) => cannotReach?.includes(name) === true).map((member) => member.name)
+    if (typeof memberId !== 'number' || names.length === 0) return []
+    return [`${names.join(', ')} cannot reach ${name}, although ${name} runs: check the firewalls between them${multiaddrs.length === 0 ? '' : `, at ${multiaddrs.join(' or ')}`}`]
+  })
 }
 
 /** The next step for a member that does not run, while all partitions have a master. */

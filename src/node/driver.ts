@@ -158,7 +158,9 @@ export class NodeDriver extends LocalApi implements Turn {
       case 'dial-failed':
         this.parts.cluster.dialFailed(input.target, input.reason, nowMs)
         if (input.refused) this.parts.peerManager.refused(input.target, nowMs)
-        if (isPeerId(input.target)) this.parts.gateway.unreachable(toPeerId(input.target))
+        if (!isPeerId(input.target)) return
+        this.parts.peerManager.dialFailed(toPeerId(input.target), nowMs)
+        this.parts.gateway.unreachable(toPeerId(input.target))
         return
       case 'peer-found':
         this.parts.peerManager.found(input.peer, input.multiaddrs)

@@ -145,6 +145,8 @@ export interface SurveyedMember extends MemberReport {
   readonly ready: boolean | undefined
   readonly room: DiskRoom | undefined
   readonly freeBytes: number | undefined
+  /** The names of running members that this member has tried in vain to connect to, for at least ten seconds. Older versions name none. */
+  readonly cannotReach: readonly string[] | undefined
 }
 
 /** How certain a partition's master is. */

@@ -41,7 +41,16 @@ suite('advice below the table of members', ({ test }) => {
     expect.match(advice([...members('alive', 'dead', 'awaited'), leaver], { partitions: { count: 4, masterless: 3 } }).at(-1) ?? '', /--lost b,e$/, 'a leaving member may have the only copy, and one that never joined has none')
   })
 
-  test('names members that are alive but cannot be reached from the node that was asked', () => {
+  test('says which members cannot reach a running member, and at which address', () => {
+    const [a, b, c] = members('alive', 'alive', 'alive') as [AdvisedMember, AdvisedMember, AdvisedMember]
+    const unconnected = { ...c, reached: false, sinceMs: 20_000, multiaddrs: ['/ip4/10.0.0.3/tcp/9080'], cannotReach: null }
+    expect.equal(advice([{ ...a, cannotReach: ['c'] }, { ...b, cannotReach: ['c'] }, unconnected], {}), [
+      'a, b cannot reach c, although c runs: check the firewalls between them, at /ip4/10.0.0.3/tcp/9080'
+    ])
+    expect.equal(advice([{ ...a, cannotReach: [] }, unconnected], {}), [], 'it may have crashed a moment ago')
+  })
+
+  test('names members that are alive but cannot be reached from the node that was asked, if that runs an older version', () => {
     const [a, b, c] = members('alive', 'alive', 'dead') as [AdvisedMember, AdvisedMember, AdvisedMember]
     expect.equal(advice([{ ...a, reached: true }, { ...b, reached: false, sinceMs: 20_000 }, { ...c, reached: false, sinceMs: 20_000 }], {}), [
       'c cannot be reached: start it, or if it is lost for good: gokeydb leave 10.0.0.1:8080 -node=c',

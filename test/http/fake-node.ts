@@ -191,7 +191,7 @@ export class FakeNode implements NodeApi {
   }
 
   surveyMembers (answer: (members: readonly SurveyedMember[]) => void): void {
-    setImmediate(() => { answer(this.members().map((member) => ({ ...member, answer: 'given', version: '0.1.0', ready: true, room: 'ample', freeBytes: undefined }))) })
+    setImmediate(() => { answer(this.members().map((member) => ({ ...member, answer: 'given', version: '0.1.0', ready: true, room: 'ample', freeBytes: undefined, cannotReach: [] }))) })
   }
 
   surveyPartitions (answer: (partitions: readonly SurveyedPartition[]) => void): void {

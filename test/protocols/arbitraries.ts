@@ -338,7 +338,7 @@ const forwardable: fc.Arbitrary<ForwardableMessage> = fc.oneof(
   fc.record({ kind: fc.constant('survey-request' as const), id: count, wantsReported: fc.boolean() }),
   fc.record({
     kind: fc.constant('survey-reply' as const), id: count,
-    condition: fc.record({ version: text(16), isReady: fc.boolean(), localHealth: count, room: fc.constantFrom('ample', 'short', 'none'), freeBytes: count }),
+    condition: fc.record({ version: text(16), isReady: fc.boolean(), localHealth: count, room: fc.constantFrom('ample', 'short', 'none'), freeBytes: count, unreached: fc.array(member, { maxLength: 3 }) }),
     mastered: fc.array(fc.record({ partition, term, commitIndex: index, appliedIndex: index, revision, keyCount: count }), { maxLength: 5 }),
     reported: fc.array(fc.record({ partition, term, master: member }), { maxLength: 5 })
   }),

@@ -259,7 +259,7 @@ export const clusterSamples: readonly ClusterMessage[] = [
   },
   { kind: 'survey-request', id: 12, wantsReported: true },
   {
-    kind: 'survey-reply', id: 12, condition: { version: '0.1.0', isReady: true, localHealth: 1, room: 'short', freeBytes: 2 ** 32 },
+    kind: 'survey-reply', id: 12, condition: { version: '0.1.0', isReady: true, localHealth: 1, room: 'short', freeBytes: 2 ** 32, unreached: [] },
     mastered: [{ partition: toPartitionId(1), term: toTerm(7), commitIndex: toLogIndex(300), appliedIndex: toLogIndex(299), revision: toRevision(5), keyCount: 4 }],
     reported: [{ partition: toPartitionId(2), term: toTerm(6), master: toMemberId(300) }]
   }

@@ -294,9 +294,9 @@ function clusterMessagePlain (message: ClusterMessage): Plain {
     case 'settings-reply': return { settingsReply: { id: message.id, epoch: message.epoch, refusal: message.refusal, ...requestsPlain(message.requests) } }
     case 'survey-request': return { surveyRequest: { id: message.id, wantsReported: message.wantsReported } }
     case 'survey-reply': {
-      const { id, condition, mastered, reported } = message
+      const { id, condition: { unreached, ...condition }, mastered, reported } = message
       const room = { ample: 1, short: 2, none: 3 }[condition.room]
-      return { surveyReply: { id, ...condition, room, ...repeated('mastered', mastered.map((each) => ({ ...each }))), ...repeated('reported', reported.map((each) => ({ ...each }))) } }
+      return { surveyReply: { id, ...condition, room, ...repeated('unreached', unreached), ...repeated('mastered', mastered.map((each) => ({ ...each }))), ...repeated('reported', reported.map((each) => ({ ...each }))) } }
     }
     case 'welcome': return { welcome: {} }
     case 'mark': return { mark: { peer: message.peer, position: message.mark.position, mark: message.mark.mark } }

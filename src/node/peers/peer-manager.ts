@@ -14,6 +14,7 @@ import { Bootstrap, isAliveOrSuspect } from './bootstrap.js'
 import type { Outbox } from '../connections/outbox.js'
 import type { PeerHealth } from '../presence/peer-health.js'
 import { Silences } from './silences.js'
+import { UnreachedMembers } from './unreached-members.js'
 
 /**
  * A probe may be delayed by up to this share of the probe interval, so that it can be sent when the node wakes up for something else. An idle node
@@ -91,6 +92,7 @@ export class PeerManager implements PeerHealth {
    * them.
    */
   readonly #reachedByOthers = new Set<PeerId>()
+  readonly #unreached: UnreachedMembers
   #checkAtMs: number
   /** Members that were declared dead, and the time at which to close the connection to each. */
   readonly #hangUpAtMs = new Map<PeerId, number>()
@@ -114,6 +116,7 @@ export class PeerManager implements PeerHealth {
     this.#membership.remember(remembered, nowMs)
     for (const { peer, multiaddrs } of remembered) if (peer !== options.peer) transport.setAddresses(peer, multiaddrs)
     this.#bootstrap = new Bootstrap({ cluster, transport, membership: this.#membership }, options, remembered, random, nowMs)
+    this.#unreached = new UnreachedMembers(this.#membership)
     this.#nowMs = nowMs
     this.#random = random
     this.#idle = new IdleConnections(options.tuning.probeIntervalMs)
@@ -146,7 +149,10 @@ export class PeerManager implements PeerHealth {
   }
 
   get perPeer (): Readonly<Record<string, number>> {
-    return { connectionsWatched: this.#idle.count, connectionsToDead: this.#hangUpAtMs.size, silences: this.#silences.count, reachedByOthers: this.#reachedByOthers.size, ...this.#membership.perPeer }
+    return {
+      connectionsWatched: this.#idle.count, connectionsToDead: this.#hangUpAtMs.size, silences: this.#silences.count, reachedByOthers: this.#reachedByOthers.size,
+      unreachedMembers: this.#unreached.count, ...this.#membership.perPeer
+    }
   }
 
   /**
@@ -189,6 +195,17 @@ export class PeerManager implements PeerHealth {
     return peer !== undefined && this.#silences.isUnanswered(peer, SILENT_MS, nowMs)
   }
 
+  /** Whether this node has long tried in vain to connect to a peer that is not known to be gone (`UnreachedMembers`). */
+  isUnreached (peer: PeerId, nowMs: number): boolean {
+    const record = this.#membership.get(peer)?.record
+    return record !== undefined && this.#unreached.has(peer, record.generation, nowMs)
+  }
+
+  /** Whether a peer is unreached, although it is alive and has kept answering probes through other nodes. */
+  isSeparated (peer: PeerId, nowMs: number): boolean {
+    return this.isUnreached(peer, nowMs) && this.#unreached.isConfirmed(peer) && !this.isSuspect(peer)
+  }
+
   /** Whether membership suspects a peer: the peer has not answered lately, and will be declared dead if it does not answer soon. */
   isSuspect (peer: PeerId): boolean {
     return this.#membership.get(peer)?.record.health === 'suspect'
@@ -223,6 +240,7 @@ export class PeerManager implements PeerHealth {
   /** Called when a peer of the same cluster has completed its handshake. */
   accepted (peer: PeerId, hello: Hello, nowMs: number): void {
     this.#idle.connected(peer)
+    this.#unreached.forget(peer)
     this.#parts.transport.setAddresses(peer, hello.multiaddrs)
     this.#membership.connectionOpened(peer, nowMs)
     this.#storeOwnAddresses()
@@ -281,6 +299,26 @@ export class PeerManager implements PeerHealth {
    */
   refused (target: PeerId | Multiaddr, nowMs: number): void {
     if (isPeerId(target) && !this.#reachedByOthers.has(toPeerId(target))) this.#membership.connectionRefused(toPeerId(target), nowMs)
+  }
+
+  /** Called when a dial to a peer has failed, for whatever reason. */
+  dialFailed (peer: PeerId, nowMs: number): void {
+    const record = this.#unconnectedMember(peer)
+    if (record !== undefined) this.#unreached.failed(peer, record.generation, nowMs)
+  }
+
+  /** Called when a peer has answered a probe only through another node. Warns once if this goes on. */
+  #reachedIndirectly (peer: PeerId): void {
+    const record = this.#unconnectedMember(peer)
+    if (record === undefined || !this.#unreached.reachedByOthers(peer, record.generation, this.#nowMs)) return
+    this.#parts.log.warn('this node cannot reach a member that runs and that others reach: check the firewalls between the two', { name: record.name, peer, addresses: record.multiaddrs.join(' ') })
+  }
+
+  /** The record of a peer, if it is a member that is present but not connected. */
+  #unconnectedMember (peer: PeerId): MemberRecord | undefined {
+    const { cluster } = this.#parts
+    const view = this.#membership.get(peer)
+    return isAliveOrSuspect(view) && cluster.isMember(peer) && !cluster.isAccepted(peer) ? view?.record : undefined
   }
 
   /** Called with the addresses of a peer that a DHT search has found. */
@@ -357,6 +395,7 @@ export class PeerManager implements PeerHealth {
   #forget (peer: PeerId): void {
     this.#hangUpAtMs.delete(peer)
     this.#silences.forget(peer)
+    this.#unreached.forget(peer)
     this.#reachedByOthers.delete(peer)
     this.#parts.transport.setAddresses(peer, [])
     this.#parts.cluster.forget(peer)
@@ -390,6 +429,7 @@ export class PeerManager implements PeerHealth {
     for (const { to, message } of effects.sends) outbox.membership(to, message)
     for (const { kind, record, previous } of effects.events) {
       if (kind === 'died') this.#hangUpAtMs.set(record.peer, this.#nowMs + DEAD_HANG_UP_PROBES * this.#options.tuning.probeIntervalMs)
+      if (record.health === 'dead' || record.health === 'left') this.#unreached.forget(record.peer)
       if (kind !== 'changed') log.info(`a member ${kind}`, { name: record.name, peer: record.peer, generation: record.generation, incarnation: record.incarnation, was: previous?.health })
     }
     for (const record of effects.remember) {
@@ -406,6 +446,7 @@ export class PeerManager implements PeerHealth {
     }
     for (const peer of effects.reachedIndirectly) {
       if (!transport.isConnected(peer)) this.#reachedByOthers.add(peer)
+      this.#reachedIndirectly(peer)
       if (!this.#silences.shouldHangUp(peer, this.#nowMs)) continue
       log.warn('a member that is alive does not answer on its connection: closing the connection and dialling again', { name: this.#membership.get(peer)?.record.name, peer })
       transport.hangUp(peer)

@@ -27,19 +27,24 @@ export function surveyAnswer (view: NodeView, wantsReported: boolean): SurveyAns
 }
 
 function ownCondition (view: NodeView): NodeCondition {
-  const { options, commit, peerManager } = view
+  const { options, cluster, commit, peerManager, nowMs } = view
   return {
     version: options.version,
     isReady: readinessReport(view).ready,
     localHealth: peerManager.localHealth,
     room: commit.room,
     // A disk that does not know its size has infinitely many free bytes, but the protocol only carries safe integers.
-    freeBytes: Math.min(Math.max(0, Math.floor(commit.freeBytes)), Number.MAX_SAFE_INTEGER)
+    freeBytes: Math.min(Math.max(0, Math.floor(commit.freeBytes)), Number.MAX_SAFE_INTEGER),
+    unreached: (cluster.map?.members ?? []).flatMap(({ id, peer }) => peer !== undefined && peerManager.isUnreached(peer, nowMs) ? [id] : [])
   }
 }
 
 /** The reports of `memberReports`, with what each member has said about itself. */
 export function surveyedMembers (view: NodeView, { conditions, silent }: Findings): SurveyedMember[] {
+  const { cluster, peerManager, nowMs } = view
+  // A member that nobody reaches may simply have ended. So it is only named if it has just answered, or if it answers this node's indirect probes.
+  const running = new Map((cluster.map?.members ?? []).flatMap(({ id, name, peer }) =>
+    conditions.has(id) || (peer !== undefined && peerManager.isSeparated(peer, nowMs)) ? [[id, name] as const] : []))
   return memberReports(view).map((report) => {
     const member = report.memberId === undefined ? undefined : toMemberId(report.memberId)
     const told = member === undefined ? undefined : conditions.get(member)
@@ -52,7 +57,8 @@ export function surveyedMembers (view: NodeView, { conditions, silent }: Finding
       ready: condition?.isReady,
       localHealth: condition?.localHealth,
       room: condition?.room,
-      freeBytes: condition?.freeBytes
+      freeBytes: condition?.freeBytes,
+      cannotReach: condition?.unreached.flatMap((other) => running.get(other) ?? []).sort()
     }
   })
 }

@@ -1,0 +1,77 @@
+import type { Generation, PeerId } from '../../base/index.js'
+
+/** A member counts as unreached once attempts to connect to it have failed for this many ms. A start or a short outage takes less. */
+export const UNREACHED_AFTER_MS = 10_000
+/**
+ * In a large cluster, failures are forgotten this many ms after the last one. A node only dials members that it needs, so it may never notice a
+ * repair.
+ */
+const ON_DEMAND_FORGET_MS = 60_000
+
+interface Failures {
+  /** The member's process that was not reached. The failures say nothing about a later one. */
+  readonly generation: Generation
+  readonly firstMs: number
+  lastMs: number
+  /** The time at which another node first reached the member on behalf of this node, or Infinity if none has. */
+  reachedByOthersMs: number
+  isConfirmed: boolean
+}
+
+/**
+ * Members that this node has tried in vain to connect to, although they are not known to be dead. A missing connection alone does not count, because
+ * it may never have been needed. This is only for reports and the log: no decision depends on it.
+ */
+export class UnreachedMembers {
+  readonly #failures = new Map<PeerId, Failures>()
+  readonly #membership: { readonly usesOverlay: boolean }
+
+  constructor (membership: { readonly usesOverlay: boolean }) {
+    this.#membership = membership
+  }
+
+  get count (): number {
+    return this.#failures.size
+  }
+
+  /** To be called when an attempt to connect to a member has failed. */
+  failed (peer: PeerId, generation: Generation, nowMs: number): void {
+    const known = this.#current(peer, nowMs)
+    if (known?.generation === generation) known.lastMs = nowMs
+    else this.#failures.set(peer, { generation, firstMs: nowMs, lastMs: nowMs, reachedByOthersMs: Infinity, isConfirmed: false })
+  }
+
+  /**
+   * To be called when a member that is not connected has answered a probe through another node.
+   * @returns true once, when this has gone on for `UNREACHED_AFTER_MS`: the member has certainly been running, and was not reached
+   */
+  reachedByOthers (peer: PeerId, generation: Generation, nowMs: number): boolean {
+    this.failed(peer, generation, nowMs)
+    const known = this.#failures.get(peer)
+    if (known === undefined || known.isConfirmed) return false
+    known.reachedByOthersMs = Math.min(known.reachedByOthersMs, nowMs)
+    known.isConfirmed = nowMs - known.reachedByOthersMs >= UNREACHED_AFTER_MS
+    return known.isConfirmed
+  }
+
+  /** To be called when a member has connected, or is gone. */
+  forget (peer: PeerId): void {
+    this.#failures.delete(peer)
+  }
+
+  /** Whether attempts to connect to this process of a member have failed for `UNREACHED_AFTER_MS`. The process may have ended unnoticed. */
+  has (peer: PeerId, generation: Generation, nowMs: number): boolean {
+    const known = this.#current(peer, nowMs)
+    return known?.generation === generation && known.lastMs - known.firstMs >= UNREACHED_AFTER_MS
+  }
+
+  /** Whether other nodes have confirmed that an unreached member was running all that time. */
+  isConfirmed (peer: PeerId): boolean {
+    return this.#failures.get(peer)?.isConfirmed === true
+  }
+
+  #current (peer: PeerId, nowMs: number): Failures | undefined {
+    const known = this.#failures.get(peer)
+    return known !== undefined && this.#membership.usesOverlay && nowMs - known.lastMs >= ON_DEMAND_FORGET_MS ? undefined : known
+  }
+}
