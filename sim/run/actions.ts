@@ -18,6 +18,7 @@ import { addressesOf, NetworkFaults } from './network-faults.js'
 import { canSpare } from './safety.js'
 import { selectNode } from './selectors.js'
 import type { SelectionContext } from './selectors.js'
+import { Strangers } from './strangers.js'
 
 export interface ActionContext {
   readonly world: World
@@ -59,12 +60,14 @@ export class Actions {
   readonly #excused = new Set<string>()
   readonly #lasting: LastingFaults
   readonly #network: NetworkFaults
+  readonly #strangers: Strangers
 
   constructor (context: ActionContext) {
     this.#context = context
     this.lost = new Set(context.scenario.expect.lost)
     this.#lasting = new LastingFaults(context.world)
     this.#network = new NetworkFaults(context.world, this.#lasting)
+    this.#strangers = new Strangers(context.world, this.#lasting)
   }
 
   /** Whether a node is allowed to exit on its own, because its disk was damaged or restored to an earlier state. */
@@ -148,6 +151,10 @@ export class Actions {
       case 'readdress':
         world.readdress(name)
         note(`${name} gets the address ${node.address}`)
+        return
+      case 'strangers':
+        note(`${action.count} strangers visit ${name} for ${ms(action.forUs)}`)
+        this.#strangers.visit(node, action, selection.random)
         return
       case 'disk':
         this.#toDisk(action, node, note)

@@ -13,6 +13,7 @@ import type { Located } from './yaml-tree.js'
 type ActionOf<Name extends Action['do']> = Omit<Extract<Action, { readonly do: Name }>, 'do'>
 
 const NODES_MAX = 16
+const STRANGERS_MAX = 100
 const FACTOR_MAX = 1_000_000
 const NAME_SIZE_MAX = 100
 const VALUE_SIZE_MAX = 65_536
@@ -111,6 +112,7 @@ const FORMS: { readonly [Name in Action['do']]: Kind<ActionOf<Name>> } = {
   'replay': form({ from, to, channel, forUs: required('for', period), delayUs: required('delay', duration) }),
   'garble': form({ from, to, channel }),
   'rumour': form({ from, to, about: required('about', selector), says: required('says', oneOf(['alive', 'suspect', 'dead', 'left'])) }),
+  'strangers': form({ node, count: defaulted('count', count(1, STRANGERS_MAX), 1), forUs: required('for', period) }),
   'disk': form({ node, fault: required('fault', oneOf(FAULTS)), forUs: forEver, factor: defaulted('factor', optional(count(1, FACTOR_MAX)), undefined), ifSpared: defaulted('if-spared', yesNo, false) }),
   'image': form({ node, as: required('as', imageName) }),
   'restore': form({ node, from: required('from', imageName) }),

@@ -67,6 +67,11 @@ export type Fault =
    * because the cluster's promises must not depend on the failure detector.
    */
   | { readonly do: 'rumour', readonly from: NodeSelector, readonly to: NodeSelector, readonly about: NodeSelector, readonly says: 'alive' | 'suspect' | 'dead' | 'left' }
+  /**
+   * For `forUs`, `count` peers that are no members connect to the node, again and again. They send random bytes, and frames of real nodes, both
+   * unchanged and damaged. Some claim to belong to the cluster. Then they leave, with or without closing their connections.
+   */
+  | { readonly do: 'strangers', readonly node: NodeSelector, readonly count: number, readonly forUs: number }
   | { readonly do: 'disk', readonly node: NodeSelector, readonly fault: DiskFault, readonly forUs: number | undefined, readonly factor: number | undefined, /** Whether the step is skipped if a group could lose its majority of voters. */ readonly ifSpared: boolean }
   /** Saves the durable content of the node's disk under a name, for `restore` and `copy`. */
   | { readonly do: 'image', readonly node: NodeSelector, readonly as: string }

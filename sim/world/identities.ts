@@ -17,6 +17,13 @@ export const addressAt = (index: number): Multiaddr => `/ip4/10.0.0.${index + 1}
 /** The address of a node after its address has changed. @param change counts the address changes of all nodes, from 1 */
 export const newAddressAt = (index: number, change: number): Multiaddr => `/ip4/10.0.${change}.${index + 1}/tcp/9080` as Multiaddr
 
+const STRANGERS_HOST = '/ip4/10.9.9.9/'
+
+/** The address of a peer that is no node of the simulation. @param number from 1 */
+export const strangerAddressAt = (number: number): Multiaddr => `${STRANGERS_HOST}tcp/${number}` as Multiaddr
+
+export const isStrangerAddress = (address: string): boolean => address.startsWith(STRANGERS_HOST)
+
 /** Addresses of a node in networks that contain no other node, such as those of containers on its machine. */
 export const unreachableAddressesAt = (index: number, count: number): Multiaddr[] =>
   Array.from({ length: count }, (_, network) => `/ip4/192.168.${network}.${index + 1}/tcp/9080` as Multiaddr)

@@ -11,7 +11,7 @@ import type { LinkOptions } from '../network/link-options.js'
 import { VirtualNetwork } from '../network/virtual-network.js'
 import type { CrashLoss } from '../scenario/actions.js'
 import type { Clock } from '../scenario/scenario.js'
-import { addressAt, newAddressAt, unreachableAddressesAt } from './identities.js'
+import { addressAt, isStrangerAddress, newAddressAt, unreachableAddressesAt } from './identities.js'
 import { NodeClock } from './node-clock.js'
 import { simulatedSignatures } from './signatures.js'
 import { VirtualNode } from './virtual-node.js'
@@ -75,12 +75,12 @@ export class World {
     }
   }
 
-  /** Reports everything that happens from now on to a watcher. */
+  /** Reports everything that happens from now on to a watcher, except what copies and strangers do: they need not keep any rule. */
   watch (watcher: Watcher): void {
     this.#surroundings.watcher = watcher
-    const isCopy = ({ address }: { readonly address: string }): boolean => this.copies.some((copy) => copy.address === address)
-    this.network.onSent = (from, to, channel, payload) => { if (!isCopy(from)) watcher.sent(this.events.nowUs, this.#nameAt(from.address), this.#nameOf(to), channel, payload) }
-    this.network.onDelivered = (to, from, channel, payload) => { if (!isCopy(to)) watcher.delivered(this.events.nowUs, this.#nameAt(to.address), this.#nameOf(from), channel, payload) }
+    const isOutsider = ({ address }: { readonly address: string }): boolean => isStrangerAddress(address) || this.copies.some((copy) => copy.address === address)
+    this.network.onSent = (from, to, channel, payload) => { if (!isOutsider(from)) watcher.sent(this.events.nowUs, this.#nameAt(from.address), this.#nameOf(to), channel, payload) }
+    this.network.onDelivered = (to, from, channel, payload) => { if (!isOutsider(to)) watcher.delivered(this.events.nowUs, this.#nameAt(to.address), this.#nameOf(from), channel, payload) }
   }
 
   #nameAt (address: string): string {

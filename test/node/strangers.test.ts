@@ -1,74 +1,17 @@
-import { toBatchNumber, toClusterId, toEpoch, toGeneration, toLogIndex, toNodeName, toPartitionId, toPeerId, toTerm } from '../../src/base/index.js'
-import type { Multiaddr, PeerId } from '../../src/base/index.js'
+import { toBatchNumber, toClusterId, toEpoch, toLogIndex, toNodeName, toPartitionId, toPeerId, toTerm } from '../../src/base/index.js'
 import { decodeClusterFrame, encodeClusterFrames } from '../../protocols/cluster/index.js'
 import type { ClusterMessage } from '../../protocols/cluster/index.js'
 import { decodeMembershipFrame, encodeMembershipFrames } from '../../protocols/membership/index.js'
 import type { MembershipMessage } from '../../protocols/membership/index.js'
-import { VirtualTransport } from '../../sim/network/virtual-transport.js'
+import { Stranger } from '../../sim/world/stranger.js'
+import type { Hello } from '../../sim/world/stranger.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { joinedAfterLoss, recover } from './recovery-life.js'
 import { grown, mapOn } from './scaling-world.js'
 
-type Hello = Extract<ClusterMessage, { readonly kind: 'hello' }>
-
+/** Asks for a node's member list. */
 const DIGEST: MembershipMessage = { kind: 'digest', reply: true, listed: [], remembered: [] }
-
-/** A peer that connects to a node's port, reads its handshake and can send any message. */
-class Stranger {
-  readonly #transport: VirtualTransport
-  #to: PeerId | undefined
-  /** The node's handshake. */
-  hello: Hello | undefined
-  readonly heard: ClusterMessage[] = []
-
-  constructor (world: World, victim: string, peer = toPeerId('12D3KooW'.padEnd(52, 's'))) {
-    this.#transport = new VirtualTransport(world.network, peer, '/ip4/10.9.9.9/tcp/1' as Multiaddr, (input) => {
-      if (input.kind === 'peer-connected') this.#to = input.peer
-      if (input.kind !== 'frame' || input.channel !== 'cluster') return
-      for (const message of decodeClusterFrame(input.payload)) {
-        this.heard.push(message)
-        if (message.kind === 'hello') this.hello = message
-      }
-    })
-    this.dial(world.node(victim).address)
-  }
-
-  dial (address: Multiaddr): void {
-    this.#transport.dial(address)
-  }
-
-  say (...messages: ClusterMessage[]): void {
-    for (const frame of encodeClusterFrames(messages)) if (this.#to !== undefined) this.#transport.send(this.#to, 'cluster', frame)
-  }
-
-  /** Asks for the node's member list. */
-  sendDigests (count: number): void {
-    const digests = Array.from({ length: count }, () => DIGEST)
-    for (const frame of encodeMembershipFrames(digests)) if (this.#to !== undefined) this.#transport.send(this.#to, 'membership', frame)
-  }
-
-  /** Opens a snapshot stream. The result tells how many frames the node has read, and why the stream has ended. */
-  sendSnapshot (): { frameCount: number, outcome: string | undefined } {
-    const sent: ReturnType<Stranger['sendSnapshot']> = { frameCount: 0, outcome: undefined }
-    const frames = async function * (): AsyncGenerator<Uint8Array> {
-      for (;;) {
-        sent.frameCount++
-        yield Buffer.alloc(1_500_000)
-      }
-    }
-    if (this.#to !== undefined) this.#transport.sendSnapshot(this.#to, frames(), (error) => { sent.outcome = error ?? 'accepted' })
-    return sent
-  }
-
-  /** Sends a handshake as a node of the cluster: the cluster id is no secret, every handshake contains it. */
-  greet (more: Partial<Hello> = {}): void {
-    this.say({
-      kind: 'hello', version: 1, clusterName: 'simulated', clusterId: this.hello?.clusterId, name: toNodeName('nobody'), generation: toGeneration(1),
-      multiaddrs: [], http: '', epoch: toEpoch(0), durableBatch: toBatchNumber(1), heardBatch: toBatchNumber(0), ...more
-    })
-  }
-}
 
 /** A node that is a cluster of its own, and a stranger that has read its handshake. */
 async function visited (seed: string): Promise<{ readonly world: World, readonly stranger: Stranger }> {
@@ -192,7 +135,7 @@ suite('a peer that is not a member of a node\'s cluster', ({ test }) => {
     await world.run(300)
     let lists = 0
     world.network.onSent = (_from, _to, channel, payload) => { if (channel === 'membership') lists += decodeMembershipFrame(payload).filter((message) => message.kind === 'digest' && !message.reply).length }
-    stranger.sendDigests(500)
+    for (const frame of encodeMembershipFrames(Array.from({ length: 500 }, () => DIGEST))) stranger.send('membership', frame)
     await world.run(100)
     expect.is(lists, 4)
   })
@@ -208,7 +151,7 @@ suite('a peer that is not a member of a node\'s cluster', ({ test }) => {
 suite('a member\'s refusal of a disk', ({ test }) => {
   test('is repeated each time a copy of a lost member\'s disk connects, also by a node that knows the member only from the map', async () => {
     const world = await joinedAfterLoss('copy of a lost disk')
-    const copy = new Stranger(world, 'd', world.node('c').peer)
+    const copy = new Stranger(world, 'd', { peer: world.node('c').peer })
     for (const count of [1, 2]) {
       copy.hello = undefined
       copy.dial(world.node('d').address)

@@ -1,0 +1,102 @@
+import type { Multiaddr, Prng } from '../../src/base/index.js'
+import type { ChannelName } from '../../src/ports/index.js'
+import type { Action } from '../scenario/actions.js'
+import { isStrangerAddress, peerOf, strangerAddressAt } from '../world/identities.js'
+import { Stranger } from '../world/stranger.js'
+import type { VirtualNode, World } from '../world/world.js'
+import type { LastingFaults } from './lasting-faults.js'
+
+/** Number of real frames that are kept for each channel. */
+const RECORDED_MAX = 32
+/** Maximum virtual µs between two things that a stranger does. */
+const GAP_US_MAX = 40_000
+/** Maximum size of a frame of random bytes. */
+const RANDOM_BYTES_MAX = 512
+
+const CHANNELS: readonly ChannelName[] = ['cluster', 'membership', 'replication', 'urgent', 'kv']
+
+/**
+ * What a stranger does. A `mute` one only connects. An `outsider` sends frames, but never a handshake. An `impostor` claims the cluster's id. A
+ * cluster without a secret then serves it like a new node, so it replays no requests of clients: they would be new and valid writes.
+ */
+type Role = 'mute' | 'outsider' | 'impostor'
+
+/** The roles are given out in this order, so that a few strangers cover all. */
+const ROLES: readonly Role[] = ['impostor', 'outsider', 'impostor', 'mute']
+/** The channels whose real frames a stranger replays. It sends random bytes on all channels. */
+const REPLAYED: Readonly<Record<Role, readonly ChannelName[]>> = {
+  mute: [],
+  outsider: CHANNELS.filter((channel) => channel !== 'cluster'),
+  impostor: CHANNELS.filter((channel) => channel !== 'kv')
+}
+
+/** Carries out the fault `strangers`. */
+export class Strangers {
+  readonly #world: World
+  readonly #lasting: LastingFaults
+  /** The last frames that nodes have sent, since the first stranger came. */
+  readonly #recorded = new Map<ChannelName, Uint8Array[]>()
+  #count = 0
+
+  constructor (world: World, lasting: LastingFaults) {
+    this.#world = world
+    this.#lasting = lasting
+  }
+
+  visit (node: VirtualNode, { count, forUs }: Extract<Action, { readonly do: 'strangers' }>, random: Prng): void {
+    if (this.#count === 0) this.#record()
+    for (let i = 0; i < count; i++) this.#add(node, forUs, random)
+  }
+
+  #record (): void {
+    const { network } = this.#world
+    const { onSent } = network
+    network.onSent = (from, to, channel, payload) => {
+      onSent?.(from, to, channel, payload)
+      if (!isStrangerAddress(from.address)) this.#recorded.set(channel, [...this.#recorded.get(channel) ?? [], payload].slice(-RECORDED_MAX))
+    }
+  }
+
+  #add (node: VirtualNode, forUs: number, random: Prng): void {
+    const world = this.#world
+    const role = ROLES[this.#count++ % ROLES.length] as Role
+    const address = strangerAddressAt(this.#count)
+    // Peer ids cannot contain the digit 0, so the number is written without it.
+    const stranger = new Stranger(world, node.name, { peer: peerOf(`stranger${String(this.#count).replaceAll('0', 'o')}`), address })
+    let isGone = false
+    const act = (): void => {
+      if (isGone) return
+      this.#act(stranger, role, node.address, random)
+      world.events.after(random.between(1, GAP_US_MAX), act)
+    }
+    act()
+    this.#lasting.endLater(forUs, () => {
+      isGone = true
+      if (random.chance(1, 2)) world.network.forgetFlows(address, node.address)
+      stranger.leave()
+    })
+  }
+
+  #act (stranger: Stranger, role: Role, victim: Multiaddr, random: Prng): void {
+    if (!stranger.isConnected) stranger.dial(victim) // a node hangs up on a frame that it cannot decode
+    else if (role === 'mute') return
+    else if (role === 'impostor' && random.chance(1, 4)) stranger.greet()
+    else if (random.chance(1, 10)) stranger.send(pick(random, CHANNELS), Uint8Array.from({ length: random.between(1, RANDOM_BYTES_MAX) }, () => random.below(256)))
+    else {
+      const channel = pick(random, REPLAYED[role])
+      const frames = this.#recorded.get(channel)
+      if (frames !== undefined) stranger.send(channel, random.chance(1, 3) ? damaged(pick(random, frames), random) : pick(random, frames))
+    }
+  }
+}
+
+/** A copy of a frame that is cut short, or has one bit flipped. */
+function damaged (frame: Uint8Array, random: Prng): Uint8Array {
+  const copy = Buffer.from(frame)
+  const at = random.below(copy.length)
+  if (at > 0 && random.chance(1, 4)) return copy.subarray(0, at)
+  copy.writeUInt8(copy.readUInt8(at) ^ (1 << random.below(8)), at)
+  return copy
+}
+
+const pick = <Item>(random: Prng, items: readonly Item[]): Item => items[random.below(items.length)] as Item

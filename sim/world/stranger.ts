@@ -1,0 +1,87 @@
+import { DecodeError, toBatchNumber, toEpoch, toGeneration, toNodeName, toPeerId } from '../../src/base/index.js'
+import type { Multiaddr, PeerId } from '../../src/base/index.js'
+import type { ChannelName } from '../../src/ports/index.js'
+import { decodeClusterFrame, encodeClusterFrames } from '../../protocols/cluster/index.js'
+import type { ClusterMessage } from '../../protocols/cluster/index.js'
+import { VirtualTransport } from '../network/virtual-transport.js'
+import { strangerAddressAt } from './identities.js'
+import type { World } from './world.js'
+
+export type Hello = Extract<ClusterMessage, { readonly kind: 'hello' }>
+
+/** Who a stranger is. */
+export interface StrangerIdentity {
+  readonly peer?: PeerId
+  readonly address?: Multiaddr
+}
+
+/** A peer that connects to a node's port, reads its handshake and can send anything. */
+export class Stranger {
+  readonly #transport: VirtualTransport
+  #to: PeerId | undefined
+  /** The node's handshake. */
+  hello: Hello | undefined
+  readonly heard: ClusterMessage[] = []
+
+  constructor (world: World, victim: string, { peer = toPeerId('12D3KooW'.padEnd(52, 's')), address = strangerAddressAt(1) }: StrangerIdentity = {}) {
+    this.#transport = new VirtualTransport(world.network, peer, address, (input) => {
+      if (input.kind === 'peer-connected') this.#to = input.peer
+      if (input.kind === 'frame' && input.channel === 'cluster') this.#read(input.payload)
+    })
+    this.dial(world.node(victim).address)
+  }
+
+  #read (payload: Uint8Array): void {
+    try {
+      for (const message of decodeClusterFrame(payload)) {
+        this.heard.push(message)
+        if (message.kind === 'hello') this.hello = message
+      }
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error // links may corrupt frames
+    }
+  }
+
+  /** Whether the stranger is still connected to the node that it reached last. */
+  get isConnected (): boolean {
+    return this.#to !== undefined && this.#transport.isConnected(this.#to)
+  }
+
+  dial (address: Multiaddr): void {
+    this.#transport.dial(address)
+  }
+
+  send (channel: ChannelName, frame: Uint8Array): void {
+    if (this.#to !== undefined) this.#transport.send(this.#to, channel, frame)
+  }
+
+  say (...messages: ClusterMessage[]): void {
+    for (const frame of encodeClusterFrames(messages)) this.send('cluster', frame)
+  }
+
+  /** Opens a snapshot stream. The result tells how many frames the node has read, and why the stream has ended. */
+  sendSnapshot (): { frameCount: number, outcome: string | undefined } {
+    const sent: ReturnType<Stranger['sendSnapshot']> = { frameCount: 0, outcome: undefined }
+    const frames = async function * (): AsyncGenerator<Uint8Array> {
+      for (;;) {
+        sent.frameCount++
+        yield Buffer.alloc(1_500_000)
+      }
+    }
+    if (this.#to !== undefined) this.#transport.sendSnapshot(this.#to, frames(), (error) => { sent.outcome = error ?? 'accepted' })
+    return sent
+  }
+
+  /** Sends a handshake as a node of the cluster: the cluster id is no secret, every handshake contains it. */
+  greet (more: Partial<Hello> = {}): void {
+    this.say({
+      kind: 'hello', version: 1, clusterName: 'simulated', clusterId: this.hello?.clusterId, name: toNodeName('nobody'), generation: toGeneration(1),
+      multiaddrs: [], http: '', epoch: toEpoch(0), durableBatch: toBatchNumber(1), heardBatch: toBatchNumber(0), ...more
+    })
+  }
+
+  /** Ends the stranger's process. Its connections are closed. */
+  leave (): void {
+    this.#transport.kill()
+  }
+}
