@@ -22,6 +22,9 @@ const INCUMBENT_ANSWER_US = 1_500_000
 /** Maximum size of a garbage frame in bytes. */
 const GARBLE_BYTES_MAX = 512
 
+/** Whether a question on this connection would be answered. */
+const answers = (end: End): boolean => end.isSound && end.other.owner.isAlive && !end.link.isCut && !end.other.link.isCut
+
 /**
  * All links between the addresses of one simulation. Open connections are ordered and reliable, like TCP. Each
  * direction of each link has its own options, faults and random numbers.
@@ -98,8 +101,15 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
     this.attach(endpoint)
   }
 
-  byPeer (peer: PeerId): VirtualTransport | undefined {
-    for (const endpoint of this.#endpoints.values()) if (endpoint.self === peer) return endpoint
+  lookUp (asker: VirtualTransport, peer: PeerId): VirtualTransport | undefined {
+    const reached = new Set([asker])
+    for (const endpoint of reached) {
+      for (const end of endpoint.ends()) {
+        const other = answers(end) ? this.at(end.link.to) : undefined
+        if (other?.self === peer) return other
+        if (other !== undefined) reached.add(other)
+      }
+    }
     return undefined
   }
 
@@ -230,7 +240,6 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
    * stays, and the second one is refused. Otherwise the second one replaces it, after the same time as in the real transport.
    */
   #compete (dialler: VirtualTransport, dialled: VirtualTransport, rivals: readonly End[], isAsked: boolean): void {
-    const answers = (end: End): boolean => end.isSound && end.other.owner.isAlive && !end.link.isCut && !end.other.link.isCut
     if (rivals.some(answers)) {
       if (rivals.some((end) => end.owner === dialler && answers(end))) this.#refuse(dialler, dialled)
       if (rivals.some((end) => end.owner === dialled && answers(end))) this.#refuse(dialled, dialler)

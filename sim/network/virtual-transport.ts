@@ -33,8 +33,8 @@ export interface TransportNetwork {
   at (address: string): VirtualTransport | undefined
   /** Whether dials to an address get no answer at all, not even a refusal, because no reachable machine has that address. */
   isUnreachable (address: string): boolean
-  /** A running process with this peer id; undefined if there is none. */
-  byPeer (peer: PeerId): VirtualTransport | undefined
+  /** The process with this peer id, if a chain of working connections leads to it from `asker`; otherwise undefined. */
+  lookUp (asker: VirtualTransport, peer: PeerId): VirtualTransport | undefined
   /** One direction between two addresses. */
   link (from: string, to: string): Link
   /**
@@ -254,8 +254,9 @@ export class VirtualTransport implements Transport, EndOwner {
     this.peer(peer).isTrusted = true
   }
 
+  /** As in a real DHT, the question travels over connections, and only a process that is connected to the peer knows its current addresses. */
   findAddresses (peer: PeerId): void {
-    const found = this.#network.byPeer(peer)
+    const found = this.#network.lookUp(this, peer)
     if (found === undefined) return
     const delayUs = FIND_TRIPS * this.#network.link(this.address, found.address).controlDelayUs()
     this.events.after(delayUs, () => { this.notify({ kind: 'peer-found', peer, multiaddrs: found.multiaddrs() }) })

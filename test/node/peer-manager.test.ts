@@ -1,4 +1,5 @@
 import { VirtualTransport } from '../../sim/network/virtual-transport.js'
+import { Stranger } from '../../sim/world/stranger.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { grown } from './scaling-world.js'
@@ -28,11 +29,7 @@ suite('the search for other nodes in the DHT', ({ test, after }) => {
   }, { limitMs: 60_000 })
 })
 
-suite('nodes that have swapped addresses while all were stopped', ({ test, after }) => {
-  const { findAddresses } = VirtualTransport.prototype
-  VirtualTransport.prototype.findAddresses = () => {} // such a lookup needs a connection to another node, and no node has one here
-  after(() => { VirtualTransport.prototype.findAddresses = findAddresses })
-
+suite('nodes that have swapped addresses while all were stopped', ({ test }) => {
   test('find each other at the addresses that they know', async () => {
     const world = new World({ seed: 'moved' })
     const names = ['a', 'b', 'c']
@@ -91,12 +88,34 @@ suite('a running node that gets another address', ({ test }) => {
 })
 
 suite('nodes that all get new addresses at once', ({ test }) => {
-  test('find each other in the DHT, although only the last of their five addresses can be reached', async () => {
-    const world = await grown('all readdressed', 'abc', 1, { addresses: 5 })
+  const areTogether = (world: World): boolean => world.running().every(({ driver }) => driver?.members().every(({ health }) => health === 'alive'))
+
+  /** Each node announces five addresses, and only the last one can be reached. */
+  async function scattered (seed: string): Promise<World> {
+    const world = await grown(seed, 'abc', 1, { addresses: 5 })
     for (const name of 'abc') world.readdress(name)
     await world.run(5000)
-    const areTogether = (): boolean => world.running().every(({ driver }) => driver?.members().every(({ health }) => health === 'alive'))
-    expect.not(areTogether())
-    expect.ok(await world.until(areTogether, 180_000))
+    expect.not(await world.until(() => areTogether(world), 180_000), 'the DHT cannot be asked without a connection')
+    return world
+  }
+
+  test('stay apart until one of them is restarted with the addresses of the others', async () => {
+    const world = await scattered('all readdressed')
+    world.crash('c')
+    world.node('c').join = ['a', 'b'].map((name) => world.node(name).address)
+    world.start('c')
+    expect.ok(await world.until(() => areTogether(world), 30_000))
+    expect.is((await world.set('b', 'k', 'v')).kind, 'set')
+  })
+
+  test('find each other in the DHT once any peer is connected to them, although most of their addresses cannot be reached', async () => {
+    const world = await scattered('found through a peer')
+    const peer = new Stranger(world, 'a')
+    const stayConnected = (): void => {
+      for (const { address } of world.running()) peer.dial(address)
+      world.events.after(1_000_000, stayConnected)
+    }
+    stayConnected()
+    expect.ok(await world.until(() => areTogether(world), 180_000))
   })
 })

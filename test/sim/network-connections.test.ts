@@ -249,12 +249,16 @@ suite('connections of the virtual network', ({ test }) => {
     expect.equal(seen, ['a sends b kv 1', 'a sends b kv 2', 'b gets from a kv 2'])
   })
 
-  test('a peer can be found by name as long as its process runs', () => {
+  test('a peer can be found by name only while working connections lead to it', () => {
     const { bench, a, b } = pair()
     a.transport.findAddresses(peerOf('b'))
     a.transport.findAddresses(peerOf('c'))
     bench.run(100_000)
     expect.equal(a.told.map(({ input }) => input), [{ kind: 'peer-found', peer: peerOf('b'), multiaddrs: b.transport.multiaddrs() }])
+    bench.network.forgetFlows(A, B)
+    a.transport.findAddresses(peerOf('b'))
+    bench.run(100_000)
+    expect.is(a.told.length, 1)
   })
 })
 
