@@ -2,7 +2,6 @@ import { Prng, unreachable } from '../../src/base/index.js'
 import { DiskError } from '../../src/ports/index.js'
 import { AVAILABLE_BYTES } from '../disk/virtual-disk.js'
 import type { DiskImage } from '../disk/virtual-disk.js'
-import { bridge, isolate, star } from '../network/topology.js'
 import type { Observer } from '../observe/index.js'
 import type { Action, DiskFault } from '../scenario/actions.js'
 import type { Scenario, Step } from '../scenario/scenario.js'
@@ -137,16 +136,9 @@ export class Actions {
         this.#toTime(action, node, note)
         return
       case 'isolate':
-        note(`isolate ${name} (${action.direction})`)
-        this.#network.cut(isolate(addressesOf(this.#context.world), node.address, action.direction))
-        return
       case 'bridge':
-        note(`only ${name} sees both sides`)
-        this.#network.cut(bridge(addressesOf(this.#context.world), node.address))
-        return
       case 'star':
-        note(`all nodes reach only ${name}`)
-        this.#network.cut(star(addressesOf(this.#context.world), node.address))
+        this.#network.around(action, node, note)
         return
       case 'readdress':
         world.readdress(name)

@@ -1,6 +1,6 @@
 import { unreachable } from '../../src/base/index.js'
 import type { Multiaddr } from '../../src/base/index.js'
-import { chain, ring, split } from '../network/topology.js'
+import { bridge, chain, isolate, ring, split, star } from '../network/topology.js'
 import type { DirectedCut } from '../network/topology.js'
 import type { Action } from '../scenario/actions.js'
 import type { VirtualNode, World } from '../world/world.js'
@@ -10,6 +10,7 @@ import { selectNode } from './selectors.js'
 import type { SelectionContext } from './selectors.js'
 
 type FlapAction = Extract<Action, { readonly do: 'flap' }>
+type AroundAction = Extract<Action, { readonly do: 'isolate' | 'bridge' | 'star' }>
 export type NetworkAction = Extract<Action, { readonly do: 'cut' | 'cut-one-way' | 'ring' | 'chain' | 'flap' | 'heal' | 'link' }>
 export type LinkAction = Extract<Action, { readonly do: 'reset' | 'forget-flows' | 'half-open' | 'replay' | 'garble' | 'rumour' }>
 /** Reports a fault and the nodes that it affects. */
@@ -29,6 +30,26 @@ export class NetworkFaults {
 
   cut (cuts: readonly DirectedCut[]): void {
     for (const [from, to] of cuts) this.#world.network.cut(from, to)
+  }
+
+  /** Makes the cuts that are described by one node's place in the network. */
+  around (action: AroundAction, { name, address }: VirtualNode, note: (text: string) => void): void {
+    const all = addressesOf(this.#world)
+    switch (action.do) {
+      case 'isolate':
+        note(`isolate ${name} (${action.direction})`)
+        this.cut(isolate(all, address, action.direction))
+        return
+      case 'bridge':
+        note(`only ${name} sees both sides`)
+        this.cut(bridge(all, address))
+        return
+      case 'star':
+        note(`all nodes reach only ${name}`)
+        this.cut(star(all, address))
+        return
+      default: unreachable(action)
+    }
   }
 
   /** @param names resolves selectors to nodes */
