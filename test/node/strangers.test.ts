@@ -3,6 +3,7 @@ import { decodeClusterFrame, encodeClusterFrames } from '../../protocols/cluster
 import type { ClusterMessage } from '../../protocols/cluster/index.js'
 import { decodeMembershipFrame, encodeMembershipFrames } from '../../protocols/membership/index.js'
 import type { MembershipMessage } from '../../protocols/membership/index.js'
+import { leftBehind } from '../../sim/run/verify.js'
 import { Stranger } from '../../sim/world/stranger.js'
 import type { Hello } from '../../sim/world/stranger.js'
 import { World } from '../../sim/world/world.js'
@@ -138,6 +139,18 @@ suite('a peer that is not a member of a node\'s cluster', ({ test }) => {
     for (const frame of encodeMembershipFrames(Array.from({ length: 500 }, () => DIGEST))) stranger.send('membership', frame)
     await world.run(100)
     expect.is(lists, 4)
+  })
+
+  test('is forgotten, even if its last probe and the end of its connection arrive in the same turn', async () => {
+    const { world, stranger } = await visited('last probe')
+    stranger.greet()
+    await world.run(1000)
+    world.pause('a', 100_000)
+    for (const frame of encodeMembershipFrames([{ kind: 'ping', sequence: 1, epoch: toEpoch(0), durableBatch: toBatchNumber(2), updates: [] }])) stranger.send('membership', frame)
+    await world.run(10)
+    stranger.leave()
+    await world.run(1000)
+    expect.is(leftBehind(world.node('a').driver?.counts()), '')
   })
 
   test('cannot make the node leave its cluster by claiming to be in another cluster', async () => {

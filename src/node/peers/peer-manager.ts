@@ -451,7 +451,10 @@ export class PeerManager implements PeerHealth {
       log.warn('a member that is alive does not answer on its connection: closing the connection and dialling again', { name: this.#membership.get(peer)?.record.name, peer })
       transport.hangUp(peer)
     }
-    for (const { peer, epoch, durableBatch } of effects.peerReports) cluster.heard(peer, epoch, durableBatch)
+    for (const { peer, epoch, durableBatch } of effects.peerReports) {
+      // A stranger may have disconnected since it sent its probe. It is forgotten already, and nothing would delete a new record of it.
+      if (cluster.isAccepted(peer) || this.#membership.knows(peer) || cluster.isMember(peer)) cluster.heard(peer, epoch, durableBatch)
+    }
     if (effects.conflict !== undefined) {
       const { kind, record, from } = effects.conflict
       const [elsewhere] = record.multiaddrs
