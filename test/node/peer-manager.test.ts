@@ -108,6 +108,18 @@ suite('nodes that all get new addresses at once', ({ test }) => {
     expect.is((await world.set('b', 'k', 'v')).kind, 'set')
   })
 
+  test('find one that was down when another was restarted with its address', async () => {
+    const world = await grown('one is late', 'abc', 1)
+    for (const name of 'abc') world.crash(name)
+    for (const name of 'abc') world.readdress(name)
+    world.node('b').join = []
+    world.node('c').join = ['b', 'a'].map((name) => world.node(name).address)
+    for (const name of 'bc') world.start(name)
+    await world.run(15_000)
+    world.start('a')
+    expect.ok(await world.until(() => world.node('a').driver?.readiness().ready === true && areTogether(world), 30_000))
+  })
+
   test('find each other in the DHT once any peer is connected to them, although most of their addresses cannot be reached', async () => {
     const world = await scattered('found through a peer')
     const peer = new Stranger(world, 'a')

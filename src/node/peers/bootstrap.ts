@@ -54,6 +54,8 @@ export class Bootstrap {
   #dialAtMs: number
   /** The earliest time of the next attempt to find members whose addresses are unknown. */
   #dialForUnknownAtMs = -Infinity
+  /** The earliest time of the next call of `#dialJoinAddresses` that may dial. */
+  #dialJoinAtMs = -Infinity
 
   constructor (parts: BootstrapParts, options: NodeOptions, remembered: readonly MemberRecord[], random: Prng, nowMs: number) {
     this.#parts = parts
@@ -105,7 +107,8 @@ export class Bootstrap {
     if (membership.usesOverlay) this.#dialAdmitters()
     if (this.waitsForDials(nowMs)) return
     if (cluster.acceptedCount > 0) {
-      if (nowMs < this.#dialForUnknownAtMs || !(this.#isMemberUnknown || this.#isInMinority)) return
+      if (nowMs < this.#dialForUnknownAtMs) return
+      if (!(this.#isMemberUnknown || this.#isInMinority)) return this.#dialJoinAddresses(nowMs)
       this.#dialForUnknownAtMs = nowMs + DIAL_FOR_UNKNOWN_EVERY_MS
     }
     // After some time alone, accept any peer at a known address: a router that lost power may have given the nodes each other's addresses.
@@ -113,6 +116,19 @@ export class Bootstrap {
     const connected = new Set(membership.members().flatMap(({ record }) => transport.isConnected(record.peer) ? record.multiaddrs : []))
     const addresses = (this.#acceptsAnyPeer ? this.#addressesWithoutPeer() : this.#addresses).filter((multiaddr) => !connected.has(withoutPeer(multiaddr)))
     for (const multiaddr of this.#isMesh(addresses.length) ? addresses : this.#few(addresses)) transport.dial(multiaddr)
+  }
+
+  /**
+   * While a member is absent, dials the addresses of the join option at which no member is known. An operator may have given the member's new
+   * address there. Large clusters skip this, because all their nodes would keep dialling the same few addresses.
+   */
+  #dialJoinAddresses (nowMs: number): void {
+    const { cluster: { map }, transport, membership } = this.#parts
+    if (nowMs < this.#dialJoinAtMs || membership.usesOverlay) return
+    this.#dialJoinAtMs = nowMs + DIAL_FOR_UNKNOWN_EVERY_MS
+    if (map?.members.some(({ peer }) => peer !== undefined && !isAliveOrSuspect(membership.get(peer))) !== true) return
+    const known = new Set(membership.members().flatMap(({ record }) => record.multiaddrs))
+    for (const multiaddr of this.#options.join) if (!known.has(withoutPeer(multiaddr))) transport.dial(multiaddr)
   }
 
   /** All addresses at which a missing node may run now, without peer ids, so that any peer may answer. */
