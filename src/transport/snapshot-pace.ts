@@ -18,8 +18,8 @@ export interface ReceivingDisk {
 }
 
 /**
- * Slows down snapshots while this node is busy, so that clients come first. The bytes of all streams in one direction are counted together, so many
- * snapshots at once disturb clients no more than a single one.
+ * Slows down snapshots while this node is busy, so that clients come first. The bytes of all streams in one direction are counted together, so
+ * concurrent snapshots share one rate.
  */
 export class SnapshotPace {
   readonly #idleTurns: Pick<IdleTurns, 'wait'>

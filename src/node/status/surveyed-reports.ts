@@ -42,7 +42,7 @@ function ownCondition (view: NodeView): NodeCondition {
 /** The reports of `memberReports`, with what each member has said about itself. */
 export function surveyedMembers (view: NodeView, { conditions, silent }: Findings): SurveyedMember[] {
   const { cluster, peerManager, nowMs } = view
-  // A member that nobody reaches may simply have ended. So it is only named if it has just answered, or if it answers this node's indirect probes.
+  // Only running members are reported as unreachable. A member counts as running if it answered this survey, or answers indirect probes.
   const running = new Map((cluster.map?.members ?? []).flatMap(({ id, name, peer }) =>
     conditions.has(id) || (peer !== undefined && peerManager.isSeparated(peer, nowMs)) ? [[id, name] as const] : []))
   return memberReports(view).map((report) => {
