@@ -43,6 +43,8 @@ export function adviceOf (members: readonly AdvisedMember[], status: AdvisedStat
   const missing = admitted.filter(({ health }) => isUnreachable(health))
   const away = members.filter(({ memberId, peer, health }) => typeof memberId === 'number' && peer !== '' && isUnreachable(health)) // including leaving members: one of them may have the only copy of a partition
   const masterless = partitions?.masterless ?? 0
+  // A new node hears from the coordinator that no copies are missing, which can be later than its tolerance rises. Until then, the careful advice wins.
+  const isAwaitingCopies = (failureTolerance ?? 0) > 0 && reasons.some((reason) => reason.startsWith('copies: this node is new'))
   return [
     ...reasons.map((reason) => `${name} is not ready: ${reason}`),
     ...storage?.room === 'short' || storage?.room === 'none' ? [fullDiskAdvice(name)] : [],
@@ -53,7 +55,9 @@ export function adviceOf (members: readonly AdvisedMember[], status: AdvisedStat
     // An older version only tells whom it is connected to itself.
     ...admitted.filter(({ cannotReach, health, reached, sinceMs = 0 }) => cannotReach === undefined && health === 'alive' && reached === false && sinceMs >= CONNECT_GRACE_MS)
       .map((member) => `${member.name} is alive, but ${name} cannot reach it: requests between them go through other nodes; repair the network between the two`),
-    ...failureTolerance === undefined || failureTolerance === null || masterless > 0 || partitions?.count === 0 ? [] : [toleranceText(failureTolerance, missing.length > 0, admitted.length)]
+    ...failureTolerance === undefined || failureTolerance === null || masterless > 0 || partitions?.count === 0
+      ? []
+      : [isAwaitingCopies ? `wait until ${name} is ready before you stop or replace another node` : toleranceText(failureTolerance, missing.length > 0, admitted.length)]
   ]
 }
 

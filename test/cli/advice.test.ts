@@ -13,6 +13,12 @@ suite('advice below the table of members', ({ test }) => {
     expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 0 }), ['no node may be lost now'])
   })
 
+  test('does not say that a node may be lost below a new node\'s warning that copies are missing', () => {
+    const reasons = ['copies: this node is new, and the cluster is still making missing copies']
+    expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 1, reasons }).slice(1), ['wait until a is ready before you stop or replace another node'])
+    expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 0, reasons }).slice(1), ['no node may be lost now'])
+  })
+
   test('names each missing member, and the command to use if that member is lost for good', () => {
     expect.equal(advice(members('alive', 'unknown', 'dead', 'awaited'), { failureTolerance: 0 }), [
       'b cannot be reached: start it, or if it is lost for good: gokeydb leave 10.0.0.1:8080 -node=b',
