@@ -68,7 +68,7 @@ export function readinessReport (view: NodeView): ReadinessReport {
 
 const newcomerText = (missing: number | undefined): string => missing === undefined || missing === 0
   ? 'this node is new, and waits until the coordinator reports that no copies are missing'
-  : `this node is new, and the cluster is still making missing copies (of ${missing} ${missing === 1 ? 'partition' : 'partitions'}): if another node was replaced now, data could be lost with it`
+  : `this node is new, and the cluster is still making missing copies (of ${missing} ${missing === 1 ? 'partition' : 'partitions'}; the cluster map counts as one): if another node was replaced now, data could be lost with it`
 
 /** The first start of a node proposes nothing, because its file may be old. So this names a running member that can propose the file. */
 function olderFileText ({ cluster: { map, selfMember }, peerManager }: NodeView): string {
