@@ -128,7 +128,7 @@ export class Supervisor {
     run.log.close()
     if (!this.#stopping) {
       const why = run.lastError === undefined ? `see ${logPath(run)}` : run.lastError
-      this.#io.warn(`${run.node.name} stopped by itself (${reason}): ${why}`)
+      this.#io.warn(reason === 'SIGKILL' ? `${run.node.name} was killed (SIGKILL), for example by "kill -9" or for lack of memory` : `${run.node.name} stopped by itself (${reason}): ${why}`)
     }
     if (this.#running().length > 0) {
       this.#printSummary()
