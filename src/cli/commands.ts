@@ -34,7 +34,11 @@ the file's keys instead, from which the ports of all nodes are counted up. Lists
   members: {
     usage: 'members [HOST:PORT]',
     summary: 'lists the members as that running node sees them',
-    details: 'It also says how many members may be lost now, and what to do if some are.'
+    details: `It also says how many members may be lost now, and what to do if some are.
+
+The asked node is marked with *. SINCE is how long it has seen the member in that state, not the uptime.
+GEN.INC counts the starts of a member, and how often it has refuted a suspicion since the last one.
+HEALTH is 0 if all is well; a higher number suggests that the member itself is slow.`
   },
   partitions: { usage: 'partitions [HOST:PORT]', summary: 'lists all partitions with their masters and slaves' },
   config: {
