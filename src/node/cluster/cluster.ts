@@ -281,7 +281,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   /** A dial failed: logged once for each address and reason, and shown in `/status` while this node has no cluster. */
   dialFailed (target: string, reason: string, nowMs: number): void {
     this.#nowMs = nowMs
-    this.#notices.dialFailed(target, reason, this.map === undefined, nowMs)
+    this.#notices.dialFailed(target, reason, this.map?.members, nowMs)
   }
 
   /** A peer's probe or answer has announced the epoch of its map, and its newest durable batch. */

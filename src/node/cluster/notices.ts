@@ -1,5 +1,5 @@
 import type { Logger, Multiaddr, NodeName, PeerId } from '../../base/index.js'
-import type { RefusalCode } from '../../../protocols/cluster/index.js'
+import type { MapMember, RefusalCode } from '../../../protocols/cluster/index.js'
 import { WRONG_SECRET } from '../../ports/index.js'
 import type { NamedPeer, NodeOrigin } from '../../ports/index.js'
 
@@ -47,16 +47,22 @@ export class Notices {
     this.#dialFailures.clear()
   }
 
-  /** @param hasNoCluster this node belongs to no cluster yet */
-  dialFailed (target: string, reason: string, hasNoCluster: boolean, nowMs: number): void {
-    if (hasNoCluster) {
-      const listed = this.#listed.find(({ multiaddr }) => multiaddr === target)
+  /**
+   * @param target a peer id, or an address, which may end with one
+   * @param members undefined if this node belongs to no cluster yet
+   */
+  dialFailed (target: string, reason: string, members: ReadonlyArray<Pick<MapMember, 'name' | 'peer'>> | undefined, nowMs: number): void {
+    const listed = this.#listed.find(({ multiaddr }) => multiaddr === target)
+    if (members === undefined) {
       if (listed === undefined) this.#obstacle = `${target} cannot be reached: ${reason}`
       else this.#dialFailures.set(listed.name, reason)
     }
     // Nodes are started one after another, so some may not be running yet. A wrong secret is a mistake at any time.
     const level = nowMs - this.#startedMs < START_MS && reason !== WRONG_SECRET ? 'info' : 'warn'
-    this.#once(`${target} ${reason} ${level}`, () => { this.#log[level]('a node cannot be reached', { target, reason }) })
+    this.#once(`${target} ${reason} ${level}`, () => {
+      const name = (members?.find(({ peer }) => peer !== undefined && target.endsWith(peer)) ?? listed)?.name
+      this.#log[level]('a node cannot be reached', { ...name === undefined ? {} : { name }, target, reason })
+    })
   }
 
   /** This node refuses a peer. The peer logs the reason as well, so either log explains why the two do not connect. */

@@ -1,0 +1,19 @@
+import { silentLogger } from '../../src/base/index.js'
+import type { NodeName, PeerId } from '../../src/base/index.js'
+import { Notices } from '../../src/node/cluster/notices.js'
+import type { NodeOrigin } from '../../src/ports/index.js'
+import { expect, suite } from '../harness.js'
+
+const ADDRESS = '/ip4/10.0.0.3/tcp/9080'
+const PEER = '12D3KooWA8J7hW2aC7r2LcSdsAQWBNv8Sz1zwUAxX1fk8AyaoGpd' as PeerId
+
+suite('notices for operators', ({ test }) => {
+  test('name the node that cannot be reached, if the file or the cluster map knows it', () => {
+    const names: unknown[] = []
+    const origin = { kind: 'named', peers: [{ name: 'listed', multiaddr: ADDRESS }] } as unknown as NodeOrigin
+    const notices = new Notices({ ...silentLogger, warn (_, fields) { names.push(fields?.name) } }, origin, 0)
+    const members = [{ name: 'awaited' as NodeName, peer: undefined }, { name: 'member' as NodeName, peer: PEER }]
+    for (const target of [PEER, `${ADDRESS}/p2p/${PEER}`, ADDRESS, '/ip4/10.0.0.9/tcp/9080']) notices.dialFailed(target, 'no answer', members, 60_000)
+    expect.equal(names, ['member', 'member', 'listed', undefined])
+  })
+})
