@@ -110,5 +110,6 @@ export const isUnreachable = (health: string): boolean => health === 'dead' || h
 function toleranceText (failureTolerance: number, isOneMissing: boolean, memberCount: number): string {
   if (failureTolerance > 0) return `any ${failureTolerance === 1 ? 'one node' : `${failureTolerance} nodes`} may be lost now, and everything can still be read and written`
   if (isOneMissing) return 'no other node may be lost now'
-  return `no node may be lost now${memberCount < MEMBERS_TO_LOSE_ONE ? `; with ${MEMBERS_TO_LOSE_ONE} nodes and as many copies, one may` : ''}`
+  if (memberCount < MEMBERS_TO_LOSE_ONE) return `no node may be lost now; with ${MEMBERS_TO_LOSE_ONE} nodes and as many copies, one may`
+  return `no node may be lost now; one may once each partition has ${MEMBERS_TO_LOSE_ONE} copies that have caught up: if a node has just started, ask again in a moment`
 }

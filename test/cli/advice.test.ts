@@ -4,19 +4,20 @@ import { expect, suite } from '../harness.js'
 
 const members = (...healths: string[]): AdvisedMember[] => healths.map((health, at) => ({ name: 'abcde'[at] as string, health: health === 'awaited' ? 'unknown' : health, peer: health === 'awaited' ? '' : `P${at}`, memberId: at + 1, leaving: false }))
 const advice = (all: readonly AdvisedMember[], status: AdvisedStatus): readonly string[] => adviceOf(all, { name: 'a', partitions: { count: 4, masterless: 0 }, ...status }, '10.0.0.1:8080')
+const NOT_YET = 'no node may be lost now; one may once each partition has 3 copies that have caught up: if a node has just started, ask again in a moment'
 
 suite('advice below the table of members', ({ test }) => {
   test('says how many nodes may be lost', () => {
     expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 1 }), ['any one node may be lost now, and everything can still be read and written'])
     expect.match(advice(members('alive', 'alive', 'alive', 'alive', 'alive'), { failureTolerance: 2 }).join(), /^any 2 nodes may/)
     expect.equal(advice(members('alive', 'alive'), { failureTolerance: 0 }), ['no node may be lost now; with 3 nodes and as many copies, one may'])
-    expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 0 }), ['no node may be lost now'])
+    expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 0 }), [NOT_YET])
   })
 
   test('does not say that a node may be lost below a new node\'s warning that copies are missing', () => {
     const reasons = ['copies: this node is new, and the cluster is still making missing copies']
     expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 1, reasons }).slice(1), ['wait until a is ready before you stop or replace another node'])
-    expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 0, reasons }).slice(1), ['no node may be lost now'])
+    expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 0, reasons }).slice(1), [NOT_YET])
   })
 
   test('names each missing member, and the command to use if that member is lost for good', () => {
