@@ -26,6 +26,8 @@ export class Peer {
    * For each channel, the number of the newest connection that has delivered a frame, or 0 if none has. Connections are numbered from 1 as they open.
    */
   readonly newest: Record<ChannelName, number> = { cluster: 0, membership: 0, replication: 0, urgent: 0, kv: 0, values: 0 }
+  /** See `Transport.arrivedValueBytes`. Bytes are counted when they have been transmitted, without the link's delay. */
+  valueBytes = 0
   /** Frames for the peer that wait for a dial. */
   waiting: ChannelQueue<WaitingFrame> | undefined
   /** Whether the node trusts the peer. An untrusted peer may send neither snapshots nor frames of more than 64 KiB. */

@@ -10,6 +10,7 @@ export interface LinkEnd {
   readonly peer: { readonly id: PeerId }
   readonly other: {
     readonly isOpen: boolean
+    readonly peer: { valueBytes: number }
     /** The link in the other direction. */
     readonly link: { readonly isCut: boolean, controlDelayUs (): number }
     receive (channel: ChannelName, payload: Uint8Array): void

@@ -124,7 +124,9 @@ export class Link {
     if (this.#options.bandwidth === 0 && this.#transmitting === undefined) {
       if (this.#turnUs !== this.#events.nowUs) this.#turn.clear()
       this.#turnUs = this.#events.nowUs
-      if (this.#turn.push(frame)) this.#launch(frame)
+      if (!this.#turn.push(frame)) return
+      this.#count(frame, frame.sizeBytes)
+      this.#launch(frame)
       return
     }
     this.#waiting.push(frame)
@@ -140,8 +142,15 @@ export class Link {
   }
 
   readonly #transmitted = (): void => {
-    if (this.#transmitting?.completes !== undefined) this.#launch(this.#transmitting.completes)
+    const piece = this.#transmitting
+    if (piece !== undefined) this.#count(piece.frame, piece.sizeBytes)
+    if (piece?.isLast === true) this.#launch(piece.frame)
     this.#transmitNext()
+  }
+
+  /** Lets the receiver know of bytes of large values, which it sees before their frame is complete. */
+  #count ({ channel, end }: Frame, sizeBytes: number): void {
+    if (channel === 'values' && !this.isCut && !end.isSilent && !end.isBroken) end.other.peer.valueBytes += sizeBytes
   }
 
   /** Transmits a frame. Its random faults are decided here. Other faults, such as cuts, may still affect it on the way. */

@@ -8,8 +8,9 @@ const PIECE_BYTES = 64 * 1024
 /** Bytes of one frame that are transmitted together. */
 export interface Piece {
   readonly sizeBytes: number
-  /** The frame, if this is its last piece. */
-  readonly completes: Frame | undefined
+  readonly frame: Frame
+  /** Whether this is the frame's last piece. */
+  readonly isLast: boolean
 }
 
 interface Stream {
@@ -58,7 +59,7 @@ export class StreamTurns {
       stream.turnBytes -= sizeBytes
       if (stream.leftBytes === 0) stream.begun = undefined
       this.#endTurnIfOver(channel, stream)
-      return { sizeBytes, completes: stream.leftBytes === 0 ? frame : undefined }
+      return { sizeBytes, frame, isLast: stream.leftBytes === 0 }
     }
     return undefined
   }

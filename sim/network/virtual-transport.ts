@@ -159,6 +159,10 @@ export class VirtualTransport implements Transport, EndOwner {
     return known !== undefined && (known.ends.length > 0 || known.isRefusing)
   }
 
+  arrivedValueBytes (peer: PeerId): number {
+    return this.#peers.get(peer)?.valueBytes ?? 0
+  }
+
   setAddresses (peer: PeerId, multiaddrs: readonly Multiaddr[]): void {
     this.peer(peer).addresses = multiaddrs.map((multiaddr) => multiaddr.split('/p2p/')[0] ?? '')
   }

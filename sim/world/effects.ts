@@ -98,6 +98,10 @@ export class ProcessTransport implements Transport {
     return this.#transport.isConnected(peer)
   }
 
+  arrivedValueBytes (peer: PeerId): number {
+    return this.#transport.arrivedValueBytes(peer)
+  }
+
   send (peer: PeerId, channel: ChannelName, frame: Uint8Array): void {
     if (this.#budget.take()) this.#transport.send(peer, channel, frame)
   }

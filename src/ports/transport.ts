@@ -50,6 +50,11 @@ export interface Transport {
   send (peer: PeerId, channel: ChannelName, frame: Uint8Array): void
   /** True from `peer-connected` until `peer-disconnected`. */
   isConnected (peer: PeerId): boolean
+  /**
+   * A count that grows by the bytes that arrive from a peer on the channel `values`, even before their frame is complete. It may begin again at 0
+   * after the peer has disconnected.
+   */
+  arrivedValueBytes (peer: PeerId): number
   /** Replaces the addresses at which a peer is dialled. It is enough if one of them works. */
   setAddresses (peer: PeerId, multiaddrs: readonly Multiaddr[]): void
   /**

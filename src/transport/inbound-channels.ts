@@ -34,6 +34,8 @@ export class InboundChannels {
   #hasWarned = false
   #isTrusted = false
   #isMember = false
+  /** See `Transport.arrivedValueBytes`. */
+  valueBytes = 0
 
   constructor (host: InboundHost) {
     this.#host = host
@@ -68,7 +70,9 @@ export class InboundChannels {
     // an error thrown by a listener would be an uncaught exception (docs/measured.md, "A listener that throws")
     stream.addEventListener('message', (event) => {
       try {
-        if (this.#streams.get(channel) === stream) decoder.push(event.data, onFrame)
+        if (this.#streams.get(channel) !== stream) return
+        if (channel === 'values') this.valueBytes += event.data.byteLength
+        decoder.push(event.data, onFrame)
       } catch (error) {
         this.#refuse(channel, stream, error)
       }

@@ -125,6 +125,10 @@ export class NodeTransport implements Libp2pTransport {
     return this.#links.get(peer)?.connected === true
   }
 
+  arrivedValueBytes (peer: PeerId): number {
+    return this.#links.get(peer)?.inbound.valueBytes ?? 0
+  }
+
   send (peer: PeerId, channel: ChannelName, frame: Uint8Array): void {
     if (this.#stopped !== undefined || peer === this.self) return
     this.#links.getOrAdd(peer)?.send(channel, frame)

@@ -23,6 +23,7 @@ class Asked {
   readonly gateway: Gateway
   readonly requests: KvRequestMessage[] = []
   readonly targets: PeerId[] = []
+  arrivedBytes = 0
   readonly #outbox: Outbox
 
   /** @param queue the requests that wait for the replica on this node; undefined: it has none */
@@ -30,7 +31,8 @@ class Asked {
     const sent = (frame: Uint8Array): void => {
       for (const message of decodeKvFrame(frame)) if (message.kind === 'request') this.requests.push(message.request)
     }
-    const transport: Pick<Transport, 'send' | 'isConnected'> = {
+    const transport: Pick<Transport, 'send' | 'isConnected' | 'arrivedValueBytes'> = {
+      arrivedValueBytes: () => this.arrivedBytes,
       isConnected: (peer) => peer === OTHER,
       send: (peer, _channel, frame) => {
         this.targets.push(peer)
@@ -133,6 +135,22 @@ suite('a gateway', ({ test }) => {
     asked.route(5000)
     expect.equal(sent(), [5, 1, 2, 3, 6, 7, 8], 'requests that have ended no longer count')
   })
+
+  for (const [bytesPerMs, resentMs, when] of [
+    [0, 1000, 'after a second if nothing arrives'], [500, undefined, 'not while its value may be arriving'], [8000, 4000, 'once more has arrived than can be in front of its value']
+  ] as const) {
+    test(`sends an unanswered read again: ${when}`, () => {
+      const asked = new Asked(1)
+      asked.get()
+      let nowMs = 0
+      while (asked.requests.length === 1 && nowMs < 4900) {
+        nowMs += 100
+        asked.arrivedBytes = bytesPerMs * nowMs
+        asked.route(nowMs)
+      }
+      expect.is(asked.requests.length === 1 ? undefined : nowMs, resentMs)
+    })
+  }
 
   test('asks a slave to forward a write if the gateway cannot reach the master that the slave names', () => {
     const asked = new Asked(1)

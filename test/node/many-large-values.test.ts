@@ -86,6 +86,18 @@ suite('a large value that is being forwarded', ({ test }) => {
   })
 })
 
+suite('a large value that is read through a node without a replica', ({ test }) => {
+  test('is sent once, although it takes more than a second', async () => {
+    const world = await startCluster([['a']])
+    expect.is((await world.set('a', 'k', 'v'.repeat(VALUE.length))).kind, 'set')
+    world.network.setDefault({ ...calmLink, bandwidth: 300_000 })
+    let sentCount = 0
+    world.network.onSent = (_from, _to, channel) => { if (channel === 'values') sentCount++ }
+    expect.is((await world.get('b', 'k', { timeoutMs: 5000 })).kind, 'value')
+    expect.is(sentCount, 1)
+  })
+})
+
 suite('a quiescent partition beside a large value', ({ test }) => {
   test('elects a new master, although the old one\'s last offer to stay quiescent arrives after the news that it has stepped down', async () => {
     const world = await startCluster([NAMES, NAMES])

@@ -27,7 +27,7 @@ class Halved {
   readonly #gateway: Gateway
 
   constructor (requestsMax: number) {
-    const transport = { isConnected: () => true, send () {} }
+    const transport = { isConnected: () => true, arrivedValueBytes: () => 0, send () {} }
     this.#gateway = new Gateway({
       outbox: new Outbox(transport), transport,
       cluster: { map: MAP, epoch: toEpoch(1), peerOf: () => OTHER },

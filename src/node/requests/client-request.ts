@@ -38,6 +38,8 @@ export class ClientRequest implements ReadWork, WriteWork {
   sentAtMs = 0
   /** The time at which the forwarded request is routed again if it has no answer by then. */
   resendAtMs = 0
+  /** For a forwarded read that has had no answer for a while, the receiver's `Transport.arrivedValueBytes` at the first and the latest check. */
+  arrived: { readonly firstBytes: number, readonly lastBytes: number } | undefined
   retryAtMs = 0
   /** See `Unrouted.isHeldBack`. */
   isHeldBack = false

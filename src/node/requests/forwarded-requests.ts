@@ -1,9 +1,15 @@
 import type { PeerId } from '../../base/index.js'
+import { channelLimits } from '../../ports/index.js'
+import type { Transport } from '../../ports/index.js'
 import { SMALL_VALUE_BYTES_MAX } from '../connections/outbox.js'
 import type { ClientRequest } from './client-request.js'
 
 /** If a forwarded request gets no answer for this many ms, it is sent again: its frame may have been dropped on the way. */
 const RESEND_AFTER_MS = 1000
+/** A read without an answer is checked at intervals of this many ms. So the second check is the first one that can send it again. */
+const READ_CHECK_MS = RESEND_AFTER_MS / 2
+/** The most bytes that can arrive before an answer with a large value is complete: its sender's queue, and the frame that was being sent. */
+const AHEAD_BYTES_MAX = channelLimits.values.queueBytesMax + channelLimits.values.frameBytesMax
 /**
  * `RESEND_AFTER_MS` is extended by the time needed to transfer the values in flight to the same node at this rate (512 kbit/s). On a slow link, a
  * request that is sent again too early only makes the queue longer, until every answer is late.
@@ -22,6 +28,11 @@ export class ForwardedRequests {
   readonly #requests = new Map<number, ClientRequest>()
   /** The total size of the values in these requests, for each receiver that has any. */
   readonly #bytes = new Map<PeerId, number>()
+  readonly #transport: Pick<Transport, 'arrivedValueBytes'>
+
+  constructor (transport: Pick<Transport, 'arrivedValueBytes'>) {
+    this.#transport = transport
+  }
 
   get size (): number {
     return this.#requests.size
@@ -48,7 +59,8 @@ export class ForwardedRequests {
     request.id = id
     request.target = peer
     request.sentAtMs = nowMs
-    request.resendAtMs = nowMs + RESEND_AFTER_MS + Math.floor(bytes / RESEND_BYTES_PER_MS)
+    request.resendAtMs = nowMs + (request.write === undefined ? READ_CHECK_MS : RESEND_AFTER_MS) + Math.floor(bytes / RESEND_BYTES_PER_MS)
+    request.arrived = undefined
     this.#requests.set(id, request)
   }
 
@@ -63,8 +75,22 @@ export class ForwardedRequests {
   /** Calls `resend` for each request whose answer is overdue. `resend` has to remove the request. */
   forEachOverdue (nowMs: number, resend: (request: ClientRequest) => void): void {
     for (const request of this.#requests.values()) {
-      if (request.sentAtMs > nowMs - RESEND_AFTER_MS) break
-      if (request.resendAtMs <= nowMs) resend(request)
+      if (request.sentAtMs > nowMs - READ_CHECK_MS) break
+      if (request.resendAtMs > nowMs) continue
+      if (request.write === undefined && this.#checkArrivals(request)) request.resendAtMs = nowMs + READ_CHECK_MS
+      else resend(request)
     }
+  }
+
+  /**
+   * The size of a read's answer is not known in advance. If the read were sent again while its value is arriving, that value would be ignored, and
+   * the next one would have to wait behind it. So a read waits as long as large values keep arriving from its receiver, and its own may be among them.
+   * @returns whether the read should go on waiting
+   */
+  #checkArrivals (request: ClientRequest): boolean {
+    const { target, arrived } = request
+    const bytes = target === undefined ? 0 : this.#transport.arrivedValueBytes(target)
+    request.arrived = { firstBytes: arrived?.firstBytes ?? bytes, lastBytes: bytes }
+    return arrived === undefined || (bytes > arrived.lastBytes && bytes - arrived.firstBytes <= AHEAD_BYTES_MAX)
   }
 }

@@ -50,7 +50,7 @@ export interface GatewayParts {
   readonly replicas: Pick<ReplicaSet, 'queueAt'>
   /** The replicas on other nodes. */
   readonly locations: ReplicaLocations
-  readonly transport: Pick<Transport, 'isConnected'>
+  readonly transport: Pick<Transport, 'isConnected' | 'arrivedValueBytes'>
   readonly outbox: Outbox
 }
 
@@ -79,7 +79,7 @@ export class Gateway implements RequestOwner {
   readonly #options: GatewayOptions
   readonly #deadlines = new Deadlines<ClientRequest>()
   readonly #writes = new SequenceWindow<ClientRequest>()
-  readonly #forwarded = new ForwardedRequests()
+  readonly #forwarded: ForwardedRequests
   /** For each partition without a replica here, the peer that last answered a request or was named as the master. */
   readonly #hints = new Map<PartitionId, PeerId>()
   /**
@@ -104,6 +104,7 @@ export class Gateway implements RequestOwner {
   constructor (parts: GatewayParts, options: GatewayOptions, nowMs: number) {
     this.#parts = parts
     this.#options = options
+    this.#forwarded = new ForwardedRequests(parts.transport)
     this.#unrouted = new UnroutedRequests(options.unroutedBytesMax)
     this.#nowMs = nowMs
     this.#checkAtMs = nowMs

@@ -66,6 +66,13 @@ export function conformance (name: string, makeWorld: () => TransportWorld): voi
       expect.equal([a.news, b.news], [['peer-connected'], ['peer-connected']])
     })
 
+    test('the bytes that arrive on the channel for large values are counted, and no others', async () => {
+      const [a, b] = await pair()
+      for (const channel of ['kv', 'values'] as const) a.send(b, 'v'.repeat(100_000), channel)
+      await world.until('both frames arrive', () => b.texts().length === 2)
+      expect.is(Math.floor(b.transport.arrivedValueBytes(a.peer) / 1000), 100)
+    })
+
     test('both sides may dial at the same time, and are notified once', async () => {
       const [a, b] = await two()
       a.transport.setAddresses(b.peer, [b.address])
