@@ -68,7 +68,8 @@ export interface Transport {
    * Accepts long frames and snapshots from a peer until it disconnects. To be called for peers that belong to the cluster or that may send this node
    * the cluster map.
    * @param isMember false if the map does not list the peer. Anyone who reaches the port can claim to belong to the cluster, so the incomplete long
-   * frames of all such peers share a fixed amount of memory, and further ones are dropped. Default: true
+   * frames of all such peers share a fixed amount of memory, and further ones are dropped. So do the frames that wait to be sent to them.
+   * Default: true
    */
   trust (peer: PeerId, isMember?: boolean): void
   /** Searches the DHT for a peer's addresses. */

@@ -89,11 +89,17 @@ export class InboundChannels {
   clear (): void {
     this.#streams.clear()
     this.#isTrusted = false
+    this.#isMember = false
   }
 
   /** Whether long frames and snapshots of the peer are accepted. */
   get isTrusted (): boolean {
     return this.#isTrusted
+  }
+
+  /** Whether the peer is trusted as a member. */
+  get isMember (): boolean {
+    return this.#isMember
   }
 
   /** From now on, snapshots and frames above the size limit for untrusted peers are accepted too. */

@@ -154,7 +154,7 @@ export class NodeTransport implements Libp2pTransport {
   }
 
   trust (peer: PeerId, isMember = true): void {
-    this.#links.get(peer)?.inbound.trust(isMember)
+    this.#links.get(peer)?.trust(isMember)
   }
 
   findAddresses (peer: PeerId): void {

@@ -55,6 +55,11 @@ export class OutboundChannel implements Writer {
     return this.#queue.count
   }
 
+  /** Total size of the waiting frames. */
+  get queuedBytes (): number {
+    return this.#queue.bytes
+  }
+
   /** Whether the peer has rejected this channel's protocol as unsupported. This is only ever true for a channel that has a `fallback`. */
   get isUnsupported (): boolean {
     return this.#isUnsupported

@@ -11,6 +11,7 @@ import { dialFailureOf } from './dial-errors.js'
 import type { DialFailure } from './dial-errors.js'
 import { InboundChannels } from './inbound-channels.js'
 import type { NonMemberSpace } from './inbound-channels.js'
+import type { NonMemberQueues } from './non-member-queues.js'
 import type { Processes } from './processes.js'
 import { OutboundChannel } from './outbound-channel.js'
 import type { ChannelHost } from './outbound-channel.js'
@@ -25,6 +26,7 @@ export interface LinkHost {
   readonly dialer: Dialer
   readonly processes: Processes
   readonly nonMemberSpace: NonMemberSpace
+  readonly nonMemberQueues: NonMemberQueues
   /** Passes an input, such as a received frame, to the node's main loop (`NodeDriver`); never throws. */
   deliver (input: TransportInput): void
   /** Addresses that libp2p itself has learned, from identify or the DHT. */
@@ -114,8 +116,15 @@ export class PeerLink implements ChannelHost {
     }
     const { fallback } = channelTable[channel]
     if (fallback !== undefined && outbound.isUnsupported) this.send(fallback, frame)
-    else outbound.send(frame)
+    else if (this.inbound.isMember || !this.connected || this.#host.nonMemberQueues.admits(outbound, frame.length)) outbound.send(frame)
+    else this.counters.framesDropped++
     if (!this.connected) this.#scheduleDial()
+  }
+
+  /** See `Transport.trust`. */
+  trust (isMember: boolean): void {
+    this.inbound.trust(isMember)
+    if (isMember) for (const channel of this.#channels.values()) this.#host.nonMemberQueues.release(channel)
   }
 
   /** Replaces the peer's known addresses. If one of them is new, a planned redial starts at once. */

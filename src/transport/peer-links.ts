@@ -10,6 +10,7 @@ import type { Counters } from './counters.js'
 import type { Dialer } from './dialer.js'
 import { messageOf } from './errors.js'
 import { NON_MEMBER_FRAME_BYTES_MAX } from './inbound-channels.js'
+import { NonMemberQueues } from './non-member-queues.js'
 import type { Node } from './libp2p-node.js'
 import { PeerLink } from './peer-link.js'
 import type { LinkHost } from './peer-link.js'
@@ -40,6 +41,7 @@ export class PeerLinks implements LinkHost {
   readonly dialer: Dialer
   readonly processes: Processes
   readonly nonMemberSpace = { freeBytes: NON_MEMBER_FRAME_BYTES_MAX }
+  readonly nonMemberQueues = new NonMemberQueues()
   readonly deliver: (input: TransportInput) => void
   readonly #node: Node
   readonly #links = new Map<string, PeerLink>()

@@ -2,7 +2,8 @@ import type { MessageStream } from '@libp2p/interface'
 import { channelTable, DHT_PROTOCOL } from '../../src/transport/channel-table.js'
 import { expect, suite } from '../harness.js'
 import { startHostileNode, stopHostileNodes } from './hostile-node.js'
-import { addressOf, pause, startTestNode, stopTestNodes, until } from './transport-helpers.js'
+import { addressOf, connect, pause, startTestNode, stopTestNodes, until } from './transport-helpers.js'
+import type { TestNode } from './transport-helpers.js'
 
 function frameOf (payloadBytes: number): Buffer {
   const frame = Buffer.alloc(4 + payloadBytes)
@@ -20,6 +21,27 @@ suite('a peer that tries to fill a node\'s memory', ({ test, afterEach }) => {
     stream.send(Buffer.concat([Buffer.from([0x80, 0x80, 0x40]), Buffer.alloc(20_000)])) // the beginning of a message of 1 MiB
     await until('the stream is reset', () => stream.status === 'reset', 3000)
     expect.is(connection.status, 'open')
+  })
+
+  test('shares the space for frames that wait for it with other peers that are not members, but not with members', async () => {
+    const node = await startTestNode()
+    const [greedy, other, member] = [await startTestNode(), await startTestNode(), await startTestNode()]
+    for (const each of [greedy, other, member]) {
+      await connect(each, node)
+      each.transport.trust(node.peer)
+      node.transport.trust(each.peer, each === member)
+    }
+    const value = new Uint8Array(1_000_000)
+    /** Queues the values and a short frame on another channel in one tick, so that none has left before the last is queued. @returns how many are dropped */
+    const dropped = ({ peer }: TestNode, count: number): number => {
+      const before = node.transport.counters().framesDropped
+      for (let i = 0; i < count; i++) node.transport.send(peer, 'values', value)
+      node.transport.send(peer, 'cluster', Uint8Array.of(1))
+      return node.transport.counters().framesDropped - before
+    }
+    expect.equal([dropped(greedy, 10), dropped(other, 1), dropped(member, 10)], [2, 1, 0])
+    await until('the frames arrive', () => greedy.of('frame').length === 9)
+    expect.is(dropped(other, 1), 0)
   })
 
   test('shares the space for long frames with other peers that are not members, but not with members', async () => {

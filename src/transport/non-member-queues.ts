@@ -1,0 +1,35 @@
+/** A queue to a peer that is not a member may always hold this many bytes. That is enough for handshakes, probes and small answers. */
+const OWN_BYTES = 64 * 1024
+/** All longer queues to such peers may hold this many bytes together. Every frame that these peers need fits. */
+const SHARED_BYTES_MAX = 8 * 1024 * 1024
+
+interface Queue {
+  readonly queuedBytes: number
+}
+
+/**
+ * Limits the frames that wait to be sent to peers that are not members. Without a secret, anyone can claim to belong to the cluster, ask for large
+ * values or maps, and never read the answers.
+ */
+export class NonMemberQueues {
+  /** The queues that have grown beyond `OWN_BYTES`. Those that have shrunk since then are removed by the next call that needs the total. */
+  readonly #long = new Set<Queue>()
+
+  /** Whether a frame may be added to a queue. If so, the caller has to add it at once. */
+  admits (queue: Queue, frameBytes: number): boolean {
+    if (queue.queuedBytes + frameBytes <= OWN_BYTES) return true
+    let bytes = queue.queuedBytes + frameBytes
+    for (const other of this.#long) {
+      if (other.queuedBytes <= OWN_BYTES) this.#long.delete(other)
+      else if (other !== queue) bytes += other.queuedBytes
+    }
+    if (bytes > SHARED_BYTES_MAX) return false
+    this.#long.add(queue)
+    return true
+  }
+
+  /** Stops counting a queue, because its peer has become a member. */
+  release (queue: Queue): void {
+    this.#long.delete(queue)
+  }
+}
