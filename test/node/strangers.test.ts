@@ -1,6 +1,8 @@
-import { toBatchNumber, toClusterId, toEpoch, toLogIndex, toNodeName, toPartitionId, toPeerId, toTerm } from '../../src/base/index.js'
+import { toBatchNumber, toClusterId, toEpoch, toGeneration, toLogIndex, toNodeName, toPartitionId, toPeerId, toTerm } from '../../src/base/index.js'
 import { decodeClusterFrame, encodeClusterFrames } from '../../protocols/cluster/index.js'
 import type { ClusterMessage } from '../../protocols/cluster/index.js'
+import { encodeKvFrames } from '../../protocols/kv/index.js'
+import type { KvRequestMessage } from '../../protocols/kv/index.js'
 import { decodeMembershipFrame, encodeMembershipFrames } from '../../protocols/membership/index.js'
 import type { MembershipMessage } from '../../protocols/membership/index.js'
 import { leftBehind } from '../../sim/run/verify.js'
@@ -73,6 +75,18 @@ suite('a peer that is not a member of a node\'s cluster', ({ test }) => {
     await world.run(1000)
     expect.is(master(), before)
   }, { limitMs: 60_000 })
+
+  test('cannot write in the name of a member, whose own writes would then count as those of an earlier process', async () => {
+    const { world, stranger } = await visited('origin')
+    stranger.greet()
+    await world.run(1000)
+    const request: KvRequestMessage = {
+      id: 1, partition: toPartitionId(0), epoch: toEpoch(1), timeoutMs: 1000, op: 'write', origin: world.node('a').peer, generation: toGeneration(1e6), floor: 1,
+      command: { sequence: 1, write: { op: 'delete', key: Buffer.from('k') } }
+    }
+    for (const frame of encodeKvFrames([{ kind: 'request', request }])) stranger.send('kv', frame)
+    await expectUnharmed(world)
+  })
 
   test('cannot give the node another map, either whole or as changes', async () => {
     const { world, stranger } = await visited('map')

@@ -14,7 +14,7 @@ import type { ReadWork, WorkResult, WriteWork } from '../replicas/pending-reques
 
 /** The parts of the node that `ReceivedRequests` needs. */
 export interface ReceivedRequestsParts {
-  readonly cluster: Pick<Cluster, 'peerOf' | 'compare'>
+  readonly cluster: Pick<Cluster, 'peerOf' | 'compare' | 'isMember'>
   readonly replicas: Pick<ReplicaSet, 'queueAt'>
   readonly gateway: Pick<Gateway, 'nextId'>
   readonly outbox: Outbox
@@ -84,6 +84,11 @@ export class ReceivedRequests {
         return
       }
       const { generation, floor, command, origin = from } = request
+      // With a high generation, a write in another node's name would make the partition reject all later writes of that node.
+      if (origin !== from && !this.#parts.cluster.isMember(from)) {
+        settle(failed('misrouted', 'only members may pass on the writes of other nodes'))
+        return
+      }
       // A sender that cannot reach the master sets `origin` to itself. This node then passes the write on to the master.
       if (request.origin === from && !queue.replica.isMaster && queue.replica.master !== 0) {
         const master = this.#parts.cluster.peerOf(queue.replica.master)
