@@ -49,4 +49,21 @@ suite('a slave that falls behind in a cluster that has run for long', ({ test })
     await world.run(5000)
     expect.is(snapshots.count, 0)
   })
+
+  test('needs no snapshot if many clients write to all partitions, which then wait for their turns on its slow link', async () => {
+    const { world, snapshots } = await longUsed('many clients')
+    world.network.setLink(world.node('a').address, world.node('c').address, { bandwidth: LOG_BYTES / 4 })
+    const value = Buffer.from(VALUE)
+    const kinds = new Set<string>()
+    let count = 0
+    const next = (): void => {
+      world.node('a').write({ op: 'set', key: Buffer.from(`key${count++ % 200}`), value }, { timeoutMs: 5000 }, ({ kind }) => {
+        kinds.add(kind)
+        if (kind === 'set') next()
+      })
+    }
+    for (let client = 0; client < 16; client++) next()
+    await world.run(10_000)
+    expect.equal([snapshots.count, ...kinds], [0, 'set'])
+  })
 })

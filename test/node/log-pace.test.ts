@@ -7,11 +7,10 @@ const needed = (bytes: number, neededIndex = 1): Parameters<LogPace['holds']>[0]
 
 suite('the pace of writes to a log that slaves still need', ({ test }) => {
   test('follows the progress of the snapshot', () => {
-    const pace = new LogPace()
+    const pace = new LogPace({ progressMs: -Infinity })
     const progress = pace.begin(SLAVE, 100)
     expect.ok(progress !== undefined)
     expect.is(pace.begin(SLAVE, 100), undefined, 'only one snapshot at a time')
-    pace.proposed(0)
     expect.equal([200, 300].map((bytes) => pace.holds(needed(bytes), 0)), [false, true])
     progress.sentBytes = 50
     expect.equal([500, 600].map((bytes) => pace.holds(needed(bytes), 10)), [false, true])
@@ -20,13 +19,34 @@ suite('the pace of writes to a log that slaves still need', ({ test }) => {
   })
 
   test('admits at least one entry a second, and all of them if slaves make no progress', () => {
-    const pace = new LogPace()
-    pace.proposed(0)
+    const pace = new LogPace({ progressMs: -Infinity })
     expect.is(pace.holds(needed(950), 0), true)
     expect.is(pace.holds(needed(950, 2), 900), true)
     expect.is(pace.holds(needed(950, 3), 1000), false)
-    pace.proposed(2900)
+    pace.proposed()
     expect.is(pace.holds(needed(950, 3), 2950), true)
     expect.is(pace.holds(needed(950, 3), 3000), false, 'no progress for two seconds')
+  })
+
+  test('holds a write for a whole second, however long ago the last entry was added', () => {
+    const pace = new LogPace({ progressMs: -Infinity })
+    pace.proposed()
+    expect.equal([5000, 5999, 6000].map((nowMs) => pace.holds(needed(950), nowMs)), [true, true, false])
+  })
+
+  test('goes on holding writes while the partition waits for its turn, and others make progress', () => {
+    const node = { progressMs: -Infinity }
+    const [waiting, other] = [new LogPace(node), new LogPace(node)]
+    const holdsAt = (nowMs: number): boolean => {
+      other.holds(needed(950, 1 + nowMs), nowMs)
+      waiting.proposed()
+      return waiting.holds(needed(950), nowMs)
+    }
+    expect.equal([0, 5000, 29_000, 30_000].map(holdsAt), [true, true, true, false])
+  })
+
+  test('does not wait anew in each partition for a slave that makes no progress', () => {
+    const node = { progressMs: -Infinity }
+    expect.equal([0, 1500, 2000].map((nowMs) => new LogPace(node).holds(needed(950), nowMs)), [true, true, false])
   })
 })

@@ -27,6 +27,11 @@ suite('a log that is longer than its share', ({ test }) => {
     expect.is(dropped(4, { allBytes: 12_000, otherBytes: 9000, isAnswering: true }), 7, 'two shares are 6000 bytes')
   })
 
+  test('keeps more for a slave that answers, until all logs together exceed their space by half', () => {
+    expect.is(dropped(2, { allBytes: 12_000, otherBytes: 7000, isAnswering: true }), 2)
+    expect.is(dropped(2, { allBytes: 12_000, otherBytes: 8000, isAnswering: true }), 7)
+  })
+
   test('keeps up to eight shares while a slave receives a snapshot, even if other logs leave no space', () => {
     expect.is(dropped(2, { allBytes: 8000, otherBytes: 3000, isSendingSnapshot: true }), 2)
     expect.is(dropped(1, { allBytes: 4000, otherBytes: 3000, isSendingSnapshot: true }), 2, 'eight shares are 8000 bytes')

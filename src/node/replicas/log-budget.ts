@@ -2,10 +2,15 @@ import type { NodeTuning } from '../../ports/index.js'
 
 type LogTuning = Pick<NodeTuning, 'logRetainBytes' | 'logBytesMin' | 'logBytesMax'>
 
+/** For slaves that answer, all logs together may exceed their space by this share of it, while clients are slowed down. */
+const OVERDRAFT_SHARE = 0.5
+
 /** Divides a node's disk space for logs among its replicas. */
 export class LogBudget {
   readonly #tuning: LogTuning
   readonly #replicas: { readonly all: readonly unknown[], readonly logBytes: number }
+  /** The time at which a lagging slave last made progress in any partition. `LogPace` sets it. */
+  progressMs = -Infinity
 
   constructor (tuning: LogTuning, replicas: { readonly all: readonly unknown[], readonly logBytes: number }) {
     this.#tuning = tuning
@@ -30,5 +35,10 @@ export class LogBudget {
   /** Bytes by which all logs together may still grow. A busy partition may use space that idle partitions do not need. */
   get roomBytes (): number {
     return this.#tuning.logRetainBytes - this.#replicas.logBytes
+  }
+
+  /** Whether logs may still grow for slaves that answer, even if `roomBytes` is used up. */
+  get allowsOverdraft (): boolean {
+    return this.roomBytes > -OVERDRAFT_SHARE * this.#tuning.logRetainBytes
   }
 }

@@ -1,10 +1,12 @@
 import type { LogIndex, MemberId } from '../../base/index.js'
 
-/** Clients' writes stop waiting for lagging slaves once these have made no progress for this many ms, since they may never catch up. */
+/** Clients' writes stop waiting for lagging slaves once these have made no progress in any partition for this many ms, since they may never catch up. */
 const STALL_MS = 2000
+/** Partitions take turns on the link to a slave. So as long as other partitions make progress, one may be without progress for this many ms. */
+const TURN_MS_MAX = 30_000
 /**
- * Writes are held back for at most this many ms after the last log entry. With a higher value, slaves catch up even if clients
- * want to write more; with a lower one, clients wait less.
+ * A write is held back for at most this many ms. With a higher value, slaves catch up even if clients want to write more; with a lower one, clients
+ * wait less.
  */
 const WAIT_MS_MAX = 1000
 /**
@@ -38,9 +40,17 @@ export interface NeededLog {
  */
 export class LogPace {
   readonly #snapshots = new Map<MemberId, SnapshotProgress>()
-  #progress = 0
+  readonly #node: { progressMs: number }
+  /** A number that changes whenever the slaves make progress. Undefined until they are first seen to lag. */
+  #progress: number | undefined
   #progressMs = -Infinity
-  #proposedMs = -Infinity
+  /** The time at which the writes that wait now were first held back, or Infinity if none were since the last log entry. */
+  #heldMs = Infinity
+
+  /** @param node shared by all logs of a node: the time at which a lagging slave last made progress in any of them */
+  constructor (node: { progressMs: number }) {
+    this.#node = node
+  }
 
   /**
    * Records that a snapshot of about `sizeBytes` bytes begins.
@@ -59,8 +69,13 @@ export class LogPace {
   }
 
   /** Writes were appended to the log. */
-  proposed (nowMs: number): void {
-    this.#proposedMs = nowMs
+  proposed (): void {
+    this.#heldMs = Infinity
+  }
+
+  /** No slave that answers needs more than the log keeps anyway. */
+  lagEnded (): void {
+    this.#progress = undefined
   }
 
   /** Whether clients' next writes have to wait for slaves that are catching up. */
@@ -72,10 +87,15 @@ export class LogPace {
       progress += sentBytes
     }
     if (progress !== this.#progress) {
+      // A lag that has just begun counts as progress, but only in the first partition. Otherwise a slave whose disk hangs would delay each in turn.
+      if (this.#progress !== undefined || nowMs - this.#node.progressMs >= TURN_MS_MAX) this.#node.progressMs = nowMs
       this.#progress = progress
       this.#progressMs = nowMs
     }
     const isAhead = bytes > bytesMax * (SHARE_BEFORE + (SHARE_AFTER - SHARE_BEFORE) * sentShare)
-    return isAhead && nowMs - this.#progressMs < STALL_MS && nowMs - this.#proposedMs < WAIT_MS_MAX
+    const isCatchingUp = nowMs - this.#node.progressMs < STALL_MS && nowMs - this.#progressMs < TURN_MS_MAX
+    if (!isAhead || !isCatchingUp) return false
+    this.#heldMs = Math.min(this.#heldMs, nowMs)
+    return nowMs - this.#heldMs < WAIT_MS_MAX
   }
 }

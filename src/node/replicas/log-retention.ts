@@ -20,13 +20,14 @@ const UNSTORED_LOG_SHARE = 0.5
 export class LogRetention {
   readonly #budget: LogBudget
   readonly #records: LogRecords
-  readonly #pace = new LogPace()
+  readonly #pace: LogPace
   /** The size limit of the entries that slaves still need. Undefined if those that answer need no more than the log keeps anyway. */
   #neededBytesMax: number | undefined
 
   constructor (budget: LogBudget, records: LogRecords) {
     this.#budget = budget
     this.#records = records
+    this.#pace = new LogPace(budget)
   }
 
   /** Whether the log that is kept for slaves is getting large. If so, their snapshots should be sent quickly, before entries have to be dropped. */
@@ -45,14 +46,17 @@ export class LogRetention {
   }
 
   /** Writes were appended to the log. */
-  proposed (nowMs: number): void {
-    if (this.#neededBytesMax !== undefined) this.#pace.proposed(nowMs)
+  proposed (): void {
+    this.#pace.proposed()
   }
 
   /** Whether clients' next writes have to wait for slaves that are catching up. */
   holdsWrites (group: Pick<ReplicationGroup, 'neededIndex'>, nowMs: number): boolean {
     const bytesMax = this.#neededBytesMax
-    if (bytesMax === undefined) return false
+    if (bytesMax === undefined) {
+      this.#pace.lagEnded()
+      return false
+    }
     const { neededIndex } = group
     return this.#pace.holds({ bytes: this.#records.bytesAfter(neededIndex), bytesMax, neededIndex }, nowMs)
   }
@@ -87,8 +91,10 @@ export class LogRetention {
       const isAnswering = group.isNeededByAnswering(upTo)
       const keptBytes = isSendingSnapshot ? SNAPSHOT_LOG_FACTOR * shareBytes : shareBytes
       const bytesMax = Math.max(this.#records.bytes + this.#budget.roomBytes, keptBytes)
-      // All logs count on the same free space, so the limit can fall suddenly. A slave that answers gets one more share while clients are slowed down.
-      if (this.#records.bytesAfter(neededIndex) < (isAnswering ? Math.max(bytesMax, bytesMaxBefore) + shareBytes : bytesMax)) {
+      // All logs count on the same free space, so the limit can fall suddenly. While clients are slowed down, a slave that answers gets one more
+      // share, or as much as the overdraft of all logs allows.
+      const fits = this.#records.bytesAfter(neededIndex) < (isAnswering ? Math.max(bytesMax, bytesMaxBefore) + shareBytes : bytesMax)
+      if (fits || (isAnswering && this.#budget.allowsOverdraft)) {
         if (isAnswering || isSendingSnapshot) this.#neededBytesMax = bytesMax
         upTo = neededIndex
       } else upTo = this.#leaving(keptBytes, applied)

@@ -148,7 +148,7 @@ export class Replica {
 
   propose (kind: EntryKind, payload: Uint8Array): ReturnType<ReplicationGroup['propose']> {
     assert(this.#failure === undefined, 'a stopped replica proposes nothing')
-    this.#retention.proposed(this.#nowMs)
+    this.#retention.proposed()
     return this.#touch().propose(kind, payload)
   }
 
