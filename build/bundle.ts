@@ -1,6 +1,6 @@
 /**
- * The last step of `npm run build`: joins the compiled modules of the program and its dependencies to one file in `dist/bundle`. Then it runs a small
- * cluster, from which V8's code cache for this file is saved. `src/bundle.ts` loads both.
+ * The last step of `npm run build`: bundles the compiled program and its dependencies into one file in `dist/bundle`. Then it runs a small cluster to
+ * warm up the code, and saves V8's code cache for the bundle. `src/bundle.ts` loads the bundle and the cache.
  */
 import { copyFileSync, rmSync } from 'node:fs'
 import { dirname } from 'node:path'

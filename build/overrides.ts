@@ -1,9 +1,9 @@
 /**
- * Writes the `overrides` of our package.json into the manifests of the installed packages that they concern. It runs after `npm ci` and before
- * `npm pack`.
+ * Writes each of the `overrides` in our package.json into the manifests of the installed packages that depend on the overridden package. This script
+ * runs after `npm ci` and before `npm pack`.
  *
- * The archive contains its dependencies, but npm ignores the `overrides` of a package that it installs. libp2p asks for p-retry 8, which declares
- * that it needs Node.js 22, and we give it p-retry 7. Without this step, `npm ls` would fail in every project that uses the archive, and each
+ * Our tarball bundles its dependencies, but npm ignores the `overrides` of a package that it installs. libp2p asks for p-retry 8, which declares
+ * that it needs Node.js 22, and we give it p-retry 7. Without this step, `npm ls` would fail in every project that uses the tarball, and each
  * `npm install` there would ask the registry for p-retry 8 again.
  */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,4 +1,7 @@
-/** Runs the `gokeydb` command from the bundle. When the process exits, it saves V8's code cache, which contains all functions that have run. */
+/**
+ * Runs the `gokeydb` command from the bundle (the whole program in one file). On exit, saves V8's code cache, which holds the compiled code of every
+ * function that has run. This is called training the bundle.
+ */
 import { writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { CODE_CACHE_PATH, openBundle } from '../src/bundle.js'

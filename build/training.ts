@@ -12,15 +12,15 @@ import { fileURLToPath } from 'node:url'
 
 const MAIN = fileURLToPath(new URL('../src/main.js', import.meta.url))
 const TRAINED = fileURLToPath(new URL('trained-node.js', import.meta.url))
-/** Maximum ms for the whole training, which usually takes 2 s. */
+/** The timeout for the whole of `trainCodeCache`, in ms. It usually takes 2 s. */
 const LIMIT_MS = 30_000
 /** Number of writes, and of reads, that are sent to each of two nodes. */
 const REQUEST_COUNT = 20
 
 /**
- * Makes the code cache of the bundle. Starts three nodes on loopback, and sends requests to two of them. The first node runs from the bundle, is the
- * master of all partitions, and saves the code cache when it exits. With this cache, three nodes need 1.2 s of processor time until all partitions
- * have masters; without a cache, 1.65 s; with the cache of a node that ran alone, 1.5 s.
+ * Creates V8's code cache for the bundle (the whole program in one file). Starts three nodes on loopback, and sends requests to two of them. The
+ * first node runs from the bundle, is the master of all partitions, and saves the code cache when it exits. With this cache, three nodes need 1.2 s
+ * of processor time until all partitions have masters; without a cache, 1.65 s; with the cache of a node that ran alone, 1.5 s.
  */
 export async function trainCodeCache (): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), 'gokeydb-build-'))

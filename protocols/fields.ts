@@ -1,7 +1,7 @@
 /**
- * Converts the numbers and texts of a frame into types such as `Term` and `PeerId`. Invalid input throws a `DecodeError`, which the receiver handles.
- * The functions of protocols/types (`toTerm`, `toPeerId`) are not used for input. They fail with an assertion, so invalid input from a peer would
- * stop this program.
+ * Converts the numbers and strings of a received frame into types such as `Term` and `PeerId`. Invalid input throws a `DecodeError`, which the
+ * receiver handles. The functions of protocols/types (`toTerm`, `toPeerId`) are not used for input. They check with assertions, so invalid input from
+ * a peer would crash this process.
  */
 import { assert, BUCKET_COUNT, DecodeError, isClusterId, isNodeName, isPeerId, PARTITION_ID_MAX, toBucket } from './types/index.js'
 import type { BatchNumber, Bucket, ClusterId, Epoch, Generation, Incarnation, LogIndex, MemberId, Multiaddr, NodeName, PartitionId, PeerId, Reader, Revision, Term, Writer } from './types/index.js'
@@ -35,7 +35,7 @@ export function requireFields (message: string, seen: number, required: number):
 type Numbers<Count extends number, Held extends number[] = []> = Held['length'] extends Count ? Held : Numbers<Count, [...Held, number]>
 
 /**
- * Reads a message whose known fields are 1 to `count`, all varints. Fields with a number above `required` are optional and default to 0.
+ * Reads a message whose known fields are 1 to `count`, all varints. Fields numbered above `required` are optional and default to 0.
  * @throws {DecodeError}
  */
 export function readUints<const Count extends number> (message: string, reader: Reader, count: Count, required: number = count): Numbers<Count> {

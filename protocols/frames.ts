@@ -7,7 +7,7 @@ export interface FrameCodec<Message> {
   readonly frameSizeBytesMax: number
   /** `encodeFrames` begins another frame when this size would be exceeded. Only a frame with a single message may be larger. */
   readonly frameSizeBytesTarget: number
-  /** Estimates how many bytes `write` will write. A good estimate saves copies. */
+  /** Estimates how many bytes `write` will write. A good estimate avoids copying bytes. */
   sizeGuess (message: Message): number
   /** Writes the fields of the message's kind. The caller writes the frame and the `oneof` around them. */
   write (writer: Writer, message: Message): void
@@ -18,7 +18,7 @@ export interface FrameCodec<Message> {
 }
 
 const MESSAGES = 1
-/** Upper bound of the bytes of tags and lengths around one message, for estimates. */
+/** The most bytes that the tags and length prefixes around one message can take. Used for size estimates. */
 const ENVELOPE_SIZE_BYTES = 12
 
 function writeMessage<Message> (codec: FrameCodec<Message>, writer: Writer, message: Message): void {
@@ -90,7 +90,7 @@ export function decodeFrame<Message> (codec: FrameCodec<Message>, payload: Uint8
 }
 
 /**
- * Decodes a `oneof`, which has one known field. Returns undefined if only a newer version understands the message.
+ * Decodes a `oneof`, in which at most one known field may be set. Returns undefined if only a newer version understands the message.
  * @throws {DecodeError} if there are two known fields
  */
 export function decodeOneof<Message> (

@@ -1,4 +1,4 @@
-/** GoKeyDB's wire protocols, one folder and one entry file each. The `.proto` files beside them are the authoritative schemas. */
+/** GoKeyDB's wire protocols. Each has its own folder with an `index.ts`. The `.proto` files in these folders are the authoritative schemas. */
 export * from './cluster/index.js'
 export * from './kv/index.js'
 export * from './limits.js'

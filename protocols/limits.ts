@@ -6,15 +6,15 @@
  */
 export const FRAME_MESSAGE_COUNT_MAX = 4096
 
-/** Bytes of a peer id's text: an Ed25519 id has 52, an RSA id 46; `isPeerId` allows 128. */
+/** Maximum length of a peer id as text, in bytes: an Ed25519 id has 52, an RSA id 46; `isPeerId` allows 128. */
 export const PEER_ID_SIZE_BYTES_MAX = 128
 /** Bytes of a node's name, which is ASCII (`isNodeName`). */
 export const NODE_NAME_SIZE_BYTES_MAX = 64
 /** Bytes of a cluster id: 32 hex digits. */
 export const CLUSTER_ID_SIZE_BYTES = 32
-/** Addresses that one member may announce. Hardly any host has more than 16 useful ones. */
+/** How many addresses one member may announce. Hardly any host has more than 16 useful ones. */
 export const MULTIADDR_COUNT_MAX = 16
-/** Bytes of one multiaddr. Most have less than 100 bytes. Only an address with a very long DNS name (up to 253 bytes) would not fit. */
+/** Bytes of one multiaddr (a libp2p address). Most are under 100 bytes. Only one with a very long DNS name (up to 253 bytes) would not fit. */
 export const MULTIADDR_SIZE_BYTES_MAX = 256
 /** Bytes of a member's `http://HOST:PORT`. */
 export const HTTP_SIZE_BYTES_MAX = 256

@@ -23,8 +23,8 @@ export const BUNDLE_PATH = at('../bundle/program.cjs')
  */
 const EXECUTABLE = [process.version, process.platform, process.arch, statSync(process.execPath, { throwIfNoEntry: false })?.size].join('-')
 /**
- * Only the executable that made the cache finds it; any other starts without one. V8 does not compare the source text, so each build deletes the
- * cache of the previous bundle.
+ * The file name includes `EXECUTABLE`, so any other Node.js executable starts without a code cache. V8 does not check a cache against the source
+ * text, so each build deletes the cache of the previous bundle.
  */
 export const CODE_CACHE_PATH = at(`../bundle/program.${EXECUTABLE}.cache`)
 /**
@@ -63,7 +63,7 @@ function optimizeEarly (): void {
 
 /**
  * Loads the bundle. Returns undefined if the separate modules must be loaded instead. That is the case if the bundle is missing or older than the
- * output of `tsc`, and if `--enable-source-maps` is set, so that stack traces must point to the sources.
+ * output of `tsc`, or if `--enable-source-maps` asks for stack traces that point to the sources.
  */
 export function openBundle (): Bundle | undefined {
   if (process.sourceMapsEnabled || !existsSync(BUNDLE_PATH) || !isFresh()) return undefined

@@ -12,7 +12,7 @@ import type { LevelDisk } from './storage/index.js'
 import { loadOrCreateIdentity } from './transport/index.js'
 import type { Identity } from './transport/index.js'
 
-/** Milliseconds that a start waits for free disk space before it fails. */
+/** How long startup waits for free disk space before it fails, in ms. */
 const SPACE_WAIT_MS_MAX = 30_000
 
 /** A node's data directory, opened and locked by this process. */
@@ -23,8 +23,8 @@ export interface DataDirectory {
   /** The state that this process starts from. */
   readonly boot: ReturnType<typeof claimDisk>['boot']
   /**
-   * The configuration that was stored before this start. If the node belongs to a cluster, it is the configuration that the cluster last adopted.
-   * Undefined on the node's first start.
+   * The `cluster` section of the configuration file, as stored before this start. If the node belongs to a cluster, this is the configuration that
+   * the cluster last adopted. Undefined on the node's first start.
    */
   readonly configurationBefore: string | undefined
 }
@@ -46,8 +46,8 @@ export interface DirectoryClaim {
 /**
  * Opens a node's data directory, or creates it, and records there that a new process of the node has started. A first start has three durable steps:
  * the identity (the node's private key) is written to a temporary file, the database gets its first record, and the file is renamed. If a start is
- * interrupted, the next start continues with the missing step. So if the file has its final name but the database is empty, the data were lost, and
- * the directory is refused.
+ * interrupted, the next start continues with the missing step. The rename comes last, so if the file has its final name but the database is empty,
+ * the data were lost, and the directory is refused.
  * @throws {DiskError | TransportError} with a message for the operator; nothing is left open
  */
 export async function openDataDirectory (directory: string, claim: DirectoryClaim, log: Logger): Promise<DataDirectory> {
@@ -72,7 +72,7 @@ export async function openDataDirectory (directory: string, claim: DirectoryClai
 const nameOf = (claim: DirectoryClaim, { node }: BootState, { peer }: Identity): NodeName =>
   claim.name ?? node?.name ?? toNodeName(`node-${peer.slice(-8)}`)
 
-/** Reads all records except clients' keys and values. A node can start with damaged values, because the partition's master can send them again. */
+/** Reads all records except clients' keys and values. A node can start with damaged values, because the partition's Raft leader can resend them. */
 async function readRecords (disk: LevelDisk, directory: string): Promise<readonly DiskEntry[]> {
   try {
     return await disk.scan(metaRange())

@@ -1,8 +1,8 @@
 import type { RunningNode } from './start-node.js'
 
 /**
- * ms to wait for the coordinator (the node that decides whether members may leave). If it does not answer in this time, the check reports that this
- * node cannot leave. Electing a new coordinator takes somewhat less time.
+ * How long to wait for the coordinator (the node that decides whether members may leave), in ms. If it does not answer in time, the check reports
+ * that this node cannot leave. Electing a new coordinator takes somewhat less time.
  */
 const SILENCE_MS_MAX = 3000
 

@@ -106,13 +106,15 @@ const isAtTerminal = (): boolean => [0, 1, 2].some((descriptor) => isatty(descri
 /** Sets a timer that does not keep the process running. */
 const after = (ms: number, body: () => void): void => { setTimeout(body, ms).unref() }
 
-/** Writes sentences to stderr: as plain text at a terminal, and otherwise as a line of the log, whose readers expect nothing but JSON. */
+/** Writes sentences to stderr: as plain text if it is a terminal, and otherwise as one log line, because log parsers expect nothing but JSON. */
 function tell (sentences: readonly string[], log: Logger): void {
   if (isatty(2)) stderrStream.write(`${sentences.join('\n')}\n`)
   else log.info(sentences.join(' '))
 }
 
-/** Applies the memory limit to this process, and returns the settings with that limit. If it is too low, says so and returns undefined. */
+/**
+ * Applies the memory limit to this process, and returns the settings with that limit. If the limit is too low, prints an error and returns undefined.
+ */
 function limitMemory (settings: StartSettings, log: Logger): StartSettings & { readonly memory?: MemoryGauge } | undefined {
   const memory = chooseMemory(settings.memoryBytes, containerMemoryBytes())
   if (!memory.ok) {
@@ -143,7 +145,7 @@ async function start (options: Options): Promise<void> {
     log.error('the node cannot continue', { reason })
     process.exit(FAILED)
   }
-  // These handlers are set before the node starts, because the first process of a container ignores every signal for which it has no handler.
+  // These handlers are set before the node starts, because a container's init process (PID 1) ignores every signal for which it has no handler.
   let onSignal = (signal: StopSignal): void => {
     log.info('stopped before the start was complete', { reason: signal })
     process.exit(STOPPED)

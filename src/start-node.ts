@@ -13,17 +13,17 @@ import { createScheduler, descriptorsMax, nowMs, randomSeed, shareDescriptors } 
 import { createSignatures, createTransport, transportLimits } from './transport/index.js'
 import { VERSION } from './version.js'
 
-/** Milliseconds that a stopping node has to answer the requests that clients have already sent. */
+/** How long a stopping node may take to answer the requests that clients have already sent, in ms. */
 const LAST_REQUESTS_MS_MAX = 2000
 /**
- * For this many ms after draining begins, the node closes each connection after its answer. This makes clients switch to another node if they know
- * one.
+ * For this many ms after draining begins, the node closes each connection after responding on it. This makes clients switch to another node if they
+ * know one.
  */
 const CLOSE_CONNECTIONS_MS = 1000
-/** ms for which idle connections stay open after a draining node has closed its port. A last request on them is answered with `Connection: close`. */
+/** How long idle connections stay open after a draining node has closed its port, in ms. A request in that time gets `Connection: close`. */
 const LAST_ANSWER_MS = 1000
 
-/** `memory` is given by the owner of the process, if it watches the memory (`guardMemory`). */
+/** `memory` is set if the program that owns the process monitors its memory use (`guardMemory`). */
 type NodeSettings = StartSettings & { readonly memory?: MemoryGauge }
 
 /** A running node. */
@@ -140,7 +140,7 @@ function warnAboutSecret ({ secret, fallback }: StartSettings, log: Logger): voi
 }
 
 /**
- * Returns how many connections of clients and of peers may be open at the same time: as configured, or fewer if the limit on memory or on open files
+ * Returns how many client and peer connections may be open at the same time: as configured, or fewer if the limit on memory or on open files
  * is too low.
  */
 function connectionLimits (budgets: MemoryBudgets | undefined, log: Logger): ReturnType<typeof shareDescriptors> {
@@ -260,7 +260,8 @@ function lateApi (driver: () => NodeDriver | undefined): NodeApi {
 }
 
 /**
- * Stored instead of a configuration if a node was started with `--join`. Such a node never founds a cluster, even at a later start without `--join`.
+ * Stored on disk in place of the configuration file's `cluster` section if a node was started with `--join`. Such a node never bootstraps a cluster,
+ * even at a later start without `--join`.
  */
 const JOINED = 'join'
 

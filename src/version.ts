@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 
-/** The version in package.json. Its path is relative to `dist/src`. */
+/** The version in package.json. The path below is relative to `dist/src`, where the compiled code runs. */
 export const VERSION: string = readVersion()
 
 function readVersion (): string {

@@ -147,7 +147,7 @@ function readMark (reader: Reader): ClusterMessage {
 
 const MARK_REQUIRED = fieldSet(1, 2, 3)
 
-/** Reads `FoundPropose` or, without a configuration, `FoundAccept`. */
+/** Reads a `FoundPropose` or a `FoundAccept` message. The latter has no `configuration` field. */
 function readFounding (reader: Reader): { readonly clusterId: ClusterId, readonly configuration: string | undefined, readonly supersedes: ClusterId | undefined } {
   let seen = 0
   let clusterId: ClusterId | undefined

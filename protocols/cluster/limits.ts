@@ -9,15 +9,15 @@ const KIB = 1024
 export const CLUSTER_NAME_SIZE_BYTES_MAX = 256
 /** Bytes of the configuration text that nodes compare when they found a cluster: enough for hundreds of named nodes in their groups. */
 export const CONFIGURATION_SIZE_BYTES_MAX = 64 * KIB
-/** Members of a map. Membership's probes and the map itself are designed for hundreds of nodes. */
+/** Members in the cluster map (the replicated list of nodes and partitions). The map and the failure detector are designed for hundreds of nodes. */
 export const MAP_MEMBER_COUNT_MAX = 512
-/** Voters of the system partition. Five tolerate two failures; more voters would only make its writes slower. */
+/** Voters of the system partition, the Raft group that replicates the map. Five tolerate two failures; more would only slow its writes. */
 export const SYSTEM_VOTER_COUNT_MAX = 5
 /** Replicas of one partition. Seven tolerate three failures. */
 export const PARTITION_REPLICA_COUNT_MAX = 7
 /** The `replicaCount` of a map, plan or placement whose replicas are placed by the configuration file instead of the coordinator. */
 export const PLACED_BY_FILE = 0
-/** Voters of one group: twice the replicas of a partition, because new replicas are added before old ones are removed. */
+/** Voters of one Raft group: twice the replicas of a partition, because new replicas are added before old ones are removed. */
 export const GROUP_VOTER_COUNT_MAX = 2 * PARTITION_REPLICA_COUNT_MAX
 /** Partitions of a map, a power of two. */
 export const MAP_PARTITION_COUNT_MAX = PARTITION_COUNT_MAX
@@ -25,24 +25,30 @@ export const MAP_PARTITION_COUNT_MAX = PARTITION_COUNT_MAX
 /** Recipients of one forwarded message. The longest lists are those of placement reports, which masters send to at most this many members. */
 export const FORWARD_MEMBER_COUNT_MAX = 32
 
-/** Groups of a configuration file that place replicas (`master_slaves`). With more groups than partitions, some would have no partition. */
+/** Replica groups listed in a configuration file (`master_slaves`). With more groups than partitions, some would have no partition. */
 export const MAP_GROUP_COUNT_MAX = MAP_PARTITION_COUNT_MAX
 /**
- * Steps of a plan (a change of the number of partitions) in one reply. This is twice the number of steps if each partition is split or merged once,
- * and moved once.
+ * Steps of a plan (a change of the number of partitions) in one reply. A plan that splits or merges each partition once, and moves it once, needs
+ * half this many.
  */
 export const PLAN_STEP_COUNT_MAX = 4 * MAP_PARTITION_COUNT_MAX
-/** Stages of a plan: one for each of the three kinds of step, and some for kinds of newer versions. */
+/** Stages of a plan: one for each of the three kinds of step, plus room for kinds that newer versions might add. */
 export const PLAN_STAGE_COUNT_MAX = 8
 
-/** Requests for settings that a map records: 16 for each of the two settings. An edit is only recognised as rolled out while it is among them. */
+/**
+ * Requests to change a setting that the map records: 16 for each of the two settings (partition count and placement). When an edit of the
+ * configuration file is rolled out to further nodes, it is only recognised as the same edit while its request is still recorded.
+ */
 export const SETTING_REQUEST_COUNT_MAX = 32
 /** Bytes of a setting's value as text. About eight groups of three nodes fit; a longer text is shortened. */
 export const SETTING_VALUE_SIZE_BYTES_MAX = 256
-/** Names in each list of a request for a setting, and earlier values of an edit. With this limit, all requests of a map take at most 78 KiB. */
+/**
+ * Node names in each of the two lists of a `SettingRequest`, and earlier values in a `SettingEdit`. With this limit, all requests in a map take at
+ * most 78 KiB.
+ */
 export const SETTING_NAME_COUNT_MAX = 16
 
-/** Partitions in each of the two lists of a survey reply. A node only tells of the partitions in its map. */
+/** Partitions in each of the two lists of a survey reply. A node only reports on the partitions in its map. */
 export const SURVEY_PARTITION_COUNT_MAX = MAP_PARTITION_COUNT_MAX
 /** Bytes of a program's version, such as `1.2.0-rc.1`. A longer text is cut when it is encoded. */
 export const VERSION_SIZE_BYTES_MAX = 64
@@ -63,5 +69,5 @@ export const MAP_CHANGES_SIZE_BYTES_MAX = 256 * KIB
  * partitions takes 281 KiB if it also contains a plan that changes the placement from 1024 groups to 1024 others.
  */
 export const CLUSTER_FRAME_SIZE_BYTES_MAX = 1024 * KIB
-/** Messages with more bytes than this in total are divided into several frames. Only a frame with a single message may be larger. */
+/** A batch of messages with more bytes than this is spread over several frames. Only a frame with a single message may be larger. */
 export const CLUSTER_FRAME_SIZE_BYTES_TARGET = 256 * KIB

@@ -8,7 +8,7 @@ import type { ClusterMessage, MapCommand } from './messages.js'
 type MapRequest = Extract<ClusterMessage, { kind: 'map-request' }>
 type MapChanges = Extract<ClusterMessage, { kind: 'map-changes' }>
 
-/** Approximate bytes of one change of the cluster map. */
+/** Approximate size of one encoded change to the cluster map, in bytes. */
 export const CHANGE_SIZE_GUESS = 32
 
 export function writeMapRequest (writer: Writer, { epoch, changesOnly }: MapRequest): void {
@@ -45,7 +45,7 @@ export function writeMapChanges (writer: Writer, { after, commands }: MapChanges
   }
 }
 
-/** Leaves out the first change that only a newer version knows, and all changes after it, because each change builds on the one before. */
+/** If a change is unknown to this software version, drops that change and all later ones, because each change builds on the one before. */
 export function readMapChanges (reader: Reader): MapChanges {
   const commands: MapCommand[] = []
   let seen = 0

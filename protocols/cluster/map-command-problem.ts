@@ -3,8 +3,9 @@ import { MAP_GROUP_COUNT_MAX, MAP_MEMBER_COUNT_MAX, PARTITION_REPLICA_COUNT_MAX,
 import type { ConfiguredPlacement, MapCommand } from './messages.js'
 
 /**
- * Returns why a command is invalid for every possible map, or undefined if it is valid. Every replica of the system partition applies the commands in
- * its log. So an invalid command, such as one that splits partitions without end, would stop all of these nodes.
+ * Returns why a command is invalid whatever the cluster map contains, or undefined if it is valid. Every replica of the system partition (the Raft
+ * group that replicates the map) applies each command. So an invalid command, such as one that splits partitions without end, would stop every node
+ * that holds such a replica.
  */
 export function mapCommandProblem (command: MapCommand): string | undefined {
   switch (command.kind) {
@@ -31,8 +32,8 @@ function placementProblem ({ replicaCount, names, groups }: ConfiguredPlacement)
 }
 
 /**
- * Returns why a placement is invalid, or undefined if it is valid. Either the coordinator places `replicaCount` replicas of each partition, or
- * `replicaCount` is `PLACED_BY_FILE` and `groups` place the replicas. No group may list a node twice.
+ * Returns why a placement is invalid, or undefined if it is valid. Either the cluster itself places `replicaCount` replicas of each partition, or
+ * `replicaCount` is `PLACED_BY_FILE` and `groups` lists the nodes that hold the replicas. No group may list a node twice.
  * @param subject the subject of the returned sentence
  */
 export function groupsProblem (replicaCount: number, groups: ReadonlyArray<readonly number[]>, subject: string): string | undefined {

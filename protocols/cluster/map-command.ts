@@ -15,7 +15,7 @@ const fieldByCommand = {
   bind: 1, admit: 2, place: 3, leave: 4, stay: 5, remove: 6, scale: 7, cancel: 8, finish: 9, split: 10, seal: 11, 'commit-merge': 12, unseal: 13, merged: 14, lose: 15, recover: 16
 } as const satisfies Record<MapCommand['kind'], number>
 
-/** Writes the one field of a `MapCommand`. Asserts that the command is valid. */
+/** Writes a `MapCommand` (a change to the cluster map) as a oneof: one field, whose number gives the kind. Asserts that the command is valid. */
 export function writeMapCommand (writer: Writer, command: MapCommand): void {
   const problem = mapCommandProblem(command)
   assert(problem === undefined, problem ?? '')
@@ -65,7 +65,7 @@ export function writeMapCommand (writer: Writer, command: MapCommand): void {
   writer.end(mark)
 }
 
-/** Returns the payload of a `map` log entry that records no requests. */
+/** Returns the payload of a `map` log entry with only a command. `encodeMapEntry` can also include requests to change settings. */
 export function encodeMapCommand (command: MapCommand): Buffer {
   const writer = new Writer()
   writeMapCommand(writer, command)

@@ -10,13 +10,13 @@ import type { ClusterMap, ClusterShape, MapMember, MapPartition } from './messag
 /**
  * Returns the first rule that a cluster map breaks, as a sentence, or undefined if the map is valid. The rules:
  * - The epoch is at least 1.
- * - There are at most 512 members, with different ids, names and peers, and 1 to 5 voters of the system partition.
+ * - There are at most 512 members, with unique ids, names and peer ids. The system partition (the Raft group of the map) has 1 to 5 voters.
  * - The partitions cover all buckets (the fixed parts of the key space), and have 1 to 7 replicas each.
  * - All partitions have the same size, except while a plan (a change of the number of partitions) runs or is being cancelled.
- * - No member is listed twice in a group. Initial voters may have left the cluster, but their ids were assigned to members at some time.
+ * - No member is listed twice in a Raft group. The voters that a group started with must once have been members, but need not be any more.
  * - The desired number of replicas per partition is 0 to 7.
- * - A partition is merged only while a plan runs or is being cancelled, and only into its left neighbour. Both partitions have the same size, and
- *   replicas on the same members.
+ * - A partition is merged only while a plan runs or is being cancelled, and only into its left neighbour. The two have the same size, and their
+ *   replicas are on the same members.
  */
 export function clusterMapProblem (map: ClusterMap): string | undefined {
   const { members, memberIdMax, systemVoters, systemInitialVoters, replicaCount, partitions } = map
@@ -81,7 +81,7 @@ function mergesProblem ({ partitions, epoch, plan }: ClusterMap): string | undef
   return undefined
 }
 
-/** Whether both partitions have the same size, and their buckets together form a range that a partition may have. */
+/** Whether a partition and `left` are the two halves of a valid bucket range of twice their size. */
 function isRightHalf ({ range: { first, last } }: MapPartition, left: MapPartition): boolean {
   const size = last - first + 1
   return left.range.first === first - size && left.range.first % (2 * size) === 0
@@ -93,14 +93,14 @@ function planProblem ({ epoch, plan, memberIdMax }: ClusterMap): string | undefi
   return shapeProblem(plan.from, memberIdMax) ?? shapeProblem(plan.to, memberIdMax)
 }
 
-/** Checks the shape before or after a plan. Members of its groups may have left the cluster, but their ids must have been assigned at some time. */
+/** Checks the layout that a plan starts from or leads to. Every id in its replica groups must belong to a current or former member. */
 function shapeProblem ({ partitionCount, replicaCount, groups }: ClusterShape, memberIdMax: MemberId): string | undefined {
   if (!isPartitionCount(partitionCount)) return `a plan of ${partitionCount} partitions`
   if (groups.some((group) => group.some((id) => id > memberIdMax))) return 'a plan with a group that contains an id never assigned to a member'
   return groupsProblem(replicaCount, groups, 'a plan')
 }
 
-/** Checks the initial voters of a group. They may have left the cluster, but their ids must have been assigned at some time. */
+/** Checks the voters that a Raft group started with. Each must be a current or former member. */
 function initialVotersProblem (initial: readonly MemberId[], memberIdMax: MemberId, countMax: number, subject: string): string | undefined {
   if (initial.length < 1 || initial.length > countMax) return `${subject} has ${initial.length} initial voters`
   if (initial.some((id) => id > memberIdMax)) return `${subject} has an initial voter that was never a member`

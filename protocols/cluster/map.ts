@@ -14,7 +14,7 @@ import { readScalePlan, writeScalePlan } from './plan.js'
 import { readRecovery, writeRecovery } from './recovery.js'
 import { readSettingRequest, requestsSizeGuess, writeSettingRequests } from './setting-requests.js'
 
-/** An upper bound of the bytes that a map takes when it is encoded. */
+/** An upper bound on the size of an encoded cluster map, in bytes. */
 export function mapSizeGuess (map: ClusterMap): number {
   let size = 420 + requestsSizeGuess(map.requests ?? []) + (map.systemVoters.length + map.systemInitialVoters.length) * 5
   for (const member of map.members) size += 28 + member.name.length + (member.peer === undefined ? 0 : member.peer.length)
@@ -82,7 +82,7 @@ export function readSealPosition (reader: Reader): SealPosition {
 
 const MAP_REQUIRED = fieldSet(1, 2, 3, 5)
 
-/** @throws {DecodeError} also if the map breaks a rule of `clusterMapProblem` */
+/** @throws {DecodeError} if the encoding is malformed, or if the map breaks a rule of `clusterMapProblem` */
 export function readMap (reader: Reader): ClusterMap {
   const members: MapMember[] = []
   const found: FoundPartition[] = []
@@ -166,7 +166,7 @@ function readMember (reader: Reader): MapMember {
   }
 }
 
-/** A partition as it is encoded. Its first bucket is left out, because it follows from the partitions before it. */
+/** A partition as it is encoded. The start of its range of hash buckets is left out, because the range begins where the previous one ends. */
 interface FoundPartition extends Pick<MapPartition, 'replicas' | 'initialVoters' | 'merge' | 'recovery'> {
   /** Undefined if the id equals the partition's position in the list. */
   readonly id: number | undefined

@@ -20,7 +20,7 @@ export function readMembers (reader: Reader, countMax: number): MemberId[] {
   return members
 }
 
-/** Writes one of several groups. Each is a message of its own, because a reader could not separate several packed lists in the same field. */
+/** Writes the nodes of one replica group. Each group gets its own message, because a reader could not separate packed lists in the same field. */
 export function writeGroup (writer: Writer, field: number, group: readonly number[]): void {
   const mark = writer.begin(field)
   const list = writer.begin(1)
@@ -28,7 +28,7 @@ export function writeGroup (writer: Writer, field: number, group: readonly numbe
   writer.end(list).end(mark)
 }
 
-/** Reads the numbers of one group: member ids, or positions in a list of names. @throws {DecodeError} */
+/** Reads the nodes of one replica group, as member ids or as indexes into a list of node names. @throws {DecodeError} */
 export function readGroup (reader: Reader): number[] {
   const group: number[] = []
   let seen = 0

@@ -11,7 +11,7 @@ export type * from './survey-messages.js'
 export interface MapMember {
   readonly id: MemberId
   readonly name: NodeName
-  /** Undefined if the configuration lists the name, but no process has joined with it yet. */
+  /** Undefined if the configuration file lists the name, but no process has joined with it yet. */
   readonly peer: PeerId | undefined
   /** The member is leaving: it gets no new replicas, and is removed from the map once it holds none. */
   readonly leaving: boolean
@@ -51,8 +51,8 @@ export interface GroupRecovery {
   /** True if no copy was left, so that the partition starts again without keys. */
   readonly isEmpty: boolean
   /**
-   * The last bucket that the partition has after the recovery. The copy on `member` may have had another last bucket before, if that copy was older
-   * than a split or a merge. If absent, it is the last bucket of `MapPartition.range`.
+   * The last bucket that the partition has after the recovery. The copy on `member` can end at a different bucket, if it predates a split or a merge.
+   * Defaults to the last bucket of `MapPartition.range`.
    */
   readonly lastBucket?: Bucket
 }
@@ -75,7 +75,10 @@ export interface SealPosition {
   readonly term: Term
 }
 
-/** The cluster map. It is replicated by a Raft group of its own, the system partition, and every node keeps a copy. */
+/**
+ * The cluster map. It is replicated by a Raft group of its own, the system partition, whose master is called the coordinator. Every node keeps a
+ * copy. The `epoch` is the map's version number.
+ */
 export interface ClusterMap {
   readonly clusterId: ClusterId
   readonly clusterName: string
@@ -104,17 +107,18 @@ export interface ClusterMap {
   /** The current or the last change of the number of partitions, or undefined if there has never been one. */
   readonly plan: ScalePlan | undefined
   /**
-   * The last requests of files and commands, the oldest first; absent if there are none. They change without a new epoch, so they are only complete
-   * in the state of the system partition. No command's effect may depend on them, because older versions drop them.
+   * The latest requests to change a setting, made by editing a configuration file or by an operator's command. Oldest first; absent if there are
+   * none. The list changes without a new epoch, so only the system partition's own state has all of it. The effect of a `MapCommand` must not depend
+   * on the list, because older versions drop it.
    */
   readonly requests?: readonly SettingRequest[]
 }
 
 /** A change of the map, one log entry of the system partition. */
 export type MapCommand =
-  /** Binds a name from the configuration to the first peer that joins with this name. */
+  /** Binds a name from the configuration file to the first peer that joins with this name. */
   | { readonly kind: 'bind', readonly name: NodeName, readonly peer: PeerId }
-  /** Admits a peer as a new member. Its name is new to the map, or belongs to a leaving member, which the peer then replaces. */
+  /** Admits a peer as a new member. The name is new to the map, or belongs to a leaving member, which the peer then replaces. */
   | { readonly kind: 'admit', readonly name: NodeName, readonly peer: PeerId }
   /**
    * Changes the desired replicas of a partition, or the desired voters of the system partition, from `from` to `to`. Has no effect if the present
@@ -188,7 +192,7 @@ export interface GroupPlacement {
   readonly learners: readonly MemberId[]
   /** Undefined for the system partition, which replicates the cluster map and holds no buckets. */
   readonly slice: SliceReport | undefined
-  /** The epoch of the map whose desired placement the master follows, or 0 if the master's version does not report it. */
+  /** The epoch of the map from which the master took the desired placement, or 0 if the master's version does not report it. */
   readonly mapEpoch: Epoch
   /** Replicas that report a nearly full disk. Absent if there are none. */
   readonly full?: readonly MemberId[]
@@ -200,8 +204,8 @@ export interface GroupPlacement {
    */
   readonly unavailable?: readonly MemberId[]
   /**
-   * Replicas on nodes that the master reaches, but whose data has been of no use for `replace_after_ms`: it cannot be read, contradicts the master's
-   * log, or has not arrived, for example because it does not fit on the disk. Absent if there are none.
+   * Replicas whose nodes the master can reach, but whose data has been unusable for `replace_after_ms`: the data cannot be read, contradicts the
+   * master's log, or has not arrived, for example because it does not fit on the disk. Absent if there are none.
    */
   readonly unusable?: readonly MemberId[]
   /**
@@ -250,7 +254,7 @@ export interface SliceReport {
   readonly seal: SealReport | undefined
 }
 
-/** How far the log entry that sealed a partition for a merge has been stored. */
+/** The replication progress of the log entry that sealed a partition for a merge. */
 export interface SealReport {
   /** The epoch of the map that began the merge. */
   readonly epoch: Epoch
@@ -272,7 +276,7 @@ export type RefusalCode =
   | 'configuration_differs'
   /** The sender has accepted the id of another cluster, or takes no part in founding a cluster. */
   | 'founding_refused'
-  /** The cluster whose id the peer accepted will never be founded, because the node that proposed it now belongs to another cluster. */
+  /** The peer accepted a proposed cluster id, but that cluster will never be founded: the proposer now belongs to another cluster. */
   | 'founding_withdrawn'
   /** The peer's name is bound to another peer id. */
   | 'name_taken'
@@ -304,7 +308,10 @@ export type ClusterMessage =
     readonly http: string
     readonly epoch: Epoch
     readonly durableBatch: BatchNumber
-    /** The highest `durableBatch` that the receiver has ever sent to the sender. If the receiver's own number is lower, its disk was rolled back. */
+    /**
+     * The highest `durableBatch` (number of the newest synced disk write) that the sender has ever heard from the receiver. If the receiver's current
+     * `durableBatch` is lower, its disk was rolled back.
+     */
     readonly heardBatch: BatchNumber
     /**
      * The marks of the sender's disk: random numbers that its processes wrote when they started. They distinguish the disk from copies of it. Absent
@@ -361,7 +368,7 @@ export type ClusterMessage =
   | {
     readonly kind: 'placement-report'
     readonly placements: readonly GroupPlacement[]
-    /** For how many ms the sender's disk write in progress has been overdue. Absent if the disk works. */
+    /** How long the sender's current disk write has been overdue, in ms. Absent if the disk works. */
     readonly diskHangsMs?: number
   }
   /** Asks the coordinator to make a change that was requested at the sender. */
@@ -391,7 +398,7 @@ export type ClusterMessage =
   | SurveyReply
   | SettingsRequest
   | SettingsReply
-  /** Carries `message` to the members `to`, which `from` cannot connect to. Another member receives it first, and passes it on once to each. */
+  /** Carries `message` to the members `to`, which `from` cannot connect to. A third member acts as a relay, and passes it on once to each of them. */
   | { readonly kind: 'forward', readonly to: readonly MemberId[], readonly from: MemberId, readonly message: ForwardableMessage }
 
 /** Messages that another member may pass on. */

@@ -4,7 +4,10 @@ import type { Epoch, MemberId } from '../types/index.js'
 export interface ClusterShape {
   /** A power of two. */
   readonly partitionCount: number
-  /** How many replicas of each partition the coordinator places, or `PLACED_BY_FILE` if `groups` place them. */
+  /**
+   * The number of replicas per partition, or `PLACED_BY_FILE` if `groups` dictates the placement. With a number, the nodes are chosen by the
+   * coordinator (the leader of the Raft group that replicates the cluster map).
+   */
   readonly replicaCount: number
   /**
    * Each group lists the members that hold the same partitions, the preferred master first. Partition i belongs to group i modulo the number of
@@ -13,9 +16,9 @@ export interface ClusterShape {
   readonly groups: ReadonlyArray<readonly MemberId[]>
 }
 
-/** A plan, which changes the number of partitions, as it is stored in the cluster map. */
+/** A plan (a change to the number of partitions), in the form that the cluster map stores. */
 export interface ScalePlan {
-  /** The epoch of the map that began the plan. It identifies the plan. */
+  /** The epoch (version) of the cluster map in which the plan began. Serves as the plan's id. */
   readonly epoch: Epoch
   readonly state: Exclude<PlanState, 'none' | 'proposed'>
   readonly from: ClusterShape
@@ -53,7 +56,7 @@ export interface PlanStage {
   readonly kind: PlanStepKind
   readonly state: 'waiting' | 'running' | 'done'
   /**
-   * ms left, from now, until the plan is cancelled for lack of progress. Undefined if the stage is not running, or if the plan is already being
+   * How long until the plan is cancelled for lack of progress, in ms. Undefined if the stage is not running, or if the plan is already being
    * cancelled.
    */
   readonly deadlineMs: number | undefined

@@ -16,12 +16,12 @@ const numberByStage = { waiting: 1, running: 2, done: 3 } as const satisfies Rec
 const stageByNumber = namesByNumber<PlanStage['state']>(numberByStage)
 
 /**
- * The `reason` of a plan that an operator has cancelled. Versions without the field `cancelledByOperator` recognise such a plan by this text, so it
- * must not change as long as they may run in the same cluster.
+ * The `reason` of a plan that an operator has cancelled. Older versions, which lack the field `cancelledByOperator`, recognise such a plan by this
+ * text. So the text must not change while a cluster can still include such versions.
  */
 export const CANCELLED_BY_OPERATOR = 'an operator cancelled it'
 
-/** Every `reason` by which versions without the field `cancelledByOperator` mark a plan that an operator has cancelled. */
+/** Every `reason` text that means "cancelled by an operator" when written by a version without the field `cancelledByOperator`. */
 const REASONS_OF_OPERATOR: readonly string[] = [CANCELLED_BY_OPERATOR, 'somebody asked for it']
 
 export const isReasonOfOperator = (reason: string): boolean => REASONS_OF_OPERATOR.includes(reason)
@@ -71,7 +71,7 @@ export function writeScalePlan (writer: Writer, plan: ScalePlan): void {
 
 const SCALE_PLAN_REQUIRED = fieldSet(1, 2, 3, 4, 5, 6, 7)
 
-/** @throws {DecodeError} also if the state is unknown, because a node must understand the whole map */
+/** @throws {DecodeError} if the plan is malformed, and also if its state is unknown, because a node must understand the whole cluster map */
 export function readScalePlan (reader: Reader): ScalePlan {
   let seen = 0
   let epoch = 0
@@ -130,7 +130,7 @@ export function writePlanView (writer: Writer, view: PlanView): void {
 
 const VIEW_REQUIRED = fieldSet(1, 2, 3, 4, 5, 6, 7, 8, 9, 10)
 
-/** Returns undefined if only a newer version knows the plan's state or the kind of a step. @throws {DecodeError} */
+/** Returns undefined if the plan's state or the kind of a step has an unknown value, sent by a newer version. @throws {DecodeError} */
 export function readPlanView (reader: Reader): PlanView | undefined {
   const numbers = [0, 0, 0, 0, 0, 0, 0, 0, 0]
   const stages: Array<PlanStage | undefined> = []

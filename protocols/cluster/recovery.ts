@@ -5,7 +5,10 @@ import { GROUP_VOTER_COUNT_MAX, MAP_MEMBER_COUNT_MAX, MAP_PARTITION_COUNT_MAX } 
 import { readMembers, writeMembers } from './members.js'
 import type { ClusterMessage, GroupCopy, GroupRecovery, MapCommand } from './messages.js'
 
-/** This file encodes and decodes the map command `recover`, and the messages by which the coordinator first finds the remaining replicas. */
+/**
+ * The wire format for recovery after Raft groups have lost their quorum: the messages with which the coordinator asks members for their surviving
+ * replicas ("copies"), and the cluster map command `recover` that follows.
+ */
 
 type Recover = Extract<MapCommand, { kind: 'recover' }>
 type CopiesReply = Extract<ClusterMessage, { kind: 'copies-reply' }>
@@ -91,9 +94,9 @@ function readRecoveredGroup (reader: Reader): RecoveredGroup {
   return { partition: partitionFrom(partition), recovery }
 }
 
-/** Replicas that one member may have: one of each partition, and one of the system partition. */
+/** The most replicas that a member can have: one per partition, plus one for the system partition. */
 const COPY_COUNT_MAX = MAP_PARTITION_COUNT_MAX + 1
-/** Approximate bytes of one `GroupCopy`. */
+/** The approximate size of one encoded `GroupCopy`, in bytes. */
 export const COPY_SIZE_GUESS = 48
 
 export function readCopiesRequest (reader: Reader): ClusterMessage {

@@ -30,7 +30,11 @@ export function writeSettingRequests (writer: Writer, field: number, requests: r
 
 const REQUEST_REQUIRED = fieldSet(1, 2, 3, 4, 5)
 
-/** Reads a request and adds it to `into`, unless it has a setting, a source or a state that only a newer version knows. @throws {DecodeError} */
+/**
+ * Reads a request to change a cluster setting, and adds it to `into`. The request is skipped if its setting, source or state is unknown to this
+ * version of the program.
+ * @throws {DecodeError}
+ */
 export function readSettingRequest (reader: Reader, into: SettingRequest[]): void {
   if (into.length === SETTING_REQUEST_COUNT_MAX) throw new DecodeError('too many requests for settings')
   const leaving: NodeName[] = []
@@ -70,7 +74,11 @@ export function writeSettingEdits (writer: Writer, field: number, edits: readonl
   }
 }
 
-/** Reads an edit and adds it to `into`, unless only a newer version knows its setting. @throws {DecodeError} */
+/**
+ * Reads an edit (a setting that was changed in a node's configuration file), and adds it to `into`. The edit is skipped if its setting is unknown to
+ * this version of the program.
+ * @throws {DecodeError}
+ */
 export function readSettingEdit (reader: Reader, into: SettingEdit[]): void {
   const before: string[] = []
   let seen = 0

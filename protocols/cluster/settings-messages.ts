@@ -1,13 +1,16 @@
 import type { Epoch, NodeName } from '../types/index.js'
 
-/** What files and commands can change: the number of partitions (`cluster.nodes`), and `cluster.replicas` or `cluster.master_slaves`. */
+/**
+ * What an operator can change, by editing a node's configuration file or by a command: the number of partitions (`cluster.nodes`), and the placement
+ * of replicas (`cluster.replicas` or `cluster.master_slaves`).
+ */
 export type SettingName = 'partitions' | 'placement'
 
 /** How a configuration file places replicas. */
 export interface ConfiguredPlacement {
-  /** How many replicas of each partition the coordinator should place, or `PLACED_BY_FILE` if `groups` place them. */
+  /** How many replicas of each partition the coordinator (the node that manages the cluster map) places, or `PLACED_BY_FILE` to use `groups`. */
   readonly replicaCount: number
-  /** The nodes that `groups` refer to. Names that are missing in the map are added to it. */
+  /** The nodes that `groups` refer to. Names that the cluster map lacks are added to the map. */
   readonly names: readonly NodeName[]
   /** The nodes of each group, as positions in `names`, the preferred master first. */
   readonly groups: ReadonlyArray<readonly number[]>
@@ -23,15 +26,16 @@ export interface SettingRequest {
   /** The node whose file was edited, or through which the command was given. */
   readonly node: NodeName | undefined
   /**
-   * - `waiting`: the edit cannot be carried out yet, or its plan was given up. It is void once there is a newer request.
+   * - `waiting`: the edit cannot be carried out yet, or its plan (the steps that take the cluster to the new value) was given up. A newer request
+   *   for the setting voids the edit.
    * - `accepted`: the cluster has the value, or began a plan for it.
    * - `cancelled`: its plan was cancelled, and is not begun again.
-   * - `overruled`: while the edit waited, a member that its groups name was asked to leave.
+   * - `overruled`: while the edit waited, a member in the requested groups was asked to leave.
    */
   readonly state: 'waiting' | 'accepted' | 'cancelled' | 'overruled'
-  /** The epoch of the map in which the request was accepted or, if it never was, recorded. */
+  /** The epoch (version) of the cluster map when the request was accepted. If it was never accepted, the epoch when it was recorded. */
   readonly epoch: Epoch
-  /** Members in the requested groups that were leaving at the time of the request. In an overruled request, the members that overruled it. */
+  /** Members in the requested groups that were leaving at the time of the request. If `overruled`, those that were asked to leave later. */
   readonly leaving: readonly NodeName[]
   /** Names in the requested groups that no member had at the time of the request. */
   readonly missing: readonly NodeName[]
@@ -40,11 +44,11 @@ export interface SettingRequest {
 /** A setting that was edited in a node's file. */
 export interface SettingEdit {
   readonly setting: SettingName
-  /** The values that the file had before. Empty once the coordinator has answered, so that a repetition cannot count as a new edit. */
+  /** The values that the file had before. Empty once the coordinator has answered, so that the edit cannot count as new if it is sent again. */
   readonly before: readonly string[]
 }
 
-/** The settings of a node's file, and which of them are proposed. */
+/** The settings of a node's file, and the edits that the node proposes to the coordinator. */
 export interface FileSettings {
   readonly partitionCount: number
   readonly placement: ConfiguredPlacement

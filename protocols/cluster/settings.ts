@@ -6,14 +6,17 @@ import { decodeMapCommand, readPlacement, writeMapCommand, writePlacement } from
 import type { ConfiguredPlacement, FileSettings, MapCommand, SettingEdit, SettingRequest, SettingsReply, SettingsRequest } from './messages.js'
 import { readSettingEdit, readSettingRequest, writeSettingEdits, writeSettingRequests } from './setting-requests.js'
 
-/** The payload of a `map` log entry. */
+/** The payload of a `map` log entry, which changes the cluster map (the replicated list of members and partitions). */
 export interface MapEntry {
   readonly command: MapCommand
-  /** If present, these replace `ClusterMap.requests`, whatever the command does. Older versions skip them, and apply only the command. */
+  /**
+   * The requested changes to the cluster's settings. If present, this list replaces `ClusterMap.requests`, whatever the command does. Older versions
+   * skip this field, and apply only the command.
+   */
   readonly requests: readonly SettingRequest[] | undefined
 }
 
-/** The field of a `map` log entry that has the requests. No kind of command may get this number. */
+/** The field number of `requests` in a `map` log entry. The command is encoded in the same message, so no kind of command may use this number. */
 const ENTRY_REQUESTS_FIELD = 30
 
 export function encodeMapEntry ({ command, requests = [] }: MapEntry): Buffer {

@@ -8,14 +8,14 @@ export interface NodeCondition {
   readonly isReady: boolean
   /** From 0 (healthy) to 8 (the node's event loop is busy, or its network is bad). */
   readonly localHealth: number
-  /** The room on the node's disk, with the same meaning as in the replication protocol. */
+  /** How much free space the node's disk has. The values mean the same as `DiskRoom` in the replication protocol. */
   readonly room: 'ample' | 'short' | 'none'
   readonly freeBytes: number
-  /** Members that the node has long tried in vain to connect to, and does not know to be gone. Older versions send none. */
+  /** Members that the node has been unable to connect to for a long time, unless it knows that they died or left. Older versions send none. */
   readonly unreached: readonly MemberId[]
 }
 
-/** A partition whose master is the sender, and how far its log is there. */
+/** A partition whose master (Raft leader) is the sender, with the progress of the sender's replica. */
 export interface MasteredPartition {
   readonly partition: PartitionId
   readonly term: Term
@@ -25,14 +25,16 @@ export interface MasteredPartition {
   readonly keyCount: number
 }
 
-/** The member that last reported to the sender as the master of a partition. It may have been replaced since. */
+/** A partition's master, according to the last report that the sender received from a master. Another member may have taken over since. */
 export interface ReportedMaster {
   readonly partition: PartitionId
   readonly term: Term
   readonly master: MemberId
 }
 
-/** Asks a member how it is, and which partitions it is the master of. Versions that do not know this message skip it, and never answer. */
+/**
+ * Asks a member for its `NodeCondition`, and which partitions it is the master of. Versions that do not know this message skip it, and never answer.
+ */
 export interface SurveyRequest {
   readonly kind: 'survey-request'
   readonly id: number

@@ -10,7 +10,7 @@ import type { MasteredPartition, NodeCondition, ReportedMaster, SurveyReply, Sur
 const numberByRoom = { ample: 1, short: 2, none: 3 } as const satisfies Record<NodeCondition['room'], number>
 const roomByNumber = namesByNumber(numberByRoom)
 
-/** Estimates the bytes of a reply. A mastered partition takes about 24 bytes, and a reported master about 10. */
+/** Estimates the encoded size of a reply. Each entry of `mastered` takes about 24 bytes, and each entry of `reported` about 10. */
 export const surveyReplySizeGuess = ({ condition, mastered, reported }: SurveyReply): number => 96 + 2 * condition.unreached.length + 24 * mastered.length + 10 * reported.length
 
 export function writeSurveyRequest (writer: Writer, { id, wantsReported }: SurveyRequest): void {
@@ -40,7 +40,7 @@ export function writeSurveyReply (writer: Writer, { id, condition, mastered, rep
 
 const REPLY_REQUIRED = fieldSet(1, 2, 3, 4, 5, 6)
 
-/** Returns undefined if the room on the disk has a value that only a newer version knows. */
+/** Returns undefined if `room` (how full the sender's disk is) has an unknown value, sent by a newer version. */
 export function readSurveyReply (reader: Reader): SurveyReply | undefined {
   const mastered: MasteredPartition[] = []
   const reported: ReportedMaster[] = []

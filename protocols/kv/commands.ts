@@ -32,7 +32,7 @@ export interface OriginCommands {
 const OP_SET = 1
 const OP_DELETE = 2
 
-/** A close upper bound of a command's bytes. */
+/** A tight upper bound on a command's encoded size, in bytes. */
 export function commandSizeGuess ({ write }: Command): number {
   return COMMAND_OVERHEAD_SIZE_BYTES_MAX + write.key.length + (write.op === 'set' ? write.value.length : 0)
 }

@@ -1,6 +1,6 @@
 /** The libp2p protocol id. Nodes with another major version do not speak this protocol. */
 export const KV_PROTOCOL = '/gokeydb/kv/1.0.0'
-/** A second stream with the same frames, for messages with large values. Small requests and answers then do not wait behind these. */
+/** The id of a second stream with the same frame format. It carries the messages with large values, so that small ones do not wait behind them. */
 export const KV_VALUES_PROTOCOL = '/gokeydb/kv-values/1.0.0'
 
 const MIB = 1024 * 1024
@@ -10,7 +10,7 @@ export const KEY_SIZE_BYTES_MAX = 1024
 /** Maximum bytes of a value, which may be empty. */
 export const VALUE_SIZE_BYTES_MAX = MIB
 
-/** Bytes of a frame: enough for several of the largest values, or for an atomic batch (which is planned) with 4 MiB of values and their keys. */
+/** Maximum bytes of a frame: enough for several of the largest values, or for an atomic batch (a planned feature) of 4 MiB of values plus keys. */
 export const KV_FRAME_SIZE_BYTES_MAX = 8 * MIB
 /**
  * Messages with more bytes than this in total are divided into several frames. A frame of this size is sent efficiently (`docs/measured.md`, "Many

@@ -13,7 +13,7 @@ export type SliceCommand = {
   readonly mapEpoch: Epoch
 } & (
   /**
-   * The buckets from `at` on become the new partition `right`, which starts with the same members, revision and sessions (results of recent writes).
+   * Bucket `at` and those after it become the new partition `right`, which inherits the members, revision and sessions (results of recent writes).
    * `master` is the member that proposed the entry. Applying the entry counts as a vote for that member as the first master of `right`.
    */
   | { readonly kind: 'split', readonly at: Bucket, readonly right: PartitionId, readonly master: MemberId }
@@ -22,8 +22,8 @@ export type SliceCommand = {
   /** The partition accepts reads and writes again, because the merge that began with epoch `seal` was revoked. */
   | { readonly kind: 'unseal', readonly seal: Epoch }
   /**
-   * The partition takes over the buckets of the sealed partition `right`, up to bucket `last`. `index` and `term` are a position in the log of
-   * `right`. The state as of that position is taken over.
+   * The partition takes over the buckets of the sealed partition `right`, up to bucket `last`. It takes the state that `right` had at the
+   * entry (`index`, `term`) of `right`'s log.
    */
   | { readonly kind: 'absorb', readonly right: PartitionId, readonly seal: Epoch, readonly last: Bucket, readonly index: LogIndex, readonly term: Term }
 )
@@ -34,7 +34,7 @@ export type CommandResult =
   | { readonly kind: 'delete', readonly deleted: boolean, readonly revision: Revision }
   /**
    * It is no longer known whether the command was applied. Either its sequence number is below `floor` (the lowest number for which the requesting
-   * node still expects an answer), or that node has restarted and has made another write since then.
+   * node still expects an answer), or that node has restarted and has sent another write since the restart.
    */
   | { readonly kind: 'expired' }
 
@@ -72,7 +72,8 @@ export type KvFailureCode =
   /** Nothing was changed. The sender's map is outdated, or the receiver has no replica of the partition. */
   | 'misrouted'
   /**
-   * The write is in a log, but may be lost because the mastership ended. The sender should retry at the next master with the same sequence number.
+   * The master appended the write to its log but then lost its leadership, so the write might be lost. The sender should retry at the next master,
+   * using the same sequence number.
    */
   | 'mastership_lost'
   | 'overloaded'

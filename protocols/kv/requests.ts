@@ -32,7 +32,7 @@ function timeoutMsFrom (uint: number): number {
 
 const GET_REQUIRED = fieldSet(1, 2, 3, 4, 5, 6)
 
-/** Returns undefined if only a newer version knows the requested consistency. @throws {DecodeError} */
+/** Returns undefined if the requested consistency level is unknown to this version of the protocol. @throws {DecodeError} */
 export function readGet (reader: Reader): KvMessage | undefined {
   let seen = 0
   let id = 0
@@ -70,7 +70,7 @@ export function readGet (reader: Reader): KvMessage | undefined {
 
 const WRITE_REQUIRED = fieldSet(1, 2, 3, 4, 5, 6, 7)
 
-/** Returns undefined for an operation that only a newer version knows. @throws {DecodeError} */
+/** Returns undefined if the operation is unknown to this version of the protocol. @throws {DecodeError} */
 export function readWrite (reader: Reader): KvMessage | undefined {
   let seen = 0
   let id = 0

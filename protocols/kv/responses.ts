@@ -4,17 +4,17 @@ import { REASON_SIZE_BYTES_MAX } from '../limits.js'
 import { readValue, writeValue } from './commands.js'
 import type { KvFailureCode, KvMessage, KvResponseMessage } from './messages.js'
 
-/** The number 7 is reserved: earlier versions read it as "outcome unknown", although no version sends it. */
+/** Failure code 7 is reserved: no version of this software sends it, but earlier versions would read it as "outcome unknown". */
 const numberByFailure = {
   not_master: 1, misrouted: 2, mastership_lost: 3, overloaded: 4, disk_full: 5, storage_failed: 6,
   read_timeout: 8, stopping: 9
 } as const satisfies Record<KvFailureCode, number>
 const failureByNumber = namesByNumber<KvFailureCode>(numberByFailure)
 
-/** Rounds up, so that no value is reported as newer than it is. */
+/** Rounds a read's age (how stale its result can be) up to whole ms, so that no value is reported as fresher than it is. */
 const wholeAgeMs = (ageMs: number): number => Math.min(Math.ceil(ageMs), Number.MAX_SAFE_INTEGER)
 
-/** Writes the fields of the response's kind. */
+/** Writes the fields of a response, which depend on its kind. */
 export function writeResponse (writer: Writer, response: KvResponseMessage): void {
   writer.uint(1, response.id)
   switch (response.kind) {
@@ -86,7 +86,7 @@ export function readValueResponse (reader: Reader): KvMessage | undefined {
 
 const FAILED_REQUIRED = fieldSet(1, 2, 3, 4)
 
-/** Returns undefined if only a newer version knows the failure code. */
+/** Returns undefined if the failure code is unknown, which means that the sender runs a newer version. */
 export function readFailed (reader: Reader): KvMessage | undefined {
   let seen = 0
   let id = 0

@@ -21,7 +21,7 @@ function writeProbe (writer: Writer, probe: ProbeHeader, target: PeerId | undefi
   if (target !== undefined) writer.string(5, target)
 }
 
-/** Reads `Probe` or, with a target, `TargetedProbe`. */
+/** Reads a `Probe` or a `TargetedProbe` (see membership.proto). Only the latter has a target. */
 function readProbe (reader: Reader): { readonly header: ProbeHeader, readonly target: PeerId | undefined } {
   const updates: MemberRecord[] = []
   let seen = 0

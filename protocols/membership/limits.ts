@@ -5,9 +5,9 @@ const MIB = 1024 * 1024
 
 /** Records in one `sync` message: twice the maximum number of members (512), because dead members stay listed for a while. */
 export const SYNC_RECORD_COUNT_MAX = 1024
-/** Versions in each of the two lists of a `digest` message. */
+/** Maximum number of member record versions in each of the two lists of a `digest` message. */
 export const DIGEST_VERSION_COUNT_MAX = SYNC_RECORD_COUNT_MAX
-/** Member records that one probe or answer spreads by gossip. SWIM and memberlist send about six. */
+/** Maximum number of member records piggybacked as gossip on one probe or its answer. SWIM and memberlist send about six. */
 export const PROBE_UPDATE_COUNT_MAX = 32
 /** Bytes of an Ed25519 signature (RFC 8032 section 5.1.6). */
 export const SIGNATURE_SIZE_BYTES = 64
@@ -19,5 +19,5 @@ export const MEMBER_RECORD_SIZE_BYTES_MAX = 4856
  * Usual frames are much smaller: for 512 members, a `sync` has about 120 KiB and a `digest` 32 KiB. A probe has less than 2 KiB.
  */
 export const MEMBERSHIP_FRAME_SIZE_BYTES_MAX = 5 * MIB
-/** Messages with more bytes than this in total are divided into several frames, so that probes do not wait behind a large frame. */
+/** Messages whose combined size exceeds this many bytes are spread over several frames, so that probes do not wait behind a large frame. */
 export const MEMBERSHIP_FRAME_SIZE_BYTES_TARGET = 64 * 1024

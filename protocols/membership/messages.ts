@@ -20,8 +20,8 @@ export interface MemberRecord {
   /** `http://HOST:PORT` of the member's HTTP port, or empty if it has none. */
   readonly http: string
   /**
-   * The member's own signature of its announcement (`encodeSelfStatement`). Records with the opinions `suspect` and `dead`
-   * keep it, so they also prove that the member made the announcement. Always SIGNATURE_SIZE_BYTES long on the wire; empty
+   * The member's own signature of its announcement (`encodeSelfStatement`). `suspect` and `dead` records carry the same
+   * signature, so they too prove that the member made the announcement. Always SIGNATURE_SIZE_BYTES long on the wire; empty
    * only in records that an earlier version of the program wrote to disk.
    */
   readonly signature: Uint8Array
@@ -55,11 +55,11 @@ export type MembershipMessage =
   | ({ readonly kind: 'ping-request', readonly target: PeerId } & ProbeHeader)
   | ({ readonly kind: 'nack', readonly target: PeerId } & ProbeHeader)
   /**
-   * Anti-entropy (Scuttlebutt, van Renesse et al. 2008): the versions of the sender's records. A digest with `reply` contains the versions of all
-   * records, and asks for an answer. The answer has two parts. A `sync` carries the records of which the receiver has a newer version. A digest
-   * without `reply` requests the records of which the original sender has a newer version.
-   * `listed` names current members, whose records can be requested. `remembered` names former members, only so that the receiver does not send their
-   * records again.
+   * Anti-entropy (Scuttlebutt, van Renesse et al. 2008): the versions of the sender's records. Node A sends node B a digest with `reply`, which has
+   * the versions of all A's records. B answers with two messages: a `sync` with the records that are newer on B, and a digest without `reply` that
+   * requests the records that are newer on A.
+   * `listed` names current members, whose records can be requested. `remembered` names former members. The receiver sends a former member's record
+   * only if it has a newer version, or the same version with the member alive or suspect.
    */
   | { readonly kind: 'digest', readonly reply: boolean, readonly listed: readonly MemberVersion[], readonly remembered: readonly MemberVersion[] }
   /** Records that the receiver lacks according to its digest, or probably lacks because the two nodes have just connected. */

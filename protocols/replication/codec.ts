@@ -233,5 +233,5 @@ export const encodeReplicationFrame = (messages: readonly Message[]): Buffer => 
 /** Encodes the messages in as many frames as they need. */
 export const encodeReplicationFrames = (messages: readonly Message[]): Buffer[] => encodeFrames(codec, messages)
 
-/** Decodes the messages of a frame. The payloads of log entries are views of the frame. @throws {DecodeError} */
+/** Decodes the messages of a frame. The payloads of log entries are views into the frame's buffer, not copies. @throws {DecodeError} */
 export const decodeReplicationFrame = (payload: Uint8Array): Message[] => decodeFrame(codec, payload)

@@ -12,8 +12,8 @@ const MIB = 1024 * 1024
 
 /**
  * Payload bytes of one log entry. A leader stops adding writes to an entry once it has 256 KiB, but the last write may add a value of 1 MiB. The
- * limit also leaves room for atomic batches, which are planned: 128 operations with keys of 1 KiB and values of 4 MiB in total take less than 4.2
- * MiB.
+ * limit also leaves room for a planned feature, atomic batches: 128 operations, each with a key of 1 KiB, plus 4 MiB of values in total, take less
+ * than 4.2 MiB.
  */
 export const LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX = 5 * MIB
 
@@ -33,8 +33,8 @@ export const LOG_ENTRY_OVERHEAD_SIZE_BYTES_MAX = 21
 export const REPLICATION_FRAME_SIZE_BYTES_MAX = 8 * MIB
 
 /**
- * Messages with more bytes than this in total are divided into several frames. A frame of this size is large enough to be sent efficiently
- * (`docs/measured.md`, "Many messages in one send"), and small enough to be decoded in a few ms.
+ * If the messages to be sent add up to more bytes than this, they are spread over several frames. A frame of this size is large enough to be sent
+ * efficiently (`docs/measured.md`, "Many messages in one send"), and small enough to be decoded in a few ms.
  */
 export const REPLICATION_FRAME_SIZE_BYTES_TARGET = MIB
 

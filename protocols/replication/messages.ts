@@ -2,7 +2,7 @@ import type { LogIndex, MemberId, PartitionId, Term } from '../types/index.js'
 
 /**
  * `noop` is the first entry of each leader's term. `commands` contains writes for the key-value state machine, `map` a change of the cluster map, and
- * `configuration` a change of the group's members. `slice` splits the partition, or is a step of a merge with a neighbour.
+ * `configuration` a change of the group's members. `slice` splits the partition, or is one step in merging it with a neighbouring partition.
  */
 export type EntryKind = 'noop' | 'commands' | 'map' | 'configuration' | 'slice'
 
@@ -29,7 +29,7 @@ export interface LogEntry {
 
 /**
  * Free space on a replica's disk. `short` means that only a reserve is left, which is kept for deletions and other work that frees space. `none`
- * means that the remaining space is needed to start and compact the database, so every write that can wait should be postponed.
+ * means that the remaining space is needed to open and compact the database, so every write that can wait should be postponed.
  */
 export type DiskRoom = 'ample' | 'short' | 'none'
 
@@ -43,27 +43,27 @@ export type ReplicationMessage =
     readonly prevTerm: Term
     readonly commitIndex: LogIndex
     /**
-     * A number that the leader raises, for example for each batch of reads. The follower repeats the number in its answer. This proves that it still
-     * followed this leader after the number was raised. ReadIndex and check-quorum depend on this proof.
+     * A number that the leader raises, for example for each batch of reads. The follower repeats the number in its answer. This proves that the
+     * follower still recognized this leader after the number was raised. ReadIndex and check-quorum depend on this proof.
      */
     readonly round: number
     /** Empty in a heartbeat. */
     readonly entries: readonly LogEntry[]
     /**
-     * If this is not 0, the group is idle, and a receiver that has the whole log may become quiescent. The leader sends a quiescent follower no
-     * heartbeats for this group. Instead, one `node-heartbeat` for all quiescent groups of the two nodes shows that the leader is alive. This number
-     * is the `session` of those node heartbeats. If it is 0, the receiver must not become quiescent.
+     * If this is not 0, the group is idle, and a receiver that has the whole log is allowed to become quiescent: it then gets no heartbeats for this
+     * group. Instead, one `node-heartbeat` covers all quiescent groups that the two nodes share, and shows that the leader is alive. This field holds
+     * the `session` of those node heartbeats. If it is 0, the receiver must not become quiescent.
      */
     readonly quiesceSession: number
     /**
      * The newest `round` for which the leader has the receiver's answer, or 0 if the leader does not report one. The receiver uses this to bound the
-     * staleness of local reads. The leader read `commitIndex` after that answer had arrived. So once the receiver has applied all entries up to
-     * `commitIndex`, its state includes everything that was committed up to `quorumAgeMs` before it sent the answer.
+     * staleness of local reads. Say the receiver sent that answer at time T. The leader read `commitIndex` after the answer had arrived, so once the
+     * receiver has applied all entries up to `commitIndex`, its state includes everything that was committed by T - `quorumAgeMs`.
      */
     readonly heardRound: number
     /**
-     * ms from the leader's last contact with a quorum until the answer to `heardRound` arrived. It is 0 if the leader has had contact with a quorum
-     * since that answer arrived.
+     * How old the leader's last contact with a quorum was when the answer to `heardRound` arrived, in ms. It is 0 if the leader has had contact with
+     * a quorum since that answer arrived.
      */
     readonly quorumAgeMs: number
   }
@@ -73,14 +73,14 @@ export type ReplicationMessage =
     readonly term: Term
     readonly accepted: boolean
     /**
-     * If accepted, the last index up to which the log matches the leader's and is durable. If refused, the last index at which the logs may agree.
+     * If accepted, the last index up to which the log matches the leader's and is durable. If refused, the last index at which the logs might match.
      */
     readonly index: LogIndex
     /** If refused, the term of the entry at `index`, so that the leader finds the last common entry quickly (thesis section 3.5). Otherwise 0. */
     readonly hintTerm: Term
     /** The newest `round` that the sender received. */
     readonly round: number
-    /** The sender's log is intact, but its state is missing, so it needs a snapshot. */
+    /** The sender's log is intact, but its state machine's data is missing, so it needs a snapshot. */
     readonly snapshotWanted: boolean
     /**
      * If this is not 0, the sender is quiescent. From now on, its `node-heartbeat` messages with this `session` show that it still follows the
@@ -96,7 +96,7 @@ export type ReplicationMessage =
     readonly unfit: boolean
     /** Free space on the sender's disk. */
     readonly room: DiskRoom
-    /** The sender's log has reached its size limit, and cannot be compacted because the sender's state is missing. */
+    /** The sender's log has reached its size limit, and cannot be compacted because its state machine's data is missing. */
     readonly logFull: boolean
   }
   | {
@@ -105,7 +105,7 @@ export type ReplicationMessage =
     /** The term of the election. With `preVote`, the sender has not entered this term yet. */
     readonly term: Term
     readonly preVote: boolean
-    /** Whether the leader itself requested this election to hand over. If so, a voter may grant its vote although it still hears from the leader. */
+    /** Whether this election is part of a leadership transfer. If so, a voter can grant its vote even though it still hears from the leader. */
     readonly transfer: boolean
     readonly lastIndex: LogIndex
     readonly lastTerm: Term
@@ -156,11 +156,11 @@ export interface NodeHeartbeat {
   readonly session: number
   /** The receiver's session, or 0 if the sender does not know it yet. */
   readonly peerSession: number
-  /** Numbers the sender's heartbeats of this session. */
+  /** The sequence number of this heartbeat within the sender's session. */
   readonly round: number
   /** The newest round of `peerSession` that the sender received. */
   readonly echo: number
-  /** Groups that the sender has woken. They are listed until the receiver has echoed a round that listed them. */
+  /** Groups that are no longer quiescent on the sender. Each is listed until the receiver has echoed the `round` of a heartbeat that listed it. */
   readonly woken: readonly WokenGroup[]
 }
 

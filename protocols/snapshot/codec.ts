@@ -9,7 +9,7 @@ import {
 } from './limits.js'
 import type { SnapshotFrame, SnapshotHeader, SnapshotRecord } from './messages.js'
 
-/** Upper bound of the bytes around one record: three tags and lengths. */
+/** Upper bound on the encoding overhead of one record: a tag and a length each for the record, its key and its value. */
 const RECORD_OVERHEAD_SIZE_BYTES = 12
 
 const fieldByKind = { header: 1, records: 2, end: 3 } as const satisfies Record<SnapshotFrame['kind'], number>

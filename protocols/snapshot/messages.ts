@@ -15,14 +15,14 @@ export interface SnapshotHeader {
   /** The members of the partition's group as of `lastIndex`. */
   readonly configuration: LoggedConfiguration
   /**
-   * The partition's buckets (fixed parts of the key space), and whether the partition is sealed, which means closed for a merge. This is `Slice` of
-   * src/base without the number of keys in each bucket, which the receiver counts itself. Undefined for the system partition, which replicates the
-   * cluster map and holds no buckets.
+   * The partition's buckets (fixed parts of the key space), and whether the partition is sealed, which means closed for a merge. The fields are those
+   * of the type `Slice` in src/base, except for the key count of each bucket: the receiver counts the keys itself. Undefined for the system
+   * partition, which replicates the cluster map and holds no buckets.
    */
   readonly slice: { readonly range: BucketRange, readonly sizeBytes: number, readonly sealed: Epoch | 0, readonly mapEpoch: Epoch | 0 } | undefined
 }
 
-/** A stream consists of one header, any number of frames with records, and an end with the total number of records. */
+/** A stream consists of one header, any number of frames with records, and an `end` frame with the total number of records. */
 export type SnapshotFrame =
   | { readonly kind: 'header', readonly header: SnapshotHeader }
   /** The values are exactly those of the sender's database, including checksums. */

@@ -19,7 +19,7 @@ const VARINT_SIZE_BYTES_MAX = 10
 /** Bytes of the longest varint that is written: 2^53 - 1 in groups of seven bits. */
 const VARINT_WRITTEN_SIZE_BYTES_MAX = 8
 
-/** The factor of a varint's eighth byte. `Reader.varint` refuses a ninth byte, because numbers up to 2^53 - 1 need at most eight. */
+/** The place value of a varint's eighth byte. `Reader.varint` refuses a ninth byte, because numbers up to 2^53 - 1 need at most eight. */
 const SCALE_MAX = 2 ** 49
 
 const WIRE_VARINT = 0
@@ -128,7 +128,7 @@ export class Writer {
   /**
    * Begins a length-delimited sub-message without a closure: write its fields, then pass the returned mark to `end`. A message that begins inside
    * another message must end before the outer message.
-   * @param sizeGuess the expected size of the message in bytes. This call reserves space for a varint of that size in front of the message. If the
+   * @param sizeGuess the expected size of the message in bytes. Space is reserved in front of the message for this number as a varint. If the
    * actual size needs a longer or shorter varint, `end` has to move the message
    */
   begin (field: number, sizeGuess = 0): number {
@@ -243,7 +243,7 @@ export class Reader {
     return start
   }
 
-  /** Returns a view of the input. Copy it if it must outlive the frame. */
+  /** Returns a view of the input buffer, not a copy. Copy the bytes if they must outlive that buffer. */
   bytes (sizeMax = Number.MAX_SAFE_INTEGER): Uint8Array {
     const start = this.#span(sizeMax)
     return this.#bytes.subarray(start, this.#at)

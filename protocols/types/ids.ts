@@ -22,13 +22,13 @@ export type LogIndex = Brand<number, 'LogIndex'>
 /** The version of the cluster map. It starts at 1 and only grows. */
 export type Epoch = Brand<number, 'Epoch'>
 /**
- * Each partition's counter of changes. Every change of a key raises it, and the new number is stored with the key. It stays below 2^53, and no number
- * is reused.
+ * Each partition's change counter. Every change of a key raises the counter, and the new number is stored with the key. The counter stays below 2^53,
+ * and no number is reused.
  */
 export type Revision = Brand<number, 'Revision'>
 /** How many times a node's process has started. The number is on disk before the process sends anything. */
 export type Generation = Brand<number, 'Generation'>
-/** SWIM's incarnation: a member raises it to refute a suspicion. It starts again with each generation. */
+/** SWIM's incarnation: a member raises it to refute a suspicion. It is reset with each new `Generation`. */
 export type Incarnation = Brand<number, 'Incarnation'>
 /** The number of an atomic, synced write to a node's disk, from 1, without gaps. */
 export type BatchNumber = Brand<number, 'BatchNumber'>

@@ -9,9 +9,9 @@ export const LINEAGE_MARK_MAX = 2 ** 48
 /**
  * Distinguishes a disk from its copies and from its own older states. When a process starts, it adds a random number (a mark) to its disk before it
  * sends anything. All marks of a disk, in order, are its lineage. So the lineages of a disk and its copy diverge when a process next starts on either
- * of them. There is one exception: after a mark has been added, later starts add another one only once a peer has accepted a process on this disk.
- * A peer stores a disk's newest mark only when it accepts the disk. If it also stored the mark of a copy that it refuses, it would accept that copy
- * at the copy's next start.
+ * of them. There is one exception: a start adds no mark if no peer has accepted a process on this disk since the last mark was added. A peer stores a
+ * disk's newest mark only when it accepts the disk. If the peer also stored the mark of a refused copy, that copy would match the stored mark at its
+ * next start and be accepted.
  */
 export interface Lineage {
   /** How many marks were ever added. */

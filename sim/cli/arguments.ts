@@ -4,7 +4,7 @@ import type { ScenarioKind } from './jobs.js'
 export interface SimArguments {
   /** Seeds to run, in order. If empty, the default seeds are run. */
   readonly seeds: readonly string[]
-  /** Virtual µs for which faults happen. If undefined, the scenario file's own duration or the default is used. */
+  /** How long faults are injected, in µs of virtual time. If undefined, the scenario file's own duration or the default is used. */
   readonly timeUs: number | undefined
   readonly scenario: string | undefined
   readonly list: boolean

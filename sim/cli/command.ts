@@ -47,7 +47,7 @@ function list (): number {
   return OK
 }
 
-/** The runs that the arguments ask for, or the problems of their scenario file. */
+/** Returns the simulation runs that the arguments ask for or, if the given scenario file cannot be loaded, its errors. */
 export function jobsOf (args: SimArguments): { readonly jobs: readonly Job[] } | { readonly problems: readonly string[] } {
   const options = { timeUs: args.timeUs, operationsPerSecond: args.operationsPerSecond, nodes: args.nodes }
   const jobs: Job[] = []

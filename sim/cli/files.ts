@@ -17,13 +17,13 @@ function findRoot (from: string): string {
   }
 }
 
-/** The scenario files of a directory, by name. */
+/** The paths of the scenario files in a directory, sorted by name. */
 export function scenarioFiles (directory: string): string[] {
   if (!existsSync(directory)) return []
   return readdirSync(directory).filter((name) => name.endsWith('.yaml')).sort().map((name) => join(directory, name))
 }
 
-/** A scenario file, or its problems as lines `file:line:column: what is wrong`. */
+/** Reads a scenario file. Returns the scenario, or one line per problem, in the form `file:line:column: what is wrong`. */
 export function loadScenario (path: string): { readonly scenario: Scenario } | { readonly problems: readonly string[] } {
   let text: string
   try {
@@ -35,7 +35,7 @@ export function loadScenario (path: string): { readonly scenario: Scenario } | {
   return 'scenario' in result ? result : { problems: result.problems.map(({ line, column, message }) => `${path}:${line}:${column}: ${message}`) }
 }
 
-/** The seed of a kept failure, which is the name of its file. */
+/** The seed of a failing scenario that was saved in `SEEDS`: the file's name without `.yaml`. */
 export const seedOfFile = (path: string): string => basename(path, '.yaml')
 
 /** The short hash of the checked-out commit; `unknown` outside a checkout. */

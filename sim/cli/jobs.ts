@@ -43,7 +43,7 @@ export interface JobResult {
   readonly traceHash: string
   readonly virtualUs: number
   readonly operations: number
-  /** The scenario's options as JSON, with the number of its steps instead of the steps. */
+  /** The scenario's options as JSON, with the list of steps replaced by its length. */
   readonly options: string
   /** The command that repeats the run. */
   readonly again: string

@@ -2,7 +2,7 @@ import { fork } from 'node:child_process'
 import { runJob } from './jobs.js'
 import type { Job, JobResult } from './jobs.js'
 
-/** The only argument of a worker process. Each worker runs many jobs, so that V8 compiles the code only once per worker. */
+/** The only command-line argument of a worker process. Each worker runs many jobs, so that V8 compiles the code only once per worker. */
 export const WORKER = '--worker'
 
 /**

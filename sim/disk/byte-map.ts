@@ -12,7 +12,7 @@ interface Table {
   owners: number
 }
 
-/** A read-only `ByteMap`, which contains the data of one moment. */
+/** A read-only, point-in-time view of a `ByteMap`. */
 export interface ByteImage {
   readonly size: number
   get (key: Uint8Array): Uint8Array | undefined
@@ -22,7 +22,7 @@ export interface ByteImage {
 
 /**
  * A map from bytes to bytes. A change costs one hash lookup; keys are sorted only when a range is read. A fork is a second map
- * with the same content, and is cheap. Both maps share one table until either map is changed; that map then makes its own copy.
+ * with the same content. Forking is cheap (copy-on-write): both maps share one table until either is changed.
  * Keys and values are stored by reference, not copied.
  */
 export class ByteMap implements ByteImage {
@@ -77,7 +77,7 @@ export class ByteMap implements ByteImage {
     this.#table.owners--
   }
 
-  /** The table for changes: a copy if other maps share it. */
+  /** Returns a table that is safe to change, copying the current one first if other maps share it. */
   #own (): Table {
     const shared = this.#table
     if (shared.owners === 1) return shared
@@ -92,7 +92,7 @@ export function idOf (key: Uint8Array): string {
   return (key instanceof Buffer ? key : Buffer.from(key.buffer, key.byteOffset, key.length)).toString('latin1')
 }
 
-/** The first position whose id is `id` or follows it. */
+/** The index of the first element that is greater than or equal to `id`. */
 function lowerBound (order: readonly string[], id: string): number {
   let low = 0
   let high = order.length

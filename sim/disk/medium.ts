@@ -3,7 +3,7 @@ import type { DiskOperation } from '../../src/ports/index.js'
 import { ByteMap } from './byte-map.js'
 import type { ByteImage } from './byte-map.js'
 
-/** Functions that are called when data are reported as durable. A disk that lies (ignores fsync) reports this too. */
+/** Functions that are called when data are reported as durable. They are called even if the disk lies (ignores fsync). */
 export interface MediumHooks {
   /** A batch has been written. `operations` is the same array that was passed to `write`. */
   readonly onDurable?: ((operations: readonly DiskOperation[]) => void) | undefined
@@ -72,7 +72,7 @@ export class Medium {
     else this.#hooks.onCleared?.(cleared)
   }
 
-  /** Writes the operations of a batch that survive if a crash tears it. Does not call the hooks. */
+  /** Simulates a torn write: `operations` is the part of a batch that survives a crash. Does not call the hooks. */
   writePart (operations: readonly DiskOperation[]): void {
     this.#apply(operations)
   }

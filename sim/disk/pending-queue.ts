@@ -13,11 +13,11 @@ interface Clear {
   /** The keys that were in the range when the clear began. No further keys appear in the range, because writes into it wait. */
   readonly keys: readonly Uint8Array[]
   deletedCount: number
-  /** Whether the last write to the medium was a chunk of this clear. A write outside its range may then go before the next chunk. */
+  /** Whether the last write to the medium was a chunk of this clear. If so, a write outside the range can overtake the next chunk. */
   wroteLast: boolean
 }
 
-/** Writes a batch to the medium, or one chunk of a clear, which deletes the keys `cleared`. Returns the error if the write fails. */
+/** Writes a batch or one chunk of a clear to the medium (the simulated disk). `cleared` lists a chunk's keys. Returns the error, if any. */
 export type WriteToMedium = (operations: readonly DiskOperation[], cleared: readonly Uint8Array[] | undefined) => DiskError | undefined
 
 /**
@@ -47,7 +47,7 @@ export class PendingQueue {
     return this.#jobs.length + this.#dueCallbacks.length + (this.#clear === undefined ? 0 : 1)
   }
 
-  /** Whether the callback of a finished write or clear has not been called yet. Nothing else may be written before it is called. */
+  /** Whether a write or clear has finished but its callback has not been called yet. Nothing else may be written until then. */
   get hasDueCallback (): boolean {
     return this.#dueCallbacks.length > 0
   }

@@ -15,7 +15,7 @@ export class StepTimer {
   readonly #run: () => void
   #isScheduled = false
   #isDeferring = false
-  /** The step of the current process; steps of earlier processes do nothing. */
+  /** The step of the simulated node's current process. Steps that were scheduled before that process started do nothing. */
   #step: () => void
 
   /** @param run does one step, and calls `schedule` for the next one */
@@ -34,7 +34,7 @@ export class StepTimer {
     this.#isDeferring = false
   }
 
-  /** To be called when the process has ended. A step that is already scheduled will do nothing. */
+  /** To be called when the simulated node's process has ended. A step that is already scheduled will do nothing. */
   reset (): void {
     this.#isScheduled = false
     this.#step = this.#newStep()

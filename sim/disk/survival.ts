@@ -16,7 +16,7 @@ export interface CrashOutcome {
 }
 
 /**
- * Decides which of the pending batches survive the end of a process.
+ * Decides which of the pending batches (atomic writes) survive the end of a process. The parameter `loses` selects one of four modes:
  *
  * - `everything` is lost: the power fails before the drive has written any of them.
  * - `tail` is lost: the power fails while the drive writes. The first batches survive, because LevelDB's log is written in order.

@@ -25,7 +25,7 @@ export interface VirtualDiskOptions extends MediumHooks {
   /** Schedules the disk's steps, so that writes complete automatically. Without it, the simulation has to call `completeNext`. */
   readonly defer?: DeferStep | undefined
   /**
-   * `clear` deletes a range in chunks of this many keys (default 64). With a lower value, there are more points at which a crash can interrupt it.
+   * `clear` deletes a range in chunks of this many keys (default 64). A lower value gives a crash more points at which to interrupt `clear`.
    */
   readonly clearKeysMax?: number | undefined
 }
@@ -42,8 +42,8 @@ export type DiskImage = ByteImage
  * `clear` deletes a range in chunks, and writes outside the range may overtake it. After a failure nothing is written until `crash` is called. Keys
  * and values are stored by reference, so the caller must not change them.
  *
- * Lasting faults (`stall`, `flushFactor`, `availableBytes`, `isFull`, `lie`, `failReads`, `shorten`) belong to the machine: they remain when a
- * process ends, until they are ended explicitly. A damaged record remains until it is written again.
+ * Lasting faults (`stall`, `flushFactor`, `availableBytes`, `isFull`, `lie`, `failReads`, `shorten`) belong to the machine: they outlast the process,
+ * and must be turned off explicitly. A damaged record remains until it is written again.
  */
 export class VirtualDisk implements Disk {
   readonly batchBytesMax = 256 * 1024
@@ -53,7 +53,7 @@ export class VirtualDisk implements Disk {
   readonly #reads = new ReadFaults()
   /** The free space that `freeBytes` reports, unless `isFull` is set. If it is negative, `freeBytes` reports 0, and `room` reports `none`. */
   availableBytes = AVAILABLE_BYTES
-  /** How many times slower than usual new flushes are; passed to `defer`. */
+  /** The slowdown factor for flushes that are scheduled from now on; passed to `defer`. */
   flushFactor = 1
   #isStalled = false
   #session = 0
@@ -132,7 +132,7 @@ export class VirtualDisk implements Disk {
     return !this.#isStalled && !this.#pending.hasDueCallback && this.#pending.writeNext(this.#writeToMedium)
   }
 
-  /** Flushes until a callback is due, and calls it. Returns false if nothing is pending or can be flushed. */
+  /** Flushes until a callback is due, and calls it. Returns false if no callback is due and nothing can be flushed. */
   completeNext (): boolean {
     while (!this.#pending.callBack()) {
       if (!this.flushNext()) return false
@@ -141,9 +141,9 @@ export class VirtualDisk implements Disk {
   }
 
   /**
-   * Ends the process that uses the disk. Its callbacks are not called any more, and its snapshots can no longer be read. `Survival` decides which
-   * pending writes are lost. Data that the disk reported as durable while it lied are lost too, unless `loses` is `nothing`. Then the next process
-   * can use the disk.
+   * Ends the process that uses the disk. Its callbacks are not called any more, and its disk snapshots can no longer be read. `Survival` decides
+   * which pending writes are lost. Data that the disk reported as durable during a `lie` fault are lost too, unless `loses` is `nothing`. Then the
+   * next process can use the disk.
    * @param random decides which writes survive; not needed for `everything` and `nothing`
    * @param options `tears`: whether the first lost batch with several operations is torn, so that the first few of them survive
    */
@@ -163,7 +163,7 @@ export class VirtualDisk implements Disk {
     this.#medium.replace(new ByteMap())
   }
 
-  /** The current content. Later writes do not change the image; the first of them copies the table of entries, but not the values. */
+  /** The current content. Later writes do not change the image: the table of entries is copy-on-write, and the values are shared. */
   image (): DiskImage {
     return this.#medium.visible.fork()
   }
@@ -227,7 +227,7 @@ export class VirtualDisk implements Disk {
     return true
   }
 
-  /** Flips a random bit of a random record of a class. Returns the record's key as readable text; undefined if the class has no record. */
+  /** Flips a random bit of a random record in `recordClass`. Returns the record's key as readable text; undefined if the class has no record. */
   rot (recordClass: RecordClass, random: Prng): string | undefined {
     const record = pickRecord(this.#medium, recordClass, random)
     if (record === undefined) return undefined
@@ -236,15 +236,15 @@ export class VirtualDisk implements Disk {
   }
 
   /**
-   * Simulates a misdirected write: moves a random record of a class to the key of another record, which is overwritten. Returns undefined if the
-   * class has fewer than two records.
+   * Simulates a misdirected write: moves a random record in `recordClass` to the key of another record, which is overwritten. Returns undefined if
+   * the class has fewer than two records.
    */
   misdirect (recordClass: RecordClass, random: Prng): Misdirection | undefined {
     return misdirect(this.#medium, recordClass, random)
   }
 
   /**
-   * Until `endShortReads`, reads of one random record of a class return only a part of its value. Returns the record's key as readable text;
+   * Until `endShortReads`, reads of one random record in `recordClass` return only a part of its value. Returns the record's key as readable text;
    * undefined if the class has no record.
    */
   shorten (recordClass: RecordClass, random: Prng): string | undefined {

@@ -3,7 +3,7 @@ import type { DiskEntry, DiskSnapshot, KeyRange } from '../../src/ports/index.js
 import type { ByteMap } from './byte-map.js'
 import type { ReadFaults } from './read-faults.js'
 
-/** A snapshot of a `VirtualDisk`, valid until it is closed or its process ends. */
+/** A read-only, point-in-time view of a `VirtualDisk`, valid until it is closed or the simulated process that took it ends. */
 export class VirtualSnapshot implements DiskSnapshot {
   readonly #map: ByteMap
   readonly #faults: ReadFaults
@@ -11,7 +11,7 @@ export class VirtualSnapshot implements DiskSnapshot {
   #open = true
 
   /**
-   * @param map a fork that only this snapshot uses
+   * @param map a copy-on-write copy of the disk's contents, used only by this snapshot
    * @param checkDisk throws if the disk cannot be read, or the process that took the snapshot has ended
    */
   constructor (map: ByteMap, faults: ReadFaults, checkDisk: () => void) {

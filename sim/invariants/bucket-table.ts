@@ -7,16 +7,16 @@ import type { ReplicaModel } from './replica-model.js'
 
 /**
  * For each bucket (hash slot) of one disk: the number of its records, the sum of their hashes, and the replica to which the bucket belongs. There are
- * 1024 buckets, and each partition is a range of them. The owner of a bucket is taken from the replicas' own records, not from a cluster map. Each
- * bucket has its own sum, so that a replica's sum can be computed again when its partition splits or absorbs another partition.
+ * 1024 buckets, and each partition is a range of them. Ownership comes from the range that each replica has stored, not from a cluster map. Each
+ * bucket has its own sum, so that a replica's sum can be recomputed when its partition splits or absorbs another partition.
  *
  * On disk, a bucket has two key ranges, called its front and back sides (`BucketSides` in src/node). Only one side holds the current data. The other
  * can receive a snapshot.
  */
 export class BucketTable {
-  /** The hash that each record adds to its bucket's sum, by the hash of the record's key. */
+  /** Maps the hash of each record's key to the hash that the record adds to its bucket's sum. */
   readonly #records = new Map<number, number>()
-  /** The sum of each bucket's front side, followed by the sum of each bucket's back side. `#counts` has the same order. */
+  /** The sums of all front sides, in bucket order, followed by the sums of all back sides. `#counts` has the same order. */
   readonly #sums = new Array<number>(2 * BUCKET_COUNT).fill(0)
   readonly #counts = new Array<number>(2 * BUCKET_COUNT).fill(0)
   #sides: Sides = ALL_FRONT
@@ -102,7 +102,7 @@ export class BucketTable {
     }
   }
 
-  /** Another replica that was later assigned a bucket in this replica's range, or undefined if there is none. */
+  /** Another replica that has taken over a bucket in the range of `replica`, or undefined if there is none. */
   rival (replica: ReplicaModel): ReplicaModel | undefined {
     const { range } = replica
     for (let bucket: number = range?.first ?? 0; range !== undefined && bucket <= range.last; bucket++) {

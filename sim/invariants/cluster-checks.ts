@@ -21,7 +21,7 @@ export class ClusterChecks implements ClusterHistory {
   readonly #reporter: ViolationReporter
   readonly #histories = new Map<number, PartitionHistory>()
   #foundingPartitionCount = Infinity
-  /** The nodes whose disks have been too full for a second copy of a state. */
+  /** The nodes whose disks were, at some point, too full for a second copy of a replica's state. */
   readonly shortOfRoom = new Set<string>()
 
   constructor (reporter: ViolationReporter) {
@@ -61,7 +61,7 @@ export class ClusterChecks implements ClusterHistory {
     return [history.committed, ...logs].map((log) => history.membersAt(log, log.last, map))
   }
 
-  /** A node has passed a batch to its disk. */
+  /** A node has submitted a batch (an atomic write) to its disk. */
   submitted (node: string): void {
     for (const history of this.#histories.values()) history.settleDoubt(node)
   }
@@ -71,7 +71,7 @@ export class ClusterChecks implements ClusterHistory {
     for (const history of this.#histories.values()) history.forgetDoubt(node)
   }
 
-  /** Checks the number of a batch that has become durable. */
+  /** Checks that batches (atomic disk writes) become durable in sequence, without gaps. */
   batch (node: NodeModel, number: number): void {
     if (number !== node.batch + 1) this.#reporter.report('batch-sequence', node.name, undefined, `batch ${number} follows batch ${node.batch}`)
     node.batch = number
@@ -146,8 +146,8 @@ export class ClusterChecks implements ClusterHistory {
   }
 
   /**
-   * The buckets (hash slots) of a replica have changed: no other replica on the disk may have them, and each bucket must have as many keys as
-   * recorded.
+   * The buckets (hash slots) of a replica have changed: checks that no other replica on the disk holds any of them, and that each
+   * bucket's recorded key count is right.
    */
   #holds (node: NodeModel, replica: ReplicaModel): void {
     const { partition, range, stateRecord, installing } = replica
@@ -159,8 +159,8 @@ export class ClusterChecks implements ClusterHistory {
   }
 
   /**
-   * Whether a replica is missing on a disk because its partition no longer exists. In this case, the node deleted it, but crashed before the disk
-   * reported the deletion as durable.
+   * For a replica that is missing from the disk after a restart: whether that is because its partition no longer exists. If so, the node deleted
+   * the replica but crashed before the disk confirmed the deletion, so these checks never saw it go.
    */
   isOver (found: NodeModel, { partition, range }: ReplicaModel): boolean {
     if (partition === SYSTEM_PARTITION) return false
@@ -203,7 +203,7 @@ export class ClusterChecks implements ClusterHistory {
     if (newest !== undefined && newest.node === node.name && newest.term === term) newest.log.extendBy(replica.log.runs)
   }
 
-  /** A process has started with this state. Damage that makes the node refuse the state violates no invariant, because the node notices it. */
+  /** Checks a replica found on disk at startup. Damage that makes the node reject the replica is no violation, because the node detects it. */
   begin (node: NodeModel, replica: ReplicaModel): void {
     replica.changes = 0
     if (bootProblem(replica) !== undefined || appliedBeyondCommit(replica)) {

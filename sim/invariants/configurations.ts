@@ -21,7 +21,7 @@ export class SeenConfigurations {
   }
 
   /**
-   * The voters in force at the entry `upTo` of a log, by member id. Undefined if the group's initial voters are still in force. Entries that this log
+   * The member ids of the voters in force at index `upTo` of `log`. Undefined if the group's initial voters are still in force. Entries that `log`
    * has compacted are looked up in `committed`.
    */
   at (log: TermRuns, upTo: number, committed: TermRuns): readonly number[] | undefined {

@@ -6,7 +6,7 @@ export interface LogRecord {
   readonly first: number
   /** The last index; `first - 1` if there are no entries. */
   readonly last: number
-  /** For each term in the record: the first index, then the term. Nearly always only one such pair. */
+  /** A flat list of pairs, one for each term in the record: the index of the term's first entry, then the term. Nearly always just one pair. */
   readonly runs: readonly number[]
 }
 
@@ -18,7 +18,7 @@ export interface LogRecord {
 export class DurableLog {
   /** The log that a restart would find. Valid after a call of `settle`. */
   runs = new TermRuns()
-  /** The index of a missing entry, without which the replica could not start, or 0 if no entry is missing. */
+  /** The index of the first missing entry, or 0 if the log has no gap. A gap would keep the replica from starting. */
   gapAt = 0
   #records: LogRecord[] = []
   #start = 0

@@ -3,7 +3,7 @@ const ENTRIES_MAX = 65_536
 /** After this many new indexes, entries that all replicas have compacted are dropped. */
 const PRUNE_EVERY = 1024
 
-/** An entry as it was first seen. Entries at the same index with other terms follow in a list. */
+/** A Raft log entry as it was first seen. Entries with the same index but different terms are linked through `next`. */
 interface Entry {
   readonly term: number
   readonly hash: number

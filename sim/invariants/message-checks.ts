@@ -59,7 +59,7 @@ export class MessageChecks {
     this.#reporter.report('leader-append-only', leadership.node, partition, `the master of term ${leadership.term} sends entry ${index} of term ${term}, but had one of term ${leadership.log.termAt(index)}`)
   }
 
-  /** Checks the commit index that a master has sent or reported. */
+  /** Checks the commit index that a master (Raft leader) has sent or reported. */
   claim (history: PartitionHistory, leadership: Leadership, node: NodeModel, commitIndex: number): void {
     if (commitIndex <= leadership.claimedCommit) return
     const { log, term } = leadership
@@ -72,7 +72,7 @@ export class MessageChecks {
 
   #acknowledgement (replica: ReplicaModel, to: string, { term, index }: SeenMessage): void {
     const { node, partition, log: { runs } } = replica
-    // The disk is already in a later term, in which the entries may have been replaced. The acknowledgement is correct, but late.
+    // If the sender's disk already has a later term, the entries may have been replaced since. The acknowledgement is then correct, only late.
     const isLate = replica.term > term
     if (index > runs.last && !isLate) {
       this.#reporter.report('append-durability', node, partition, `it acknowledges entry ${index} to ${to}, but its log on the disk ends at ${runs.last}`)

@@ -1,4 +1,4 @@
-/** The invariants that are checked after every event. */
+/** The invariants that the simulator checks after every event. A master is a partition's Raft leader, and its slaves are the followers. */
 export const INVARIANTS = {
   /** One master per partition and term, ever (Raft paper, figure 3). */
   'election-safety': 'one master per partition and term, ever',
@@ -31,9 +31,9 @@ export const INVARIANTS = {
   'key-count': 'a replica counts its keys correctly',
   /** If the master is lost while it sends a snapshot to a slave, the slave's old copy may be the last one. */
   'copy-kept': 'an old copy stays until the new one is complete',
-  /** On one disk, a bucket (hash slot) belongs to a single replica: splits and merges move it in one batch. */
+  /** On one disk, a bucket (hash slot) belongs to a single replica: splits and merges move the bucket in one atomic write (a batch). */
   'one-holder': 'a bucket belongs to one replica of a disk',
-  /** All members create the right half of a split with the same state, the same voters, and a vote for the same first master. */
+  /** In a split, all members create the new partition (the right half) with the same state, the same voters, and a vote for the same first master. */
   'born-alike': 'a split creates the same partition on every node',
   /** A partition is sealed (closed for reads and writes) before a merge. From then on nothing is written to it, unless the seal is removed. */
   'sealed-untouched': 'a sealed partition does not change',
@@ -47,23 +47,23 @@ export const INVARIANTS = {
   'replicas-equal': 'all replicas are equal in the end'
 } as const
 
-/** Further checks of a run, most of them after healing. */
+/** Further checks of a run, most of them after healing (when all injected faults have ended). */
 export const RUN_PROMISES = {
   /** Every client history is linearizable (Herlihy and Wing 1990). */
   linearizability: 'every operation takes effect at one moment between its call and its answer',
   /** Even if partitions split, merge and move, a later operation on a key never gets an earlier revision. */
   'revision-order': 'the revision of a key never falls',
-  /** A local read reports a maximum age. No acknowledged write may have replaced the returned value longer ago than that. */
+  /** A local read reports its maximum staleness (age). If an acknowledged write has replaced the returned value, it did so at most that long ago. */
   'stated-age': 'no answer is older than the node reported',
   /** In a healed cluster, a local read that reports an unknown age is a failure, because every slave is in contact with its master. */
   'vague-age': 'in a healed cluster every node reports a maximum age for its local reads',
-  /** A plan (a change to the number of partitions) is completed or reverted, and every node has the replicas that the map gives it. */
+  /** A plan (a change to the number of partitions) is completed or reverted, and every node has the replicas that the cluster map assigns to it. */
   plan: 'a healed cluster completes or reverts its plans',
   /** The remaining nodes take over the copies and votes of lost machines, both for keys and for the map. */
   safety: 'a healed cluster tolerates as many further losses as its members allow',
   /** Every command to change the cluster is answered in time and truthfully, and its effect lasts. */
   commands: 'a command that was answered "done" has taken effect',
-  /** Each edit of a file is also answered in its node's log. An edit that is only rolled out to further nodes counts once. */
+  /** A node must also log the outcome of each edit of its configuration file. The same edit, rolled out to several nodes, counts as one request. */
   'newest-request': 'the cluster follows the newest file edit or command for each setting',
   /** Covers the number of nodes that may be lost, the masters and the plan. */
   status: 'the status that a node reports for a healed cluster is correct',
@@ -76,7 +76,7 @@ export const RUN_PROMISES = {
   expectation: 'the scenario has the result that it expects',
   /** No applied value stays only in memory for ever. */
   'all-stored': 'applied values reach the disk, or are dropped',
-  /** All requests are settled, and data about other nodes are only kept for known nodes. */
+  /** No request is still in progress, and a node keeps per-peer state only for the peers that it knows. */
   'counted-out': 'an idle node keeps no data of finished requests',
   'no-crash': 'no process stops by itself',
   determinism: 'a run depends only on its scenario and seed',

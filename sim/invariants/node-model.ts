@@ -4,12 +4,12 @@ import { BucketTable } from './bucket-table.js'
 import { ReplicaModel } from './replica-model.js'
 import type { TermRuns } from './term-runs.js'
 
-/** The parts of the cluster map that the checks need, with nodes by name. */
+/** The parts of the cluster map that the invariant checks need. Nodes are identified by name. */
 export interface MapView {
   readonly epoch: number
   /** Partitions with ids below this number have existed since the cluster was founded. All others were created by a split. */
   readonly foundingPartitionCount: number
-  /** In the order of their buckets. */
+  /** Sorted by their ranges of buckets (hash slots). */
   readonly partitions: ReadonlyArray<Pick<MapPartition, 'id' | 'range' | 'merge'>>
   /** The running plan (a change to another number of partitions), or else the most recent one. Undefined if there has never been one. */
   readonly plan: ScalePlan | undefined
@@ -23,19 +23,19 @@ export interface MapView {
   replicas (partition: number): readonly string[]
 }
 
-/** One node: the durable content of its disk, independent of the running process. */
+/** The invariant checks' model of one node: what is durable on its disk, independent of the running process. */
 export class NodeModel {
   readonly name: string
   map: MapView | undefined
-  /** Number of the newest durable batch. */
+  /** The sequence number of the newest durable batch (atomic disk write). */
   batch = 0
   readonly replicas = new Map<number, ReplicaModel>()
   readonly data = new BucketTable()
-  /** The number of the node's current process. A mastership ends with the process that won it. */
+  /** Identifies the node's current process. A mastership (Raft leadership) ends when the process that won it ends. */
   process = 0
   /**
-   * Logs that were removed with their disk or replica, by partition. Their entries still count as stored by this node, because it had them on disk
-   * when it acknowledged them.
+   * Logs that were removed with their disk or replica, by partition. Their entries still count as stored by this node, because they were on its disk
+   * when the node acknowledged them.
    */
   readonly lostLogs = new Map<number, TermRuns>()
   /** The virtual time at which the node's status reports about its replicas were last read, in µs. */
@@ -50,7 +50,7 @@ export class NodeModel {
     this.name = name
   }
 
-  /** Creates the model if it is missing. The model that was used last is cached, because consecutive calls nearly always need the same one. */
+  /** The model of a partition's replica, created if missing. The last result is cached, because consecutive calls nearly always need the same one. */
   replica (partition: number): ReplicaModel {
     if (this.#newest?.partition === partition) return this.#newest
     let replica = this.replicas.get(partition)

@@ -10,7 +10,7 @@ import { firstDifference, TermRuns } from './term-runs.js'
 /** Maximum number of terms whose masters are remembered. */
 const LEADERSHIPS_MAX = 4096
 
-/** One mastership, with its master's log as far as it was seen. */
+/** One term of a master (Raft leader), with as much of that master's log as the checker has seen. */
 export interface Leadership {
   readonly term: number
   readonly node: string
@@ -35,7 +35,7 @@ export class PartitionHistory {
   readonly configurations = new SeenConfigurations()
   /** The committed log, as far as any node has ever reported it. */
   readonly committed: TermRuns
-  /** The state in which the partition was sealed (closed for reads and writes before a merge), by the map epoch of the seal. */
+  /** The partition's state when it was sealed (closed for reads and writes before a merge), keyed by the seal's epoch (cluster map version). */
   readonly #seals = new Map<number, { readonly node: string, readonly revision: number, readonly dataHash: number, readonly recordHash: number }>()
   readonly #isBornOfSplit: boolean
   /**
@@ -105,8 +105,8 @@ export class PartitionHistory {
   }
 
   /**
-   * The master has passed its next batch to the disk. If this batch contains no configuration that explains the doubtful commit, the commit is a
-   * violation.
+   * Called when a node submits a batch (an atomic write) to its disk. If the node has a doubtful commit (`#doubt`) that no configuration in this
+   * batch has explained, that commit is reported as a violation.
    */
   settleDoubt (node: string): void {
     if (this.#doubt?.node !== node) return
@@ -125,8 +125,8 @@ export class PartitionHistory {
   }
 
   /**
-   * Records that a node acts as the master of a term. It must be the only master of that term, and have all committed entries. The log that it had
-   * when it was elected is already on its disk, because its vote for itself is written with the last entries or after them.
+   * Records that a node acts as the master of a term. It must be the only master of that term, and have all committed entries. Its disk already
+   * holds the whole log with which it was elected, because a candidate never writes its vote for itself before its last entries.
    */
   leads (replica: ReplicaModel, term: number): Leadership {
     const known = this.leadership(term)

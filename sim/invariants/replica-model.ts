@@ -12,7 +12,7 @@ export class ReplicaModel {
   readonly partition: number
   // On the disk:
   term = 0
-  /** The id of the member that it voted for, or 0 if it has not voted. */
+  /** The id of the member that this replica voted for, or 0 if it has not voted. */
   vote = 0
   commitIndex = 0
   appliedIndex = 0
@@ -22,22 +22,23 @@ export class ReplicaModel {
   installing = false
   log = new DurableLog()
   /**
-   * Hashes of session records (in the system partition: of the cluster map's records), by the hash of the record's key. Their sum is `recordHash`.
+   * For each client session record, maps the hash of its key to the hash of the record. The system partition, which replicates the cluster map, has
+   * the map's records here instead. `recordHash` is the sum of the record hashes.
    */
   readonly records = new Map<number, number>()
   recordHash = 0
   /**
-   * Its buckets (hash slots), or undefined if it has none or the disk has no record of them. Only `BucketTable` changes `range`, `dataHash` and
-   * `dataCount`.
+   * The replica's buckets (hash slots), or undefined if it has none or the disk has no record of them. Only `BucketTable` changes `range`,
+   * `dataHash` and `dataCount`.
    */
   range: BucketRange | undefined
   dataHash = 0
   dataCount = 0
-  /** Hash of the part of its state record that concerns its buckets. */
+  /** Hash of the part of `stateRecord` that describes the replica's buckets. */
   sliceHash = 0
-  /** The map epoch in which its partition was sealed (closed for reads and writes before a merge), or 0 if it is not sealed. */
+  /** The epoch (version) of the cluster map in which the partition was sealed (closed for reads and writes before a merge); 0 if not sealed. */
   sealed = 0
-  /** Its state record on the disk. */
+  /** The encoded disk record that holds the replica's applied index and term, revision, key count and buckets. */
   stateRecord: Uint8Array | undefined
   /** A record of the state was found damaged: the state is not checked until a snapshot replaces it. */
   isStateDamaged = false
@@ -48,7 +49,7 @@ export class ReplicaModel {
   /** Whether the disk has a record of where its log starts. */
   hasStart = false
   hasRetiredRecord = false
-  /** The parts that the current batch has changed and that must be checked, as bits of `CHANGED`. */
+  /** The parts of the replica that the current batch of disk writes has changed, as bits of `CHANGED`. These parts must be checked. */
   changes = 0
   /** The commit index up to which the log has been compared with the partition's committed log. */
   checkedCommit = 0
@@ -128,7 +129,7 @@ export class ReplicaModel {
     return undefined
   }
 
-  /** Takes over the values that are not on the disk. @param before the model that this replica had under the node's previous process */
+  /** After a restart, copies the values that cannot be read from the disk. @param before this replica's model from before the restart */
   follow (before: ReplicaModel): void {
     this.votes = before.votes
     this.wonTerm = before.wonTerm

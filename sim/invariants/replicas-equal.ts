@@ -24,8 +24,9 @@ interface Position {
 }
 
 /**
- * Compares the durable states of all replicas byte by byte, and their buckets (hash slots) with the map. To be called at the end of a run, when all
- * writes are on disk and all replicas have caught up. Each replica is compared with the first one of its partition, up to the first difference.
+ * Compares each replica's durable state byte by byte with that of its partition's first replica, and reports the first difference. Also checks each
+ * replica's buckets (hash slots) against the cluster map. To be called at the end of a run, when all writes are on disk and all replicas have caught
+ * up.
  * @param disks the disks of the nodes to compare; replicas on other nodes are ignored
  */
 export function compareReplicas (map: MapView, disks: ReadonlyMap<string, ReadDisk>): ReplicaDifference[] {
@@ -80,8 +81,8 @@ function sidesOf (read: ReadDisk): Sides {
 }
 
 /**
- * The data of these buckets. On disk, each bucket has two key ranges, its front and back sides, and only one of them holds the current data. That
- * side is read. All keys are returned as keys of the front side, so that replicas that use different sides can be compared.
+ * The data of these buckets. On disk, each bucket has two key ranges, its front and back sides, and only one of them holds the current data. By
+ * default, that side is read. All keys are converted to front-side keys, so that replicas that use different sides can be compared.
  */
 const dataOf = (read: ReadDisk, range: BucketRange, sides = sidesOf(read)): DiskEntry[] =>
   sideRuns(range, sides).flatMap((run) => read(dataRange(run, run.isBack)).map(({ key, value }) => ({ key: dataKeyOn(false, key), value })))

@@ -1,7 +1,7 @@
 import type { ReplicationMessage } from '../../protocols/replication/index.js'
 import type { SeenConfiguration } from './configurations.js'
 
-/** The fields of a replication message that the checks need. Fields that its kind does not have are 0, false or empty. */
+/** The fields of a replication message that the simulator's invariant checks need. Fields that this kind of message lacks are 0, false or empty. */
 export interface SeenMessage {
   readonly kind: ReplicationMessage['kind']
   readonly partition: number
@@ -18,6 +18,6 @@ export interface SeenMessage {
   readonly entryTerms: readonly number[]
   /** Hashes of the entries' kinds and payloads. */
   readonly entryHashes: readonly number[]
-  /** The configurations among the entries. */
+  /** The entries that are Raft configurations (they set the group's voters). */
   readonly configurations: readonly SeenConfiguration[]
 }

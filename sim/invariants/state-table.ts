@@ -9,9 +9,9 @@ export interface ReplicaStateDigest {
   readonly appliedTerm: number
   /** Hash of all keys and values, independent of their order. */
   readonly dataHash: number
-  /** Hash of all sessions, or of the cluster map. */
+  /** Hash of all sessions (the records that deduplicate writes), or of the cluster map if this partition replicates the map. */
   readonly recordHash: number
-  /** Hash of its buckets (hash slots) and their numbers of keys. */
+  /** Hash of the replica's buckets (hash slots) and the number of keys in each. */
   readonly sliceHash: number
   readonly revision: number
   readonly keyCount: number

@@ -42,7 +42,7 @@ const UNIT = 65_536
 
 /** -ln(1 - i / 256) in units of 2^-16, up to i = 255: the quantiles of the exponential distribution. */
 const EXPONENTIAL: Int32Array = quantiles()
-/** ln 256, the end of the table. The exponential distribution is memoryless, so a sample beyond it is this number plus a new sample. */
+/** ln 256, the table's last entry. The exponential distribution is memoryless, so a sample beyond the table is ln 256 plus a new sample. */
 const BEYOND = EXPONENTIAL[STEPS - 1] as number
 
 /** Turns a uniform random number of 32 bits into an exponentially distributed one. `mean` must be below 2^31, so that the result is exact. */
@@ -64,7 +64,7 @@ export function exponential (mean: number, random: number): number {
 }
 
 const TAIL_BITS = 12
-/** The square root of the ratio of the greatest to the smallest value. */
+/** The results of `heavyTail` range from `max` / `TAIL_ROOT`^2 to `max`. */
 const TAIL_ROOT = 8
 
 /**

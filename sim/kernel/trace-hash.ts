@@ -1,5 +1,5 @@
 /**
- * A running hash of all events of a run: two 32-bit lanes (murmur3's mixing with different constants), with integers only.
+ * A running hash of all events of a run: two 32-bit lanes (murmur3's mixing with different constants). It uses only integer arithmetic.
  * Two different runs have the same hash with a probability of 2^-64. The hash is not cryptographic.
  */
 export class TraceHash {

@@ -5,9 +5,12 @@ import type { RegisterOperation } from './register.js'
 import { searchLinearization } from './search.js'
 import { orderUniqueWrites } from './unique-writes.js'
 
-/** Steps per key in the first round over all keys. With fewer steps, easy violations are found sooner; with more, less work is repeated. */
+/**
+ * The budget of search steps for each key in the first round (see `checkByKey`). With fewer steps, easy violations are found sooner; with more, less
+ * work is repeated.
+ */
 const FIRST_ROUND_STEPS = 20_000
-/** Each round has this many times the steps of the previous one, so the repeated work is a third of the last round. */
+/** The budget grows by this factor in each round. Each round starts from scratch, but all earlier rounds together cost a third of the last one. */
 const ROUND_GROWTH = 4
 
 export interface KeysResult {
@@ -31,9 +34,9 @@ export function checkRegister (history: readonly RegisterOperation[]): Verdict {
 
 /**
  * Whether every key's history is linearizable, which is equivalent to the whole history being linearizable (Herlihy and Wing, "Linearizability",
- * 1990, theorem 1). Histories with unique values are always decided, in O(n log n). The others are searched in rounds, with more steps in each round,
- * until one is found to be illegal. This way, a hard key does not delay finding an easy violation. An operation without an answer counts as one with
- * unknown outcome.
+ * 1990, theorem 1). Histories in which no value is written twice always get a definite verdict, in O(n log n). The others are searched in rounds,
+ * with more steps in each round, until one is found to be illegal. This way, a hard key does not delay finding an easy violation. An operation
+ * without an answer counts as one with unknown outcome.
  */
 export function checkByKey (histories: ReadonlyMap<string, readonly RegisterOperation[]>, limits: CheckLimits = DEFAULT_CHECK_LIMITS): KeysResult {
   const decided = new Map<string, CheckResult>()

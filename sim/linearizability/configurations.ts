@@ -1,18 +1,18 @@
-/** Number of rows in the first allocation. */
+/** Number of rows in the first allocation. Each row stores one visited configuration of the search (see below). */
 const ROWS_START = 256
 /** Slots of the hash table per row, so that at most half of them are used. */
 const SLOTS_PER_ROW = 2
 const WORD_BYTES = 4
 
 /**
- * The configurations that a search has visited. A configuration is the set of operations that have been placed in the order so far, stored as bits,
- * together with the state after them. The set's hash is the exclusive or of one fixed number per operation (Zobrist hashing), so that a placement
- * updates it with one instruction. Sets with equal hashes are compared bit by bit. The state's number is mixed into the hash by a bijection, so equal
- * bits and equal hashes imply equal states.
+ * The configurations that the search for a linearization has visited (not Raft configurations). Each is the set of operations linearized so far, as
+ * a bitset, together with the state after them. The set's hash is the XOR of one fixed number per operation (Zobrist hashing), so that adding an
+ * operation updates it with one instruction. Sets with equal hashes are compared bit by bit. The state need not be stored: its number is mixed into
+ * the hash by a bijection, so equal bits and equal hashes imply equal states.
  */
 export class Configurations {
   readonly #bits: Uint32Array
-  /** Words of a row: its hash, then its bits. */
+  /** The length of a row in 32-bit words: one for the hash, the rest for the bitset. */
   readonly #rowWords: number
   readonly #memoryBytesMax: number
   #rows: Uint32Array
@@ -29,7 +29,7 @@ export class Configurations {
     this.#slots = new Int32Array(ROWS_START * SLOTS_PER_ROW)
   }
 
-  /** Places an operation, or removes it again. */
+  /** Adds an operation to the current set, or removes it if it is already there. */
   toggle (operation: number): void {
     const word = operation >>> 5
     this.#bits[word] = (this.#bits[word] as number) ^ (1 << (operation & 31))

@@ -3,10 +3,10 @@ import type { Interval } from './model.js'
 const HEAD = 0
 
 /**
- * Calls and returns in the order of time, as a doubly linked list in two arrays, so that an operation can be removed and restored
- * in constant time (Wing and Gong's `lift` and `unlift`). Calls come before returns of the same time, because such operations
- * overlap. Node 1 + i is the call of operation i, and node 1 + count + i its return, if it returned. One more node, which belongs to no
- * operation, ends the list.
+ * The call and return events of a history's operations, sorted by time, for the linearizability check. They form a doubly linked list in two arrays,
+ * so that an operation can be removed and restored in constant time (Wing and Gong's `lift` and `unlift`). If a call and a return have the same
+ * timestamp, the call comes first, because the two operations count as concurrent. List node 1 + i is the call of operation i, and node 1 + count + i
+ * is its return, if it returned. A sentinel node ends the list.
  */
 export class EventList {
   readonly #count: number
@@ -44,12 +44,12 @@ export class EventList {
     return this.#next[node] as number
   }
 
-  /** The operation of a call's node; -1 for other nodes. */
+  /** If the node is a call, returns the index of its operation. Otherwise returns -1. */
   called (node: number): number {
     return node <= this.#count ? node - 1 : -1
   }
 
-  /** The operation of a return's node; for other nodes, not a valid operation. */
+  /** If the node is a return, gives the index of its operation. Otherwise the result is out of range. */
   returned (node: number): number {
     return node - 1 - this.#count
   }

@@ -5,7 +5,7 @@ export interface Interval {
   readonly returnedAt: number
 }
 
-/** Returned by a model if the operation cannot have had its result in this state. */
+/** Returned by `Model.apply` if the operation's recorded result is impossible in the given state. */
 export const REFUSED: unique symbol = Symbol('refused')
 
 /** The sequential specification against which a history is checked. States are compared like the keys of a `Map`. */
@@ -13,7 +13,7 @@ export interface Model<State extends string | number | undefined, Operation exte
   readonly initial: State
   /** The state after the operation, or `REFUSED`. An operation with unknown outcome is treated as if it took effect. */
   apply (state: State, operation: Operation): State | typeof REFUSED
-  /** Whether the operation never changes the state: such operations are placed as early as they fit. */
+  /** Whether the operation never changes the state. The search places such operations as early as possible in the linearization. */
   isRead (operation: Operation): boolean
 }
 
@@ -45,5 +45,5 @@ export interface CheckLimits {
   readonly memoryBytesMax: number
 }
 
-/** Fifteen times the steps that the hardest of the known histories needs (330,000). */
+/** `stepsMax` is fifteen times the 330,000 steps that the hardest known history needs. */
 export const DEFAULT_CHECK_LIMITS: CheckLimits = { stepsMax: 5_000_000, memoryBytesMax: 256 * 1024 * 1024 }

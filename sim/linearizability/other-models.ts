@@ -21,14 +21,14 @@ export const casRegisterModel: Model<number | undefined, CasOperation> = {
   isRead: (operation) => operation.kind === 'read' || (operation.kind === 'cas' && !operation.swapped)
 }
 
-/** One operation on a text that can be appended to, as in the key-value histories of Porcupine. */
+/** One operation on a string that can be appended to, as in the key-value histories of Porcupine, a linearizability checker. */
 export interface AppendOperation extends Interval {
   readonly kind: 'get' | 'put' | 'append'
   /** The text that was put or appended, or that a get returned. */
   readonly value: string
 }
 
-/** A text, empty at first, that is replaced or appended to. */
+/** A string, empty at first, that can be replaced or appended to. */
 export const appendModel: Model<string, AppendOperation> = {
   initial: '',
   apply (state, { kind, value }) {

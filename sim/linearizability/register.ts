@@ -8,7 +8,7 @@ export interface RegisterOperation extends Interval {
   readonly value: string | undefined
 }
 
-/** One key of GoKeyDB, which is missing at first and after a delete. */
+/** Models one key of the store as a register. Its state is undefined (the key is missing) initially and after a delete. */
 export const registerModel: Model<string | undefined, RegisterOperation> = {
   initial: undefined,
   apply: (state, operation) => operation.kind === 'get' ? (operation.value === state ? state : REFUSED) : written(operation),

@@ -7,8 +7,10 @@ import { StateTable } from './state-table.js'
 
 /**
  * Whether one history of overlapping operations is linearizable. This is Wing and Gong's search ("Testing and verifying concurrent
- * objects", 1993) with Lowe's cache of visited configurations ("Testing for linearizability", 2017). Operations whose
- * outcome is unknown need not be placed. Reads are placed as soon as they fit and never reconsidered (`DESIGN.md`, "Anything else: a search").
+ * objects", 1993) with Lowe's cache of visited configurations ("Testing for linearizability", 2017). The search builds a sequential order by
+ * placing (appending) one operation at a time, and backtracks when stuck. A configuration is the set of placed operations plus the resulting state.
+ * Operations whose outcome is unknown need not be placed. A read is placed as soon as its result matches the state, and that choice is never
+ * reconsidered (`DESIGN.md`, "Anything else: a search").
  */
 export function searchLinearization<State extends string | number | undefined, Operation extends Interval> (
   model: Model<State, Operation>, history: readonly Operation[], limits: CheckLimits
@@ -68,7 +70,7 @@ class Search<State extends string | number | undefined, Operation extends Interv
         node = tried === 'placed' ? this.#events.first : this.#events.next(node)
         continue
       }
-      // The node is a return, so the next operation must be one that was called before it. None of these can be placed, so the last write is undone.
+      // `node` is a return event, so the next operation in the order must have been called before it. All those were tried, so undo the last write.
       this.#remember(node)
       const write = this.#takeBack()
       if (write === undefined) return this.#end('illegal', undefined)
@@ -77,7 +79,7 @@ class Search<State extends string | number | undefined, Operation extends Interv
     return this.#end('ok', undefined)
   }
 
-  /** Places a write and the reads that fit after it, unless that configuration was visited before. */
+  /** Places a write and the reads that match the new state, unless the resulting configuration was visited before. */
   #try (operation: number): 'placed' | 'refused' | 'full' {
     this.#steps++
     const after = this.#model.apply(this.#states.state(this.#state), at(this.#operations, operation))
@@ -94,7 +96,7 @@ class Search<State extends string | number | undefined, Operation extends Interv
     return added === 'full' ? 'full' : 'refused'
   }
 
-  /** Places every read that may come next and fits the state. */
+  /** Places every read that is allowed to come next and whose result matches the current state. */
   #placeReads (): void {
     const state = this.#states.state(this.#state)
     let node = this.#events.first

@@ -1,4 +1,4 @@
-/** Estimated bytes of one entry without the characters of its text. */
+/** Estimated overhead of one table entry, in bytes. If the state is a string, its length is added. */
 const ENTRY_BYTES = 64
 
 /** Assigns a small number to each distinct state. */

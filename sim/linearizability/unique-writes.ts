@@ -5,8 +5,8 @@ import type { CheckResult } from './model.js'
 import type { RegisterOperation } from './register.js'
 
 /**
- * Decides the history of a register in which each value was set only once, in O(n log n). The method is that of Gibbons and Korach, "Testing shared
- * memories" (SIAM J. Comput. 26(4), 1997), extended to deletes, which all have the same effect (proof: `DESIGN.md`, "Unique
+ * Decides in O(n log n) whether a register's history is linearizable, provided that each value was set only once. The method is that of Gibbons and
+ * Korach, "Testing shared memories" (SIAM J. Comput. 26(4), 1997), extended to deletes, which all have the same effect (proof: `DESIGN.md`, "Unique
  * values: no choice can turn out wrong").
  * @returns undefined if a value was set twice
  */
@@ -21,7 +21,8 @@ export function orderUniqueWrites (history: readonly RegisterOperation[]): Check
 }
 
 /**
- * Repeatedly places a block that can come next. No placement ever has to be undone.
+ * Builds a linearization greedily, one block at a time, and never has to backtrack. A block is a `set` with all gets that returned its value, a
+ * single delete, or a single get that found the key missing.
  * @returns undefined if no block can come next, although there are still blocks that must be placed
  */
 function orderBlocks (blocks: readonly Block[]): number[] | undefined {
@@ -31,7 +32,7 @@ function orderBlocks (blocks: readonly Block[]): number[] | undefined {
     queue.place(block)
     for (const position of block.positions) order.push(position)
   }
-  // The key is missing at the start of each iteration.
+  // At the start of each iteration, the register is empty: no block has been placed yet, or the last one was a delete.
   while (queue.unplacedCount > 0) {
     for (let block = queue.nextMissing(); block !== undefined; block = queue.nextMissing()) place(block)
     for (let block = queue.nextValue(); block !== undefined; block = queue.nextValue()) place(block)
@@ -74,7 +75,8 @@ class BlockQueue {
 
   nextValue (): Block | undefined {
     if (this.#isReady(this.#values[this.#valueIndex])) return this.#values[this.#valueIndex++]
-    // A block with a return before its last call (the paper's "forward zone") can only come next if no other block has a return before that call.
+    // If a block's first return precedes its last call (the paper's "forward zone"), it can come next only if no other unplaced block has a
+    // return before that call.
     const block = this.#byReturn[this.#first]
     return block?.kind === 'value' && block.isPossible && block.lastCall <= this.#returnAt(this.#second) ? block : undefined
   }

@@ -2,7 +2,10 @@ import type { Mode } from './modes.js'
 import { LIFEGUARD_SIZE } from './threshold.js'
 import { drawMembers, quietWorld, sentBytes, sentCount } from './workload.js'
 
-/** A run ends after the first anomaly (a period in which members are blocked) that lasts until this virtual time, in ms, or beyond. */
+/**
+ * An anomaly is a period in which some members are blocked: they neither send nor handle messages. A run stops as soon as an anomaly ends at or after
+ * this virtual time, in ms.
+ */
 const END_MS = 120_000
 
 export interface IntervalCell {
@@ -31,7 +34,10 @@ export interface IntervalTotals {
 
 export const noTotals = (): IntervalTotals => ({ falsePositives: 0, falsePositivesAtHealthy: 0, messages: 0, bytes: 0, virtualS: 0 })
 
-/** One run of workload W2: the same members repeatedly block for D and work normally for I. Traffic is counted from the first anomaly on. */
+/**
+ * One run of workload W2 (src/membership/DESIGN.md): the same members repeatedly block for `durationMs` and work normally for `pauseMs`. Traffic is
+ * counted from the first anomaly on.
+ */
 export function runInterval (cell: IntervalCell, into: IntervalTotals): void {
   const world = quietWorld({ seed: cell.seed, size: cell.size ?? LIFEGUARD_SIZE, mode: cell.mode, measuresBytes: cell.measuresBytes === true })
   const anomalous = new Set(drawMembers(world, cell.anomalous, cell.seed))

@@ -8,17 +8,17 @@ export const LOOPBACK_US = 250
  * The class `Streams` keeps the order, whatever the delays are.
  */
 export interface Links {
-  /** µs until a message that is sent now arrives. Undefined if the message never arrives, in which case its stream is reset. */
+  /** How long a message that is sent now takes to arrive, in µs. Undefined if the message never arrives, in which case its stream is reset. */
   delayUs (from: number, to: number, nowUs: number): number | undefined
-  /** µs from sending a message that never arrives until both sides know that the stream is broken. */
+  /** If a message never arrives: how long after it was sent both sides learn that the stream is broken, in µs. */
   readonly resetAfterUs: number
-  /** µs until a dial succeeds, or undefined if it fails. The member that dials is not notified of a failure. */
+  /** How long a dial (a connection attempt) takes, in µs, or undefined if it fails. The member that dials is not notified of a failure. */
   dialUs (from: number, to: number, nowUs: number): number | undefined
 }
 
 /** Number of one-way delays from dialling to the first message: for TCP, protocol negotiation, the noise handshake and the muxer. */
 const DIAL_DELAYS = 8
-/** µs after which a stream is reset if its data are not acknowledged. */
+/** How long data can remain unacknowledged before the stream is reset, in µs. */
 const RESET_AFTER_US = 15_000_000
 
 /** Links without faults. */
@@ -61,9 +61,9 @@ export type Loss = (from: number, to: number, atUs: number) => number
 
 /** TCP's shortest retransmission timeout, µs (RFC 6298, as in Linux); it doubles with each retry. */
 const RETRANSMIT_US = 200_000
-/** µs after which TCP repeats its first SYN: 1 s; it doubles with each retry. */
+/** How long TCP waits before it repeats its first SYN, in µs (1 s). The wait doubles with each retry. */
 const DIAL_AGAIN_US = 1_000_000
-/** µs after which a dial fails: `dialTimeoutMs` of src/transport/options.ts. */
+/** The timeout of a dial, in µs: `dialTimeoutMs` of src/transport/options.ts. */
 export const DIAL_TIMEOUT_US = 5_000_000
 
 /**

@@ -1,6 +1,6 @@
 import { assert } from '../../src/base/index.js'
 
-/** The `share` quantile of the values (nearest rank); NaN if there are none. */
+/** The nearest-rank quantile of the values (a `share` of 0.5 gives the median), or NaN if there are no values. */
 export function quantile (values: readonly number[], share: number): number {
   if (values.length === 0) return NaN
   const sorted = values.toSorted((a, b) => a - b)
@@ -12,7 +12,7 @@ export const median = (values: readonly number[]): number => quantile(values, 0.
 /** NaN if there are no values. */
 export const mean = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0) / values.length
 
-/** One measured figure, compared with the published one. */
+/** A row of the results table: a figure measured in the simulation, next to the figure published for a comparable membership protocol. */
 export interface Row {
   readonly metric: string
   readonly published: string

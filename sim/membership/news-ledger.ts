@@ -9,10 +9,11 @@ interface Entry {
 }
 
 /**
- * Simulates a member without Lifeguard's buddy system. Our implementation always uses that system: it attaches the suspicion to every message to a
- * suspected member.
+ * Simulates a member without the buddy system of Lifeguard (an extension of SWIM). Our implementation always uses that system: every message to a
+ * suspected member tells it that it is suspected.
  * Without the buddy system, a member learns only by regular gossip that it is suspected. This class counts how often each update was sent, and
- * removes the suspicion from a message once regular gossip would no longer include it. The same applies to suspicions of `target` in a ping request.
+ * removes the suspicion from a message once it has exceeded gossip's retransmit limit. In a ping request, it does the same with a suspicion about the
+ * member to be probed (`target`).
  */
 export class NewsLedger {
   readonly #self: PeerId

@@ -26,11 +26,11 @@ export class MemberNode {
   seed: MemberNode | undefined
   /** For each other member, the number of the open connection, or 0 if there is none. */
   readonly sessions: Uint32Array
-  /** For each other member, the earliest arrival time of the next message in µs, or Infinity if the stream is broken. */
+  /** For each other member, the earliest time (µs) at which the next message sent to it can arrive, or Infinity if the connection is broken. */
   readonly arrivalsUs: Float64Array
   /** Messages that wait for a dial, by the other member's index. */
   readonly dialling = new Map<number, MembershipMessage[]>()
-  /** Defined if the mode has no buddy system, that is, if a suspected member learns of the suspicion only by gossip. */
+  /** Defined only in modes without the buddy system. In those modes, a suspected member learns of the suspicion only by gossip. */
   readonly ledger: NewsLedger | undefined
   sentCount = 0
   sentBytes = 0

@@ -1,7 +1,7 @@
 import type { MemberNode } from './node.js'
 import type { MembershipWorld } from './world.js'
 
-/** The results of the workloads W9 to W12, in which some members crash or have bad connections. */
+/** The results of the simulated workloads W9 to W12 (in `workloads/`), in which some members crash or have bad connections. */
 export interface Removals {
   /** How often a healthy member considered another healthy member dead. */
   healthyRemoved: number

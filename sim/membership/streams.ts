@@ -9,7 +9,7 @@ import type { MemberNode } from './node.js'
 /** What `Streams` needs of the simulation. */
 export interface StreamsHost {
   readonly queue: EventQueue
-  /** Passes an input to a member's core (its membership protocol), or holds the input while the member is anomalous (blocked). */
+  /** Passes an input to a member's core (its membership protocol), or holds the input back while the member is blocked ("anomalous"). */
   input (node: MemberNode, input: (core: Membership) => void): void
 }
 
@@ -49,7 +49,10 @@ export class Streams {
     else this.dial(from, to, message)
   }
 
-  /** Dials, unless a dial is already in progress; the messages wait for it. A running host without a process refuses the connection. */
+  /**
+   * Dials, unless a dial is already in progress; `messages` are sent once connected. A host that is up, but whose process is not running, refuses the
+   * connection.
+   */
   dial (from: MemberNode, to: MemberNode, ...messages: MembershipMessage[]): void {
     if (from.dialling.has(to.index)) return
     from.dialling.set(to.index, messages)

@@ -13,7 +13,7 @@ export function alignedTable (rows: readonly Row[]): string {
   return lines.map((cells) => `  ${cells.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join('  ').trimEnd()}\n`).join('')
 }
 
-/** Formats rows for `src/membership/DESIGN.md`, each with its workload. */
+/** Formats rows for the Markdown table in `src/membership/DESIGN.md`. The first column is `id`, the workload that was measured. */
 export function markdownRows (id: string, rows: readonly Row[]): string {
   return rows.map((row) => `| ${[id, ...cellsOf(row)].join(' | ')} |\n`).join('')
 }

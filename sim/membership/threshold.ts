@@ -2,17 +2,17 @@ import type { Mode } from './modes.js'
 import type { MemberNode } from './node.js'
 import { drawMembers, quietWorld } from './workload.js'
 
-/** Number of members in Lifeguard's experiments. */
+/** Number of members in the experiments of the Lifeguard paper (an extension of SWIM). */
 export const LIFEGUARD_SIZE = 128
 /** Maximum length of a run, ms. */
 const LIMIT_MS = 120_000
-/** Virtual ms between two checks whether all members are considered alive again. */
+/** How often to check whether all members are considered alive again, in ms of virtual time. */
 const CHECK_EVERY_MS = 500
 
 export interface ThresholdCell {
   readonly seed: string
   readonly mode: Mode
-  /** C: the number of members that block at the same time. */
+  /** C: the number of members that block at the same time. A blocked member neither sends nor handles messages. */
   readonly anomalous: number
   /** D: how long they block, ms. */
   readonly durationMs: number
@@ -27,7 +27,7 @@ export interface Latencies {
   virtualS: number
 }
 
-/** One run of workload W1: how soon blocked members are considered dead. Members that were never considered dead have no latency. */
+/** One run of workload W1: how soon blocked members are considered dead. No latency is recorded for a member that never is. */
 export function runThreshold (cell: ThresholdCell, into: Latencies): void {
   const world = quietWorld({ seed: cell.seed, size: cell.size ?? LIFEGUARD_SIZE, mode: cell.mode })
   const anomalous = new Set(drawMembers(world, cell.anomalous, cell.seed))

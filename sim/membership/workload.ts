@@ -12,9 +12,9 @@ export interface WorkloadRequest {
   readonly seeds?: number | undefined
   /** Whether to run all parameter combinations of the published experiments, however long that takes. */
   readonly isFull?: boolean
-  /** If undefined, all modes that the workload compares are run. */
+  /** The variant of the membership protocol to run. If undefined, all modes that the workload compares are run. */
   readonly mode?: ModeName | undefined
-  /** Lifeguard's α and β. If undefined, the mode's own values are used. */
+  /** α and β of the Lifeguard paper, which set how long a suspicion lasts. If undefined, the mode's own values are used. */
   readonly alpha?: number | undefined
   readonly beta?: number | undefined
 }
@@ -22,7 +22,7 @@ export interface WorkloadRequest {
 /** The results of a workload. */
 export interface WorkloadReport {
   readonly rows: readonly Row[]
-  /** Total virtual time of its runs, s. */
+  /** Total virtual time of the workload's runs, in seconds. */
   readonly virtualS: number
 }
 
@@ -34,10 +34,10 @@ export interface Workload {
   run (request: WorkloadRequest): WorkloadReport
 }
 
-/** Virtual ms without any membership event at the start of a run. */
+/** Length of the quiet period (no membership events) at the start of a run, in virtual ms. */
 export const QUIET_MS = 15_000
 
-/** A simulation in which all members know each other and have nothing to gossip about. Counting begins after a quiet time. */
+/** A simulation in which all members know each other and have nothing to gossip about. The traffic counters are reset after `QUIET_MS`. */
 export function quietWorld (settings: WorldSettings): MembershipWorld {
   const world = new MembershipWorld(settings)
   world.startMesh()

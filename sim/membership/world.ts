@@ -22,12 +22,12 @@ export interface WorldSettings {
   readonly measuresBytes?: boolean
 }
 
-/** Virtual ms after which a member that knows no other member dials its seed again. */
+/** How long a member that knows no other member waits before it dials its seed node again, in virtual ms. */
 const JOIN_AGAIN_MS = 1000
 
 /**
- * Runs only the membership protocol of each member (its core), in virtual time. Messages are passed as objects over reliable ordered streams. Cores
- * get times in whole milliseconds; the network uses microseconds. The same settings and calls always give the same run.
+ * Simulates a cluster in virtual time. Each member runs only the membership protocol (its "core"). Messages are passed as objects over reliable
+ * ordered streams. Cores get times in whole milliseconds; the network uses microseconds. The same settings and calls always give the same run.
  */
 export class MembershipWorld {
   readonly nodes: readonly MemberNode[]

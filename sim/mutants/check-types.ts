@@ -13,8 +13,8 @@ export interface TypeProblem {
 }
 
 /**
- * Checks the types of all mutants. Mutants that change different files are compiled together. Unused names are allowed in
- * a mutant.
+ * Checks the types of all mutants. Mutants that change different files are compiled together. Unused variables and
+ * parameters are not errors in a mutant.
  */
 export async function checkTypes (root: string, mutants: readonly Mutant[], done: (count: number) => void): Promise<readonly TypeProblem[]> {
   const problems: TypeProblem[] = []

@@ -1,11 +1,11 @@
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 
-/** Maximum ms for one run of the compiler. */
+/** The timeout for one run of the compiler, in ms. */
 const COMPILER_MS_MAX = 120_000
 const OUTPUT_BYTES_MAX = 16 * 1024 * 1024
 
-/** Removes the types from single files, without reading any other file. That works because the sources only use erasable syntax. */
+/** Strips the types from the given files, without reading their imports. That works because the sources use only erasable TypeScript syntax. */
 export async function compileFiles (
   { root, from, files, to }: { readonly root: string, readonly from: string, readonly files: readonly string[], readonly to: string }
 ): Promise<void> {

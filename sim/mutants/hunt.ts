@@ -18,7 +18,7 @@ export interface Outcome {
 
 /** Number of seeds with which a mutant's own scenario is run before random scenarios are tried. */
 const SCENARIO_SEEDS = 10
-/** Number of seeds in the first and in the largest group that one process runs. Starting a process takes half a second. */
+/** Seeds are run in groups, because starting a process takes half a second. The group size doubles from the minimum up to the maximum. */
 const GROUP_SEEDS_MIN = 5
 const GROUP_SEEDS_MAX = 80
 
@@ -134,7 +134,7 @@ async function compareTraces (simulator: string, control: Control, runs: Runs, t
 
 const rangeOf = ({ from, count }: Runs): string => `${from} … ${from + count - 1}`
 
-/** A run's name in the table: its seed, or its scenario and seed. */
+/** A run's name in the table of results: its seed, or its scenario and seed. */
 function nameOf ({ scenario, scenarioKind }: Runs, seed: number): string {
   return scenario === undefined ? `${scenarioKind === undefined ? '' : `${scenarioKind} `}${seed}` : `${/([^/\\]+)\.yaml$/.exec(scenario)?.[1] ?? scenario} (${seed})`
 }

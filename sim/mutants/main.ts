@@ -20,7 +20,7 @@ const OK = 0
 const FAILED = 1
 const BAD_USAGE = 2
 
-/** The sources are those in the working directory. The compiled program is the one that contains this file. */
+/** The sources are read from the working directory, and the compiled code from the build that this file is part of. */
 const checkout: Checkout = { root: process.cwd(), compiled: fileURLToPath(new URL('../..', import.meta.url)) }
 const README = join(checkout.root, 'sim', 'README.md')
 

@@ -24,8 +24,8 @@ export interface Mutant extends Edit {
   /** The promise that the bug breaks. */
   readonly breaks: string
   /**
-   * At least one seed from 1 to this number must fail. Bugs that show up in few scenarios need a higher number. The lower the number, the sooner this
-   * test notices that the simulator finds fewer bugs than before.
+   * The simulator must find the bug with at least one seed from 1 to this number. Bugs that show up in few scenarios need a higher number. The lower
+   * the number, the sooner the mutation test fails if the simulator gets worse at finding bugs.
    */
   readonly seedsMax: number
   /** The kind of random scenario. If undefined, the default of `npm run sim` is used. */
@@ -34,9 +34,9 @@ export interface Mutant extends Edit {
   readonly liveness?: true
   /** The file `NAME.yaml` in sim/scenarios or sim/mutants/scenarios that shows the bug. It is run before any random scenario. */
   readonly scenario?: string
-  /** Set if the bug need not make any run fail, but causes two processes that run the same seeds to produce different traces. */
+  /** Set for determinism bugs: even if every run passes, two processes that run the same seeds produce different traces. */
   readonly twice?: true
-  /** Further changes, without which an assertion or a redundant check would catch the bug. */
+  /** Further changes that disable assertions or redundant checks, which would otherwise catch the bug. */
   readonly more?: readonly Edit[]
 }
 

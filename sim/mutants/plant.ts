@@ -18,7 +18,7 @@ export interface Planted {
   /** The directory of the copy. It contains `package.json`, `node_modules` and `dist`, but no sources. */
   readonly root: string
   readonly simulator: string
-  /** Deletes the copy. Remaining copies are deleted when the process exits. */
+  /** Deletes the copy. If this is never called, the copy is deleted when the process exits. */
   remove (): void
 }
 

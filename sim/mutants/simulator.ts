@@ -18,7 +18,7 @@ export type Verdict =
   /** The simulator was killed after its time limit, or exited without a result. */
   | { readonly kind: 'unfinished', readonly reason: string }
 
-/** Real ms that one run may take: about twenty times the usual time. */
+/** The time limit for one run, in ms of wall-clock time: about twenty times what a run usually takes. */
 const RUN_MS_MAX = 60_000
 /** Maximum number of characters of output that are kept. Older output is dropped. */
 const OUTPUT_SIZE_MAX = 256 * 1024

@@ -78,8 +78,8 @@ const REACTIONS: ReadonlyArray<(random: Prng, setting: FaultSetting) => { event:
 ]
 
 /**
- * Draws the faults of one scenario. Only some kinds are used, at a random rate. Some faults occur at random times, others right after critical
- * events. None of them destroys durable data, so the cluster must recover completely in the end.
+ * Draws the faults of one scenario. It uses only some kinds of fault, and how often they occur is random too. Some faults occur at random times,
+ * others right after critical events. None of them destroys durable data, so the cluster must recover completely in the end.
  * @param only the kinds to use. By default, they are chosen at random.
  */
 export function drawFaults (random: Prng, setting: FaultSetting, only?: readonly string[]): { steps: Drawn[], lost: string[] } {
@@ -121,7 +121,7 @@ export function drawForgottenFlows (random: Prng, durationUs: number): Drawn[] {
   return Array.from({ length: count }, (): Drawn => ({ when: { kind: 'at', atUs: random.below(durationUs) }, action: { do: 'forget-flows', from: 'any running', to: 'any running' } }))
 }
 
-/** The events of splits and merges that faults may follow. */
+/** The events during splits and merges of partitions that can trigger a fault. */
 const SCALING_EVENTS: ReadonlyArray<(When & { kind: 'on' })['event']> = [
   'split-appended', 'split-committed', 'split-applied', 'seal-appended', 'seal-committed', 'seal-applied', 'unseal-appended', 'unseal-applied',
   'absorb-appended', 'absorb-committed', 'absorb-applied', 'map-scale-committed', 'map-split-appended', 'map-split-committed', 'map-seal-appended',
@@ -131,8 +131,8 @@ const SCALING_EVENTS: ReadonlyArray<(When & { kind: 'on' })['event']> = [
 /** Draws faults in the middle of splits and merges. */
 export function drawScalingFaults (random: Prng, durationUs: number): Drawn[] {
   const events = random.shuffle([...SCALING_EVENTS]).slice(0, random.between(1, 5))
-  // A partition is sealed (closed for reads and writes) before a merge. If a slave's disk stalls for longer than the seal may last, the merge is
-  // cancelled.
+  // A partition is sealed (closed for reads and writes) before a merge. If a follower's disk stalls for longer than the partition is allowed to
+  // stay sealed, the merge is cancelled.
   const stalls = Array.from({ length: random.chance(1, 3) ? random.between(1, 3) : 0 }, (): Drawn => ({
     when: { kind: 'on', event: 'seal-appended', partition: undefined, node: undefined, nth: random.between(1, 12), fromUs: 0, delayUs: 0 },
     action: { do: 'disk', node: 'any running', fault: 'stall', forUs: random.between(500, 4000) * US_PER_MS, factor: undefined, ifSpared: false }
@@ -163,10 +163,10 @@ const crashIt = (random: Prng): Action & { do: 'crash' } =>
 export const drawRumour = (random: Prng): Action =>
   ({ do: 'rumour', from: 'any running', to: 'any running', about: pick(random, ['any', 'any running', 'any stopped', 'coordinator']), says: pick(random, ['left', 'left', 'dead', 'suspect', 'alive']) })
 
-/** Draws which unflushed writes a crash loses. It is never a random subset, because LevelDB writes its log in order. */
+/** Draws which unflushed writes a crash loses. A crash never loses a random subset of them, because LevelDB writes its log in order. */
 const drawLoss = (random: Prng): CrashLoss => pick(random, ['everything', 'tail', 'tail', 'nothing'])
 
-/** Draws µs until a crashed node is restarted, from 100 µs to 9 s. Returns undefined if the restart is left to a later step. */
+/** Draws how long a crashed node stays down, in µs: from 100 µs to 9 s. Returns undefined if the restart is left to a later step. */
 const drawRestart = (random: Prng): number | undefined =>
   random.chance(1, 4) ? undefined : pick(random, [100, 1000, 10_000, 100_000, 1_000_000]) * random.between(1, 9)
 

@@ -6,7 +6,7 @@ import type { ClientLoad, Clock, Scenario, Step } from '../scenario/scenario.js'
 import { DRIFT_PPM_MAX, drawFaults, drawForgottenFlows, drawRumour, drawScalingFaults } from './draw-faults.js'
 
 export interface DrawOptions {
-  /** Virtual µs in which faults occur. */
+  /** How long faults keep occurring, in µs of virtual time. */
   readonly durationUs: number
   /** If undefined, the value is drawn at random. */
   readonly operationsPerSecond?: number | undefined
@@ -17,7 +17,7 @@ export interface DrawOptions {
 const US_PER_MS = 1000
 
 /**
- * Draws the scenario of a seed. As in swarm testing (Groce et al., "Swarm Testing", ISSTA 2012), each seed omits most kinds of
+ * Generates a random scenario from a seed. As in swarm testing (Groce et al., "Swarm Testing", ISSTA 2012), each seed omits most kinds of
  * faults and makes others frequent. This finds more bugs than a mix of all kinds in every scenario.
  */
 export function drawScenario (seed: string, options: DrawOptions): Scenario {
@@ -56,11 +56,12 @@ export function drawScenario (seed: string, options: DrawOptions): Scenario {
  * The faults that are combined with false gossip. After each of them, nodes may disagree about which node is master, and only a quorum can decide.
  */
 const KINDS_BESIDE_LIES = ['pause', 'pause-master', 'split', 'isolate-master', 'crash', 'rumour', 'heal', 'start-all']
-/** Maximum virtual µs between two false statements. */
+/** The longest gap between two false gossip messages, in µs of virtual time. */
 const LIE_GAP_US_MAX = 60_000
 
 /**
- * Five voters with pauses, cuts and crashes. Meanwhile, nodes constantly receive signed but false gossip, for example that a running node is dead.
+ * Five voters with pauses, network cuts and crashes. Meanwhile, nodes constantly receive signed but false gossip, for example that a running node
+ * is dead.
  */
 export function lyingScenario (seed: string, { durationUs, operationsPerSecond }: DrawOptions): Scenario {
   const base = drawScenario(seed, { durationUs, operationsPerSecond, nodes: 5 })
@@ -85,7 +86,7 @@ export function movingScenario (seed: string, options: DrawOptions): Scenario {
   }
 }
 
-/** `scalingScenario` scales a cluster to few and to many partitions in turn. All numbers are small, so that every kind of step occurs often. */
+/** `scalingScenario` alternates between few and many partitions. All counts are small, so that every step of splitting and merging occurs often. */
 const FEW_PARTITIONS = [1, 1, 2, 2, 4]
 const MANY_PARTITIONS = [4, 8, 8, 16]
 
@@ -120,9 +121,9 @@ export function scalingScenario (seed: string, options: DrawOptions): Scenario {
 
 /**
  * Masters answer reads under leases, without asking their slaves. Clocks drift as far apart as the tuning allows: each runs fast or slow by up to
- * half of the allowed difference. The faults are those of another kind of scenario, and in addition masters are cut off repeatedly. To make stale
- * reads likely if leases do not work, cuts are noticed quickly, leases are long, and few keys are used. Clocks do not jump, because leases do not
- * allow that.
+ * half of the allowed difference. The faults come from one of the other generators, and in addition masters are cut off repeatedly. Cuts are noticed
+ * quickly, leases are long, and few keys are used, so that a bug in leases is likely to cause a stale read. Clocks do not jump, because leases assume
+ * that they never do.
  */
 export function leasingScenario (seed: string, options: DrawOptions): Scenario {
   const random = new Prng(`${seed}/leases`)
@@ -159,7 +160,7 @@ export function steadyScenario (durationUs: number): Scenario {
   }
 }
 
-/** Groups of three nodes that overlap: node1 to node3, node3 to node5 and so on. After the last node, the first one follows. */
+/** Groups of three nodes that overlap: node1 to node3, node3 to node5 and so on. The last group wraps around to node1. */
 function overlapping (names: readonly string[]): string[][] {
   const groups: string[][] = []
   for (let first = 0; first < names.length; first += 2) groups.push([0, 1, 2].map((i) => names[(first + i) % names.length] as string))
@@ -193,8 +194,8 @@ function drawTuning (random: Prng): Scenario['tuning'] {
 }
 
 /**
- * One scenario in six has the budgets of a memory limit (`src/ports/memory-budgets.ts`), scaled down to the simulator's small values. They have a
- * generator of their own, so that the other scenarios stay as they were.
+ * One scenario in six runs with memory budgets (`src/ports/memory-budgets.ts`), scaled down to the simulator's small values. The budgets are drawn
+ * from a separate PRNG, so that they do not change anything else that a seed draws.
  */
 function drawBudgets (random: Prng): Scenario['tuning'] {
   if (!random.chance(1, 6)) return {}
@@ -229,8 +230,8 @@ function drawClock (random: Prng): Clock {
 }
 
 /**
- * Draws nodes that start late. If the cluster can be founded without some of its nodes, a third of the scenarios have such nodes. A majority of each
- * group starts in the warm-up. Half of the late nodes start during the faults, the others when all faults are repaired at the end.
+ * Draws nodes that start late. A third of the scenarios have late nodes, provided that the cluster can bootstrap without them. A majority of each
+ * group starts before the faults begin. Half of the late nodes start during the faults, the others when all faults are repaired at the end.
  */
 function drawLate (random: Prng, names: readonly string[], groups: ReadonlyArray<readonly string[]>, durationUs: number): { readonly names: readonly string[], readonly starts: ReadonlyArray<Omit<Step, 'id'>> } {
   const max = lateMax(names.length)

@@ -13,8 +13,9 @@ type Edit = Extract<Action, { readonly do: 'edit' }>
 const RESTART: Edit = { do: 'edit', node: 'any running', like: undefined, partitions: undefined, replicas: undefined, groups: undefined }
 
 /**
- * Operators edit the files of single nodes, copy files from one node to another, and give commands, all without regard to each other. Meanwhile nodes
- * crash, pause and are cut off. A member only leaves in runs without groups, because a plan would wait for a node that a group names and that has left.
+ * A random scenario in which operators edit the configuration files of single nodes, copy files from one node to another, and give commands, all
+ * without regard to each other. Meanwhile nodes crash, pause and are cut off. In some runs, the files list groups: the nodes that should hold a
+ * partition's replicas. No member leaves in those runs, because if a group still named that member, a change of the settings would wait for it.
  */
 export function editingScenario (seed: string, { durationUs, operationsPerSecond }: DrawOptions): Scenario {
   const random = new Prng(`${seed}/edits`)

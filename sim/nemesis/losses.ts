@@ -15,16 +15,16 @@ interface Kind {
 const US_PER_MS = 1000
 const US_PER_S = 1_000_000
 /**
- * In scenarios in which a node's disk is copied and the copy is started, no other fault happens before this time. If the original could not be
- * reached when the copy connects, the copy would take its place (`src/node/DESIGN.md`, "Identity of a disk").
+ * In scenarios in which a node's disk is copied and the copy is started, no other fault happens before this time. Otherwise a fault could make the
+ * original node unreachable just as the copy connects, and the copy would take its place (`src/node/DESIGN.md`, "Identity of a disk").
  */
 const COPY_NOTICED_US = 3 * US_PER_S
 
 /** The nodes with which a cluster begins. */
 interface Beginning {
-  /** Nodes in the configuration file. They create the cluster together; a single one creates it alone. */
+  /** How many nodes the configuration file lists. These nodes create the cluster. */
   readonly named: number
-  /** Nodes that join later. */
+  /** How many nodes join later. */
   readonly joiners: number
   /** How many replicas of each partition the coordinator places, or 0 if the configuration file places them. */
   readonly replicas: number
@@ -38,8 +38,8 @@ const BEGINNINGS: readonly Beginning[] = [
 ]
 
 /**
- * Losses of machines, and other events that happen at the same time. Crashes are rare among them, because `losingScenario` tests whether the cluster
- * recovers from the losses. The other scenarios test frequent crashes.
+ * Losses of machines, and other events that happen at the same time. Few of these events are crashes, because `losingScenario` tests whether the
+ * cluster recovers from the losses. The other scenarios test frequent crashes.
  */
 const KINDS: readonly Kind[] = [
   { weight: 6, draw: (random) => [drawLoss(random)] },
@@ -59,11 +59,11 @@ const KINDS: readonly Kind[] = [
 
 /**
  * Machines are lost permanently, one after another, as long as the rest can continue without them. A lost machine may be replaced by a new one with
- * the same name, by another joining node, or not at all. Operators may declare it lost, before or after the replacement, or never do so.
+ * the same name, by another joining node, or not at all. An operator declares the machine lost before or after the replacement, or never.
  *
  * Meanwhile, partitions split, merge and move, members leave, and copies of running nodes are started elsewhere. Disks become unreadable, and disks,
- * links and processors slow down. In half of the runs, all partitions count as large: they move one at a time, and do not fit on a disk that is
- * filling up.
+ * links and processors slow down. In half of the runs, the size threshold is lowered so that all partitions count as large: they move one at a time,
+ * and do not fit on a disk that is filling up.
  */
 export function losingScenario (seed: string, { durationUs, operationsPerSecond }: DrawOptions): Scenario {
   const random = new Prng(`${seed}/losses`)

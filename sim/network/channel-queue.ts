@@ -106,8 +106,8 @@ export class ChannelQueue<Item extends Queued> {
   }
 
   /**
-   * Drops the oldest frame of the channel. Frames for which `keeps` in the channel's limits returns true are dropped only if the channel has no other
-   * frames.
+   * Drops the oldest frame of the channel. Frames that the channel's `keeps` predicate protects (answers that the peer is waiting for) are dropped
+   * only if the channel has no other frames.
    */
   #dropOldest (channel: ChannelName): void {
     const { keeps } = this.#limits[channel]

@@ -6,7 +6,7 @@ import { InFlight } from './in-flight.js'
 import type { LinkEnd } from './in-flight.js'
 import type { Link } from './link.js'
 
-/** Virtual µs of unanswered retransmissions after which Linux gives up a connection (`tcp_retries2`). */
+/** How long Linux retransmits without an answer before it drops a connection (`tcp_retries2`), in virtual µs. */
 const TCP_GIVES_UP_US = 924_600_000
 
 export interface WaitingFrame extends Queued {
@@ -33,7 +33,7 @@ export class Peer {
   /** Whether the node trusts the peer. An untrusted peer may send neither snapshots nor frames of more than 64 KiB. */
   isTrusted = false
   /**
-   * Whether the peer refuses this process, because it is already connected to another process with the same identity. The peer will soon close the
+   * Whether the peer refuses this process, because the peer is already connected to another process with our peer id. The peer will soon close the
    * connection.
    */
   isRefusing = false
@@ -102,7 +102,7 @@ export class End implements LinkEnd {
   #isHalfOpen = false
   /** The virtual time at which the owner will notice that the connection is closed, in µs. */
   #noticeUs = Infinity
-  /** Counts the owner's connections with the peer. A newer connection has a higher number. */
+  /** This connection's sequence number among the owner's connections with the peer. A newer connection has a higher number. */
   readonly #number: number
 
   /** Creates both ends: the first one creates the second, and passes itself as `other`. */

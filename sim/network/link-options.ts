@@ -19,7 +19,7 @@ export interface LinkOptions {
   readonly corruptOneIn: number
   /** Bytes per second, or 0 for no limit. */
   readonly bandwidth: number
-  /** µs until a process notices that one of its connections no longer gets through, because the link was cut. */
+  /** How long a process takes to notice that a connection is dead after the link was cut, in µs. */
   readonly cutNoticedUs: number
 }
 

@@ -22,8 +22,8 @@ export interface LinkHost {
 }
 
 /**
- * Each random choice about a frame is identified by one of these numbers. New ones must be added at the end, because all runs change if an existing
- * number changes.
+ * Each kind of random choice about a frame has one of these numbers, from which its random values are derived. Add new kinds at the end, because
+ * changing an existing number changes the simulation of every seed.
  */
 const PURPOSE = { jitter: 0, tail: 1, tailLength: 2, loss: 3, drop: 4, duplicate: 5, duplicateDelay: 6, reorder: 7, reorderDelay: 8, corrupt: 9 } as const
 /**
@@ -34,14 +34,14 @@ const CONTROLS_FROM = 2 ** 31
 
 /** Overhead of a frame in bytes: its length prefix, and the headers of libp2p's multiplexer (yamux) and encryption (noise). */
 const FRAME_OVERHEAD_BYTES = 32
-/** Mean µs between the two deliveries of a duplicated frame. */
+/** The mean time between the two deliveries of a duplicated frame, in µs. */
 const DUPLICATE_US = 20_000
-/** Mean µs by which a reordered frame is delayed. */
+/** The mean extra delay of a reordered frame, in µs. */
 const REORDER_US = 10_000
-/** Maximum µs until a sender notices that its stream has lost a frame: TCP's shortest retransmission timeout on Linux. */
+/** How long a sender takes at most to notice that its stream has lost a frame, in µs. This is TCP's shortest retransmission timeout on Linux. */
 const LOSS_NOTICED_US = 200_000
 
-/** One direction between two addresses. The link and its faults remain when connections and processes end. */
+/** The simulated one-way network path from one address to another. The link and its faults outlive connections and processes. */
 export class Link {
   readonly from: string
   readonly to: string
@@ -84,7 +84,7 @@ export class Link {
     return this.#options
   }
 
-  /** @param override options that differ from the common ones on this link, in addition to earlier overrides; undefined removes all overrides */
+  /** @param override options that replace the common ones on this link; they are merged with earlier overrides. Undefined removes all overrides. */
   configure (common: LinkOptions, override: Partial<LinkOptions> | undefined): void {
     this.#override = override === undefined ? undefined : { ...this.#override, ...override }
     this.#options = checked({ ...common, ...this.#override })
@@ -100,7 +100,7 @@ export class Link {
     return this.#delayUs(CONTROLS_FROM + this.#controlCount++)
   }
 
-  /** The delay until the other side notices the end of a connection, which arrives after all frames in flight. */
+  /** The delay until the other side notices that a connection has ended. It never notices before all frames in flight have arrived. */
   endDelayUs (end: LinkEnd): number {
     return Math.max(this.controlDelayUs(), end.inFlight.lastArrivalUs - this.#events.nowUs)
   }

@@ -28,7 +28,7 @@ export class Recorder {
     return this.#recordings.length > 0
   }
 
-  /** Records the channel for `forUs`; each frame is replayed `delayUs` after it was sent. */
+  /** Records the channel's frames for the next `forUs` µs; each frame is replayed `delayUs` µs after it was sent. */
   record (channel: ChannelName, forUs: number, delayUs: number): void {
     this.#recordings.push({ channel, untilUs: this.#events.nowUs + forUs, delayUs, left: REPLAYED_FRAMES_MAX })
   }

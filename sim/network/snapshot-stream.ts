@@ -3,14 +3,14 @@ import { snapshotLimits } from '../../src/ports/index.js'
 import type { EventQueue } from '../kernel/event-queue.js'
 import type { End, EndStream } from './connection.js'
 
-/** µs without progress after which a stream is aborted. */
+/** How long a stream can go without progress before it is aborted, in µs. */
 const STALL_US = snapshotLimits.stallMs * 1000
 /** Size of the messages that open and end a stream. */
 const SIGNAL_BYTES = 16
 
 export interface SnapshotHost {
   readonly events: EventQueue
-  /** Waits for a promise, and counts it until it is settled. */
+  /** Waits for a promise. The simulation does not run its next event until the promise has settled. */
   await<Result> (promise: Promise<Result>, settled: (result: Result) => void, failed: (error: unknown) => void): void
   /** Called when the stream has ended for both sides. */
   forget (stream: SnapshotStream): void

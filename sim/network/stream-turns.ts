@@ -23,7 +23,7 @@ interface Stream {
 }
 
 /**
- * The frames that wait for a link with limited bandwidth. Each channel is a stream of its own, and all snapshots together are another one. The
+ * The frames that wait for a link with limited bandwidth. Each channel has its own stream, and all snapshots share one more stream. The
  * streams take turns, and each sends up to `PIECE_BYTES` per turn. So a frame waits for the earlier frames of its channel, but not for all the large
  * frames of other channels.
  */

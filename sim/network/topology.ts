@@ -1,6 +1,6 @@
 import { assert } from '../../src/base/index.js'
 
-/** Nothing that the first address sends reaches the second. */
+/** A one-way cut of a link: nothing that `from` sends reaches `to`. */
 export type DirectedCut = readonly [from: string, to: string]
 
 /** Cuts all links between different groups; an address in no group keeps all its links. */
@@ -33,7 +33,7 @@ export function bridge (addresses: readonly string[], between: string): Directed
 }
 
 /**
- * Every node reaches only its nearest neighbours in a ring. The node and these neighbours are a majority. Each node has a different majority
+ * Every node reaches only its nearest neighbours in a ring: just enough on each side to form a majority with them. Each node has a different majority
  * (Jepsen's majorities ring).
  */
 export function ring (addresses: readonly string[]): DirectedCut[] {

@@ -22,7 +22,7 @@ const INCUMBENT_ANSWER_US = 1_500_000
 /** Maximum size of a garbage frame in bytes. */
 const GARBLE_BYTES_MAX = 512
 
-/** Whether a question on this connection would be answered. */
+/** Whether the other end of this connection would answer a ping. */
 const answers = (end: End): boolean => end.isSound && end.other.owner.isAlive && !end.link.isCut && !end.other.link.isCut
 
 /**
@@ -49,7 +49,7 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
   /**
    * @param seed determines all random choices of the network
    * @param options the default options of all links
-   * @param limits the limits of the queues in front of slow links and dials
+   * @param limits the limits of the send queues, in which frames wait for a slow link or for a dial to complete
    */
   constructor (events: EventQueue, seed: string, options: LinkOptions, limits: ChannelLimits = channelLimits) {
     this.events = events
@@ -58,7 +58,7 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
     this.limits = limits
   }
 
-  /** Number of promises of snapshot streams that have not settled yet. While there are any, the simulation lets them settle before the next event. */
+  /** The number of pending promises that snapshot streams are waiting for. The simulation lets them settle before it runs the next event. */
   get unsettledCount (): number {
     return this.#unsettledCount
   }
@@ -133,7 +133,7 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
     for (const link of this.#allLinks()) link.rebase(options)
   }
 
-  /** Changes options of one direction, in addition to earlier changes. Passing undefined resets them to the defaults. */
+  /** Overrides options for one direction of a link, on top of earlier overrides. Passing undefined restores the defaults. */
   setLink (from: string, to: string, options: Partial<LinkOptions> | undefined): void {
     this.link(from, to).configure(this.#common, options)
   }
@@ -237,7 +237,7 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
 
   /**
    * Decides between two processes with the same identity: one that is already connected, and one that connects now. If the first one answers, it
-   * stays, and the second one is refused. Otherwise the second one replaces it, after the same time as in the real transport.
+   * stays, and the second one is refused. Otherwise the second one replaces it, after the same timeout as in the real transport.
    */
   #compete (dialler: VirtualTransport, dialled: VirtualTransport, rivals: readonly End[], isAsked: boolean): void {
     if (rivals.some(answers)) {

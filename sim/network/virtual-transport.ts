@@ -39,11 +39,11 @@ export interface TransportNetwork {
   link (from: string, to: string): Link
   /**
    * Connects two processes after a dial has succeeded, unless they are already connected.
-   * @param isAsked whether the node requested the dial itself, and must be notified of the result; otherwise the transport dialled to send a frame
+   * @param isAsked true if the node called `dial` and must be told the result; false if the transport dialled on its own to send a frame
    */
   connect (dialler: VirtualTransport, dialled: VirtualTransport, isAsked: boolean): void
   openSnapshot (sender: End, frames: AsyncIterable<Uint8Array>, done: (error: string | undefined) => void): void
-  /** The snapshot stream with this number that the process is receiving. */
+  /** Looks up one of the incoming snapshot streams of `receiver` by its number. */
   snapshot (receiver: VirtualTransport, number: number): Pick<SnapshotStream, 'next' | 'answer'> | undefined
 }
 
@@ -57,7 +57,7 @@ export class VirtualTransport implements Transport, EndOwner {
   /** Where others reach this process. `VirtualNetwork.readdress` changes it. */
   address: string
   readonly events: EventQueue
-  /** Addresses that the process announces before `address`, although others cannot reach it there. */
+  /** Addresses at which nobody can reach this process, but which it announces anyway, listed ahead of `address`. */
   readonly #unreachable: readonly Multiaddr[]
   readonly #network: TransportNetwork
   readonly #deliver: (input: TransportInput) => void
@@ -122,7 +122,7 @@ export class VirtualTransport implements Transport, EndOwner {
 
   /**
    * To be called when a connection is open. Sends the frames that have waited for it.
-   * @param isNews whether to notify the node. True if this is its only connection with the peer, or if it requested the dial.
+   * @param isNews whether to notify the node. True if this is the only connection with the peer, or if the node requested the dial.
    */
   connected (peer: Peer, remote: string, isNews: boolean): void {
     peer.isRefusing = false
@@ -134,7 +134,7 @@ export class VirtualTransport implements Transport, EndOwner {
   }
 
   /**
-   * To be called when a peer refuses this process, because the peer is connected to another process with the same identity. `frame` has the reason.
+   * To be called when a peer refuses this process, because it is already connected to another process with our peer id. `frame` has the reason.
    */
   refused (by: PeerId, remote: string, frame: Uint8Array): void {
     const peer = this.peer(by)
@@ -253,12 +253,12 @@ export class VirtualTransport implements Transport, EndOwner {
     this.events.after(0, () => { for (const end of [...this.#peers.get(peerId)?.ends ?? []]) end.close('closed by this node') })
   }
 
-  /** Frames arrive whole here, so those of non-members need no shared space. */
+  /** Ignores `_isMember`: the real transport uses it to cap the memory for partly received frames of non-members, but here frames arrive whole. */
   trust (peer: PeerId, _isMember?: boolean): void {
     this.peer(peer).isTrusted = true
   }
 
-  /** As in a real DHT, the question travels over connections, and only a process that is connected to the peer knows its current addresses. */
+  /** As in a real DHT, the query travels over existing connections, and only a process that is connected to the peer knows its current addresses. */
   findAddresses (peer: PeerId): void {
     const found = this.#network.lookUp(this, peer)
     if (found === undefined) return

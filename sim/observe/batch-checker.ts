@@ -9,10 +9,13 @@ import { isRetiredKey, numberAt } from './record-scan.js'
 import type { RecordVisitor } from './record-scan.js'
 import type { MapView, NodeModel } from '../invariants/node-model.js'
 
-/** Checks the records of a disk batch that has become durable, and then writes them to the node's model. */
+/**
+ * Checks the records of a batch (one atomic disk write) that has become durable. Then applies them to the node's model: the simulator's own account
+ * of what that node has on disk.
+ */
 export class BatchChecker extends ModelWriter implements RecordVisitor {
   atUs = 0
-  /** How many of the batch's records contain a batch number. There must be exactly one. */
+  /** How many of the batch's records contain its sequence number. There must be exactly one. */
   numbered = 0
   /** Whether the batch contains only its number. */
   #isBare = false
@@ -40,7 +43,7 @@ export class BatchChecker extends ModelWriter implements RecordVisitor {
 
   override batch (number: number): void {
     this.numbered++
-    if (this.#isBare && number === this.node.batch) return // a test write, with which a node checks its disk: it repeats the last number
+    if (this.#isBare && number === this.node.batch) return // a node tests its disk by writing the last batch number again
     this.#checks.batch(this.node, number)
   }
 

@@ -19,7 +19,7 @@ export class EntryScan {
   hash = 0
   /** The voters of a configuration entry; undefined for any other entry. */
   voters: readonly number[] | undefined
-  // The entry's kind, and the position of its payload, for `command`.
+  // The entry's kind and the position of its payload, kept for the `command` getter.
   #kind = 0
   #bytes: Uint8Array = new Uint8Array(0)
   #payloadStart = 0
@@ -42,7 +42,7 @@ export class EntryScan {
         payloadStart = end - reader.remaining
         reader.skip()
         payloadEnd = end - reader.remaining
-        // skips the length, a varint, before the payload
+        // skips the payload's varint length prefix
         while ((bytes[payloadStart++] as number) >= 0x80);
       } else reader.skip()
     }

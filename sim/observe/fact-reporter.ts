@@ -46,7 +46,7 @@ export class FactReporter {
     this.#report({ kind: 'command', atUs, node, partition, command, stage: 'appended' })
   }
 
-  /** A replica's state was passed to the disk. The change of its buckets shows which command was applied. */
+  /** A replica's state was passed to the disk. Comparing its bucket range and `sealed` with the previous state shows which command was applied. */
   replicaState (atUs: number, replica: ReplicaModel, { range, sealed }: ScannedState): void {
     const { node, partition, submittedSlice: before } = replica
     if (this.#report === undefined || range === undefined) return
@@ -56,12 +56,12 @@ export class FactReporter {
     if (command !== undefined) this.#report({ kind: 'command', atUs, node, partition, command, stage: 'applied' })
   }
 
-  /** The marker that a snapshot is being installed was passed to the disk. */
+  /** A record was passed to the disk that marks the replica as installing a snapshot. */
   installing (atUs: number, { node, partition }: ReplicaModel): void {
     this.#report?.({ kind: 'installing', atUs, node, partition })
   }
 
-  /** The end of a snapshot's installation is durable. */
+  /** The disk write that completes a snapshot's installation is durable. */
   installed (atUs: number, { node, partition }: ReplicaModel): void {
     this.#report?.({ kind: 'installed', atUs, node, partition })
   }

@@ -7,7 +7,7 @@ export type CommandName = SliceCommand['kind'] | `map-${MapCommand['kind']}`
 /** `appended`: the command is in a node's log; `committed`: that node knows that it is committed; `applied`: its effects were passed to the disk. */
 export type CommandStage = 'appended' | 'committed' | 'applied'
 
-/** An event on a node, derived from its disk batches, frames and reports, without hooks in the node. */
+/** An event on a node. It is inferred from the node's disk writes, network frames and reports, so the node needs no hooks. */
 export type Fact =
   | { readonly kind: 'started', readonly atUs: number, readonly node: string }
   | { readonly kind: 'crashed', readonly atUs: number, readonly node: string }
@@ -29,7 +29,7 @@ export type Fact =
 
 /** One violated invariant. */
 export interface Violation {
-  /** Its name in the list of invariants, e.g. `election-safety`, `vote-durability`, `linearizability`. */
+  /** The invariant's name, e.g. `election-safety`, `vote-durability`, `linearizability`. */
   readonly invariant: string
   readonly atUs: number
   /** The node, if the violation concerns a single one. */

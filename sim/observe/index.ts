@@ -1,4 +1,4 @@
-/** Observes a simulated cluster from outside: reports facts and violated invariants. */
+/** Observes a simulated cluster from outside: reports events on its nodes ("facts") and violated invariants. */
 export { describeFrame } from './describe-frame.js'
 export type { Fact, Violation } from './facts.js'
 export { Observer } from './observer.js'

@@ -7,8 +7,8 @@ import { bucketAt, isOnBack, placeOf, scanRecord } from './record-scan.js'
 import { hashBytes } from './record-hash.js'
 
 /**
- * Builds a node's model from the content of its disk when a process starts. A damaged record is the disk's fault, not a violation by the node. The
- * model then uses the last known value of that record, if there is one.
+ * Builds the invariant checks' model of a node from its disk when a process starts. A damaged record is the disk's fault, so it does not count as an
+ * invariant violation. For such a record, the model uses the last known value, if there is one.
  * @param before the model of the previous process, or undefined if the disk has been replaced since then
  */
 export function loadDisk (name: string, entries: (range: KeyRange) => DiskEntry[], before: NodeModel | undefined): NodeModel {

@@ -19,13 +19,13 @@ import { ScannedLogs, scanRecord, scanSubmitted } from './record-scan.js'
 import type { ScannedLog, SubmittedVisitor } from './record-scan.js'
 
 /**
- * Virtual µs between two reads of a node's status reports, unless an event requires an immediate read. Reading reports is expensive. They show only
- * one thing that frames and batches do not show: that a master has stepped down without a newer term.
+ * The minimum time between two reads of a node's status reports, in virtual µs, unless an event requires an immediate read. Reading reports is
+ * expensive. They reveal only one thing that network frames and disk batches do not: that a leader has stepped down without seeing a newer term.
  */
 const REPORTS_EVERY_US = 200_000
 
 export interface ObserverOptions {
-  /** Called for every fact as it happens. Without this function, no facts are created. */
+  /** Called for every fact (an observed event, such as a vote or a commit) as it happens. Without this function, no facts are created. */
   readonly onFact?: (fact: Fact) => void
   /** Called for every violated invariant, once per node and partition. */
   readonly onViolation: (violation: Violation) => void
@@ -89,7 +89,8 @@ export class Observer implements Watcher {
     this.#replace(found)
     this.#disks.set(node, entries)
     this.#submitted.delete(node)
-    // The loop below adds replicas that were known before but have no record on the disk any more. They have no state that `begin` could check.
+    // Captured now, because the loop over `before.replicas` adds replicas that are gone from the disk. `checks.begin` has no state to check for
+    // those.
     const onDisk = new Set(found.replicas.values())
     for (const [partition, log] of before.lostLogs) found.lostLogs.set(partition, log)
     for (const [partition, known] of before.replicas) {
@@ -165,7 +166,7 @@ export class Observer implements Watcher {
         this.#unreadable(error)
       }
     }
-    // A torn batch, of which only a part reached the disk, is not checked: it is the disk's fault. The next start shows whether the node notices it.
+    // A torn batch, of which only a part reached the disk, is not checked: the disk is to blame. The next start shows if the node notices the tear.
     if (submitted?.delete(operations) === true) {
       if (batch.numbered !== 1) this.#reporter.report('batch-sequence', node, undefined, `a batch of ${operations.length} operations has ${batch.numbered} numbers, after batch ${model.batch}`)
       for (const replica of batch.touched) this.#checks.settle(model, replica)
@@ -236,7 +237,10 @@ export class Observer implements Watcher {
     this.#submitted.delete(node)
   }
 
-  /** To be called when a node's disk gets too full for a second copy of a state. The node may then delete an old copy before it has the new one. */
+  /**
+   * To be called when a node's disk gets too full to hold a replica's old state and a new one side by side. The node is then allowed to delete the
+   * old state before it has the new one.
+   */
   lacksRoom (node: string): void {
     this.#checks.shortOfRoom.add(node)
   }
@@ -274,7 +278,7 @@ export class Observer implements Watcher {
 
   /**
    * The voters of a partition's Raft group, by peer id. An id is undefined if the member's node has not joined yet. The first list has the voters of
-   * the committed configuration. The other lists have the voters that are in force at the end of each of these nodes' logs.
+   * the committed configuration. Each further list has the voters of the latest configuration in the log of one of `nodes`.
    */
   votersOf (partition: number, nodes: readonly string[]): ReadonlyArray<ReadonlyArray<PeerId | undefined>> {
     return this.#checks.votersOf(partition, nodes).map((voters) => voters.map((member) => this.#checks.memberNames.peerOf(member)))

@@ -1,4 +1,4 @@
-/** The factor with which two 32-bit lanes are combined into one exact number of 52 bits. */
+/** The hash has 52 bits, so a double holds it exactly: the 32 bits of lane `a` times this factor, plus 20 bits of lane `b`. */
 const LANE_SCALE = 2 ** 20
 
 /**

@@ -43,12 +43,12 @@ export interface RecordVisitor {
   /** `hashes` are the hashes of the entries, in the record's order. */
   log (partition: number, record: LogRecord, hashes: readonly number[], configurations: readonly SeenConfiguration[]): void
   logGone (partition: number, first: number): void
-  /** `voters` are the group's initial voters, which have no log entry of their own. It is undefined if a log entry names the voters. */
+  /** `voters` lists the group's initial voters, which no log entry records. It is undefined if the voters come from a log entry instead. */
   logStart (partition: number, index: number, term: number, voters: readonly number[] | undefined): void
   logStartGone (partition: number): void
   replicaState (partition: number, state: ScannedState): void
   replicaStateGone (partition: number): void
-  /** A snapshot is being installed. `range` gives the replica's buckets (hash slots) until that is complete, and is undefined if it has none. */
+  /** A snapshot is being installed. `range` is the replica's buckets (hash slots) during the installation, or undefined if it has none. */
   installing (partition: number, range: BucketRange | undefined): void
   installingGone (partition: number): void
   /** A replica is retired: its group has removed it, and nothing remains of it except the records written in the same batch. */
@@ -63,7 +63,7 @@ export interface RecordVisitor {
    * (`BucketSides` in src/node).
    */
   sides (sides: Sides): void
-  /** A snapshot begins to replace a partition's data, or has replaced them. */
+  /** A snapshot starts to arrive on the unused side of a partition's buckets or, if `isReplaced`, has replaced the partition's data. */
   draft (partition: number, isReplaced: boolean): void
   /**
    * A client's key and its value on one side of its bucket. `hash` is 0 if the key was deleted. The same record has the same `hash` on either side,
@@ -80,7 +80,7 @@ export interface ScannedState {
   readonly keyCount: number
   /** The replica's buckets, or undefined if it has none. */
   readonly range: BucketRange | undefined
-  /** The map epoch in which the partition was sealed (closed for reads and writes before a merge), or 0 if it is not sealed. */
+  /** The epoch (version) of the cluster map in which the partition was sealed (closed for reads and writes before a merge), or 0 if unsealed. */
   readonly sealed: number
   /** Hash of everything that the record contains about the buckets. */
   readonly sliceHash: number
@@ -93,7 +93,7 @@ const numbers = [0, 0, 0, 0, 0, 0, 0, 0, 0]
 /**
  * Reports the content of a record that was written or deleted. For a deletion, `value` is undefined. Checksums are not verified, because the node has
  * just computed them. Records that do not matter for the checks are skipped.
- * @param logs the log records of the same batch, scanned when it was passed to the disk
+ * @param logs the log records of the same write batch, already decoded when the batch was passed to the disk
  * @throws {DecodeError}
  */
 export function scanRecord (key: Uint8Array, value: Uint8Array | undefined, visitor: RecordVisitor, logs?: ScannedLogs): void {
@@ -232,7 +232,7 @@ export interface ScannedLog {
   readonly record: LogRecord
   /** Hashes of the entries, by position in the record. */
   readonly hashes: readonly number[]
-  /** The configurations among the entries. */
+  /** The Raft configurations (sets of voters) among the entries. */
   readonly configurations: readonly SeenConfiguration[]
   /** The entries that change the map or the partition's buckets. */
   readonly commands: ReadonlyArray<{ readonly index: number, readonly command: CommandName }>
@@ -283,7 +283,7 @@ function scanLog (partition: number, first: number, value: Uint8Array): ScannedL
   return { partition, record: { first, last: index - 1, runs }, hashes, configurations, commands }
 }
 
-/** Receives the records from which facts (events such as a new term) are derived, as soon as they are passed to the disk. */
+/** Receives records as soon as they are passed to the disk, but only those from which facts (events such as a new term) are derived. */
 export interface SubmittedVisitor {
   hardState (partition: number, term: number, vote: number, commitIndex: number): void
   log (log: ScannedLog): void

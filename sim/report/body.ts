@@ -1,4 +1,4 @@
-/** The static HTML that the script fills in. */
+/** The static HTML body of a simulation run's report. The page's script fills it in. */
 export const BODY = `<div class="bar" role="toolbar" aria-label="View and filter">
 <span class="group"><button id="zoom-out" type="button" aria-label="zoom out" title="zoom out (-)">−</button><button id="zoom-in" type="button" aria-label="zoom in" title="zoom in (+)">+</button><button id="fit" type="button" title="all of it (0)">fit</button></span>
 <span id="range"></span>

@@ -8,10 +8,10 @@ import type { FaultSpan, ProcessSpan } from './page-data.js'
 const CUTS: ReadonlySet<Action['do']> = new Set(['cut', 'cut-one-way', 'isolate', 'bridge', 'ring', 'chain', 'star', 'flap'])
 /** Lasting faults of disks. */
 const LASTING: ReadonlySet<DiskFault> = new Set(['stall', 'slow', 'full', 'out-of-room', 'read-error', 'lies'])
-/** The text of the recorded event by which the network is healed. */
+/** The text that is recorded when the network heals. */
 const HEAL = 'heal'
 
-/** The recorded faults with their ends, which follow from the scenario's steps and from later `heal` events. */
+/** The time span of each recorded fault. Its end is derived from the scenario step that caused the fault, or from a later `heal` event. */
 export function faultSpans (recording: Recording, nodeOf: Intern): FaultSpan[] {
   const { faults, scenario, endUs } = recording
   const actions = actionsById(scenario)
@@ -38,7 +38,10 @@ function actionsById ({ steps }: Scenario): Map<number, Action> {
   return new Map(steps.map(({ id, action }) => [id, action]))
 }
 
-/** @param isFirst whether this is the first record of its step; a later one marks the end of the fault @param worldEndUs when all faults end */
+/**
+ * @param isFirst whether `fault` is the first record of its scenario step; a later record marks the end of the fault
+ * @param worldEndUs when all faults end
+ */
 function endOf (action: Action, fault: RecordedFault, isFirst: boolean, heals: readonly number[], worldEndUs: number): number {
   const { atUs } = fault
   if (fault.text === HEAL) return atUs

@@ -1,13 +1,13 @@
 import type { Fact, Violation } from '../observe/facts.js'
 import type { RecordedFault, RecordedMessage, RecordedOperation } from '../run/recording.js'
 
-/** `SYSTEM_PARTITION` of `src/base`, the id of the cluster map's Raft group. This file cannot import it, because it also runs in the page. */
+/** The id of the cluster map's Raft group. It is a copy of `SYSTEM_PARTITION`: this file also runs in the browser, so it cannot import `src/base`. */
 export const SYSTEM = 0xffff
 /** Column widths in characters: for a time of up to 16 virtual minutes, and for a node's name. */
 const TIME_WIDTH = 10
 const NODE_WIDTH = 6
 
-/** µs as text in ms, without rounding: `12345` gives `12.345`. */
+/** Formats a time in µs as ms, without rounding: `12345` gives `12.345`. */
 export function msText (us: number): string {
   const sign = us < 0 ? '-' : ''
   const size = Math.abs(us)

@@ -6,9 +6,9 @@ import { msText } from './format.js'
 import { optionRows } from './options-table.js'
 import type { KeyStory, PageData, PageViolation } from './page-data.js'
 
-/** Maximum number of listed violations, and of listed keys whose operations have no valid order. The timeline shows all of them. */
+/** The header lists at most this many violations, and this many keys that did not pass the linearizability check. The timeline shows them all. */
 const LISTED_MAX = 200
-/** The command that repeats the run. If the scenario was not drawn from the seed, it is assumed to be in the scenario file of the same name. */
+/** The command that repeats the run. A scenario that was not generated from the seed is assumed to be in `sim/scenarios/<name>.yaml`. */
 export function againCommand ({ scenario, seed }: Pick<Recording, 'scenario' | 'seed'>): string {
   if (scenario.name === `seed ${seed}`) return `npm run sim -- --seed ${escapeShell(seed)} --time ${scenario.durationUs / 1000}ms`
   return `npm run sim -- --scenario ${escapeShell(`sim/scenarios/${scenario.name}.yaml`)} --seed ${escapeShell(seed)}`

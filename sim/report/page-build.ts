@@ -7,7 +7,7 @@ import { keyStories } from './key-story.js'
 import type { KeyStory, PageData, PageViolation } from './page-data.js'
 import { processSpans, roleSpans } from './roles.js'
 
-/** A table of distinct texts. */
+/** A table of interned strings. */
 class Table {
   readonly texts: string[] = []
   readonly #positions = new Map<string, number>()

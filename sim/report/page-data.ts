@@ -1,6 +1,6 @@
 import type { RecordedOperation } from '../run/recording.js'
 
-/** The page's data, as JSON. Nodes are positions in `nodes`, texts are positions in `texts`, and -1 means none; times are in µs. */
+/** The JSON data of the simulator's report page. Nodes and texts are given as indexes into `nodes` and `texts`, with -1 for none. Times are in µs. */
 export interface PageData {
   readonly nodes: readonly string[]
   /** For each node, its partitions, the system partition first. The page draws one band for each. */
@@ -30,7 +30,7 @@ export interface PageViolation {
   readonly text: string
 }
 
-/** A time in which a process runs, or is paused. */
+/** A period during which a process is running or paused. */
 export interface ProcessSpan {
   readonly kind: 'up' | 'paused'
   readonly node: number
@@ -38,7 +38,7 @@ export interface ProcessSpan {
   readonly toUs: number
 }
 
-/** A replica's role for some time. Outside these spans, a replica of a running node is a slave. */
+/** A replica's role for some time. Outside these spans, a replica of a running node is a slave (a Raft follower). */
 export interface RoleSpan {
   readonly kind: 'master' | 'candidate' | 'installing'
   readonly node: number
@@ -49,7 +49,7 @@ export interface RoleSpan {
   readonly toUs: number
 }
 
-/** A fault. If it does not last, start and end are the same. */
+/** An injected fault. If it is instantaneous, start and end are the same. */
 export interface FaultSpan {
   readonly fromUs: number
   readonly toUs: number
@@ -75,9 +75,9 @@ export interface FactColumns {
 
 /** Frames by column, in the order in which they were sent. */
 export interface MessageColumns {
-  /** µs from the sending of the previous frame to the sending of this one. */
+  /** How long after the previous frame this one was sent, in µs. */
   readonly sentUs: readonly number[]
-  /** µs until delivery, or -1 if the frame was lost. */
+  /** How long delivery took, in µs, or -1 if the frame was lost. */
   readonly tookUs: readonly number[]
   readonly from: readonly number[]
   readonly to: readonly number[]

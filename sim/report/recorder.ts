@@ -6,7 +6,7 @@ import { Window } from './window.js'
 export interface RecorderOptions {
   /** Describes a frame as readable text; called only for frames that are kept. */
   readonly describe: (channel: ChannelName, payload: Uint8Array) => string
-  /** Maximum number of frames. The default of 200,000 covers 80 virtual seconds of five busy nodes, and gives a page of about 20 MB. */
+  /** Maximum number of frames. The default of 200,000 covers 80 virtual seconds of five busy nodes, and gives a report of about 20 MB. */
   readonly messagesMax?: number
   /**
    * Maximum number of facts (events on nodes) about log entries. The same limit applies separately to all other facts (about roles and processes).
@@ -16,8 +16,8 @@ export interface RecorderOptions {
   /** Maximum number of operations. Default 200,000. If there are more, the first ones are kept. */
   readonly operationsMax?: number
   /**
-   * The virtual time, µs, around which frames and facts are kept. Defaults to the time of the first violation. Set it to see a different part of the
-   * run.
+   * Frames and facts are kept around this virtual time, in µs. Defaults to the time of the first violation of an invariant. Set it to see a different
+   * part of the run.
    */
   readonly focusUs?: number
 }
@@ -30,7 +30,7 @@ const FACTS_MAX = 200_000
 const OPERATIONS_MAX = 200_000
 const FAULTS_MAX = 20_000
 const VIOLATIONS_MAX = 1000
-/** To save memory, larger payloads are described immediately instead of being kept. A frame usually has 100 bytes. */
+/** To save memory, a payload larger than this is turned into text at once, and only the text is kept. A frame usually has 100 bytes. */
 const PAYLOAD_HELD_BYTES_MAX = 2048
 
 /** A frame that was sent, and may have been delivered. */
@@ -105,8 +105,8 @@ export class Recorder {
   }
 
   /**
-   * A frame is delivered: for the first time, again, or without having been sent. If the recorder is full, a frame without an entry is
-   * ignored here, because it was already counted as omitted when it was sent.
+   * A frame is delivered: for the first time, as a duplicate, or injected (no node sent it). If the recorder is full, a frame whose sending was not
+   * recorded is ignored here, because `sent` has already counted it as omitted.
    */
   delivered (atUs: number, from: string, to: string, channel: ChannelName, payload: Uint8Array): void {
     this.#checkFocus(atUs)

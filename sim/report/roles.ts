@@ -23,9 +23,10 @@ export function processSpans (facts: readonly Fact[], nodeOf: Intern, endUs: num
 }
 
 /**
- * The spans of time in which replicas were master, candidate, or installing a snapshot. A candidate is a node that votes for itself. Votes are member
- * ids, and facts do not say which node has which id. Two ids therefore count as a node's own. One is the id that it voted for when it won an
- * election. The other is its position among the nodes, which is the right id for every node that was there from the start.
+ * The spans of time in which replicas were master, candidate, or installing a snapshot. A candidate is a node that votes for itself. A vote names a
+ * member id, but the facts (recorded events) do not say which node has which id. Two ids therefore count as a node's own. One is the id that the node
+ * voted for in an election that it won. The other is the node's position in the node list, counted from 1, which is the right id for every node that
+ * was there from the start.
  */
 export function roleSpans (facts: readonly Fact[], nodeOf: Intern, endUs: number): RoleSpan[] {
   const spans: RoleSpan[] = []

@@ -11,7 +11,7 @@ export class Window<Item> {
   readonly #max: number
   readonly #beforeMax: number
   #items: Item[] = []
-  /** Position of the oldest item, once the ring is full. */
+  /** Index of the oldest item. Until the moment of interest, `#items` is a ring buffer. */
   #oldest = 0
   #isPast = false
   #omitted = 0

@@ -35,7 +35,7 @@ export interface ActionContext {
 
 /** Disk faults after which a node is allowed to exit on its own. */
 const DAMAGE: ReadonlySet<DiskFault> = new Set(['fsync-error', 'fsync-error-lands', 'read-error', 'full', 'out-of-room', 'bit-rot-log', 'bit-rot-data', 'bit-rot-meta', 'lies'])
-/** Virtual µs between two checks of a condition. */
+/** How often a condition is polled, in µs of virtual time. */
 const CHECK_EVERY_US = 10_000
 
 type LoseAction = Extract<Action, { readonly do: 'lose' }>
@@ -74,7 +74,7 @@ export class Actions {
     return this.#excused.has(node.name)
   }
 
-  /** Ends all lasting faults. */
+  /** Ends all faults that are still active. */
   end (): void {
     this.#lasting.endAll()
   }
@@ -240,7 +240,7 @@ export class Actions {
       case 'copy': {
         const image = action.from === undefined ? node.disk.image() : this.#images.get(action.from)
         if (image === undefined) return
-        // Until the members have learned of a new node, they cannot tell which of the two processes is the original.
+        // If a new node were copied before the members have learned of it, they could not tell the original from the copy.
         if (action.from === undefined && node.driver?.status().admitted === false) return note(`${name} is not copied, because it is not a member yet`)
         note(`a copy of ${name} is started${action.from === undefined ? '' : ` from ${action.from}`}`)
         this.#watchCopy(world.copy(name, image), world.events.nowUs)
@@ -362,7 +362,7 @@ export class Actions {
     const { fault } = action
     if (action.ifSpared && !canSpare(this.#context, node)) return
     if (DAMAGE.has(fault)) this.#excused.add(name)
-    // With the default tuning, every simulated state is so small that even a full disk accepts it.
+    // With the default tuning, simulated snapshots are so small that a node accepts them even on a full disk, so it never lacks room for one.
     if ((fault === 'full' || fault === 'out-of-room') && this.#context.scenario.tuning.smallPartitionBytes !== undefined) this.#context.observer.lacksRoom(name)
     const lasts = (text: string, begin: () => void, end: () => void): void => {
       note(`${text}${action.forUs === undefined ? '' : ` for ${ms(action.forUs)}`}`)

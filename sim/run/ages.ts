@@ -4,11 +4,11 @@ import type { World } from '../world/world.js'
 import type { Clients } from './clients.js'
 
 /**
- * The answer to a local read states the maximum age of its data. This is the limit for that age, in ms, as long as every master can be reached. It
- * allows for a quiescent Raft group, which has no requests and whose master sends no heartbeats. There, the age is up to two seconds.
+ * The answer to a local read states the maximum age (staleness) of its data. While every master can be reached, that age has to stay below this
+ * limit, in ms. The limit allows for quiescent Raft groups (idle groups whose master sends no heartbeats), in which the age is up to two seconds.
  */
 const QUIET_AGE_MS_MAX = 5000
-/** Virtual ms without any request before the first reads. Without this pause, a node could state a low age only because of an earlier request. */
+/** How long the cluster idles before the first reads, in virtual ms. Otherwise a low age might merely be the result of an earlier request. */
 const QUIET_MS = QUIET_AGE_MS_MAX + 1000
 /** Virtual ms between two rounds of reads. */
 const ASK_AGAIN_MS = 500

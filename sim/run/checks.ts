@@ -5,7 +5,7 @@ import { selectNode } from './selectors.js'
 import type { SelectionContext } from './selectors.js'
 import type { VirtualNode, World } from '../world/world.js'
 
-/** Virtual µs for which a scenario's check may wait until its condition holds. */
+/** How long a scenario's check waits at most for its condition to hold, in virtual µs. */
 export function patienceUs (check: Check): number {
   return check.kind === 'running' ? 0 : check.withinUs
 }

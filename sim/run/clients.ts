@@ -5,9 +5,9 @@ import type { VirtualNode, World } from '../world/world.js'
 import { answerText, History } from './history.js'
 import type { Request } from './history.js'
 
-/** Maximum virtual µs that a client waits before it retries an operation. */
+/** The longest that a client waits before it retries an operation, in µs of simulated time. */
 const RETRY_US_MAX = 200_000
-/** One in this many operations is accompanied by a local read of the same key. */
+/** One in this many operations is accompanied by a local read of the same key, which is allowed to return a stale value. */
 const LOCAL_READ_EVERY = 4
 
 export interface ClientsListener {
@@ -82,7 +82,7 @@ export class Clients {
       timeoutUs: random.between(load.timeoutUsMin, load.timeoutUsMax), consistency: 'linearizable'
     }
     this.send(node, request, (answer) => { if (answer?.kind === 'failed') retry() })
-    // The answer to this local read states a maximum age, which is checked at the end.
+    // The answer to this local read states how stale it is at most. That bound is checked at the end of the run.
     if (number % LOCAL_READ_EVERY === 0 && node.driver !== undefined) this.send(node, { ...request, kind: 'get', value: undefined, consistency: 'local' }, () => {})
   }
 

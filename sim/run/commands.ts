@@ -5,14 +5,14 @@ import type { VirtualNode, World } from '../world/world.js'
 import { SettingsWatch } from './settings-watch.js'
 
 const DONE = 'done'
-/** Timeout of every command, virtual ms. */
+/** The timeout of every command, in virtual ms. */
 const TIMEOUT_MS = 5000
 /**
- * Virtual µs between two requests to remove the same lost machine. This is also the time within which an accepted plan (a change to the number of
- * partitions) must appear in a node's cluster map.
+ * How long to wait before asking again to remove a lost machine, in virtual µs. Also the deadline for an accepted plan (a change to the number of
+ * partitions) to appear in some node's cluster map.
  */
 const ASK_AGAIN_US = 2_000_000
-/** Virtual µs between two checks of the nodes' maps. */
+/** How often the nodes' maps are checked, in virtual µs. */
 const CHECK_EVERY_US = 100_000
 
 type Member = MapReport['members'][number]
@@ -24,7 +24,7 @@ interface Command {
   answer: string | undefined
   /** Whether the cluster accepted the command but later undid it. */
   isRevoked: boolean
-  /** Checks whether the answer "done" is true for these nodes. Describes a contradiction, or returns undefined if there is none. */
+  /** Checks the answer "done" against the state of these nodes. Returns a description of the mismatch, or undefined if there is none. */
   readonly broken: (nodes: readonly VirtualNode[]) => string | undefined
   /** The node that was asked. */
   readonly through: VirtualNode
@@ -89,7 +89,7 @@ export class Commands {
       hasBegun ||= this.#world.running().some(({ driver }) => driver?.map()?.partitions.length === partitions || driver?.map()?.plan?.partitions.to === partitions)
       if (!hasBegun && leftUs > 0) this.#world.events.after(CHECK_EVERY_US, () => { check(leftUs - CHECK_EVERY_US) })
     }
-    // The plan may have ended, and another one begun, before a paused node receives the answer.
+    // Poll before the answer arrives too: if the asked node is paused, the plan might end, and another begin, before that node gets the answer.
     const watch = (): void => {
       check(0)
       if (!hasBegun && command.answer === undefined && through.processNumber === command.processNumber) this.#world.events.after(CHECK_EVERY_US, watch)
@@ -123,7 +123,7 @@ export class Commands {
   }
 
   /**
-   * Finds a lost machine that is still a member, a command that was never answered, or an answer "done" that is not true for these nodes. Returns
+   * Finds a lost machine that is still a member, a command that was never answered, or an answer "done" that these nodes' maps contradict. Returns
    * undefined if there is no such problem.
    */
   problem (nodes: readonly VirtualNode[]): string | undefined {

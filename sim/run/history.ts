@@ -33,8 +33,8 @@ const CLOCK_DRIFT_MAX = 0.25
 const AGE_MS_MAX = 1e9
 
 /**
- * For a local read that found no value: finds a `set` whose value it should have returned. A `set` does not count if a `delete` may have taken effect
- * after it.
+ * For a local read (one that is allowed to be stale) that found no value: finds a `set` in `known` that the read should have seen. A `set` does not
+ * count if a `delete` might have taken effect after it.
  */
 const unseen = (known: readonly Entry[], writes: readonly Entry[]): Entry | undefined =>
   known.find((set) => set.request.kind === 'set' && !writes.some(({ request, returnedUs = Infinity }) => request.kind === 'delete' && returnedUs > set.calledUs))
@@ -129,7 +129,7 @@ export class History {
     return new Set(this.#entries.map(({ request }) => request.key))
   }
 
-  /** Finds a local read that returned older data than the node reported: the value had been overwritten longer ago than the reported age. */
+  /** Finds a local read that was staler than the node claimed: its value had been overwritten more than `ageMsMax` before the read. */
   ageProblem (): string | undefined {
     const writes = new Map<string, Entry[]>()
     for (const entry of this.#entries) {

@@ -32,7 +32,7 @@ export class NetworkFaults {
     for (const [from, to] of cuts) this.#world.network.cut(from, to)
   }
 
-  /** Makes the cuts that are described by one node's place in the network. */
+  /** Cuts links so that the given node is isolated, is the only bridge between two sides, or is the centre of a star. */
   around (action: AroundAction, { name, address }: VirtualNode, note: (text: string) => void): void {
     const all = addressesOf(this.#world)
     switch (action.do) {
@@ -52,7 +52,7 @@ export class NetworkFaults {
     }
   }
 
-  /** @param names resolves selectors to nodes */
+  /** @param names resolves selectors, such as 'any running', to nodes */
   toNetwork (action: NetworkAction, note: Note, names: (selectors: readonly string[]) => VirtualNode[]): void {
     const world = this.#world
     switch (action.do) {

@@ -30,7 +30,7 @@ export interface RecordedMessage {
 /** A fault, or the end of one. */
 export interface RecordedFault {
   readonly atUs: number
-  /** The step that caused it. */
+  /** The step of the scenario that caused the fault or its end. */
   readonly step: number
   readonly text: string
   /** The nodes that it affects. An empty list means all nodes. */

@@ -6,11 +6,11 @@ import type { World } from '../world/world.js'
  */
 const REUNION_MS = 60_000
 /**
- * Virtual ms for which all nodes must then continue to consider each other alive: five probe intervals of the slowest random tuning.
- * A node probes a different node in each interval.
+ * How long all nodes must then continue to consider each other alive, in virtual ms. This is five times the longest probe interval that a run can
+ * pick at random. A node probes a different node in each interval.
  */
 const CALM_MS = 5000
-/** Virtual ms between two checks. */
+/** The time between two checks, in virtual ms. */
 const CHECK_EVERY_MS = 100
 
 export interface ReunionContext {
@@ -20,9 +20,9 @@ export interface ReunionContext {
 }
 
 /**
- * Checks that after healing, all running nodes consider each other alive, and continue to do so for `CALM_MS`. This needs a check of its own, because
- * clients would not notice such a failure. Earlier faults may still cause suspicions (an old probe, or a connection whose end is noticed seconds
- * later). A suspicion does not fail the check, but the period of `CALM_MS` starts again.
+ * Checks that after the faults have ended, all running nodes consider each other alive, and continue to do so for `CALM_MS`. This needs a check of
+ * its own, because clients would not notice such a failure. Earlier faults can still make one node suspect another (through an old probe, or a broken
+ * connection that is noticed seconds later). A suspicion does not fail the check, but the period of `CALM_MS` starts again.
  * @returns a description of the problem, or undefined if there is none
  */
 export async function findReunionProblem (context: ReunionContext): Promise<string | undefined> {

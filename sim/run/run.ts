@@ -25,7 +25,7 @@ import type { Linearizations } from './verify.js'
 
 export interface RunOptions {
   readonly seed: string
-  /** Ends the run at the first violation, which makes searches quicker. */
+  /** Ends the run at the first violation of an invariant, which speeds up a search for failing runs. */
   readonly stopAtFirst?: boolean
   /** Receives everything that happens, for a trace or a report. */
   readonly sink?: RunSink
@@ -41,7 +41,7 @@ export interface RunResult {
   readonly virtualUs: number
   readonly operations: number
   readonly acknowledged: number
-  /** Number of steps that were carried out, by action. */
+  /** How many of the scenario's steps were carried out, for each kind of action. */
   readonly faults: ReadonlyMap<string, number>
   readonly history: History
   readonly linearizations: Linearizations
@@ -51,11 +51,11 @@ export interface RunResult {
 }
 
 const US_PER_MS = 1000
-/** Virtual ms within which a new cluster must be ready, however slow its links are. */
+/** How long a new cluster may take to become ready, however slow its links are, in ms of virtual time. */
 const WARM_UP_MS = 120_000
 /** Maximum number of violations that are kept for one run. */
 const VIOLATIONS_MAX = 1000
-/** Virtual µs after which a node that exited on its own is started again, as a process supervisor would do. */
+/** A node that exited on its own is restarted after this delay, in µs of virtual time, as if by a process supervisor. */
 const SUPERVISOR_US = 500_000
 
 /**
@@ -163,7 +163,7 @@ class Run {
     return this.#options.stopAtFirst === true && this.#violations.length > 0
   }
 
-  /** How a node is started: with addresses to join, as the only node of a new cluster, or with a configuration that lists the founding nodes. */
+  /** How a node is started: with addresses to join, as the only node of a new cluster, or with a config file that lists the initial nodes. */
   #origin (name: string): NodeOrigin {
     const { partitions, groups, replicas, joiners } = this.#scenario
     if (joiners.includes(name)) return { kind: 'joiner' }
@@ -253,15 +253,15 @@ class Run {
   }
 
   /**
-   * A process has ended, and its open requests are never answered. If it exited on its own, that is a violation, unless a disk fault may have caused
-   * it or the scenario expects it.
+   * A process has ended, and its open requests are never answered. If it exited on its own, that is a violation, unless a disk fault could have
+   * caused the exit or the scenario expects the exit.
    */
   #ended (node: VirtualNode): void {
     this.#clients.nodeEnded(node)
     const { fatal, processNumber } = node
     const startAgain = (): void => { this.#world.events.after(SUPERVISOR_US, () => { if (node.processNumber === processNumber) this.#world.startIfStopped(node.name) }) }
     if (fatal === undefined) {
-      if (this.#isHealed && !this.#departed.has(node.name)) startAgain() // a graceful stop that had begun before the healing
+      if (this.#isHealed && !this.#departed.has(node.name)) startAgain() // a graceful stop that had begun before `#heal` ran
       return
     }
     const expected = this.#scenario.expect.ended[node.name]

@@ -12,7 +12,7 @@ export interface SafetyContext {
 
 const quorumOf = (voters: number): number => Math.floor(voters / 2) + 1
 
-/** The newest cluster map that any of the given nodes has. */
+/** The newest cluster map (the replicated list of members and partitions) that any of the given nodes has. */
 function newestMap (nodes: readonly VirtualNode[]): MapReport | undefined {
   const maps = nodes.flatMap(({ driver }) => driver?.map() ?? [])
   return maps.find(({ epoch }) => maps.every((other) => other.epoch <= epoch))
@@ -46,9 +46,9 @@ export function hasWholeReplica ({ driver }: VirtualNode, partition: number): bo
 }
 
 /**
- * Whether the cluster can continue without a machine. Each Raft group must keep a majority of voters that are not lost and have their data. This must
- * hold in every configuration that may be in force. A replica that stopped after an error or is receiving a snapshot does not count. Neither does a
- * node that was declared lost, even if its process still runs: the other members ignore its messages.
+ * Whether the cluster can continue without the node `lost`. In each Raft group, a majority of the voters must remain and have their data. This must
+ * hold in every Raft configuration that may be in force. A replica that stopped after an error or is receiving a snapshot does not count. Neither
+ * does a node that the cluster has declared lost, even if its process still runs: the other members ignore its messages.
  */
 export function canSpare ({ world, observer }: SafetyContext, lost: VirtualNode): boolean {
   const left = [...world.nodes.values()].filter((node) => node !== lost && !node.isGone && node.processNumber > 0)
@@ -65,7 +65,7 @@ export function canSpare ({ world, observer }: SafetyContext, lost: VirtualNode)
 const SYSTEM_VOTERS_MAX = 5
 
 /**
- * Finds a group that tolerates fewer further losses, or has fewer copies, than would be possible with the present members.
+ * Finds a group that is weaker than the present members allow: it could tolerate more node failures, or have more copies.
  * @param replicas the number of copies of each partition, or 0 if the configuration file assigns the copies to specific nodes, so that no other node
  * can hold one
  * @returns the group and its weakness, as readable text, or undefined if there is no such group

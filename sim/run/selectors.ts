@@ -1,9 +1,9 @@
 import type { Prng } from '../../src/base/index.js'
 import type { VirtualNode, World } from '../world/world.js'
 
-/** The nodes that the selectors `it` and `coordinator` stand for, and the random numbers for selectors that match several nodes. */
+/** What is needed to resolve a selector: a string such as `any running` by which a step of a simulated scenario picks a node. */
 export interface SelectionContext {
-  /** The node on which the step's trigger occurred; undefined if the step has no trigger. */
+  /** The node on which the event that triggered the step occurred; undefined if the step runs at a fixed time. */
   readonly it: string | undefined
   /** The node that last became master of the system partition, which replicates the cluster map. Undefined if there has been no master yet. */
   readonly coordinator: string | undefined

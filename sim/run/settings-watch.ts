@@ -5,16 +5,19 @@ import type { VirtualNode, World } from '../world/world.js'
 type Setting = 'partitions' | 'placement'
 const SETTINGS: readonly Setting[] = ['partitions', 'placement']
 
-/** Virtual ms for which no plan may run before the settings count as final. A node repeats a refused edit sooner than this. */
+/**
+ * The settings count as final once no plan (a change of the number of partitions) has run for this long, in ms of virtual time. If an edit of a
+ * node's configuration file is refused, the node proposes it again sooner than this.
+ */
 const QUIET_MS = 15_000
-/** Virtual ms after healing within which all edits must be answered, and all plans must have ended. */
+/** The deadline for all edits to be answered and all plans to end, in ms of virtual time after all faults are healed. */
 const LIMIT_MS = 300_000
 const CHECK_EVERY_MS = 200
 
 /** A value that an operator has requested for a setting, by a command or by editing a file. */
 interface Request {
   readonly setting: Setting
-  /** As JSON: the number of partitions, the number of replicas, or the groups. */
+  /** As JSON: the number of partitions, the number of replicas, or the explicit groups of nodes that hold the replicas. */
   readonly value: string
   /** The file's value before the edit; undefined for a command. */
   readonly before: string | undefined
@@ -25,23 +28,23 @@ interface Request {
   isRefused: boolean
 }
 
-/** Whether a request counts as a new one. That is `open` if it depends on the order of requests that overlap in time. */
+/** Whether a request is new or only repeats an earlier edit. `open` means that this depends on the order of requests that overlap in time. */
 type Standing = 'new' | 'repeated' | 'open'
 
 /**
  * Checks that the cluster follows the newest request for each setting (`src/cluster-map/DESIGN.md`, "Files and commands"). It only knows what
- * operators know: what they did and when, the answers to their commands, and when a node's log answered an edit. Requests that overlap in time may
- * take effect in any order.
+ * operators know: what they did and when, the answers to their commands, and when a node logged the outcome of an edit. Requests that overlap in
+ * time may take effect in any order.
  */
 export class SettingsWatch {
   readonly #world: World
   readonly #requests: Request[] = []
-  /** For each request to cancel a plan that was not refused, the time of its answer. */
+  /** When each request to cancel a plan was answered. Refused requests are removed. */
   readonly #cancellations = new Set<{ endUs: number }>()
   /** Nodes that were asked to leave. They may be gone before their edits are answered or carried out. */
   readonly #leaving = new Set<string>()
 
-  /** @param world its nodes must still have the file with which the cluster is founded */
+  /** @param world its nodes' configuration files must not have been edited yet */
   constructor (world: World) {
     this.#world = world
     const founding = [...world.nodes.values()].find(({ origin }) => origin.kind !== 'joiner')?.origin ?? { kind: 'joiner' }
@@ -55,7 +58,7 @@ export class SettingsWatch {
     return this.#requests.some((request) => request.node === node && request.before !== undefined && request.endUs === Infinity)
   }
 
-  /** A node is restarted with another file. */
+  /** A node is restarted with an edited configuration file. */
   edited (node: string, before: NodeOrigin, after: NodeOrigin): void {
     for (const setting of SETTINGS) {
       if (valueIn(before, setting) !== valueIn(after, setting)) this.#add(setting, valueIn(after, setting), valueIn(before, setting), node)
@@ -69,7 +72,7 @@ export class SettingsWatch {
     if (request?.endUs === Infinity) request.endUs = this.#world.events.nowUs
   }
 
-  /** An operator runs `gokeydb scale`. @returns the function to call if the command is certainly done or certainly refused */
+  /** An operator runs `gokeydb scale`. @returns a function to call once the command is known to be done or known to be refused */
   scaled (partitions: number, through: string): (isDone: boolean) => void {
     const request = this.#add('partitions', String(partitions), undefined, through)
     return (isDone) => {
@@ -114,7 +117,7 @@ export class SettingsWatch {
     const requests = this.#requests.filter((request) => request.setting === setting && !request.isRefused)
     const standings = new Map<Request, Standing>()
     for (const request of requests) standings.set(request, standingOf(request, requests, standings))
-    // A cancellation may have reverted any earlier request, and an edit that has to wait is only repeated by a running node.
+    // A cancellation may have reverted any earlier request, and a leaving node may be gone before it can propose its waiting edit again.
     const isCertain = (request: Request): boolean => standings.get(request) === 'new' && request.endUs < Infinity &&
       !(request.before !== undefined && this.#leaving.has(request.node)) && [...this.#cancellations].every(({ endUs }) => endUs < request.beginUs)
     const newest = requests.filter((request) => standings.get(request) !== 'repeated' && !requests.some((later) => later.beginUs > request.endUs && isCertain(later)))
@@ -131,7 +134,7 @@ export class SettingsWatch {
 }
 
 /**
- * An edit repeats an earlier one if that had the same value, and no edit since then has requested the value that the file had before.
+ * An edit from A to B counts as repeated if an earlier edit already requested B, and no edit has requested A since then.
  * @param known the standings of the requests that began earlier
  */
 function standingOf (request: Request, requests: readonly Request[], known: ReadonlyMap<Request, Standing>): Standing {

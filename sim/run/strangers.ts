@@ -8,7 +8,7 @@ import type { LastingFaults } from './lasting-faults.js'
 
 /** Number of real frames that are kept for each channel. */
 const RECORDED_MAX = 32
-/** Maximum virtual µs between two things that a stranger does. */
+/** The longest pause between two actions of a stranger (a peer from outside the cluster), in µs of virtual time. */
 const GAP_US_MAX = 40_000
 /** Maximum size of a frame of random bytes. */
 const RANDOM_BYTES_MAX = 512
@@ -17,11 +17,12 @@ const CHANNELS: readonly ChannelName[] = ['cluster', 'membership', 'replication'
 
 /**
  * What a stranger does. A `mute` one only connects. An `outsider` sends frames, but never a handshake. An `impostor` claims the cluster's id. A
- * cluster without a secret then serves it like a new node, so it replays no requests of clients: they would be new and valid writes.
+ * cluster without a secret treats an impostor as a new node, and would execute client requests from it as new, valid writes. So an impostor does
+ * not replay client requests.
  */
 type Role = 'mute' | 'outsider' | 'impostor'
 
-/** The roles are given out in this order, so that a few strangers cover all. */
+/** The roles are given out in this order, so that even a few strangers cover every role. */
 const ROLES: readonly Role[] = ['impostor', 'outsider', 'impostor', 'mute']
 /** The channels whose real frames a stranger replays. It sends random bytes on all channels. */
 const REPLAYED: Readonly<Record<Role, readonly ChannelName[]>> = {
@@ -30,11 +31,11 @@ const REPLAYED: Readonly<Record<Role, readonly ChannelName[]>> = {
   impostor: CHANNELS.filter((channel) => channel !== 'kv')
 }
 
-/** Carries out the fault `strangers`. */
+/** Injects the fault `strangers`: peers from outside the cluster connect to a node and send it replayed, damaged or random frames. */
 export class Strangers {
   readonly #world: World
   readonly #lasting: LastingFaults
-  /** The last frames that nodes have sent, since the first stranger came. */
+  /** The most recent frames that nodes have sent on each channel. Recording starts when the first stranger arrives. */
   readonly #recorded = new Map<ChannelName, Uint8Array[]>()
   #count = 0
 

@@ -5,7 +5,7 @@ export interface Occurrence {
   readonly event: TriggerEvent
   /** The node where the event occurred. */
   readonly node: string
-  /** Undefined if the event concerns no partition. Such an event also counts for steps that wait for an event of a certain partition. */
+  /** Undefined if the event concerns no partition. Such an event matches a step whichever partition the step names. */
   readonly partition: number | undefined
 }
 
@@ -24,7 +24,7 @@ export class Triggers {
   /** Time zero of the scenario; Infinity until `start`. */
   #startUs = Infinity
 
-  /** @param fire called when a step fires. Its event is still being handled then, so the action must be carried out later, after `delayUs`. */
+  /** @param fire called when a step fires. The event is still being handled, so `fire` must only schedule the step, to run after `delayUs`. */
   constructor (steps: readonly Step[], fire: (step: Step, node: string, delayUs: number) => void) {
     this.#fire = fire
     for (const step of steps) {

@@ -31,9 +31,9 @@ export interface VerifyContext {
   violate (invariant: string, text: string, node?: string): void
 }
 
-/** If a clock drifts by more than this many parts per million, the ages that nodes report are not checked. */
+/** If a clock drifts by more than this many parts per million, the data ages (staleness) that nodes report for local reads are not checked. */
 const DRIFT_PPM_MAX = 100_000
-/** After healing, a write must succeed within this many election timeouts plus `RECONNECT_MS`. */
+/** After healing (the end of all injected faults), a write must succeed within this many election timeouts plus `RECONNECT_MS`. */
 const LIVENESS_ELECTIONS = 10
 /**
  * If a node's cluster map lists no other running member, the node eventually accepts a newer map from any peer (`src/node/cluster/map-trust.ts`).
@@ -42,17 +42,15 @@ const LIVENESS_ELECTIONS = 10
 const OUTDATED_MAP_MS = 65_000
 /** Maximum number of times that a failed read of a key is retried after healing. */
 const READ_RETRIES_MAX = 10
-/** Virtual ms within which replicas must catch up, even if they need a snapshot. */
+/** Time limit for replicas to catch up, even if they need a snapshot, in virtual ms. */
 const CATCH_UP_MS = 60_000
-/** Virtual ms within which a plan (a change to another number of partitions) must end if no node is missing. */
+/** Time limit for a plan (a change of the number of partitions) to end if no node is missing, in virtual ms. */
 const PLAN_MS = 120_000
-/** Virtual ms between two requests about plans, and the timeout of each. */
+/** The interval between requests about plans, and the timeout of each request, in virtual ms. */
 const ASK_EVERY_MS = 5000
-/**
- * Virtual ms, in addition to the tuning's `replaceAfterMs`, within which lost copies and voters must be replaced, and leaving members must have left.
- */
+/** Time limit for lost replicas and voters to be replaced and for leaving members to leave, in virtual ms. `replaceAfterMs` is added to it. */
 const WHOLE_MS = 60_000
-/** Virtual ms, in addition to the elections, for a node to notice a silently broken connection and to redial. */
+/** Time allowed for a node to notice a silently broken connection and redial, on top of the election timeouts, in virtual ms. */
 const RECONNECT_MS = 15_000
 
 /**
@@ -133,7 +131,7 @@ function statusProblem ({ world, observer }: VerifyContext, compared: readonly s
 }
 
 /**
- * Lists the data that a node still keeps for finished requests, or for more peers than it knows. Returns an empty string if there is no such data.
+ * Lists a node's leaks: state kept for finished requests, and per-peer state with more entries than there are peers. Empty if there are none.
  */
 export function leftBehind (counts: NodeCounts | undefined): string {
   if (counts === undefined) return ''
@@ -146,7 +144,7 @@ export function leftBehind (counts: NodeCounts | undefined): string {
 
 const hasEdits = ({ steps }: Scenario): boolean => steps.some(({ action }) => action.do === 'edit')
 
-/** Checks that the cluster follows the newest edit or command. This has to precede the other checks that give commands. */
+/** Checks that the cluster's settings match the newest configuration file edit or operator command. Must run before checks that give commands. */
 async function checkSettings ({ world, scenario, commands, lost, violate }: VerifyContext): Promise<void> {
   const problem = hasEdits(scenario) ? await commands.settings.findProblem(() => world.running().filter(({ name }) => !lost.has(name))) : undefined
   if (problem !== undefined) violate('newest-request', `after healing, ${problem}`)
@@ -177,7 +175,7 @@ async function checkPlanEnds ({ world, scenario, observer, lost, violate }: Veri
     for (const untilMs = world.nowMs + limitMs; told !== undefined && world.nowMs < untilMs; told = await planReportedBy(world, node)) await world.run(ASK_EVERY_MS)
     if (told !== undefined) violate('status', `after healing no plan is running, but ${node.name} says: ${told}`, node.name)
   }
-  // The next plan must work in any state that the faults left. It is requested repeatedly, because a plan that was requested earlier may replace it.
+  // A new plan must work whatever state the faults left behind. The request is repeated, because an earlier request may still replace this plan.
   const goal = (world.running()[0]?.driver?.partitions().length ?? 0) > 2 ? 1 : 4
   const isPresent = (): boolean => problem() === undefined && world.running().every(({ name, driver }) => lost.has(name) || driver?.partitions().length === goal)
   let askAtMs = 0
@@ -190,7 +188,7 @@ async function checkPlanEnds ({ world, scenario, observer, lost, violate }: Veri
     }
     return isPresent()
   }
-  // A merge may have to wait for a lost member until, after `replaceAfterMs`, the cluster places that member's copies on other nodes.
+  // A lost member can block a merge of partitions until the cluster places that member's replicas on other nodes, after `replaceAfterMs`.
   const nextMs = limitMs + (lost.size === 0 ? 0 : scenario.tuning.replaceAfterMs ?? defaultTuning.replaceAfterMs)
   // The check is skipped if a member is lost and the configuration file places the copies (`replicas` is 0). In that case no other node can replace
   // the member, and the plan is reverted.
@@ -214,8 +212,8 @@ async function planReportedBy (world: World, node: VirtualNode): Promise<string 
 }
 
 /**
- * Checks that the remaining nodes have restored as much fault tolerance as their number allows, without any command. Also checks that every command
- * was answered, and that each answer "done" is true: for example, that the member has left.
+ * Checks that the remaining nodes have, on their own, restored as much fault tolerance as their number allows. Also checks that every operator
+ * command was answered, and that each command answered with "done" took effect: for example, that a removed member has left.
  */
 async function checkFaultTolerance ({ world, scenario, observer, commands, lost, violate }: VerifyContext): Promise<void> {
   const isPresent = ({ name, driver }: VirtualNode): boolean => driver !== undefined && !lost.has(name)
@@ -237,14 +235,14 @@ function knowsOnlyLostMembers (world: World, { peer, driver }: VirtualNode): boo
   return map !== undefined && others.some((other) => (other.driver?.map()?.epoch ?? 0) > map.epoch) && !others.some((other) => map.members.some((member) => member.peer === other.peer))
 }
 
-/** Checks that a write to every partition through every running node is acknowledged within ten election timeouts and the time to reconnect. */
+/** Checks that a write to every partition through every running node is acknowledged within ten election timeouts plus `RECONNECT_MS`. */
 async function checkWrites ({ world, scenario, clients, lost, violate }: VerifyContext): Promise<void> {
   const limitMs = LIVENESS_ELECTIONS * (scenario.tuning.electionTimeoutMsMax ?? 2000) + RECONNECT_MS
   const isUp = (): boolean => [...world.nodes.values()].every((node) => lost.has(node.name) || node.driver !== undefined)
   if (!await settles(world, isUp, limitMs)) violate('liveness', `after healing, ${[...world.nodes.values()].filter((node) => node.driver === undefined && !lost.has(node.name)).map((node) => `${node.name} is not running (${node.fatal ?? 'never started'})`).join(', ')}`)
   await settles(world, () => !world.running().some((node) => knowsOnlyLostMembers(world, node)), OUTDATED_MAP_MS)
   const startUs = world.events.nowUs
-  // The greatest number of partitions that the run may have, because a plan may still be running.
+  // A plan may still be running, so use the highest number of partitions that occurs in the scenario.
   const partitions = Math.max(scenario.partitions, ...scenario.steps.map(({ action }) => action.do === 'scale' || action.do === 'edit' ? action.partitions ?? 0 : 0))
   for (const node of world.running()) {
     for (let partition = 0; partition < partitions; partition++) {

@@ -8,8 +8,9 @@ export type Action =
   /** Through a node, an operator asks the cluster to change its number of partitions. */
   | { readonly do: 'scale', readonly partitions: number, readonly through: NodeSelector }
   /**
-   * An operator edits the configuration file of a running node, and restarts the node. The file is first replaced by that of the node `like`, if
-   * given. `groups` take precedence over `replicas`. The step is skipped if the node has no file, or if its last edit is not answered yet.
+   * An operator edits the configuration file of a running node, and restarts the node. If `like` is given, the edit starts from a copy of that
+   * node's file. `groups` takes precedence over `replicas`. The step is skipped if the node has no file, or has not yet logged the outcome of its
+   * previous edit.
    */
   | {
     readonly do: 'edit'
@@ -22,8 +23,8 @@ export type Action =
   /** Through a node, an operator cancels the running plan (the change of the number of partitions). */
   | { readonly do: 'cancel-plan', readonly through: NodeSelector }
   /**
-   * Through a node, an operator asks the cluster to remove a member. The member then hands over its data and stops. The member stays if the cluster
-   * refuses the request.
+   * Through a node, an operator asks the cluster to remove a member. Unless the cluster refuses, the member then hands over its data and
+   * stops.
    */
   | { readonly do: 'leave', readonly node: NodeSelector, readonly through: NodeSelector }
   | { readonly do: 'set', readonly key: string, readonly value: string, readonly through: NodeSelector, readonly timeoutUs: number, readonly answer: AnswerExpectation | undefined }

@@ -9,8 +9,8 @@ import { selector } from './selector.js'
 type CheckOf<Name extends Check['kind']> = Omit<Extract<Check, { readonly kind: Name }>, 'kind'>
 
 /**
- * How one kind of check is written. `fields` describes its keys; the first key names the kind. `constants` are properties that the name implies:
- * `stopped` implies `running: false`.
+ * How one kind of check is written in a scenario file. `fields` describes its YAML keys; the first key names the kind. `constants` are the properties
+ * that this key implies: for example, `stopped` implies `running: false`.
  */
 interface CheckForm<Value> {
   readonly constants: Partial<Check>
@@ -38,7 +38,7 @@ const partitions: CheckForm<CheckOf<'partitions'>> = { constants: { kind: 'parti
 const running: CheckForm<{ readonly node: NodeSelector }> = { constants: { kind: 'running', running: true }, fields: { node: required('running', selector) } }
 const stopped: CheckForm<{ readonly node: NodeSelector }> = { constants: { kind: 'running', running: false }, fields: { node: required('stopped', selector) } }
 
-/** The forms by the key that names the check. `satisfies` ensures that every kind of check has a form. */
+/** The forms, indexed by the key that names the check. `satisfies` ensures that every kind of check has a form. */
 const FORMS: Readonly<Record<string, CheckForm<unknown>>> = {
   'one-master': oneMaster, 'no-master-among': noMasterAmong, master, 'caught-up': caughtUp, partitions, running, stopped
 } satisfies Record<Check['kind'] | 'stopped', unknown>

@@ -3,8 +3,8 @@ import type { LinkOptions } from '../network/link-options.js'
 
 /**
  * Selects a node: `node3`; `any`, `any running`, `any stopped`; `master of P`, `slave of P` for partition P; `coordinator`. In a step that waits for
- * an event, `it` is the node of that event. If several nodes match, one is drawn at random, seeded with the step's id. If none matches, the step is
- * skipped.
+ * an event, `it` is the node of that event. If several nodes match, one is drawn at random, with the step's id as the seed. If none matches, the
+ * step is skipped.
  */
 export type NodeSelector = string
 
@@ -20,7 +20,7 @@ export type Fault =
   | { readonly do: 'crash-all', readonly loses: CrashLoss, readonly restartUs: number | undefined }
   | { readonly do: 'start', readonly node: NodeSelector }
   | { readonly do: 'start-all' }
-  /** Stops a node gracefully: it first hands over its masterships, and tells its peers that it stops. */
+  /** Stops a node gracefully: it first hands over the Raft groups that it leads, and tells its peers that it is stopping. */
   | { readonly do: 'stop', readonly node: NodeSelector }
   /** Deletes the data directory, and with it the node's identity. The node starts again with a new peer id. */
   | { readonly do: 'wipe', readonly node: NodeSelector }
@@ -43,9 +43,9 @@ export type Fault =
   /** Every node reaches only its nearest neighbours in a ring. Each node reaches a different majority. */
   | { readonly do: 'ring' }
   | { readonly do: 'chain' }
-  /** All other nodes reach only `node`. */
+  /** Cuts all links except those to and from `node`. */
   | { readonly do: 'star', readonly node: NodeSelector }
-  /** Repeatedly makes the same cut and heals the network. Each healing also ends all other cuts. */
+  /** Alternates between making the same cut and healing the network. Each heal also ends all other cuts. */
   | { readonly do: 'flap', readonly groups: readonly (readonly NodeSelector[])[], readonly everyUs: number, readonly forUs: number }
   | { readonly do: 'heal' }
   /** The node gets a new address. Nothing answers at the old one, and all its connections die silently. */
@@ -68,8 +68,8 @@ export type Fault =
    */
   | { readonly do: 'rumour', readonly from: NodeSelector, readonly to: NodeSelector, readonly about: NodeSelector, readonly says: 'alive' | 'suspect' | 'dead' | 'left' }
   /**
-   * For `forUs`, `count` peers that are no members connect to the node, again and again. They send random bytes, and frames of real nodes, both
-   * unchanged and damaged. Some claim to belong to the cluster. Then they leave, with or without closing their connections.
+   * For `forUs`, `count` peers from outside the cluster keep connecting to the node. They send random bytes, and intact or corrupted copies of
+   * real nodes' frames. Some claim to belong to the cluster. Then they leave, with or without closing their connections.
    */
   | { readonly do: 'strangers', readonly node: NodeSelector, readonly count: number, readonly forUs: number }
   | { readonly do: 'disk', readonly node: NodeSelector, readonly fault: DiskFault, readonly forUs: number | undefined, readonly factor: number | undefined, /** Whether the step is skipped if a group could lose its majority of voters. */ readonly ifSpared: boolean }
@@ -79,8 +79,8 @@ export type Fault =
   | { readonly do: 'restore', readonly node: NodeSelector, readonly from: string }
   /**
    * Starts another process on a copy of the node's disk (its current content, or the image `from`), at another address. This happens with restored
-   * backups and cloned machines. The process is restarted whenever it exits. It must never become ready, because the cluster must notice that it runs
-   * on a copy.
+   * backups and cloned machines. The process is restarted whenever it exits. It must never become ready, because the cluster must detect that its
+   * disk is a copy.
    */
   | { readonly do: 'copy', readonly node: NodeSelector, readonly from: string | undefined }
 

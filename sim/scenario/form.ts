@@ -4,7 +4,7 @@ import { quote } from './problem.js'
 import { describe } from './yaml-tree.js'
 import type { Located, LocatedEntry } from './yaml-tree.js'
 
-/** How a property of a value is written in a scenario file: its key, its kind of value, and the default that is used if the key is missing. */
+/** How one property of an object is written in a scenario file: its key, its `Kind` (which reads and writes it), and its default. */
 export interface Field<Value> {
   readonly key: string
   readonly kind: Kind<Value>
@@ -27,7 +27,7 @@ export class Mapping {
 
   /**
    * @param name the mapping's name in messages; empty for the whole file
-   * @param shorthand if given, the file may contain a plain value instead of the mapping, and that value is read as the value of this key
+   * @param shorthand a key; if given, the file may have a plain value `x` instead of the mapping, which is read as `{<shorthand>: x}`
    */
   constructor (name: string, located: Located, report: Context['report'], shorthand?: string) {
     this.name = name

@@ -9,14 +9,16 @@ export interface Context {
   /** How many nodes the scenario has. */
   readonly nodes: number
   readonly partitions: number
-  /** Whether the name `it` is valid here. Only steps that wait for an event can use this name: it means the node on which the event occurred. */
+  /**
+   * Whether the node selector `it` is valid here. It selects the node on which an event occurred, so only steps that wait for an event can use it.
+   */
   readonly hasIt: boolean
 }
 
 /** A value that was read, or undefined if it is invalid. In that case, the problem has already been reported. */
 export type Read<Value> = { readonly value: Value } | undefined
 
-/** How one kind of value is read from a file and written to it. Reading a written value returns an equal one. */
+/** How one kind of value is read from and written to a scenario's YAML file. Values round-trip: `read` returns what `write` was given. */
 export interface Kind<Value> {
   /** @param name the value's name in messages, e.g. `crash.node` */
   read (located: Located, name: string, context: Context): Read<Value>
@@ -27,7 +29,7 @@ export interface Kind<Value> {
 /** The result of parsing a text: its value, or what is wrong with it. `wrong` is the end of a sentence that begins with the value's name. */
 export type Parsed<Value> = { readonly value: Value } | { readonly wrong: string, readonly hint?: string }
 
-/** A kind that is written as a single text. */
+/** A kind that is written as a single YAML scalar. */
 export function textual<Value> (form: { readonly expected: string, readonly parse: (text: string, context: Context) => Parsed<Value>, readonly write: (value: Value) => string }): Kind<Value> {
   return {
     read (located, name, context) {
@@ -243,7 +245,7 @@ export function listOf<Item> (item: Kind<Item>, min: number, max: number): Kind<
   }
 }
 
-/** A value that may be undefined. Its key is then not written. */
+/** An optional value. If it is undefined, its key is left out of the file. */
 export function optional<Value> (kind: Kind<Value>): Kind<Value | undefined> {
   return {
     read: (located, name, context) => kind.read(located, name, context),

@@ -17,8 +17,8 @@ export function reportLate ({ nodes, late, joiners }: Scenario, report: (message
 }
 
 /**
- * Reports joining nodes that are also listed as late or in a group. These lists may only contain nodes of the configuration file, and joining nodes
- * are not in that file.
+ * Reports joining nodes that are also listed in `late` or in a replica group. Those lists must contain only nodes of the configuration file, and
+ * joining nodes are not in that file.
  */
 export function reportJoiners ({ late, joiners, groups }: Scenario, report: (message: string) => void): void {
   const twice = joiners.find((name, index) => joiners.indexOf(name) < index)

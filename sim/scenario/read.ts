@@ -64,7 +64,7 @@ export function readScenario (source: string, file: string): { readonly scenario
 
 function readRoot (root: Located, file: string, report: Report): Scenario | undefined {
   const mapping = new Mapping('', root, report)
-  // If one of these numbers is invalid, its maximum is used instead, so that other values do not seem invalid because of it.
+  // If `nodes` or `partitions` is invalid, its maximum is used instead, so that one mistake does not make other values look invalid.
   const loose: Context = { report, nodes: NODES_MAX, partitions: PARTITIONS_MAX, hasIt: false }
   const nodes = mapping.read(sizeFields.nodes, loose)
   const partitions = mapping.read(sizeFields.partitions, loose)

@@ -12,14 +12,15 @@ export interface Scenario {
   readonly name: string
   /** What the scenario tests, as readable text: given, when, then. */
   readonly about: string
-  /** The seed with which the command runs the scenario, unless it is given another one. A shrunk failure may fail with no other seed. */
+  /** The seed to use if the command line gives none. A shrunk scenario might fail only with this seed. */
   readonly seed?: string
   /** 1 to 16 nodes, named node1, node2 … */
   readonly nodes: number
   /** A power of two. */
   readonly partitions: number
   /**
-   * Replica groups, the preferred master first. Partition i belongs to group i modulo the number of groups. If undefined, all nodes form one group.
+   * The nodes of each replica group, with the preferred master (Raft leader) first. Partition i belongs to group `i % groups.length`. If undefined,
+   * all nodes form one group.
    */
   readonly groups: readonly (readonly string[])[] | undefined
   /**
@@ -41,13 +42,13 @@ export interface Scenario {
   readonly slowness: Readonly<Record<string, number>>
   /** The requests of simulated clients. If undefined, the only requests are those in the steps. */
   readonly clients: ClientLoad | undefined
-  /** The time for the steps: from the end of the warm-up, in which the cluster starts, until all faults are repaired at the end. */
+  /** How long the steps have to run: from the end of the warm-up (in which the cluster starts) until the final repair of all faults. */
   readonly durationUs: number
   /** Nodes that are not started in the warm-up. A step can start them later. Otherwise they are started when all faults are repaired at the end. */
   readonly late: readonly string[]
   /**
    * Nodes that are not in the configuration file. They join the cluster using the addresses of all other nodes. Like late nodes, they are not started
-   * in the warm-up. If only one node is not a joiner, it founds the cluster alone.
+   * in the warm-up. If all nodes but one are joiners, that one bootstraps the cluster alone.
    */
   readonly joiners: readonly string[]
   readonly steps: readonly Step[]
@@ -89,7 +90,7 @@ export interface ClientLoad {
 export interface Expectation {
   /** Names of invariants. At least one of them must be violated. This is for scenarios that test whether violations are detected. */
   readonly violated: readonly string[]
-  /** Nodes that must detect damage and exit on their own. Each is mapped to a text that its exit reason must contain. Other nodes must not stop. */
+  /** Nodes that must detect damage and exit on their own. The value is a text that the node's exit reason must contain. Other nodes must not stop. */
   readonly ended: Readonly<Record<string, string>>
   /** Nodes that may be missing or stopped at the end, and whose replicas are not compared. */
   readonly lost: readonly string[]
@@ -118,7 +119,7 @@ export type When =
     /** Counts only events of this partition, and events that concern no partition. If undefined, all events count. */
     readonly partition: number | undefined
     /**
-     * Counts only events on this node. If undefined, events on any node count. In the action, `it` stands for the node where the event has occurred.
+     * Counts only events on this node. If undefined, events on any node count. The step's action can refer to the event's node as `it`.
      */
     readonly node: string | undefined
     readonly nth: number

@@ -7,7 +7,7 @@ import { writeStep } from './step-form.js'
 
 const HEADER = '# A scenario for the simulator: npm run sim -- --scenario FILE [--seed SEED]'
 
-/** Writes a scenario as the text of a file. `readScenario` reads an equal scenario from it. Default values are left out, except the duration. */
+/** Serializes a scenario as YAML, which `readScenario` parses back to an equal scenario. Default values are left out, except the duration. */
 export function writeScenario (scenario: Scenario): string {
   const expected = expectation.write(scenario.expect)
   const lines = [

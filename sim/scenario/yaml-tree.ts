@@ -16,16 +16,16 @@ export interface LocatedEntry {
   readonly value: Located
 }
 
-/** Maximum characters of a scenario file. A larger file is refused without parsing it. */
+/** Maximum length of a scenario file, in characters. A larger file is refused without being parsed. */
 export const SCENARIO_SIZE_MAX = 512 * 1024
 /** How deep mappings and lists may nest. Valid scenarios need six levels. */
 const DEPTH_MAX = 12
-/** Maximum values of a file after its aliases are expanded. Without a limit, a few nested aliases could expand to billions of values. */
+/** Maximum number of values in a file after its aliases are expanded. Without a limit, a few nested aliases could expand to billions of values. */
 const VALUES_MAX = 100_000
 
 const START: Place = { line: 1, column: 1 }
 
-/** Reads YAML 1.2. Returns undefined if the syntax is invalid, so that the values cannot be checked. Never throws. */
+/** Reads YAML 1.2. Returns undefined if the syntax is invalid, in which case there are no values to check. Never throws. */
 export function readTree (text: string, report: Report): Located | undefined {
   if (text.length > SCENARIO_SIZE_MAX) {
     report(START, `the file has ${text.length} characters; at most ${SCENARIO_SIZE_MAX} are allowed`)
@@ -36,7 +36,7 @@ export function readTree (text: string, report: Report): Located | undefined {
     const { line, col } = lines.linePos(offset)
     return { line: Math.max(line, 1), column: Math.max(col, 1) }
   }
-  // This does the same as `parseDocument` of the library, but checks the depth between its two steps, because the second one is recursive.
+  // Like the library's `parseDocument`, this parses and then composes. But it checks the depth in between, because composing is recursive.
   const tokens = [...new Parser(lines.addNewLine).parse(text)]
   if (tokens.some((token) => isTooDeep(token))) {
     report(START, `the file nests deeper than ${DEPTH_MAX} levels`)

@@ -8,7 +8,7 @@ export interface ShrinkOptions {
   readonly seed: string
   /** Maximum number of runs. With more runs, the result is smaller; with fewer, it is found sooner. */
   readonly runsMax: number
-  /** Called after every run, with the number of runs and of remaining steps. */
+  /** Called after every run, with the number of runs so far and the number of steps still in the scenario. */
   readonly progress?: (runs: number, events: number) => void
 }
 
@@ -24,14 +24,14 @@ export interface Shrunk {
 
 /** The lowest id of a step that replaces a client operation. All other steps have lower ids. */
 const OPERATION_ID_MIN = 100_000
-/** Virtual µs that a run continues after the event that violated the invariant. */
+/** How long a shortened run continues after the invariant was violated, in µs of virtual time. */
 const MARGIN_US = 200_000
 
 /**
  * Reduces a failing scenario to what the failure needs (delta debugging: Zeller and Hildebrandt, "Simplifying and Isolating
- * Failure-Inducing Input", IEEE TSE 2002). Client operations become steps; then steps, options, partitions and nodes are
- * removed as long as the same invariant is still violated. Each step and each link has its own random numbers, so that
- * removing one does not change the others.
+ * Failure-Inducing Input", IEEE TSE 2002). First, the random client operations become explicit steps of the scenario. Then steps, options,
+ * partitions and nodes are removed as long as the same invariant is still violated. Each step and each network link has its own random number
+ * stream, so removing one step or link does not change the numbers that the others draw.
  */
 export async function shrink (scenario: Scenario, first: RunResult, options: ShrinkOptions): Promise<Shrunk> {
   const violation = first.violations[0]

@@ -24,18 +24,18 @@ export const strangerAddressAt = (number: number): Multiaddr => `${STRANGERS_HOS
 
 export const isStrangerAddress = (address: string): boolean => address.startsWith(STRANGERS_HOST)
 
-/** Addresses of a node in networks that contain no other node, such as those of containers on its machine. */
+/** A node's addresses in networks that no other node is on, such as the container networks of its machine. */
 export const unreachableAddressesAt = (index: number, count: number): Multiaddr[] =>
   Array.from({ length: count }, (_, network) => `/ip4/192.168.${network}.${index + 1}/tcp/9080` as Multiaddr)
 
-/** The settings that matter in a simulation, from a configuration file that lists the cluster's nodes. */
+/** A configuration file that lists the cluster's nodes by name, reduced to the settings that matter in a simulation. */
 export interface NamedFile {
   readonly partitions: number
   /** The nodes of each replica group, the master first. Undefined if the coordinator places the replicas. */
   readonly groups?: ReadonlyArray<readonly string[]> | undefined
   /** How many replicas of each partition the coordinator places. The default is 0 if there are groups, otherwise 3. */
   readonly replicas?: number
-  /** Stands for the rest of the file's `cluster` section, apart from the settings above. Nodes compare the section. */
+  /** A placeholder for everything else in the file's `cluster` section. It matters because nodes compare their sections with each other. */
   readonly configuration?: string
   /** All nodes of the simulation, in the order in which they are added. Only needed if the file does not name all of them. */
   readonly world?: readonly string[]

@@ -16,7 +16,7 @@ export class NodeClock {
     return this.#localUs(trueUs) / 1000
   }
 
-  /** Virtual µs from `trueUs` until the clock shows `atMs`. Never negative. */
+  /** How long after `trueUs` the clock will show `atMs`, in µs of virtual time. Never negative. */
   delayUs (atMs: number, trueUs: number): number {
     const leftUs = atMs * 1000 - this.#localUs(trueUs)
     if (leftUs <= 0) return 0

@@ -62,7 +62,7 @@ export class ProcessTiming implements Scheduler {
     this.#overdueTurns = isAhead ? 0 : this.#overdueTurns + 1
     if (this.#overdueTurns > OVERDUE_TURNS_MAX) throw new Error(`a node is in a busy loop: each of ${OVERDUE_TURNS_MAX} turns left a deadline in the past`)
     if (atMs === Infinity) return
-    // A deadline may be ahead by no more than a rounding error. With a delay of 0, the wake-up would then repeat for ever at the same virtual time.
+    // Wait at least 1 µs for a future deadline. If it is only a rounding error away, a delay of 0 would repeat the wake-up for ever at one instant.
     const atUs = nowUs + Math.max(isAhead ? 1 : 0, Math.ceil(this.#machine.clock.delayUs(atMs, nowUs)))
     if (atUs >= this.#wakeEventUs) return
     this.#wakeEventUs = atUs

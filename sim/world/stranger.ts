@@ -9,13 +9,13 @@ import type { World } from './world.js'
 
 export type Hello = Extract<ClusterMessage, { readonly kind: 'hello' }>
 
-/** Who a stranger is. */
+/** The peer id and address with which a `Stranger` connects. */
 export interface StrangerIdentity {
   readonly peer?: PeerId
   readonly address?: Multiaddr
 }
 
-/** A peer that connects to a node's port, reads its handshake and can send anything. */
+/** A simulated peer from outside the cluster. It connects to a node's port, reads the node's handshake and can send anything. */
 export class Stranger {
   readonly #transport: VirtualTransport
   #to: PeerId | undefined

@@ -49,7 +49,7 @@ export class VirtualNode implements Machine {
   readonly name: string
   /** Where other nodes reach this one. `World.readdress` changes it. */
   address: Multiaddr
-  /** Addresses that the node announces before `address`, although no other node can reach it there. */
+  /** Addresses that the node announces although no other node can reach it there. They are listed before `address`. */
   readonly unreachable: readonly Multiaddr[]
   readonly disk: VirtualDisk
   readonly clock: NodeClock
@@ -59,7 +59,7 @@ export class VirtualNode implements Machine {
   origin: NodeOrigin
   /** `cluster.name` in the file with which the next process starts. */
   clusterName = 'simulated'
-  /** Memory is not simulated; a test may say that it is short. */
+  /** Memory is not simulated, but a test can set `isShort` to signal a shortage. */
   readonly memory = { isShort: false }
   join: readonly Multiaddr[]
   peer: PeerId
@@ -206,7 +206,7 @@ export class VirtualNode implements Machine {
     this.peer = peerOf(this.name, this.processNumber)
   }
 
-  /** The process ends after this many more effects; `loses` determines which unflushed writes are lost. */
+  /** Crashes the process after `count` more effects (such as disk writes, frames or answers). `loses` decides which unflushed writes are lost. */
   limitEffects (count: number, loses: CrashLoss): void {
     this.endLoses = loses
     this.#process?.budget.limit(count)
@@ -217,7 +217,8 @@ export class VirtualNode implements Machine {
   }
 
   /**
-   * Shuts down as a node does on SIGTERM: hands over masterships, and tells its peers that it stops. Then calls `over`, which must end the process.
+   * Shuts down as a node does on SIGTERM: transfers its Raft leaderships, and tells its peers that it is stopping. Then calls `over`, which must end
+   * the process.
    */
   stop (over: () => void): void {
     const { driver } = this

@@ -9,7 +9,7 @@ export interface Watcher {
   crashed (atUs: number, node: string, entries: (range: KeyRange) => DiskEntry[]): void
   /** A batch was passed to the disk. */
   submitted (atUs: number, node: string, operations: readonly DiskOperation[]): void
-  /** The disk has reported a batch as durable. `operations` is the same array as in `submitted`. A disk that ignores fsync reports this too. */
+  /** The disk has reported a batch as durable. `operations` is the same array as in `submitted`. Called even if the disk ignores fsync. */
   durable (atUs: number, node: string, operations: readonly DiskOperation[]): void
   /** These keys were deleted durably, as a part of deleting a range. */
   cleared (atUs: number, node: string, keys: readonly Uint8Array[]): void

@@ -24,9 +24,9 @@ export { VirtualNode } from './virtual-node.js'
 const TURN_US = 20
 /** A flush of a slow disk takes at most this many µs. To simulate a longer flush, stall the disk. */
 const FLUSH_US_MAX = 2_000_000
-/** When a process that runs on a copy of a node's disk exits, it is restarted after this many virtual µs. */
+/** The delay before a copy (a process started on a clone of a node's disk) is restarted after it exits, in µs of virtual time. */
 const SUPERVISOR_US = 1_000_000
-/** Number of events after which the simulation yields to Node's event loop, so that promises of snapshot streams can settle. */
+/** Number of events after which the simulation yields to the Node.js event loop, so that promises of snapshot streams can settle. */
 const EVENTS_PER_YIELD = 20_000
 
 export interface WorldOptions {
@@ -47,7 +47,7 @@ export class World {
   readonly events = new EventQueue()
   readonly network: VirtualNetwork
   readonly nodes = new Map<string, VirtualNode>()
-  /** Processes on copies of nodes' disks, in the order of their start. They are not among `nodes`, although they have the same names. */
+  /** The processes started by `copy`, oldest first. Each has the same name as its original node, but is not in `nodes`. */
   readonly copies: VirtualNode[] = []
   /**
    * One function for each copy. It terminates the copy once all nodes that knew the original have stopped, because the remaining nodes would be
@@ -75,7 +75,7 @@ export class World {
     }
   }
 
-  /** Reports everything that happens from now on to a watcher, except what copies and strangers do: they need not keep any rule. */
+  /** Reports all later events to a watcher, except those of copies and strangers (peers that are not simulated nodes), which may break any rule. */
   watch (watcher: Watcher): void {
     this.#surroundings.watcher = watcher
     const isOutsider = ({ address }: { readonly address: string }): boolean => isStrangerAddress(address) || this.copies.some((copy) => copy.address === address)
@@ -125,8 +125,8 @@ export class World {
 
   /**
    * Starts a process on a copy of a node's disk at another address. The same name and identity then exist twice, as after a restored backup or on a
-   * cloned machine. The copy is restarted whenever it exits, but only while one of the nodes that knew the original at the time of copying is
-   * running. Other nodes could not tell the copy from the original (`../../src/node/DESIGN.md`, "Identity of a disk"). Watchers do not see the copy,
+   * cloned machine. The copy is restarted whenever it exits, but only while at least one running node already knew the original when the disk was
+   * copied. Only such a node can tell the copy from the original (`../../src/node/DESIGN.md`, "Identity of a disk"). Watchers do not see the copy,
    * and network cuts do not affect it.
    */
   copy (name: string, image: DiskImage): VirtualNode {
@@ -274,7 +274,7 @@ export class World {
     }
   }
 
-  /** Runs events until the result of `until` is known. Returns undefined if the simulation must yield to Node's event loop first. */
+  /** Runs events until `condition` holds (true) or time is up (false). Returns undefined if it is time to yield to the Node.js event loop. */
   #runSome (condition: () => boolean, endUs: number): boolean | undefined {
     for (let count = 0; count < EVENTS_PER_YIELD; count++) {
       if (condition()) return true

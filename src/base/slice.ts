@@ -3,7 +3,7 @@ import type { BucketRange, Epoch } from '../../protocols/types/index.js'
 /** The hash buckets that a partition holds, and how much data is in them. This is a part of the partition's replicated state. */
 export interface Slice {
   readonly range: BucketRange
-  /** Number of keys in each bucket of `range`, in order. These numbers save a split from having to count the keys. */
+  /** Number of keys in each bucket of `range`, in order. They are kept so that splitting the partition does not require counting its keys. */
   readonly keyCounts: readonly number[]
   /** Bytes of keys and values. Exact until the first split, which divides the bytes in proportion to the numbers of keys in the two parts. */
   readonly sizeBytes: number

@@ -28,7 +28,7 @@ export interface AdvisedStatus {
   readonly partitions?: { readonly count: number, readonly masterless?: number }
 }
 
-/** Milliseconds that a new member has to connect to the others before a missing connection is reported. */
+/** How long a new member gets to connect to the others before a missing connection is reported, in ms. */
 const CONNECT_GRACE_MS = 10_000
 /** The smallest number of members with which a cluster survives the loss of one. */
 export const MEMBERS_TO_LOSE_ONE = 3
@@ -52,7 +52,7 @@ export function adviceOf (members: readonly AdvisedMember[], status: AdvisedStat
       ? [`${masterless} of ${partitions?.count} partitions ${masterless === 1 ? 'has no master: it accepts' : 'have no master: they accept'} no writes, and can only be read with consistency=local`, ...masterlessAdvice(away, address, members.some(({ memberId, health }) => typeof memberId === 'number' && !isUnreachable(health)))]
       : missing.map((member) => missingAdvice(member, members, address)),
     ...unreachedAdvice(members),
-    // An older version only tells whom it is connected to itself.
+    // A node of an older version omits `cannotReach` and reports only its own connections.
     ...admitted.filter(({ cannotReach, health, reached, sinceMs = 0 }) => cannotReach === undefined && health === 'alive' && reached === false && sinceMs >= CONNECT_GRACE_MS)
       .map((member) => `${member.name} is alive, but ${name} cannot reach it: requests between them go through other nodes; repair the network between the two`),
     ...failureTolerance === undefined || failureTolerance === null || masterless > 0 || partitions?.count === 0
@@ -70,7 +70,7 @@ function unreachedAdvice (members: readonly AdvisedMember[]): readonly string[] 
   })
 }
 
-/** The next step for a member that does not run, while all partitions have a master. */
+/** What to do about a member that is not running. Only used while all partitions have a master (Raft leader). */
 function missingAdvice ({ name, peer, replicas }: AdvisedMember, members: readonly AdvisedMember[], address: string): string {
   const leave = `gokeydb leave ${address} -node=${name}`
   if (peer === '') {
@@ -84,7 +84,10 @@ function missingAdvice ({ name, peer, replicas }: AdvisedMember, members: readon
     : `${name} cannot be reached: start it, or if it is lost for good: ${leave}`
 }
 
-/** Copies that the file places wait for a node with a certain name. A new node alone does not change that, whatever its own file says. */
+/**
+ * The configuration file assigns replicas to nodes by name. Just starting a node with another name does not reassign them, whatever that node's own
+ * file says.
+ */
 export const OTHER_NAME_ADVICE = 'for a node with another name to get its copies, put that name in its place in master_slaves, and restart a member with that file: stop it, and run gokeydb -config=FILE -node=NAME'
 
 /**

@@ -1,11 +1,11 @@
 import { NodeClient, refusalOf } from './ask-node.js'
 import type { NodeAnswer } from './ask-node.js'
 
-/** Milliseconds without any answer after which a command gives up. Elections and restarts take much less. */
+/** How long a command retries without any answer before it gives up, in ms. Elections and restarts take much less. */
 export const PATIENCE_MS = 60_000
 /** Milliseconds between two tries. */
 const RETRY_EVERY_MS = 500
-/** Milliseconds between two reads of the member list, which supplies other nodes to ask. Members join and leave while a cluster scales. */
+/** How often the member list is re-read to find other nodes to ask, in ms. The list changes while a cluster grows or shrinks. */
 const MEMBER_LIST_INTERVAL_MS = 10_000
 /** HTTP statuses of temporary errors, after which a retry may succeed: overloaded (429), no quorum or not ready (503), timeout (504). */
 const TEMPORARY_STATUSES: readonly number[] = [429, 503, 504]
@@ -15,7 +15,7 @@ interface Member {
   readonly health: string
 }
 
-/** Output and clock of a long-running command, so that tests need no real time. */
+/** The output and clock of a long-running command. They are injected so that tests do not have to wait in real time. */
 export interface CommandIo {
   say (line: string): void
   nowMs (): number

@@ -41,7 +41,7 @@ export class NodeClient {
 
   /**
    * `GET /v1/members`.
-   * @param query with `?verbose`, the node also asks the members about themselves
+   * @param query with `?verbose`, the node also asks each member for its own status
    * @throws {Error} if there is no answer, or the answer does not come from a GoKeyDB node
    */
   async members<Member> (query: '' | '?verbose' = ''): Promise<readonly Member[]> {

@@ -11,8 +11,9 @@ export function surviveClosedOutput (streams: readonly NodeJS.WriteStream[]): vo
 }
 
 /**
- * When Node.js exits, it restores the settings of its terminal, and aborts if that terminal has been closed (measured with 20.20: exit code 134). It
- * skips descriptors that are no longer open. A closed terminal is still a character device, but `isatty` is false for it.
+ * When Node.js exits, it restores the settings of its terminal, and aborts if that terminal has been closed (measured with Node.js 20.20: exit code
+ * 134). Node.js skips closed descriptors, so this function closes those of a closed terminal. Such a terminal is still a character device, but
+ * `isatty` is false for it.
  */
 function releaseClosedTerminal (): void {
   for (const descriptor of [0, 1, 2]) {

@@ -56,7 +56,7 @@ export interface UsageError {
 
 type GivenFlags = ReadonlyMap<string, readonly string[]>
 
-/** Reads the words after a command, and the flags, which are already known to be its own. It adds what is wrong with them to `problems`. */
+/** Parses a command's flags and positional arguments (`words`), and adds errors to `problems`. The caller reports flags of other commands. */
 type Reader = (given: GivenFlags, words: readonly string[], problems: ConfigProblem[], env: Environment) => Command | UsageError
 
 const READERS: Readonly<Record<CommandName, Reader>> = {

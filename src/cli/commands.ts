@@ -1,10 +1,10 @@
-/** One command of `gokeydb`. Its flags name it in `flags.ts`. */
+/** One command of `gokeydb`. In `flags.ts`, each flag lists the commands that accept it. */
 export interface CommandInfo {
   /** How the command is written, after `gokeydb`. */
   readonly usage: string
   /** A few words for the list of commands, and for the completion in shells. */
   readonly summary: string
-  /** What `gokeydb COMMAND --help` says in addition, in lines of at most 130 characters. */
+  /** Extra text for `gokeydb COMMAND --help`, in lines of at most 130 characters. */
   readonly details?: string
   /** The fixed words that may follow the command. */
   readonly words?: readonly string[]
@@ -15,8 +15,8 @@ export const SHELLS = ['bash', 'zsh', 'fish'] as const
 export type Shell = typeof SHELLS[number]
 
 /**
- * All commands. To add one, add a row here, and name it in the rows of its flags in `flags.ts`. The compiler then asks for its reader in
- * `command-line.ts`, and `src/program.ts` runs it. The help, the completion and the check of its flags need no change.
+ * All commands. To add one, add a row here, and list the command under each of its flags in `flags.ts`. The compiler then requires a parser for its
+ * arguments in `READERS` (`command-line.ts`). The command is run from `src/program.ts`. Help, shell completion and flag validation need no change.
  */
 export const COMMANDS = {
   start: {

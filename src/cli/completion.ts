@@ -6,7 +6,7 @@ import type { Flag } from './flags.js'
 /** What `gokeydb completion SHELL` prints: a script that completes the commands, the flags of the typed command, and their values. */
 export const completionScript = (shell: Shell): string => ({ bash, zsh, fish })[shell]()
 
-/** How one shell is told to offer something. */
+/** The code, in one shell's syntax, that offers each kind of completion. */
 interface Offers {
   readonly files: string
   readonly directories: string
@@ -22,8 +22,8 @@ function offerFor ({ value, choices }: Flag, offers: Offers): string {
 const wordsOf = (command: CommandName): readonly string[] => [...commandInfo(command).words ?? [], ...flagsOf(command).map(([name]) => `--${name}`)]
 
 /**
- * The part of the function that bash and zsh share. It expects the words before the cursor in `typed`. A word after a flag with a value is that
- * value, even if it looks like a command. Bash makes the `=` of `--flag=value` a word of its own.
+ * The part of the completion function that bash and zsh share. It expects the words before the cursor in `typed`. If a flag takes a value, the next
+ * word is that value, even if it looks like a command. Bash makes the `=` of `--flag=value` a word of its own.
  */
 function decision (offers: Offers): string {
   const valued = [...flagTable].filter(([, { value }]) => value !== undefined)

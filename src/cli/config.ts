@@ -1,7 +1,7 @@
 import { NodeClient, isObject, refusalOf } from './ask-node.js'
 import { alignedText, jsonText, UNKNOWN } from './text.js'
 
-/** One request in `GET /v1/cluster/config`. */
+/** A request to change a cluster setting, made by a command or by editing a node's configuration file, as listed by `GET /v1/cluster/config`. */
 interface Request {
   readonly setting: string
   readonly value: string
@@ -34,8 +34,8 @@ export async function configText (url: string, { json }: { readonly json: boolea
 const isSettings = (body: unknown): body is Settings => isObject(body) && Array.isArray(body['settings']) && Array.isArray(body['requests'])
 
 /**
- * Renders what the cluster follows, then the other requests from the newest to the oldest, and then what an operator should know.
- * @param address the address of the asked node, as it is written on the command line
+ * Renders the settings in effect, then the other change requests from the newest to the oldest, and then notes for the operator.
+ * @param address the address of the node that was queried, as it is written on the command line
  */
 export function renderConfig ({ node, confirmed, changing, settings, requests }: Settings, address: string): string {
   const followed = settings.map(({ value, origin }) => [value, origin?.from ?? UNKNOWN, String(origin?.epoch ?? UNKNOWN)])

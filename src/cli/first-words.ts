@@ -1,10 +1,10 @@
-/** What `gokeydb` has started, as far as a person who gave no arguments needs to know it. */
+/** The facts about the started node that `gokeydb` reports when it is run without arguments. */
 export interface Started {
   readonly dataDirectory: string
   readonly http: string
   /** Whether the data directory held no node before. */
   readonly isNew: boolean
-  /** Whether the node was given addresses to join. Without arguments, they can still come from the environment. */
+  /** Whether the node was given addresses to join. Even without arguments, such addresses can come from environment variables. */
   readonly joins: boolean
 }
 

@@ -5,16 +5,16 @@ import type { CommandName } from './commands.js'
 
 export const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const
 
-/** The commands that start nodes. `local` passes its flags on to all nodes, so it has none that applies to a single node. */
+/** The commands that start nodes. `local` starts several and passes its flags on to all of them, so it takes no per-node flags. */
 export const NODE_COMMANDS: readonly CommandName[] = ['start', 'local']
 
 /** One flag; `-name`, `-name=value`, `--name value` and `--name=value` mean the same. */
 export interface Flag {
   /** The commands that take the flag. All others refuse it, and neither their help nor their completion shows it. */
   readonly commands: readonly CommandName[]
-  /** What the help calls the value. Shells complete `FILE` and `DIR` as paths. It is undefined if the flag takes no value. */
+  /** The placeholder for the value in the help, or undefined if the flag takes no value. Shells complete `FILE` and `DIR` as paths. */
   readonly value?: string
-  /** The values that shells offer. */
+  /** The values that shell completion offers. */
   readonly choices?: readonly string[]
   /** The key of the configuration file that the flag overrides; the environment variable is named after this key. */
   readonly key?: SettingKey
@@ -52,7 +52,7 @@ export const FLAGS = {
 
 export type FlagName = keyof typeof FLAGS
 
-/** `FLAGS` without the literal types, for lookups by any text. */
+/** `FLAGS` without the literal types, so that any string can be looked up. */
 export const flagTable: ReadonlyMap<string, Flag> = new Map(Object.entries(FLAGS))
 
 /** The flags of a command, with their names. */

@@ -12,7 +12,7 @@ const STAYS_COUNT_MAX = 20
  * After this many checks in a row without progress, the command makes sure that the cluster still has a coordinator (the node that moves replicas).
  */
 const IDLE_COUNT_MAX = 20
-/** Milliseconds for the cluster to decide. If the member was killed a moment ago, the failure detector must notice that first. */
+/** How long to wait for the cluster's decision, in ms. If the member was killed a moment ago, the failure detector must notice that first. */
 const DECISION_MS_MAX = 20_000
 
 const REPLACEMENT_ADVICE = 'to replace it, start a node on an empty disk: with a file that names it, or with --join'
@@ -35,7 +35,7 @@ export interface LeaveIo {
 }
 
 /**
- * Asks the node at `url` to let a member leave (itself if `name` is undefined), and waits until that member holds no data.
+ * Asks the node at `url` to let a member leave (that node itself if `name` is undefined), and waits until that member holds no data.
  * @throws {Error} if it cannot leave; the message says why, and what to do
  */
 export async function leaveCluster (url: string, name: string | undefined, io: LeaveIo): Promise<void> {
@@ -59,7 +59,7 @@ export async function leaveCluster (url: string, name: string | undefined, io: L
       io.say(isLost ? `${member} is declared lost: the cluster no longer waits for it` : `${member} is leaving: its replicas and masterships go to the others`)
     }
     const named = members.find((each) => each.name === member)
-    const isUnused = named === found && named?.replicas === 0 // such a name is removed, although the queried node may not know that yet
+    const isUnused = named === found && named?.replicas === 0 // the cluster drops an unused name, although the queried node may not know that yet
     if (named?.peer === '' && named.leaving === false && !isUnused) {
       io.say(`${member} is lost, and its name is free: a node started with that name and the same file gets its replicas`)
       return io.say(OTHER_NAME_ADVICE)
@@ -106,8 +106,8 @@ const slowLossText = (member: string): string =>
   `"gokeydb members" at a node says if its disk is full. Then free space there, or run: gokeydb recover HOST:PORT --lost ${member}`
 
 /**
- * Checks that the cluster has a coordinator, because only the coordinator can complete or cancel a leave. The check requests the scaling plan, since
- * no other node can answer that request.
+ * Checks that the cluster has a coordinator, because only the coordinator can complete or cancel a leave. The check requests the scaling plan, which
+ * only the coordinator can provide.
  * @throws {Error} if no coordinator answers
  */
 async function checkCoordinator (node: NodeClient, member: string): Promise<void> {
@@ -115,6 +115,6 @@ async function checkCoordinator (node: NodeClient, member: string): Promise<void
   if (status === 503) throw new Error(`${member} is still a member: its leave waits until the cluster has a coordinator again; "gokeydb members" shows what to do`)
 }
 
-/** Returns only members that the cluster map lists. Other peers were not admitted, and may have any name. */
+/** Returns only members that the cluster map lists. Other peers were not admitted to the cluster, so their names cannot be trusted. */
 const membersOf = async (node: NodeClient): Promise<readonly Member[]> =>
   (await node.members<Member>()).filter(({ memberId }) => typeof memberId === 'number')

@@ -4,7 +4,7 @@ import type { Options } from './command-line.js'
 import { readConfigFile, resolveStart } from './resolve-start.js'
 import type { ReadFile, StartSettings } from './resolve-start.js'
 
-/** What `local` runs: one process per node. */
+/** One of the nodes that the `local` command runs on this machine, each in its own process. */
 export interface LocalNode {
   readonly name: string
   readonly dataDirectory: string
@@ -17,8 +17,8 @@ export type LocalResult =
   | { readonly ok: false, readonly problems: readonly ConfigProblem[] }
 
 /**
- * Checks the file for all of its nodes before any node is started.
- * @param containerBytes the memory that the container allows. The nodes share it equally, unless `storage.memory` is set
+ * Validates the config file for every node that it lists, before any node is started.
+ * @param containerBytes the container's memory limit. The nodes share it equally, unless `storage.memory` is set
  */
 export function resolveLocal (options: Options, readFile: ReadFile, containerBytes = Infinity): LocalResult {
   const { report, problems } = gatherProblems()
@@ -57,7 +57,7 @@ export function resolveLocal (options: Options, readFile: ReadFile, containerByt
   }
 }
 
-/** Finds an HTTP port that two nodes have in common. The file may give them the same port if it places them on different machines. */
+/** Finds an HTTP port that two nodes have in common. A valid config file can do that if it places the two nodes on different machines. */
 function firstClash (all: readonly StartSettings[]): number | undefined {
   const seen = new Set<number>()
   for (const { httpPort } of all) {

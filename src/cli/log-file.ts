@@ -11,8 +11,8 @@ export interface LogFile {
 }
 
 /**
- * Appends lines to `log.jsonl` in a directory that is created with the first line. Keeps at most two files of `sizeBytesMax` each. After a failed
- * write (reported once) nothing more is written: a full disk must not stop the nodes.
+ * Appends lines to `log.jsonl` in a directory, which is created when the first line is written. Keeps at most two files of `sizeBytesMax` each. After
+ * a failed write (reported once) nothing more is written: a full disk must not stop the nodes.
  */
 export class RotatingLogFile implements LogFile {
   readonly #directory: string

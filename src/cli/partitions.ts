@@ -1,7 +1,7 @@
 import { NodeClient, isObject } from './ask-node.js'
 import { alignedText, jsonText, UNKNOWN } from './text.js'
 
-/** One partition in `GET /v1/partitions`. A field that the asked node does not know is null. */
+/** One partition in `GET /v1/partitions`. A field is null if the queried node does not know its value. */
 interface Partition {
   readonly partition: number
   readonly master: string | null
@@ -29,7 +29,7 @@ export async function partitionsText (url: string, { json }: { readonly json: bo
 }
 
 /**
- * Renders one line per partition, and explains every master that is not certain.
+ * Renders one line per partition, followed by notes if any partition's master (Raft leader) is unconfirmed, missing or unknown.
  * @param address the address of the asked node, as it is written on the command line
  */
 export function renderPartitions (partitions: readonly Partition[], address: string): string {

@@ -66,7 +66,7 @@ export function waitOf ({ waitingFor, stages }: Plan): string {
   return `waiting: ${waitingFor}${typeof deadlineMs === 'number' ? `; cancelled in ${durationText(deadlineMs)} unless it can continue` : ''}`
 }
 
-/** A progress bar for one line of a terminal, followed by what the plan is waiting for, or else by its progress. */
+/** A progress bar for one line of a terminal, followed by what the plan is waiting for if it is stalled, and otherwise by its progress. */
 export function progressBar (plan: Plan): string {
   const filled = Math.floor(shareOf(plan) * BAR_WIDTH)
   const wait = waitOf(plan)

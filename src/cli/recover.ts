@@ -1,12 +1,12 @@
 import { NodeClient, isObject, refusalOf } from './ask-node.js'
 import type { LeaveIo } from './leave.js'
 
-/** Milliseconds between two checks whether every partition has a master (Raft leader) again, and ms after which the command gives up. */
+/** How often the command checks whether every partition has a master (Raft leader) again, and how long it keeps checking, both in ms. */
 const POLL_INTERVAL_MS = 500
 const PATIENCE_MS = 60_000
-/** Milliseconds for the cluster to decide: it first has to find out which members cannot be reached, and which copies the others have. */
+/** How long to wait for the cluster's decision on the recovery, in ms. It must first find out who is unreachable, and which replicas remain. */
 const DECISION_MS_MAX = 30_000
-/** Milliseconds for the decision to reach the asked node's copy of the cluster map. */
+/** How long to wait for that decision to appear in the cluster map of the node that the command talks to, in ms. */
 const MAP_UPDATE_MS_MAX = 5000
 
 /** The cluster map's record of a partition that was recovered without its quorum. Each recovery has a different Raft term. */

@@ -7,7 +7,7 @@ import type { ConfigProblem, Fallback, NodeNames, NodeSettings, Report } from '.
 import type { GivenValue, Options } from './command-line.js'
 import { LOG_LEVELS } from './flags.js'
 
-/** The lowest level that is written. */
+/** The lowest severity that is logged. */
 export type LogLevel = typeof LOG_LEVELS[number]
 export const LOG_LEVEL_DEFAULT: LogLevel = 'info'
 
@@ -16,7 +16,7 @@ export interface StartSettings extends Omit<NodeSettings, 'secret' | 'fallback'>
   readonly secret: string | undefined
   readonly fallback: Fallback<string> | undefined
   readonly logLevel: LogLevel
-  /** When a signal stops the node, it leaves its cluster permanently instead of staying a member. */
+  /** Whether the node leaves its cluster permanently, instead of staying a member, when a signal stops it. */
   readonly leave: boolean
 }
 
@@ -30,8 +30,8 @@ export type ReadFile = (path: string) => string
 /** Maximum number of node names that one message lists; the sample configuration has six. */
 const NAMES_SHOWN_MAX = 20
 /**
- * With a configuration file, flags for these keys apply only to this node, exactly as given. They do not replace the values in the file: ports in the
- * file are those of the first node, and each further node gets the next port.
+ * With a configuration file, flags for these keys apply only to this node, exactly as given. Unlike other flags, they are not merged into the file's
+ * values, because a port in the file is a base port: the first node gets it, and each further node gets the next port.
  */
 const SINGLE_NODE_KEYS: readonly string[] = ['network.port', 'network.listen', 'network.announce']
 

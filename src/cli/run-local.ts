@@ -12,7 +12,7 @@ import { Supervisor } from './supervisor.js'
 import type { Child, ChildEvents } from './supervisor.js'
 
 /**
- * `gokeydb local`: runs every node of a file until Ctrl-C, SIGTERM or SIGHUP.
+ * `gokeydb local`: runs every node of a configuration file, each as a child process, until Ctrl-C, SIGTERM or SIGHUP.
  *
  * @param main the program that runs one node
  * @param containerBytes the memory that the container allows for all nodes together, or Infinity
@@ -39,7 +39,7 @@ export async function runLocal (options: Options, main: string, containerBytes: 
     }
   })
   const stop = (signal: NodeJS.Signals): void => {
-    // A terminal that is closed may cause two SIGHUPs, and the second one must not kill the nodes.
+    // A second stop signal kills the nodes. Closing a terminal can send SIGHUP twice, so a SIGHUP during the shutdown is ignored.
     if (signal !== 'SIGHUP' || !supervisor.isStopping) supervisor.stop()
   }
   surviveClosedOutput([process.stdout, process.stderr])

@@ -4,9 +4,12 @@ import { refusalOf } from './ask-node.js'
 import { headlineOf, isPlan, isUnderWay, progressBar, progressOf, stepsTable, summaryOf, waitOf } from './plan.js'
 import type { Plan } from './plan.js'
 
-/** ms between two reads of the plan (the cluster's steps to a new number of partitions) if the output is a terminal. One line is then redrawn. */
+/**
+ * How often the plan (the cluster's steps to a new number of partitions) is polled if the output is a terminal, in ms. The progress bar is redrawn
+ * after each poll.
+ */
 const REDRAW_EVERY_MS = 250
-/** Milliseconds between two reads of the plan if the output is not a terminal. Each change then gets a line of its own. */
+/** How often the plan is polled if the output is not a terminal, in ms. Each change then gets a line of its own. */
 const PRINT_EVERY_MS = 1000
 
 /** What `gokeydb scale` should do. */
@@ -89,8 +92,8 @@ class Scaling {
 
   /**
    * Requests a change of the plan.
-   * @param isDone returns whether a plan shows that the change has taken effect. It is called after a refusal, because the refused request may be the
-   * retry of an attempt that succeeded but whose answer was lost
+   * @param isDone returns whether a plan shows that the change has taken effect. It is called after a refusal, because the refused request may be a
+   * retry: an earlier attempt may have succeeded, and only its answer was lost
    */
   async #change (request: string, isDone: (plan: Plan) => boolean): Promise<void> {
     const { status, body } = await this.#cluster.ask(`/v1/cluster/${request}`, 'POST')

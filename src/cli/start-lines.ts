@@ -1,9 +1,9 @@
-/** Milliseconds before the second check whether a node is ready. Each further wait is half as long again. */
+/** The first wait between two checks of whether the node is ready, in ms. Each further wait is 1.5 times the previous one. */
 const CHECK_MS_MIN = 10
-/** The longest wait between two checks, ms. A node may wait for the others for hours, and each check looks at all partitions. */
+/** The longest wait between two checks, ms. Checks back off because a node can wait hours for other nodes, and each looks at all partitions. */
 const CHECK_MS_MAX = 200
 
-/** What `printStartLines` needs from a node whose ports listen. */
+/** What `printStartLines` needs from a node that is already listening on its ports. */
 export interface ListeningNode {
   readonly name: string
   readonly http: string

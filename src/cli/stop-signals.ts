@@ -2,23 +2,24 @@ import { describeKvError } from '../base/index.js'
 import type { KvErrorDetail, Logger } from '../base/index.js'
 import { SETTINGS } from '../config/index.js'
 
-/** Milliseconds from the beginning of the stop until the process exits, even if the node has not finished stopping. */
+/** How long the node gets to stop, in ms. After that the process exits, even if the node has not finished. */
 const STOP_MS_MAX = 10_000
 /**
- * ms for the cluster to decide whether a node may leave. This is longer than a failover, but well below the ten seconds after which process managers
- * such as Docker kill a process. The margin is needed if all nodes are stopped together: the cluster then never decides, and each node still needs
- * time for an ordinary stop.
+ * How long a node waits for the cluster to decide whether it may leave (give up its membership), in ms. This is longer than a failover, but well
+ * below the ten seconds after which process managers such as Docker kill a process. The margin is needed if all nodes are stopped together: the
+ * cluster then never decides, and each node still needs time for an ordinary stop.
  */
 export const DECISION_MS_MAX = 4000
 /**
- * ms for a leaving node to hand over its data: enough for 36 GB at 20 MB/s. After that the node stops without having left, and stays a member.
+ * How long a leaving node gets to hand over its data, in ms: enough for 36 GB at 20 MB/s. After that the node stops without having left, and stays a
+ * member.
  */
 const LEAVE_MS_MAX = 30 * 60_000
 
-/** Milliseconds between two checks whether the cluster still lets a leaving node leave. */
+/** How often a leaving node checks that the cluster still allows it to leave, in ms. */
 const CHECK_EVERY_MS = 1000
 
-/** The signals that stop a node, and `gokeydb local`. A process gets SIGHUP when its terminal is closed. */
+/** The signals that stop a node or the `gokeydb local` command. A process gets SIGHUP when its terminal is closed. */
 export const STOP_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP'] as const
 export type StopSignal = typeof STOP_SIGNALS[number]
 
@@ -26,7 +27,7 @@ export type StopSignal = typeof STOP_SIGNALS[number]
 export interface StoppableNode {
   /**
    * Asks the cluster to let this node leave; the request lapses when this process ends. `decided` is called with the reason if the cluster refuses,
-   * and with undefined if it agrees. In the second case, `StopSignals.departed` must be called when the node holds no data any more.
+   * and with undefined if it agrees. If the cluster agrees, `StopSignals.departed` must be called once the node no longer holds any data.
    */
   leave (decided: (failure: KvErrorDetail | undefined) => void): void
   /** Checks whether the cluster still lets this node leave. If not, `problem` is a human-readable reason; otherwise it is undefined. */
@@ -40,9 +41,9 @@ export interface StoppableNode {
 export interface StopOptions {
   /** On a signal the node leaves its cluster permanently, if the cluster allows it, instead of staying a member. */
   readonly leaves: boolean
-  /** ms for which a stopping node keeps serving while it reports "not ready", so that load balancers notice. With 0, it stops immediately. */
+  /** How long a stopping node keeps serving while it reports "not ready", in ms, so that load balancers notice. With 0, it stops immediately. */
   readonly drainMs: number
-  /** Minimum ms for which a node keeps serving after it has left its cluster. */
+  /** The minimum time that a node keeps serving after it has left its cluster, in ms. */
   readonly departedMs: number
 }
 
@@ -53,7 +54,7 @@ export interface StopOptions {
 export const drainMsOf = (configuredMs: number | undefined, isAtTerminal: boolean): number =>
   configuredMs ?? (isAtTerminal ? 0 : SETTINGS['network.drain'].default)
 
-/** Timers and process exit, so that tests need neither. */
+/** Timers and process exit, injected so that tests can fake them. */
 export interface StopIo {
   readonly log: Logger
   after (ms: number, body: () => void): void

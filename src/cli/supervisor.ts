@@ -16,7 +16,7 @@ export interface ChildEvents {
   readonly onExit: (reason: string) => void
 }
 
-/** Processes, files, output and clock, which tests replace. */
+/** The supervisor's access to processes, files, the terminal and the clock. Tests replace it with a fake. */
 export interface SupervisorIo {
   readonly spawn: (node: LocalNode, events: ChildEvents) => Child
   readonly openLog: (node: LocalNode) => LogFile
@@ -30,7 +30,7 @@ export interface SupervisorIo {
 
 /** Milliseconds that a node may take to stop. It first hands over the leadership of its partitions, which takes at most 2 s. */
 export const STOP_LIMIT_MS = 5000
-/** This many ms after the start, the nodes that are not ready yet are listed. */
+/** How long the supervisor waits after the start before it warns about nodes that are not ready yet, in ms. */
 export const START_PATIENCE_MS = 15_000
 
 interface Run {
@@ -42,7 +42,7 @@ interface Run {
   lastError: string | undefined
 }
 
-/** Runs all nodes of a file as child processes: shows their addresses, writes their logs, and stops them together. */
+/** Runs all nodes of a configuration file as child processes: shows their addresses, writes their logs, and stops them together. */
 export class Supervisor {
   readonly #io: SupervisorIo
   readonly #runs: readonly Run[]
@@ -117,7 +117,7 @@ export class Supervisor {
     const shown = readLogLine(line)
     if (shown === undefined) return
     if (shown.level === 'error') run.lastError = shown.message
-    // a warning that several nodes share is shown once, an error once for each node
+    // If several nodes log the same warning, it is shown only once. An error is shown once per node.
     const news = shown.level === 'warn' ? shown.message : `${run.node.name} ${shown.message}`
     if (this.#stopping || !this.#repetitionFilter.isNew(news, this.#io.nowMs())) return
     this.#io.warn(`${run.node.name} ${shown.level}: ${shown.message}`)
@@ -139,7 +139,7 @@ export class Supervisor {
     this.#end(this.#stopping ? 0 : 1)
   }
 
-  /** Once every node is ready or has exited, prints commands to try. */
+  /** Once every node is ready or has exited, prints a summary with example `curl` commands. */
   #printSummary (): void {
     const ready = this.#runs.filter(({ state }) => state === 'ready')
     if (this.#summarised || this.#stopping || ready.length < this.#running().length) return

@@ -13,7 +13,7 @@ const COLUMNS_DEFAULT = 80
 /** Moves to the beginning of the line and clears it (ECMA-48: EL). */
 const CLEAR_LINE = '\r\u001b[2K'
 
-/** Output and real time for a command that runs in a terminal or in a script. */
+/** The output and the clock of a command that runs in a terminal or in a script. */
 export class Terminal implements ScaleIo {
   readonly redraw: ((line: string) => void) | undefined
   readonly #output: Output

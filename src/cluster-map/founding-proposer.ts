@@ -22,9 +22,9 @@ export function beginProposing (record: FoundingRecord, clusterId: ClusterId, no
 }
 
 /**
- * How many of the other nodes in the configuration have to accept the new cluster. Normally a majority is enough. If another cluster was begun
- * before, all of them have to accept, because that cluster may have been founded with some of them. A node that accepts the new cluster does not
- * belong to the other one, and never will. So once all have accepted, there is no second cluster.
+ * How many of the other nodes in the configuration file have to accept the new cluster. Normally a majority is enough. If a rival cluster was
+ * proposed earlier, all of them have to accept, because the rival might have been founded with some of them. A node that accepts the new cluster does
+ * not belong to the rival, and never will. So once all have accepted, there is no second cluster.
  */
 export function acceptancesNeeded (setup: FoundingSetup, { accepted, contender }: FoundingRecord): number {
   const others = setup.names.length - 1
@@ -32,8 +32,8 @@ export function acceptancesNeeded (setup: FoundingSetup, { accepted, contender }
 }
 
 /**
- * The proposer's part in founding a cluster: handles an input on the first-listed node of the configuration, as long as that node may still found a
- * cluster.
+ * Handles an input on the proposer: the first node in the configuration file, which proposes a cluster id to the others and founds the cluster when
+ * enough of them have accepted. Applies only while this node can still found a cluster.
  * @returns the next step, or undefined if the input has to be handled as on any other node
  */
 export function stepProposing (setup: FoundingSetup, state: FoundingState, input: FoundingInput, nowMs: number): FoundingStep | undefined {
@@ -58,8 +58,8 @@ export function stepProposing (setup: FoundingSetup, state: FoundingState, input
 const PROVING_CODES: ReadonlySet<string> = new Set(['founding_refused', 'foreign_cluster'])
 
 /**
- * Proposes the new cluster to a node of the configuration that has connected and belongs to no cluster. The cluster's id is durable before it is
- * first sent.
+ * Proposes the new cluster to a node from the configuration file that has connected and belongs to no cluster. The cluster's id is durable before it
+ * is first sent.
  */
 function onHello (setup: FoundingSetup, state: FoundingState, { peer, name }: { readonly peer: PeerId, readonly name: NodeName }, nowMs: number): FoundingStep {
   const clusterId = state.phase.kind === 'proposing' ? state.phase.clusterId : setup.freshClusterId
@@ -97,7 +97,7 @@ function askAgain (setup: FoundingSetup, state: FoundingState, phase: Proposing,
 
 /**
  * Founds the cluster once all other nodes have accepted, or once enough have accepted and the grace period is over. The nodes that have accepted are
- * members of the first map.
+ * members in the first cluster map.
  */
 function foundOrWait (setup: FoundingSetup, state: FoundingState, phase: Proposing, nowMs: number): FoundingStep {
   const { clusterId, acceptances, majorityAtMs } = phase
@@ -113,8 +113,8 @@ function foundOrWait (setup: FoundingSetup, state: FoundingState, phase: Proposi
 }
 
 /**
- * Another cluster exists or was begun, because this node has lost its disk or started too late. This node joins the other cluster if it receives that
- * cluster's map. Otherwise it founds its own cluster, but not before all other nodes have accepted its proposal.
+ * Records that a rival cluster exists or was proposed, which happens if this node has lost its disk or started too late. This node joins the rival if
+ * it receives the rival's cluster map. Otherwise it founds its own cluster, but not before all other nodes have accepted its proposal.
  */
 function contend (state: FoundingState, peer: PeerId, contender: ClusterId): FoundingStep {
   const { phase } = state
@@ -136,7 +136,7 @@ function supersede (setup: FoundingSetup, state: FoundingState, peer: PeerId, ac
   return { state: { record, phase: next }, effects: [...effects, propose(setup, next, peer)] }
 }
 
-/** Adds a name and its peer. An earlier peer of that name and an earlier name of that peer are removed. */
+/** Adds a name and its peer. Any earlier entry with the same name or the same peer is removed. */
 function withName (peers: ReadonlyMap<NodeName, PeerId>, name: NodeName, peer: PeerId): ReadonlyMap<NodeName, PeerId> {
   return new Map([...[...peers].filter(([otherName, otherPeer]) => otherName !== name && otherPeer !== peer), [name, peer]])
 }

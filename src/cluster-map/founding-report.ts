@@ -2,7 +2,7 @@ import { unreachable } from '../base/index.js'
 import { acceptancesNeeded } from './founding-proposer.js'
 import type { FoundingRecord, FoundingSetup, FoundingState } from './founding-types.js'
 
-/** The other nodes that have to accept a proposal, in words: "2 of the 3 other nodes". */
+/** Says in words how many other nodes have to accept a proposal to found the cluster: "2 of the 3 other nodes". */
 function describeElectorate (setup: FoundingSetup, record: FoundingRecord): string {
   const others = setup.names.length - 1
   const needed = acceptancesNeeded(setup, record)
@@ -10,7 +10,7 @@ function describeElectorate (setup: FoundingSetup, record: FoundingRecord): stri
   return others === 1 ? 'the other node' : others === 2 ? 'both other nodes' : `all ${others} other nodes`
 }
 
-/** The reason why a node without a map waits, as text for operators. Empty if the node has a map. */
+/** Tells operators what a node that has no cluster map yet is waiting for. Empty if the node has a map. */
 export function describeFounding (setup: FoundingSetup, { phase, record }: FoundingState): string {
   const [first] = setup.names
   switch (phase.kind) {

@@ -3,9 +3,9 @@ import type { ClusterMap, ClusterMessage, RefusalCode } from '../../protocols/cl
 
 /**
  * How a node takes part in founding a cluster (`DESIGN.md`, "Founding"):
- * - The `first-listed` node of the configuration proposes the cluster.
- * - The other nodes of the configuration are `named`, and accept the proposal.
- * - A `lone` node has no configuration, no `join` option and no data. It founds a cluster immediately.
+ * - The `first-listed` node of the configuration file proposes the cluster.
+ * - The other nodes in that file are `named`, and accept the proposal.
+ * - A `lone` node has no configuration file, no `join` option and no data. It founds a cluster immediately.
  * - A `joiner` was started with `join`, and never founds a cluster.
  */
 export type FoundingRole = 'first-listed' | 'named' | 'lone' | 'joiner'
@@ -23,7 +23,7 @@ export interface FoundingSetup {
   readonly partitionCount: number
   /** For each partition, positions in `names`, the preferred master first. Undefined if the configuration does not place the replicas. */
   readonly replicaSets: ReadonlyArray<readonly number[]> | undefined
-  /** The number of replicas that each partition should have. The coordinator places them. Ignored if the configuration places the replicas. */
+  /** How many replicas each partition should have, if the cluster places them automatically. Ignored if the configuration places the replicas. */
   readonly replicaCount: number
   /** A new random id at each start. Used if this node has not proposed or founded a cluster before. */
   readonly freshClusterId: ClusterId
@@ -39,8 +39,8 @@ export interface FoundingRecord {
    */
   readonly accepted: ClusterId | undefined
   /**
-   * Another cluster that was begun and may have been founded: the first-listed node learned of it, or this node accepted it before. While this is
-   * set, all nodes have to accept a proposal, not only a majority.
+   * A rival cluster that was proposed and might have been founded: the first-listed node learned of it, or this node accepted it before. While this
+   * field is set, all nodes have to accept a proposal, not only a majority.
    */
   readonly contender: ClusterId | undefined
 }
@@ -53,7 +53,7 @@ export interface FoundingStored {
 }
 
 export type FoundingPhase =
-  /** This node has promised nothing. The first-listed node waits for others to connect. The other nodes wait for a proposal or a map. */
+  /** This node has promised nothing. The first-listed node waits for others to connect. The other nodes wait for a proposal or a cluster map. */
   | { readonly kind: 'waiting' }
   | {
     readonly kind: 'proposing'
@@ -85,7 +85,7 @@ export type FoundingInput =
   | { readonly kind: 'hello', readonly peer: PeerId, readonly name: NodeName, readonly clusterName: string, readonly clusterId: ClusterId | undefined }
   | { readonly kind: 'proposal', readonly peer: PeerId, readonly name: NodeName, readonly clusterId: ClusterId, readonly configuration: string, readonly supersedes: ClusterId | undefined }
   | { readonly kind: 'acceptance', readonly peer: PeerId, readonly name: NodeName, readonly clusterId: ClusterId }
-  /** `isFounded` is true if the peer belongs to the cluster that it names, and has not just accepted it. */
+  /** `isFounded` is true if the peer is a member of cluster `clusterId`, as opposed to having only accepted its proposal. */
   | { readonly kind: 'refusal', readonly peer: PeerId, readonly name: NodeName, readonly code: RefusalCode, readonly clusterId: ClusterId | undefined, readonly isFounded?: boolean }
   | { readonly kind: 'map', readonly peer: PeerId, readonly name: NodeName, readonly map: ClusterMap }
   | { readonly kind: 'tick' }
@@ -112,9 +112,10 @@ export interface FoundingStep {
 }
 
 /**
- * ms that the founder waits for the other nodes once a majority has accepted, so that as many nodes as possible are in the first map. With a higher
- * value, a cluster with a missing node starts later. With a lower value, nodes that are a little late have to be added one by one afterwards.
+ * How long the first-listed node waits for the other nodes once a majority has accepted, in ms, so that as many nodes as possible are in the first
+ * map. With a higher value, a cluster with a missing node starts later. With a lower value, nodes that are a little late have to be added one by one
+ * afterwards.
  */
 export const FOUNDING_GRACE_MS = 1500
-/** Milliseconds after which the founder repeats unanswered proposals: a full queue may have dropped them. */
+/** How long the first-listed node waits before it repeats unanswered proposals, in ms. A full queue might have dropped them. */
 export const PROPOSAL_RETRY_MS = 1000

@@ -9,7 +9,10 @@ import { foundMap } from './map.js'
 
 type Input<Kind extends FoundingInput['kind']> = Extract<FoundingInput, { readonly kind: Kind }>
 
-/** Returns the state in which a node's process starts: it waits for a cluster to be founded, founds one, joins one, or already belongs to one. */
+/**
+ * Founding is how the nodes listed in a configuration file agree on a cluster id and the first cluster map: the first-listed node proposes an id, and
+ * the others accept it. Returns a process's initial state: it waits for a cluster to be founded, founds one, joins one, or already belongs to one.
+ */
 export function startFounding (setup: FoundingSetup, stored: FoundingStored, nowMs: number): FoundingStep {
   const { record } = stored
   const promise = record.accepted ?? record.contender
@@ -58,7 +61,7 @@ function refuseForeign (peer: PeerId, own: ClusterId, other: ClusterId): Foundin
   return refuse(peer, 'foreign_cluster', `the two nodes belong to different clusters, ${own} and ${other}: if one of them was started on an empty disk by mistake, stop it, move its data directory away, and start it with --join`, own)
 }
 
-/** The cluster that this node belongs to or has accepted, if any. This node accepts no map of another cluster. */
+/** The cluster that this node belongs to or whose proposal it has accepted, if any. This node refuses the map of any other cluster. */
 function settledClusterId ({ phase }: FoundingState): ClusterId | undefined {
   return phase.kind === 'member' || phase.kind === 'promised' ? phase.clusterId : undefined
 }
@@ -93,22 +96,22 @@ function answerProposal (setup: FoundingSetup, state: FoundingState, { peer, nam
   }
 }
 
-/** The acceptance came too late for the first map. The peer gets the map, and will then ask to become a member. */
+/** Handles an acceptance that came too late for the peer to be in the first map. The peer gets the map, and will then ask to become a member. */
 function answerLateAcceptance (state: FoundingState, { peer, clusterId }: Input<'acceptance'>): FoundingEffect[] {
   const { phase } = state
   return phase.kind === 'member' && phase.clusterId === clusterId ? [{ kind: 'offer-map', peer }] : withdraw(state, peer, clusterId)
 }
 
 /**
- * Tells a peer that the cluster which it has accepted will never be founded. This node knows that if it proposed that cluster and belongs to another
- * one, or if it has founded another one itself.
+ * Tells a peer that `clusterId`, which the peer has accepted, will never be founded. This node can be sure of that in two cases: it proposed
+ * `clusterId` but belongs to another cluster, or it has founded another cluster itself.
  */
 function withdraw ({ record, phase }: FoundingState, peer: PeerId, clusterId: ClusterId): FoundingEffect[] {
   if (phase.kind !== 'member' || phase.clusterId === clusterId || (record.proposed !== clusterId && record.proposed !== phase.clusterId)) return []
   return [refuse(peer, 'founding_withdrawn', `cluster ${clusterId} will not be founded: this node belongs to cluster ${phase.clusterId}`, clusterId)]
 }
 
-/** Clears the acceptance of a cluster that its proposer has withdrawn. */
+/** Handles a refusal. If it says that the proposer has withdrawn the cluster id that this node accepted, this node clears its acceptance. */
 function considerRefusal (setup: FoundingSetup, state: FoundingState, { peer, name, code, clusterId, isFounded }: Input<'refusal'>, nowMs: number): FoundingStep {
   if (clusterId === undefined) return { state, effects: [] }
   if (code !== 'founding_withdrawn') return { state, effects: isFounded === true ? [] : withdraw(state, peer, clusterId) }
@@ -126,8 +129,8 @@ function considerMap (setup: FoundingSetup, state: FoundingState, { peer, map }:
   if (state.phase.kind === 'member') return { state, effects: [] }
   const problem = clusterMapProblem(map)
   if (problem !== undefined) return refused(refuse(peer, 'configuration_differs', `the map is wrong: ${problem}`, own))
-  // The map may lack this node's name, if this node replaces a member that was removed. The node then recognises its cluster by the other names of
-  // the configuration. The first-listed node does not need these names: it learns the cluster's id from the handshakes of the other nodes
+  // The map may lack this node's name, if this node replaces a member that was removed. The node then recognises its cluster by the other names in
+  // the configuration file. The first-listed node does not need these names: it learns the cluster's id from the handshakes of the other nodes
   // (`contender`).
   const known = setup.role === 'first-listed' ? [setup.ownName] : setup.names
   const isExpected = own !== undefined || state.phase.kind === 'joining' || map.clusterId === state.record.contender || known.some((name) => memberByName(map, name) !== undefined)

@@ -1,6 +1,6 @@
 import type { MemberId } from '../base/index.js'
 
-/** The roles of a group's members. */
+/** The roles of a Raft group's members. */
 export interface GroupRoles {
   readonly voters: readonly MemberId[]
   /** They replicate the log and can serve reads, but no commit waits for them. */
@@ -15,10 +15,10 @@ export interface GroupRoles {
 export const rolesOf = (replicas: readonly MemberId[]): GroupRoles =>
   replicas.length % 2 === 1 ? { voters: replicas, learners: [] } : { voters: replicas.slice(0, -1), learners: replicas.slice(-1) }
 
-/** With at least this many replicas, every acknowledged write is on two disks. A group of two replicas has only one voter. */
+/** With at least this many replicas, every acknowledged write is on two disks. Two replicas are not enough, because only one of them votes. */
 export const SAFE_VOTER_COUNT = 3
 
-/** Whether two lists have the same members in the same order. In a desired placement, the first member is the preferred master. */
+/** Whether two lists have the same members in the same order. In a list of desired replicas, the first is the preferred master (leader). */
 export const isSameList = (a: readonly MemberId[], b: readonly MemberId[]): boolean => a.length === b.length && a.every((member, position) => member === b[position])
 
 /** Whether two partitions have their replicas on the same members, in any order. */

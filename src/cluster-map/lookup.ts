@@ -14,8 +14,8 @@ interface MemberIndex {
 }
 
 /**
- * Indexes one part of a map when it is first used. Maps are immutable, and each epoch (version) shares its unchanged parts with the previous one, so
- * little has to be indexed when hundreds of epochs are applied in a row.
+ * Memoizes `build`, so that one part of a cluster map (its members or its partitions) is indexed only once, on first use. Maps are immutable, and
+ * each epoch (version) shares its unchanged parts with the previous one, so little has to be indexed when hundreds of epochs are applied in a row.
  */
 function indexed<Part extends object, Index> (build: (part: Part) => Index): (part: Part) => Index {
   const indexes = new WeakMap<Part, Index>()
@@ -70,7 +70,7 @@ export function partitionAt (map: ClusterMap, bucket: Bucket): PlacedPartition {
 /** Whether a partition no longer exists, because it was merged into another one. */
 export const isMergedAway = (map: ClusterMap, id: PartitionId): boolean => id <= map.partitionIdMax && !partitionsOf(map.partitions).has(id)
 
-/** The members of all groups in which this member should have a replica, including the member itself. */
+/** All members that share a Raft group with `member` according to the map. This includes `member` itself, unless it is in no group. */
 export function membersBeside (map: ClusterMap, member: MemberId): readonly MemberId[] {
   const groups = [map.systemVoters, ...map.partitions.map(({ replicas }) => replicas)]
   return [...new Set(groups.filter((replicas) => replicas.includes(member)).flat())]

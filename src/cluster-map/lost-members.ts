@@ -18,9 +18,9 @@ const EPOCHS_AHEAD = 2 ** 20
 type Recover = MapCommand & { readonly kind: 'recover' }
 
 /**
- * Declares a member lost. Unlike `leave`, this only requires that one other member stays in the cluster. If the configuration places copies on the
- * member, a new member takes over its name and copies, and a new node can then join as that member. The old id is never reused, because the votes and
- * acknowledgements made under it are lost.
+ * Declares a member lost. Unlike `leave`, this only requires that one other member stays in the cluster. If the configuration file places replicas on
+ * the lost member, a new member id takes over its name and replicas, and a new node can then join under that id. The old id is never reused, because
+ * the votes and acknowledgements made under it are lost.
  */
 export function applyLose (map: ClusterMap, id: MemberId): MapStep {
   const member = memberById(map, id)
@@ -50,8 +50,8 @@ const replacer = (successors: ReadonlyMap<MemberId, MemberId | undefined>): Repl
   (ids) => ids.flatMap((id) => successors.has(id) ? successors.get(id) ?? [] : [id])
 
 /**
- * The members without the lost ones. If the configuration places copies on a lost member, a new member (its successor) gets its name, for the node
- * that will replace it.
+ * The members without the lost ones. If the configuration file places replicas on a lost member, a new member (its successor) is created with the
+ * same name, so that a replacement node can join as that member.
  */
 function succeed (map: ClusterMap, lost: readonly MemberId[]): Pick<ClusterMap, 'members' | 'memberIdMax'> & { readonly successors: ReadonlyMap<MemberId, MemberId | undefined> } {
   const successors = new Map<MemberId, MemberId | undefined>()
@@ -83,9 +83,10 @@ export function remainingMembers (map: ClusterMap, lost: readonly MemberId[]): r
 }
 
 /**
- * Removes permanently lost members. Each group that has no quorum without them continues from the given copy, or starts empty. The lost members are
- * ignored if they return, because their copies contradict what is written from now on. If a partition's keys are left on several members, the
- * partition is divided between them, and a plan (a change of the number of partitions) later merges the parts.
+ * Removes permanently lost members. Each Raft group that has no quorum without them continues from the surviving copy named in `groups`, or starts
+ * empty. The lost members are ignored if they return, because their copies contradict what is written from now on. If different parts of a partition
+ * survive on different members, the partition is divided between those members, and a plan (a change of the number of partitions) later merges
+ * the parts.
  */
 export function applyRecover (map: ClusterMap, { lost, groups }: Recover): MapStep {
   const { members, successors, memberIdMax } = succeed(map, lost)
@@ -99,8 +100,8 @@ export function applyRecover (map: ClusterMap, { lost, groups }: Recover): MapSt
   const systemVoters = replaced(map.systemVoters)
   const divided = dividePartitions(map, groups)
   const partitions = divided.map((partition, index): MapPartition => {
-    // The member that continues the group is added to the desired placement if it is missing there. If the configuration places the copies
-    // (`PLACED_BY_FILE`), it is not added, and later hands its copy over to the nodes that replace the lost ones.
+    // The member whose copy the group continues from is added to the desired replicas, if missing. But if the configuration file places the replicas
+    // (`PLACED_BY_FILE`), the member is not added, and later hands its copy over to the nodes that replace the lost ones.
     const recovery = recoveries.get(partition.id)
     const desired = replaced(partition.replicas)
     const ofLeft = recoveries.get(divided[index - 1]?.id ?? partition.id)
@@ -125,8 +126,8 @@ export function applyRecover (map: ClusterMap, { lost, groups }: Recover): MapSt
 }
 
 /**
- * Divides partitions that continue on several members. In `groups`, the entry with a partition's own id names the last bucket that the partition
- * keeps. The entries after it have new ids, and get the rest of the buckets.
+ * Divides partitions whose parts survive on different members. In `groups`, the entry with a partition's own id names the last bucket (hash slot)
+ * that the partition keeps. The entries after it have new ids, and get the rest of the buckets.
  */
 function dividePartitions ({ partitions, partitionIdMax }: ClusterMap, groups: Recover['groups']): MapPartition[] {
   return partitions.flatMap((partition): MapPartition[] => {
@@ -163,8 +164,8 @@ function mendMerges (partitions: readonly MapPartition[]): MapPartition[] {
 }
 
 /**
- * Whether the configuration places copies on a member. The member may lack these copies at the moment: if a plan (a change of the number of
- * partitions) ended while the member was absent, it gets its copies later.
+ * Whether the configuration file places replicas on a member. The member might not have them yet: if a plan (a change of the number of
+ * partitions) ended while the member was absent, the member gets its replicas later.
  */
 function isPlacedByFile (map: ClusterMap, id: MemberId): boolean {
   const { replicaCount, partitions, plan } = map

@@ -10,10 +10,10 @@ import { applyDecision, applyMerged, applySeal, applySplit, isMerging } from './
 
 const NAME_LENGTH_MAX = 64
 
-/** No correct map reaches this epoch, although a recovery raises the epoch by a million. */
+/** Limit of the cluster map's epoch (version number). No correct map reaches it, even though recovering from a lost quorum adds a million. */
 const EPOCH_MAX = 2 ** 52
 
-/** Applies a committed command to the map. Never throws because of a command's content or the map's epoch, since any member may send them. */
+/** Applies a committed command to the map. A bad command or epoch is refused, never thrown as an error, because any member could send one. */
 export function applyMapCommand (map: ClusterMap, command: MapCommand): MapStep {
   if (map.epoch >= EPOCH_MAX) return refuse(map, 'outdated', 'no change of the map is possible after its last epoch')
   switch (command.kind) {
@@ -43,7 +43,7 @@ function applyBind (map: ClusterMap, name: NodeName, peer: PeerId): MapStep {
   if (member.peer !== undefined) return refuse(map, 'name_taken', `${name} is the name of peer ${member.peer}`)
   const other = memberByPeer(map, peer)
   if (other !== undefined) return refuse(map, 'name_taken', `peer ${peer} is member ${other.name} already`)
-  // A node that takes the name is present, even if the member was marked as leaving before.
+  // A node has now joined under this name, so the member stays, even if it was marked as leaving before.
   return withMember(map, { ...stayingMember(member), peer })
 }
 
@@ -55,16 +55,16 @@ function applyAdmit (map: ClusterMap, name: NodeName, peer: PeerId): MapStep {
   if (map.members.length >= MAP_MEMBER_COUNT_MAX) return refuse(map, 'cluster_full', `the cluster has ${MAP_MEMBER_COUNT_MAX} members, the most it can have`)
   const id = map.memberIdMax + 1
   if (id > MEMBER_ID_MAX) return refuse(map, 'cluster_full', 'the cluster has given every member id there is')
-  // The new member gets the name at once. It also replaces the leaving member in the groups that are stored in the plan (the latest change of the
-  // number of partitions), because the cluster returns to these groups if the plan is cancelled. The leaving member keeps its replicas under another
-  // name until its Raft groups have removed it.
+  // The new member gets the name at once. It also replaces the leaving member in `map.plan`, the latest change to the number of partitions. The plan
+  // stores the replica groups that the cluster returns to if that change is cancelled. The leaving member is renamed, and keeps its replicas until
+  // its Raft groups have removed it.
   const others = map.members.map((each) => each === former ? { ...former, name: formerName(map, former) } : each)
   return changed(map, { members: [...others, { id: toMemberId(id), name, peer, leaving: false }], memberIdMax: toMemberId(id), plan: former === undefined ? map.plan : replacedPlan(map.plan, new Map([[former.id, toMemberId(id)]])) })
 }
 
 /**
- * The new name of a leaving member whose successor gets its name. It contains the member id. Hyphens are added if another member has the new name
- * already.
+ * Makes a new name for a leaving member, because its successor takes over the old one. The new name contains the member id. Hyphens are appended
+ * until the name is unique.
  */
 function formerName (map: ClusterMap, { id, name }: MapMember): NodeName {
   for (let ending = `.was-${id}`; ; ending += '-') {
@@ -92,7 +92,7 @@ function applyPlace (map: ClusterMap, partition: PartitionId, from: readonly Mem
 /** A member that has failed counts as running until the failure detector notices, and so cannot be declared lost yet. */
 const justFailedText = (name: string): string => `if ${name} has only just failed, try again once "gokeydb members" says that it cannot be reached`
 
-/** Why a running member that the configuration places copies on cannot leave, and what to do. */
+/** Explains that a running member cannot leave while the configuration file assigns replicas to it, and what to do about that. */
 export const placedByFileText = (name: string): string =>
   `the configuration places replicas on ${name}: first take it out of master_slaves and restart a member with that file, or ${justFailedText(name)}`
 
@@ -100,7 +100,7 @@ function applyLeave (map: ClusterMap, id: MemberId, leavingProcess: Generation |
   const member = memberById(map, id)
   if (member === undefined) return refuse(map, 'unknown_member', `the cluster has no member ${id}`)
   if (member.leaving) {
-    // An operator's request to leave (without `leavingProcess`) outranks a request of the member's own process.
+    // A leave request from an operator (`leavingProcess` is undefined) takes precedence over one from the member's own process.
     const isCovered = member.leavingProcess === undefined || (leavingProcess !== undefined && leavingProcess <= member.leavingProcess)
     return isCovered ? unchanged(map) : withMember(map, leavingMember(member, leavingProcess))
   }

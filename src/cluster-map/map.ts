@@ -6,7 +6,7 @@ import { PLACED_BY_FILE, SYSTEM_VOTER_COUNT_MAX, clusterMapProblem, type Cluster
 export interface FoundingPlan {
   readonly clusterId: ClusterId
   readonly clusterName: string
-  /** All named nodes in the order of the configuration, at least one; the first is the founder. */
+  /** The names of the nodes (at least one), in the order of the configuration file. The first node is the founder, which creates the map. */
   readonly names: readonly NodeName[]
   /** The peer ids of the nodes that have joined so far, including the founder, by name. */
   readonly bound: ReadonlyMap<NodeName, PeerId>
@@ -14,16 +14,16 @@ export interface FoundingPlan {
   readonly partitionCount: number
   /**
    * For each partition, the positions of its members in `names`, the preferred master first (`placeGroups` computes them). Undefined if the
-   * configuration does not place the replicas. The founder then has the only replica of each partition until others join.
+   * configuration file does not say where replicas go. The founder then has the only replica of each partition until others join.
    */
   readonly replicaSets: ReadonlyArray<readonly number[]> | undefined
-  /** Replicas of each partition that the coordinator maintains; ignored if `replicaSets` places them. */
+  /** How many replicas of each partition the cluster maintains automatically. Ignored if `replicaSets` is given. */
   readonly replicaCount: number
 }
 
 /**
- * Creates a cluster's first map, with epoch (version) 1. Members are numbered from 1 in the order of the configuration. The configuration was checked
- * before, so an input that exceeds the limits of protocols/cluster is a bug.
+ * Creates a cluster's first map, with epoch (version) 1. Members are numbered from 1 in the order of the configuration file. That file has already
+ * been validated, so an input that exceeds the limits of protocols/cluster is a bug.
  */
 export function foundMap (plan: FoundingPlan): ClusterMap {
   const { names, bound, replicaSets, replicaCount, partitionCount } = plan
@@ -65,9 +65,9 @@ const memberIdAt = (position: number): MemberId => toMemberId(position + 1)
 const SAFE_VOTER_COUNT = 3
 
 /**
- * The first voters of the system partition, which replicates the map: the largest odd number, up to five, of the members whose nodes have joined. An
- * even number would need one more vote and tolerate no more failures. A member whose node has not joined yet may never be present. So it gets a vote
- * only if fewer than three nodes have joined.
+ * Chooses the first voters of the system partition, which replicates the map. It takes as many of the members whose nodes have joined as possible,
+ * but an odd number and at most five. An even number would need one more vote and tolerate no more failures. A member whose node has not joined yet
+ * may never show up, so it gets a vote only if fewer than three nodes have joined.
  */
 function chooseSystemVoters (members: readonly MapMember[]): MemberId[] {
   const bound = members.filter((member) => member.peer !== undefined)

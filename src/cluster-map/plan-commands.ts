@@ -25,13 +25,13 @@ function shapeOf (map: ClusterMap): ClusterShape {
 const isSameShape = (a: ClusterShape, b: ClusterShape): boolean => a.partitionCount === b.partitionCount && a.replicaCount === b.replicaCount &&
   a.groups.length === b.groups.length && a.groups.every((group, position) => isSameList(group, b.groups[position] ?? []))
 
-/** Starts a plan. Changes nothing if the same plan is running or was carried out. */
+/** Starts a plan. Changes nothing if the same plan is already running or has been completed. */
 export function applyScale (map: ClusterMap, command: MapCommand & { readonly kind: 'scale' }): MapStep {
   const { partitionCount, placement } = command
   const running = runningPlan(map)
   const { members, memberIdMax } = withNames(map, placement?.names ?? [])
-  // Start from the desired placement, not from the current one. After a cancelled plan, absent members may lack copies that the configuration places
-  // on them.
+  // Start from the desired placement, not from the current one. After a cancelled plan, absent members might lack replicas that the configuration
+  // file assigns to them.
   const from = desiredShapeOf(map)
   const shape = placement === undefined ? { ...from, partitionCount } : configuredShape(members, partitionCount, placement)
   if (running !== undefined) {
@@ -48,7 +48,7 @@ export function applyScale (map: ClusterMap, command: MapCommand & { readonly ki
   return problem === undefined ? step : refuse(map, 'placement_impossible', problem)
 }
 
-/** All members, and a new one for each name in the configuration that no member has. The nodes of these new members have not joined yet. */
+/** The map's members, plus a new member for each of `names` that is not in the map yet. The nodes of these new members have not joined yet. */
 function withNames (map: ClusterMap, names: readonly NodeName[]): Pick<ClusterMap, 'members' | 'memberIdMax'> {
   const members: MapMember[] = [...map.members]
   let idMax: number = map.memberIdMax
@@ -63,12 +63,12 @@ function configuredShape (members: readonly MapMember[], partitionCount: number,
   return { partitionCount, replicaCount, groups: groups.map((group) => group.map(idOf)) }
 }
 
-/** The shape that the cluster has or, if there was ever a plan, the one that the last plan leads to. */
+/** The shape that the last plan leads to, or the current shape if there has never been a plan. */
 export const desiredShapeOf = (map: ClusterMap): ClusterShape => map.plan === undefined ? shapeOf(map) : goalOf(map.plan)
 
 /**
- * Whether the configuration places replicas on a member, now or at the end of the plan in progress. Such a member cannot leave: only replicas that
- * the coordinator has placed can be moved.
+ * Whether the configuration file assigns replicas to a member, now or at the end of the plan in progress. Such a member cannot leave: a replica can
+ * be moved only if it was placed by the coordinator (the leader of the cluster map's Raft group).
  */
 export const isInConfiguredGroup = (map: ClusterMap, member: MemberId): boolean =>
   desiredShapeOf(map).groups.some((group) => group.includes(member))

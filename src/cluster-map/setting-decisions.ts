@@ -5,7 +5,10 @@ import { memberByName } from './lookup.js'
 import { applyMapCommand } from './map-commands.js'
 import { editTo, fileShapeOf, followedRequest, namedShapeOf, newestRequest, requestsOf, SETTING_NAMES, valuesOf, withRequest } from './settings.js'
 
-/** This file has the coordinator's decisions about edited files and commands (`DESIGN.md`, "Files and commands"). */
+/**
+ * How the coordinator (the node that manages the cluster map) decides on requests to change a setting: the number of partitions, or their placement.
+ * A request is an edit of a node's configuration file, or an operator's command (`DESIGN.md`, "Files and commands").
+ */
 
 type Scale = MapCommand & { readonly kind: 'scale' }
 type Requests = readonly SettingRequest[]
@@ -14,15 +17,15 @@ type Requests = readonly SettingRequest[]
 export interface FileDecision {
   /** The new record of requests, or undefined if there is nothing to record. */
   readonly requests: Requests | undefined
-  /** The plan to begin, if any. */
+  /** The command that begins a plan (the steps that take the cluster to the new settings), if any. */
   readonly command: Scale | undefined
   /** Why the edits have to wait; empty if they do not. */
   readonly refusal: string
 }
 
 /**
- * Records the file's new edits, and carries out those of its edits that are the newest requests for their settings.
- * @param objection why no plan may begin now although the map allows it, if there is such a reason
+ * Records the file's new edits, and carries out each of its edits that is still the newest request for that setting.
+ * @param objection a reason not to begin a plan now even if the map allows it, or undefined
  */
 export function decideOnFile (map: ClusterMap, node: NodeName, file: FileSettings, objection: string | undefined): FileDecision {
   const known = requestsOf(map)
@@ -60,8 +63,8 @@ export function decideOnFile (map: ClusterMap, node: NodeName, file: FileSetting
 }
 
 /**
- * Whether an edit is a new request. It is not if it only rolls out an earlier edit: some file was edited to the same value, and no file has been
- * edited since to the value that this file had before.
+ * Whether an edit is a new request, rather than an earlier edit being rolled out to one more node. It counts as a rollout if some file was already
+ * edited to the same value, and no file has since been edited back to this file's old value.
  */
 function isNew (requests: Requests, { setting, before }: SettingEdit, value: string): boolean {
   const positionOf = (wanted: string): number => {
@@ -73,7 +76,7 @@ function isNew (requests: Requests, { setting, before }: SettingEdit, value: str
 
 type Outsiders = Pick<SettingRequest, 'leaving' | 'missing'>
 
-/** Those of the names whose members are leaving, and those that no member has. */
+/** Returns the names that belong to leaving members, and the names that belong to no member. */
 function outsidersOf (map: ClusterMap, names: readonly NodeName[]): Outsiders {
   return {
     leaving: names.filter((name) => memberByName(map, name)?.leaving === true).slice(0, SETTING_NAME_COUNT_MAX),
@@ -81,15 +84,15 @@ function outsidersOf (map: ClusterMap, names: readonly NodeName[]): Outsiders {
   }
 }
 
-/** The members that have begun to leave, or have left, since a request was recorded. If its lists were cut, none can be told. */
+/** The members that have begun to leave, or have left, since a request was recorded. Empty if the request's lists may have been truncated. */
 function newOutsiders (then: Outsiders, now: Outsiders): readonly NodeName[] {
   if (Math.max(then.leaving.length, then.missing.length) >= SETTING_NAME_COUNT_MAX) return []
   return [...now.leaving, ...now.missing].filter((name) => !then.leaving.includes(name) && !then.missing.includes(name)).slice(0, SETTING_NAME_COUNT_MAX)
 }
 
 /**
- * Whether the file still has the groups with which the cluster was founded. The first map only shows groups that had a partition, so a file that adds
- * partitions has to supply the others. It must not do so if one of their members is leaving or has left since.
+ * Whether the file still has the groups (each a master and its slaves) with which the cluster was founded. The first map omits groups that got no
+ * partition, so a file that adds partitions has to supply them. Returns false if a node in the file's groups is leaving or has left.
  */
 function completesFoundingGroups (map: ClusterMap, requests: Requests, { partitionCount, placement }: FileSettings): boolean {
   const { groups } = fileShapeOf(partitionCount, placement)
@@ -100,8 +103,8 @@ function completesFoundingGroups (map: ClusterMap, requests: Requests, { partiti
 }
 
 /**
- * The record of requests after a `scale` that the map accepts, or undefined if it is recorded already. If the command has a placement, it is the file
- * of a node of an older version, which does not say what was edited.
+ * Adds a `scale` command that the map accepts to the record of requests. Returns the new record, or undefined if the command is already recorded. A
+ * command with a placement comes from a node of an older version, which sends the settings in its file this way, without saying which were edited.
  * @param asked the command as the node sent it
  * @param complete the command as it is applied
  */

@@ -5,24 +5,27 @@ import type { ClusterMap, ClusterShape, ConfiguredPlacement, SettingName, Settin
 import { memberById } from './lookup.js'
 import { desiredShapeOf } from './plan-commands.js'
 
-/** This file reads the record of requests for the cluster's settings (`DESIGN.md`, "Files and commands"). */
+/**
+ * This file reads the cluster map's record of requests. A request is an edit of a node's configuration file, or an operator's command, that asks for
+ * a value of a setting: the number of partitions, or the placement of their replicas (`DESIGN.md`, "Files and commands").
+ */
 
 export const SETTING_NAMES: readonly SettingName[] = ['partitions', 'placement']
 
 /** The value of each setting, as text in the words of the configuration file. */
 export type SettingValues = Readonly<Record<SettingName, string>>
 
-/** The settings with nodes by name. `groups` is empty if the coordinator places `replicaCount` replicas. */
+/** A shape (the values of both settings) that refers to nodes by name. `groups` is empty if the coordinator places `replicaCount` replicas. */
 export interface NamedShape {
   readonly partitionCount: number
   readonly replicaCount: number
   readonly groups: ReadonlyArray<readonly string[]>
 }
 
-/** Characters that a shortened value needs for its checksum. */
+/** How many characters are reserved for the checksum at the end of a shortened value. */
 const CHECKSUM_LENGTH_MAX = 24
 
-/** The complete values, for people. */
+/** The values in full, without shortening, for display. */
 export function fullValuesOf ({ partitionCount, replicaCount, groups }: NamedShape): SettingValues {
   const groupTexts = groups.map(([master, ...slaves]) => `${master} [${slaves.join(', ')}]`)
   return { partitions: `nodes: ${partitionCount}`, placement: groups.length === 0 ? `replicas: ${replicaCount}` : `master_slaves: ${groupTexts.join(', ')}` }
@@ -37,7 +40,7 @@ export function valuesOf (shape: NamedShape): SettingValues {
   return { partitions, placement: `${placement.slice(0, SETTING_VALUE_SIZE_BYTES_MAX - CHECKSUM_LENGTH_MAX)}... (checksum ${checksum.toString(16)})` }
 }
 
-/** A shape of this map with names for its members. By default, it is the shape that the cluster has or is changing to. */
+/** Replaces the member ids in `shape` by names. The default is the shape that the cluster has or is changing to. */
 export const namedShapeOf = (map: ClusterMap, shape: ClusterShape = desiredShapeOf(map)): NamedShape =>
   ({ ...shape, groups: shape.groups.map((group) => group.map((id) => memberById(map, id)?.name ?? `member ${id}`)) })
 
@@ -45,7 +48,7 @@ export const namedShapeOf = (map: ClusterMap, shape: ClusterShape = desiredShape
 export const fileShapeOf = (partitionCount: number, { replicaCount, names, groups }: ConfiguredPlacement): NamedShape =>
   ({ partitionCount, replicaCount, groups: groups.map((group) => group.map((position) => names[position] ?? '')) })
 
-/** The placement that a file requests. It names no nodes but those of the groups, so that a file cannot bring back a member that has left. */
+/** The placement that a file requests. It names only the nodes in the groups, so that a file cannot bring back a member that has left. */
 export function placementOf (replicaCount: number, groups: ReadonlyArray<readonly NodeName[]>): ConfiguredPlacement {
   const names = [...new Set(groups.flat())]
   return { replicaCount: groups.length === 0 ? replicaCount : PLACED_BY_FILE, names, groups: groups.map((group) => group.map((name) => names.indexOf(name))) }
@@ -55,17 +58,18 @@ export function placementOf (replicaCount: number, groups: ReadonlyArray<readonl
 export const newestRequest = (requests: readonly SettingRequest[], setting: SettingName): SettingRequest | undefined =>
   requests.findLast((request) => request.setting === setting)
 
-/** The request that the cluster follows. */
+/** The request that the cluster follows: the newest accepted one for the setting. */
 export const followedRequest = (requests: readonly SettingRequest[], setting: SettingName): SettingRequest | undefined =>
   requests.findLast((request) => request.setting === setting && request.state === 'accepted')
 
-/** The newest edit of any file to this value. */
+/** The newest request that came from editing a file, on any node, to `value`. */
 export const editTo = (requests: readonly SettingRequest[], setting: SettingName, value: string): SettingRequest | undefined =>
   requests.findLast((request) => request.setting === setting && request.source === 'file' && request.value === value)
 
 /**
- * The map's requests, brought up to date with what is not recorded when it happens: the founding, a cancelled plan, and changes that a coordinator of
- * an older version made. In the result, `followedRequest` has the cluster's value for each setting.
+ * The map's requests, updated for events that are not recorded when they happen: the founding of the cluster, the cancellation of a plan (the steps
+ * towards new settings), and changes made by a coordinator of an older version. On the result, `followedRequest` finds the cluster's value for each
+ * setting.
  */
 export function requestsOf (map: ClusterMap): readonly SettingRequest[] {
   const values = valuesOf(namedShapeOf(map))
@@ -79,7 +83,7 @@ export function requestsOf (map: ClusterMap): readonly SettingRequest[] {
   return requests
 }
 
-/** Marks the requests whose plan was cancelled. If the coordinator gave the plan up, an edit waits for another attempt. */
+/** Marks the requests whose plan was cancelled. If the coordinator gave the plan up, and not an operator, a file's edit goes back to `waiting`. */
 function withCancellation (map: ClusterMap): readonly SettingRequest[] {
   const { plan, requests = [] } = map
   if (plan?.state !== 'cancelling' && plan?.state !== 'cancelled') return requests
@@ -93,8 +97,8 @@ function withCancellation (map: ClusterMap): readonly SettingRequest[] {
 }
 
 /**
- * Adds the newest request. If its setting then has more than its share, the oldest request is dropped that is neither followed nor the newest edit,
- * which may still be rolled out.
+ * Appends a request. If its setting then has more than its share of `SETTING_REQUEST_COUNT_MAX`, the setting's oldest request is dropped. Two are
+ * exempt: the request that the cluster follows, and the newest edit, which operators might still be copying to other nodes' files.
  */
 export function withRequest (requests: readonly SettingRequest[], request: SettingRequest): readonly SettingRequest[] {
   const all = [...requests, request]

@@ -8,8 +8,8 @@ import type { MapStep } from './map-step.js'
 import { hasSameReplicas, rolesOf } from './group-roles.js'
 
 /**
- * The map commands that split partitions, or merge a partition into its left neighbour. They are only accepted while a plan (a change of the number
- * of partitions) runs or is being cancelled.
+ * The commands that change the cluster map to split partitions, or to merge a partition into its left neighbour (the one with the preceding buckets).
+ * They are only accepted while a plan (a change of the number of partitions) runs or is being cancelled.
  */
 
 /** The number of buckets (parts of the key space) in a partition. */
@@ -18,14 +18,14 @@ export const bucketCountOf = ({ range: { first, last } }: Pick<MapPartition, 'ra
 /** The id of the next new partition. Ids are never reused. */
 export const nextPartitionId = (idMax: PartitionId): PartitionId => idMax + (idMax + 1 === SYSTEM_PARTITION ? 2 : 1) as PartitionId
 
-/** The left neighbour, if a partition can be merged into it: both must have the same size, and be the two halves of a possible larger partition. */
+/** A partition's left neighbour, if the two can be merged: they must be equal in size, and the merged range must start at a multiple of its size. */
 export function mergeTarget (map: ClusterMap, { position, range }: PlacedPartition): MapPartition | undefined {
   const left = map.partitions[position - 1]
   const size = bucketCountOf({ range })
   return left === undefined || bucketCountOf(left) !== size || left.range.first % (2 * size) !== 0 ? undefined : left
 }
 
-/** Whether the partition at a position is being merged, or its right neighbour is being merged into it. Its replicas must not move meanwhile. */
+/** Whether the partition at a position takes part in a merge, as the left or the right half. If so, its replicas must not move. */
 export const isMerging = (map: ClusterMap, position: number): boolean =>
   map.partitions[position]?.merge !== undefined || map.partitions[position + 1]?.merge !== undefined
 

@@ -7,24 +7,24 @@ import { SETTINGS } from './settings.js'
 /** One node of a configuration file and its addresses. */
 export interface NodeAddress {
   readonly name: NodeName
-  /** The machine's address for clients and other nodes, without a port: an IP address or a host name. */
+  /** The IP address or host name, without a port, at which clients and other nodes reach the machine. */
   readonly host: string
   /** The address the HTTP port is bound to. */
   readonly bindIp: string
-  /** 0 lets the system choose. */
+  /** 0 lets the operating system choose a port. */
   readonly httpPort: number
   readonly p2pPort: number
-  /** The address that the other nodes dial, with `/p2p/ID` only if the file gives it. */
+  /** The address that the other nodes dial, with a `/p2p/ID` suffix only if the configuration file gives one. */
   readonly multiaddr: Multiaddr
   /** The addresses at which the node listens for libp2p. */
   readonly listen: readonly Multiaddr[]
-  /** The addresses from `network.announce`, which other nodes are told instead of the listen addresses. Empty if that key is not set. */
+  /** The addresses from `network.announce`, which the node advertises instead of its listen addresses. Empty if that key is not set. */
   readonly announce: readonly Multiaddr[]
   /** The node's address from `network.hosts`; announced if `network.announce` is not given. */
   readonly addressInHosts: Multiaddr | undefined
 }
 
-/** A node's addresses, with the parts that the checks need. */
+/** A node's addresses, with the extra fields that `checkPorts` needs. */
 export interface PlacedNode extends NodeAddress {
   /** Equal for nodes that the file places on the same machine. */
   readonly machine: string
@@ -67,7 +67,7 @@ function placeNode (name: NodeName, keys: ConfigKeys, { entry, machine, offset }
   }
 }
 
-/** The libp2p listen addresses of a node without a configuration file, and of the first node of a file. */
+/** The libp2p listen addresses of the first node in a configuration file, or of a node that has no such file. */
 export function baseListen (keys: ConfigKeys): readonly TcpAddress[] {
   return keys['network.listen']?.value.map(({ value }) => value) ?? [{ ...ipAddress(effectiveBindIp(keys)), port: baseP2pPort(keys) }]
 }

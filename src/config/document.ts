@@ -14,9 +14,9 @@ export interface LocatedEntry {
   readonly value: Located
 }
 
-/** Maximum characters of a configuration file; a larger one is refused unread. */
+/** Maximum size of a configuration file, in characters. A larger file is rejected without being parsed. */
 export const CONFIG_SIZE_MAX = 1024 * 1024
-/** How deep mappings and lists may nest; the format itself needs five. */
+/** Maximum nesting depth of mappings and lists. The configuration format itself needs five levels. */
 const DEPTH_MAX = 16
 /** Maximum number of values after YAML aliases are expanded. A small file with nested aliases could otherwise exhaust the memory. */
 const NODES_MAX = 100_000

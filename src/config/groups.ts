@@ -10,7 +10,7 @@ import { nodeNameSchema, REPLICAS_MAX } from './schema.js'
 
 export interface GroupsRead {
   readonly groups: readonly ReplicaGroup[]
-  /** Every name once, in order of appearance. */
+  /** The names of all nodes in the groups, without duplicates, in order of appearance. */
   readonly names: readonly NodeName[]
   /** False if a name could not be read, so that `names` may be incomplete. */
   readonly complete: boolean

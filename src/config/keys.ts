@@ -12,7 +12,7 @@ import { SETTINGS } from './settings.js'
 import type { GivenSettings } from './settings.js'
 import { readTuning } from './tuning.js'
 
-/** The value of every key, each checked on its own. A value is undefined if it was not given or is invalid. */
+/** The value of every key of the configuration file, each validated on its own. A value is undefined if it was not given or is invalid. */
 export interface ConfigKeys extends GivenSettings {
   /** Whether a partition count was given, valid or not. */
   readonly partitionsGiven: boolean
@@ -32,9 +32,9 @@ export type SecretSource =
   | { readonly kind: 'text', readonly text: string }
   | { readonly kind: 'file', readonly path: string }
 
-/** How a node connects to nodes that refuse its secret, while the secret is being changed. */
+/** While the cluster's secret is being changed, some peers refuse this node's secret. The fallback is what the node then tries instead. */
 export interface Fallback<Secret> {
-  /** If undefined, it connects to them without a secret. */
+  /** If undefined, the node connects to those peers without a secret. */
   readonly secret: Secret | undefined
 }
 
@@ -81,7 +81,7 @@ function readSettings (sections: ReadonlyMap<string, MappingReader>): GivenSetti
   return Object.fromEntries(given) as GivenSettings // each row's `read` returns the type that `GivenSettings` derives from it
 }
 
-/** A secret's key and the key of its file set the same value. It is an error if one source (the file, the environment or the flags) gives both. */
+/** A secret is given inline (`key`) or as a path (`<key>_file`). It is an error if one source (config file, environment or flags) gives both. */
 function chooseSecret (given: GivenSettings, key: 'cluster.secret' | 'cluster.fallback_secret', report: Report): Field<SecretSource> | undefined {
   const text = given[key]
   const file = given[`${key}_file`]
@@ -90,7 +90,7 @@ function chooseSecret (given: GivenSettings, key: 'cluster.secret' | 'cluster.fa
   return text === undefined ? undefined : { ...text, value: { kind: 'text', text: text.value } }
 }
 
-/** A node has at most one fallback: a second secret, or none. */
+/** A node has at most one fallback: either a second secret, or connecting without a secret. */
 function chooseFallback (given: GivenSettings, report: Report): Fallback<Field<SecretSource>> | undefined {
   const secret = chooseSecret(given, 'cluster.fallback_secret', report)
   const without = given['cluster.fallback_without_secret']

@@ -12,7 +12,7 @@ export type MemoryChoice =
   | { readonly ok: false, readonly problem: ConfigProblem }
 
 /**
- * Chooses a node's memory limit. The setting wins over the container's limit, because that may be a soft one, which the node is allowed to exceed.
+ * Chooses a node's memory limit. `storage.memory` overrides the container's limit, which might be only a soft limit that the node can exceed.
  * @param givenBytes `storage.memory`, or undefined if it is not set
  * @param containerBytes what the container allows, or Infinity
  */

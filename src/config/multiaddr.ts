@@ -4,7 +4,7 @@ import { isPeerId } from '../base/index.js'
 import type { Multiaddr } from '../base/index.js'
 import { MULTIADDR_SIZE_BYTES_MAX } from '../../protocols/index.js'
 
-/** The parts of a multiaddr that GoKeyDB supports: `/ip4/10.0.0.4/tcp/9080/p2p/12D3KooW…`. */
+/** The parts of a multiaddr (a libp2p address) that GoKeyDB supports: `/ip4/10.0.0.4/tcp/9080/p2p/12D3KooW…`. */
 export interface TcpAddress {
   readonly protocol: 'ip4' | 'ip6' | 'dns' | 'dns4' | 'dns6'
   readonly host: string

@@ -38,8 +38,8 @@ export interface NodeSettings extends CommonSettings {
 }
 
 /**
- * Flags that apply to one node of a file exactly as given. Ports in the file, in contrast, are those of the first node, and each further node gets
- * the next port.
+ * Command-line flags that override the configuration file for one node. Their values are used exactly as given. A port in the file, in contrast, is a
+ * base port: the first node gets it, and each further node gets the next port.
  */
 export interface NodeOverrides {
   readonly httpPort?: number
@@ -67,7 +67,7 @@ export function readNodeOverrides (
   }
 }
 
-/** The settings of one node of a file. `name` must be one of the file's nodes. */
+/** The settings of one of the nodes that a configuration file lists. `name` must be one of the file's nodes. */
 export function nodeSettings (config: ClusterConfig, name: NodeName, overrides: NodeOverrides): NodeSettings {
   const node = config.nodes.find((each) => each.name === name)
   assert(node !== undefined, `"${name}" is a node of the file`)
@@ -112,7 +112,7 @@ export function standaloneSettings (
   return { ok: true, settings }
 }
 
-/** Reports a port that HTTP and libp2p would share, and an address at which the node would listen twice. */
+/** Reports a problem if a libp2p address in `listen` uses the HTTP port, or is listed twice. */
 export function checkOwnPorts ({ httpPort, listen }: NodeSettings, report: Report): void {
   const seen = new Set<string>()
   for (const text of listen) {

@@ -22,11 +22,11 @@ export interface CommonSettings {
   readonly clusterName: string
   /** The secret itself, or the path of a file that holds it (the file has not been read yet). Undefined if the cluster has no secret. */
   readonly secret: Field<SecretSource> | undefined
-  /** Undefined unless the secret is being introduced, changed or removed. */
+  /** What to try with peers that refuse `secret`: a second secret, or none. Undefined unless the secret is being introduced, changed or removed. */
   readonly fallback: Fallback<Field<SecretSource>> | undefined
   /** Nodes of an existing cluster. If any are given, the node never founds a cluster. */
   readonly join: readonly Multiaddr[]
-  /** Milliseconds that a stopping node keeps serving while it reports "not ready", or undefined if not given. */
+  /** How long a stopping node keeps serving while it reports "not ready", in ms. Undefined if not given. */
   readonly drainMs: number | undefined
   /** Web pages that may use the node from a browser, such as `https://shop.example`. `*` allows all pages. */
   readonly origins: readonly string[]
@@ -38,11 +38,11 @@ export interface CommonSettings {
 /** A whole configuration file, checked. */
 export interface ClusterConfig extends CommonSettings {
   readonly file: string
-  /** A power of two, 1–1024 (`cluster.nodes`). */
+  /** The number of partitions: a power of two, 1–1024. Its key in the file is `cluster.nodes`, despite the name. */
   readonly partitions: number
   /** The nodes that hold the partitions (`cluster.master_slaves`). If undefined, the cluster itself chooses `replicas` nodes for each partition. */
   readonly groups: readonly ReplicaGroup[] | undefined
-  /** Relative to the working directory. Each node stores its data in a subdirectory of its own name. */
+  /** Relative to the working directory. Each node stores its data in a subdirectory named after the node. */
   readonly storagePath: string
   /** In order of appearance; the first founds the cluster. Never empty. */
   readonly nodes: readonly NodeAddress[]

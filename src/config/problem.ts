@@ -29,7 +29,7 @@ function byPosition (a: ConfigProblem, b: ConfigProblem): number {
   return (a.line ?? 0) - (b.line ?? 0) || (a.column ?? 0) - (b.column ?? 0)
 }
 
-/** A value as it may be shown in a message: quoted text, cut after 60 characters. */
+/** Formats a value for an error message. Strings are quoted, and cut after 60 characters. */
 export function show (value: unknown): string {
   if (value === null || value === undefined) return 'nothing'
   if (Array.isArray(value)) return `a list of ${value.length}`

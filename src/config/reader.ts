@@ -17,7 +17,7 @@ export interface Field<Value> {
 
 export type Rank = 0 | 1 | 2
 
-/** A key of the file that a flag or an environment variable sets, as text. */
+/** A flag or an environment variable that overrides a key of the configuration file. Its value is still unparsed text. */
 export interface KeyOverride {
   /** `section.key` */
   readonly key: string
@@ -29,8 +29,8 @@ export interface KeyOverride {
 }
 
 /**
- * Reads the keys of one mapping. Checks every given value, even if a source with a higher rank overrides it. Every key that is read counts as known,
- * and `finish` reports all others.
+ * Reads the keys of one YAML mapping. Checks every given value, even if a source with a higher rank overrides it. `finish` reports as unknown every
+ * key that the caller never asked for.
  */
 export class MappingReader {
   readonly at: Origin

@@ -7,14 +7,14 @@ import { MAP_MEMBER_COUNT_MAX, MULTIADDR_COUNT_MAX, PARTITION_REPLICA_COUNT_MAX 
 import { hostAddress, parseTcpAddress } from './multiaddr.js'
 import type { TcpAddress } from './multiaddr.js'
 
-/** The rule for a single value. Its message continues the sentence "<key> …" and ends before ", found …". */
+/** The validation rule for a single value. Its error message is shown as "<key> <message>, found …". */
 export type ValueSchema<Value> = v.GenericSchema<unknown, Value>
 
 /** Maximum number of replicas of one partition, including the master's. Each write waits for a majority of them. */
 export const REPLICAS_MAX = PARTITION_REPLICA_COUNT_MAX
-/** Maximum number of nodes that one file may name, which is the limit of the cluster map. */
+/** Maximum number of nodes in a configuration file. The cluster map (the replicated list of members) cannot hold more. */
 export const NODES_MAX = MAP_MEMBER_COUNT_MAX
-/** Maximum number of items in one list, such as the addresses that a node listens at, announces or joins. */
+/** Maximum number of items in one list, such as a node's listen, announce or join addresses. */
 export const LIST_ITEMS_MAX = MULTIADDR_COUNT_MAX
 export const TEXT_SIZE_MAX = 4096
 export const SECRET_SIZE_MAX = 1024
@@ -40,7 +40,7 @@ export function durationMs (maxMinutes: number): ValueSchema<number> {
 }
 
 const MIB = 1024 * 1024
-/** The least memory that a node needs, as it is written in a setting. */
+/** The minimum memory that a node needs, formatted as a user would write it in the configuration. */
 export const MEMORY_MIN_TEXT = `${MEMORY_BYTES_MIN / MIB}MiB`
 const MEMORY_MESSAGE = `must be a size of at least ${MEMORY_MIN_TEXT} with its unit, such as 256MiB or 2GiB, or "unlimited"`
 
@@ -114,7 +114,7 @@ function webOriginOf (text: string): string | undefined {
   return host === '' ? undefined : origin === 'null' ? `${protocol}//${host}` : origin
 }
 
-/** The use of a multiaddr determines what it may contain. */
+/** What a multiaddr (a libp2p address) is used for. This determines which parts are allowed in it. */
 export type MultiaddrUse = 'listen' | 'join' | 'announce'
 
 const EXAMPLES: Record<MultiaddrUse, string> = {

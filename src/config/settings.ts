@@ -12,7 +12,7 @@ import { snakeCase } from './tuning.js'
 /** How a key is read from its section, and whether a flag or an environment variable can set it too. */
 interface SettingReader<Given> {
   readonly read: (section: MappingReader, key: string) => Given
-  /** Whether a flag or variable holds one text or a list. Undefined if only the file can set the key. */
+  /** Whether the flag or variable holds a single value or a list. Undefined if only the file can set the key. */
   readonly asText: 'one' | 'list' | undefined
 }
 
@@ -25,7 +25,7 @@ const structure: SettingReader<Located | undefined> = { read: (section, key) => 
 
 /**
  * Maximum of `network.drain`. This is longer than any load balancer needs to notice that a node is stopping, and short enough that an operator does
- * not forget the node.
+ * not forget that the node is still draining.
  */
 const DRAIN_MINUTES_MAX = 10
 /** Default of `network.drain`: enough for three health checks of a load balancer that checks every second, as most do. */
@@ -35,7 +35,7 @@ const DRAIN_SECONDS = 3
  * One row for each key of the configuration file, with its valid values, its default, and a description for users (`comment`). The rows of the
  * `tuning` section are in `src/ports/tuning.ts`. The parser, the environment variables and the defaults in `--help` are made from these rows, and a
  * test compares the comments with those in config.yaml. `{default}` stands for the row's default. To find where a setting is used, search for its
- * key: `keys['network.port']`. If a misspelt key resembles two of these equally, the first one is suggested.
+ * key: `keys['network.port']`. If a misspelt key is equally close to two of these keys, the error message suggests the one listed first.
  */
 export const SETTINGS = {
   'cluster.master_slaves': {

@@ -10,8 +10,8 @@ const TABLE = new Int32Array(256).map((_, byte) => {
 })
 
 /**
- * CRC-32 (ISO-HDLC, as in zlib and gzip) of `bytes[start … end)`, an unsigned 32-bit integer. It detects every flipped bit and every burst of up to
- * 32 bits, but not deliberate changes.
+ * CRC-32 (ISO-HDLC, as in zlib and gzip) of `bytes[start … end)`, an unsigned 32-bit integer. It detects every single-bit error and every burst
+ * error of up to 32 bits, but not deliberate changes.
  * @param before the CRC of earlier bytes, so that the CRC of two buffers can be computed without joining them
  */
 export function crc32 (bytes: Uint8Array, before = 0, start = 0, end = bytes.length): number {

@@ -13,7 +13,7 @@ export const ALL_FRONT: Sides = Object.freeze(new Array<boolean>(BUCKET_COUNT).f
 
 /**
  * The first byte of each key in a node's database, which says what the record is. The comments show the other bytes: `‖` means "followed by", and the
- * number of bytes is in parentheses. Numbers are big-endian, so that byte order is numeric order. Clients' data has the highest prefix, so that a
+ * number of bytes is in parentheses. Numbers are big-endian, so that byte order is numeric order. Clients' data has the highest prefixes, so that a
  * node can read all other records with one range scan when it starts. A prefix is never reused for another kind of record.
  */
 export const KEY_PREFIX = {
@@ -35,7 +35,7 @@ export const KEY_PREFIX = {
   hardState: 0x21,
   /** `‖ partition(4)`: the last log entry that was removed by compaction or replaced by a snapshot. */
   logStart: 0x22,
-  /** `‖ partition(4)`: the index of the last applied log entry, and the counters of the state. */
+  /** `‖ partition(4)`: the index of the last applied log entry, and the state machine's counters. */
   replicaState: 0x23,
   /** `‖ partition(4)`: a snapshot is being installed, and the replica's data is invalid until the snapshot is complete. */
   installing: 0x24,
@@ -126,7 +126,7 @@ export function dataKey (bucket: Bucket, key: Uint8Array, isBack = false): Buffe
 /** Whether this is the key of a client's value. All other keys are parsed by `parseMetaKey`. */
 export const isDataKey = (key: Uint8Array): boolean => key[0] === KEY_PREFIX.data || key[0] === KEY_PREFIX.backData
 
-/** Converts a data key to the one that it has on the given side of its bucket. The record's checksum is valid on both sides. */
+/** Returns the equivalent of a data key on the given side of its bucket. The record's checksum is valid on both sides. */
 export function dataKeyOn (isBack: boolean, key: Uint8Array): Uint8Array {
   const prefix = dataPrefix(isBack)
   if (key[0] === prefix) return key

@@ -7,7 +7,7 @@ import { DATA_KEY_OVERHEAD_BYTES, KEY_PREFIX, isDataKey } from './key-layout.js'
 type SingleKind = 'node' | 'batch' | 'founding' | 'map' | 'system-map' | 'sides'
 type PartitionKind = 'hard-state' | 'log-start' | 'replica-state' | 'installing' | 'retired' | 'draft'
 
-/** A parsed key of anything except client data. */
+/** A parsed storage key of a metadata record, that is, of anything except client data. */
 export type MetaKey =
   | { readonly kind: SingleKind }
   | { readonly kind: 'peer', readonly peer: PeerId }
@@ -15,7 +15,7 @@ export type MetaKey =
   | { readonly kind: 'log', readonly partition: PartitionId, readonly firstIndex: LogIndex }
   | { readonly kind: 'session', readonly partition: PartitionId, readonly peer: PeerId }
 
-/** A client's key and its hash bucket. `key` is a view of the storage key. */
+/** A client's key and its hash bucket. `key` is a view into the storage key's bytes, not a copy. */
 export interface DataKey {
   readonly bucket: Bucket
   readonly key: Uint8Array

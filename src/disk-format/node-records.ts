@@ -29,7 +29,7 @@ export interface NodeRecord {
   readonly memberId: MemberId | undefined
   /** The `cluster` section of the configuration file with which this node was last started. Empty if it never had a file. */
   readonly configuration: string
-  /** The settings that were edited in the file, and that the cluster has neither carried out nor dropped yet. Absent or empty if there are none. */
+  /** Edits to settings in the configuration file that the cluster has neither applied nor discarded yet. Absent or empty if there are none. */
   readonly edits?: readonly SettingEdit[]
   /**
    * A replica promises its master not to help elect another master for some time (a lease). After a restart, such promises by earlier processes may
@@ -41,7 +41,7 @@ export interface NodeRecord {
   /**
    * The number of the newest batch (atomic disk write) at the time when the process started, or undefined once a cluster member has accepted the
    * process. Until then, the node announces this batch as its newest. If no member accepts the process, the next process announces the same batch.
-   * Otherwise, a refused copy of a disk would look newer with every start.
+   * Without this rule, a copied disk that the cluster has refused would look newer with every start.
    */
   readonly unrecognisedSince: BatchNumber | undefined
   /** True from the node's admission to an existing cluster until the coordinator tells it that every partition has all its replicas. */

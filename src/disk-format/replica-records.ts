@@ -11,7 +11,7 @@ export interface LogPosition {
   readonly term: Term
 }
 
-/** The last log entry that was removed or replaced by a snapshot, and the configuration of the group at that entry. */
+/** The last log entry that was discarded, by compaction or by installing a snapshot, and the group's Raft configuration at that entry. */
 export interface LogStartRecord extends LogPosition {
   /**
    * The group's members. `index` is the index of the log entry that contains this configuration, or 0 if the group started with it. The whole field
@@ -54,11 +54,11 @@ export function decodeLogStart (partition: PartitionId, record: Uint8Array): Log
   })
 }
 
-/** Written when a snapshot as of this log position begins to be installed. The replica's state is invalid until the snapshot is complete. */
+/** Written when a replica begins to install a snapshot taken at this log position. Its state is invalid until the installation is complete. */
 export interface InstallingRecord extends LogPosition {
   /**
-   * The hash buckets of both the old and the new state, or undefined if there are none. No other replica on this node may use them until the snapshot
-   * is installed.
+   * A range that covers the hash buckets of both the replica's old state and the snapshot, or undefined if neither has any. No other replica on this
+   * node may use these buckets until the snapshot is installed.
    */
   readonly range: BucketRange | undefined
 }
@@ -126,7 +126,7 @@ function rangeFrom (first: number | undefined, last: number | undefined): Bucket
   return { first: toBucket(first), last: toBucket(last) }
 }
 
-/** The last log entry that is applied to a replica's data, and the counters of its state at that entry. Written in one batch with the data. */
+/** The last log entry that was applied to a replica's data, and the replica's counters at that entry. Written in one batch with the data. */
 export interface ReplicaStateRecord {
   readonly appliedIndex: LogIndex
   readonly appliedTerm: Term

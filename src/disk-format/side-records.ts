@@ -3,8 +3,8 @@ import { ALL_BUCKETS, draftKey, sidesKey, type Sides } from './key-layout.js'
 import { decodeWithChecksum, encodeWithChecksum } from './record-codec.js'
 
 /**
- * Consecutive hash buckets whose data is on the same side. Each bucket has two storage areas in the database, called sides. One holds its data, and
- * the other is empty, except while a snapshot replaces the data.
+ * Consecutive hash buckets whose data is on the same side. Each bucket has two storage areas in the database, called sides. One holds its data. The
+ * other, the spare side, is empty except while a snapshot replaces the data.
  */
 export interface SideRun extends BucketRange {
   readonly isBack: boolean
@@ -22,7 +22,7 @@ export function sideRuns ({ first, last }: BucketRange, sides: Sides): readonly 
   return runs
 }
 
-/** Written when a snapshot has replaced the data of some buckets. The new data is on the side that was empty before. */
+/** Encodes which side holds each bucket's data. Written when a snapshot has replaced the data of some buckets, which then switch sides. */
 export function encodeSides (sides: Sides): Buffer {
   return encodeWithChecksum(sidesKey(), (writer) => {
     for (const { first, last, isBack } of sideRuns(ALL_BUCKETS, sides)) if (isBack) writer.uint(1, first).uint(2, last)
@@ -51,8 +51,8 @@ export interface DraftRecord {
 }
 
 /**
- * Written when a snapshot begins to replace a partition's data, and again when it has done so. If this process exits before the spare side is empty
- * again, the next process empties it.
+ * Written when a snapshot begins to replace a partition's data, and again when it has done so. If the process exits before the spare side has been
+ * emptied, the node empties that side after the restart.
  */
 export function encodeDraft (partition: PartitionId, { range, isReplaced }: DraftRecord): Buffer {
   return encodeWithChecksum(draftKey(partition), (writer) => { writer.uint(1, range.first).uint(2, range.last).uint(3, Number(isReplaced)) })

@@ -2,7 +2,7 @@ import { DecodeError, type Revision } from '../base/index.js'
 import { describeKey } from './key-parser.js'
 import { CHECKSUM_BYTES, fillInChecksum, verifyChecksum } from './checksum.js'
 
-/** A value, and the partition's revision (a counter of its changes) after the write. */
+/** A stored value, and the revision (the partition's change counter) at which it was written. */
 export interface ValueRecord {
   readonly revision: Revision
   readonly value: Uint8Array

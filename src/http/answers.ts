@@ -22,7 +22,7 @@ export function answerDelete (reply: Reply, answer: KvAnswer): void {
 export interface ReadForm {
   readonly key: Buffer
   readonly json: boolean
-  /** The value may be stale, so the answer says how old it may be. */
+  /** Whether this is a local read. Its value can be stale, so the answer gives an upper bound on the staleness. */
   readonly local: boolean
 }
 
@@ -41,7 +41,7 @@ export function answerGet (reply: Reply, form: ReadForm, answer: KvAnswer): void
   else reply.succeed(answer.value, isUtf8(answer.value) ? asText : asBytes, more)
 }
 
-/** JSON has no byte strings, so a value that is not UTF-8 is sent as base64, with `encoding`. */
+/** JSON has no byte strings, so a value that is not UTF-8 is sent as base64 and marked with an `encoding` field. */
 function jsonValue (key: Buffer, value: Uint8Array, revision: number): Buffer {
   const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength)
   const fields = isUtf8(bytes)

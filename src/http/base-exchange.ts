@@ -23,9 +23,9 @@ export interface Answer {
 }
 
 /**
- * One request and its answer. Only the first answer is sent. If the client has already disconnected, nothing is sent. Until the exchange is settled
- * (answered or abandoned), the request's body counts against the server's memory limit for bodies. The subclasses send the answers: `Exchange` for
- * requests that node:http has read, and `FastExchange` for those that the faster parser in `fast/` has read.
+ * One request and its answer. Further attempts to answer are ignored. If the client has already disconnected, nothing is sent. Until the exchange is
+ * settled (answered or abandoned), the request's body counts against the server's memory limit for bodies. The subclasses send the answers:
+ * `Exchange` for requests that node:http has read, and `FastExchange` for those that the faster parser in `fast/` has read.
  */
 export abstract class BaseExchange implements OrderedRequest, OrderedReply, ArrivingRequest, AnsweredRequest {
   readonly method: string
@@ -102,7 +102,7 @@ export abstract class BaseExchange implements OrderedRequest, OrderedReply, Arri
     return true
   }
 
-  /** Runs the work for `key` as soon as no earlier request of the connection prevents it (`RequestOrder.begin`). */
+  /** Runs `step`, which works on `key`, as soon as it no longer has to wait for an earlier request pipelined on this connection (`RequestOrder`). */
   runInOrder (key: Uint8Array | undefined, step: () => void): void {
     this.connection.order.begin(this, key, step)
   }

@@ -1,13 +1,13 @@
-/** Bodies of up to this many bytes never wait. A waiting connection has already read about as much. */
+/** Bodies of up to this many bytes never wait in the queue: a paused connection has already buffered about this much anyway. */
 const SMALL_BYTES = 64 * 1024
 /**
- * A body keeps its place for at most this many ms, so that neither slow clients nor writes to a partition without a master hold up the others. After
- * that, it only counts towards the server's limit for all bodies.
+ * How long a body can hold a place (its turn to be read), in ms. The limit keeps slow clients, and writes to a partition without a master, from
+ * holding up other bodies. A body that has lost its place is still read, but counts only towards the server's limit for all bodies.
  */
 const PLACE_MS_MAX = 2000
-/** A body enters the queue once more than this many bytes of it have arrived. So a client that only announces a body holds up no other. */
+/** A body enters the queue once more than this many bytes of it have arrived. So a client that sends only headers blocks nobody. */
 export const PROGRESS_BYTES_MIN = 16 * 1024
-/** An incomplete body loses its place early if no more than `PROGRESS_BYTES_MIN` arrive in this many ms. */
+/** An incomplete body loses its place early if no more than `PROGRESS_BYTES_MIN` bytes arrive in this many ms. */
 const PROGRESS_MS = 250
 /** A body waits for at most this many ms. Its request is then refused. */
 const WAIT_MS_MAX = 5000
@@ -23,7 +23,7 @@ export interface PausableBody {
 /** Calls `body` after `ms` ms, unless the returned function is called first. */
 export type After = (ms: number, body: () => void) => () => void
 
-/** Sockets are read once more before `body` is called, so that a client does not seem slow because this process was busy. */
+/** Lets the event loop read the sockets once more before the callback runs, so that a client does not seem slow because this process was busy. */
 const afterByTimer: After = (ms, body) => {
   let immediate: NodeJS.Immediate | undefined
   const timer = setTimeout(() => { immediate = setImmediate(body) }, ms)
@@ -52,7 +52,7 @@ export class BodyQueue {
   /** The announced sizes of the bodies that have a place. */
   #placedBytes = 0
 
-  /** @param sizeBytesMax how many bytes of large bodies are read or wait for their answers at one time. A single body may be larger */
+  /** @param sizeBytesMax the maximum total size of the bodies that hold a place (being read, or awaiting an answer). A lone body can exceed it */
   constructor (sizeBytesMax: number, after = afterByTimer) {
     this.#sizeBytesMax = sizeBytesMax
     this.#after = after

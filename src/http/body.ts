@@ -8,7 +8,7 @@ import type { BodyFormat } from './media.js'
  * headers of the parts.
  */
 const OVERHEAD_BYTES_MAX: Readonly<Record<BodyFormat, number>> = { form: 1024, json: 1024, multipart: 8192 }
-/** Bytes that one byte of a key or value can take: `%XX` in a form, `\u00XX` in JSON. */
+/** Maximum size of one byte of a key or value after escaping: `%XX` in a form, `\u00XX` in JSON. */
 const ESCAPED_BYTES_MAX: Readonly<Record<BodyFormat, number>> = { form: 3, json: 6, multipart: 1 }
 
 /** The limit for a body that sets one key. The largest key and value fit, even if every byte is escaped. */
@@ -22,9 +22,9 @@ export function keyBodyBytesMax (format: BodyFormat): number {
 }
 
 /**
- * Reads the whole body and calls `done` with it, once. If the body exceeds `sizeBytesMax` or the server's limit for all bodies, an error is sent
- * instead. A body whose announced length is too large is refused before anything is read; otherwise the received bytes are counted. If the client
- * closes the connection, the exchange is abandoned.
+ * Reads the whole body and calls `done` with it, once. If the body exceeds `sizeBytesMax` or the server's limit on the total size of all
+ * bodies, an error is sent instead. A body whose `Content-Length` is too large is refused before anything is read; otherwise the received bytes are
+ * counted. If the client closes the connection, the request is abandoned.
  */
 export function readBody (exchange: Exchange, sizeBytesMax: number, done: (body: Buffer) => void): void {
   const { request } = exchange
@@ -46,7 +46,7 @@ export function readBody (exchange: Exchange, sizeBytesMax: number, done: (body:
     }
     if (mayQueue && length + chunk.length > PROGRESS_BYTES_MIN) {
       mayQueue = false
-      // The chunk is read again when the body's turn comes, so that waiting bodies do not use up the limit for all bodies.
+      // Large bodies may have to wait in a queue. The chunk is put back until this body's turn, so it does not count towards the total limit yet.
       if (exchange.queueBody()) return request.unshift(chunk)
     }
     if (!exchange.reserveBodyBytes(chunk.length)) return

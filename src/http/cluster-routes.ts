@@ -20,7 +20,7 @@ const timeoutFields = formFields('timeout')
 /** `POST /v1/cluster/leave?member=NAME`: the member (default: this node) hands over its replicas and leaves the cluster. */
 export const leave: Route = changeMember('leave')
 
-/** `POST /v1/cluster/stay?member=NAME`: cancels the leave of a member. */
+/** `POST /v1/cluster/stay?member=NAME`: cancels an earlier `leave` request, so that the member stays in the cluster. */
 export const stay: Route = changeMember('stay')
 
 function changeMember (change: 'leave' | 'stay'): Route {
@@ -68,7 +68,7 @@ export function scale (exchange: Exchange, query: string): void {
   })
 }
 
-/** `POST /v1/cluster/cancel`: cancels the current plan and reverts what it has done. */
+/** `POST /v1/cluster/cancel`: cancels the current plan (see `scale`) and reverts what it has done. */
 export function cancelPlan (exchange: Exchange, query: string): void {
   readFields(exchange, query, timeoutFields, ([timeout]) => {
     const timeoutMs = checkTimeout(timeout, exchange.shared.options.timeoutMsDefault)
@@ -112,8 +112,8 @@ function answerChange (exchange: Exchange, done: object): (failure: KvErrorDetai
 }
 
 /**
- * Reads the fields of a change from the query and from a form or JSON body, because users try both. Ignoring the body would be dangerous: a leave
- * request that names another `member` in its body would make this node leave.
+ * Reads the fields of a change from the query and from a form or JSON body, because users try both. Ignoring the body would be dangerous: `member`
+ * defaults to this node, so a leave request that names another member in its body would make this node leave instead.
  */
 function readFields (exchange: Exchange, query: string, known: FormFields, use: (fields: ReadonlyArray<Buffer | undefined>) => void): void {
   const inQuery = parseQuery(query, known)

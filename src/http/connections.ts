@@ -29,13 +29,13 @@ export interface Connection {
   /** The last answer is being sent, and further input is discarded (RFC 9112 section 9.6). */
   closing: boolean
   /**
-   * Whether no request or answer is in progress, judging by the input read so far. Set by the code that reads the connection: first `fast/`, later
-   * node:http.
+   * Whether no request or answer is in progress, judging by the input read so far. Set for whichever parser reads the connection: first the one in
+   * `fast/`, then node:http if the connection is handed over to it.
    */
   isIdle: () => boolean
   /**
-   * The socket's `bytesRead` when node:http sent its last answer. `forgetStrayBytes` may raise it later. If `bytesRead` is higher than this, another
-   * request has begun to arrive.
+   * The socket's `bytesRead` when node:http sent its last answer. `forgetStrayBytes` can raise this field later. If `bytesRead` exceeds this field,
+   * another request has begun to arrive.
    */
   bytesAnswered: number
   /** The socket's `bytesRead` at the last call of `forgetStrayBytes`. */
@@ -44,9 +44,9 @@ export interface Connection {
   quietSinceMs: number
   /** The time at which the connection last received a request or sent an answer, by `performance.now()`. */
   activeAtMs: number
-  /** Bytes of answers that the client had not read at the last check, and the time since which this number has not changed. */
+  /** Bytes of answers that the client had not read at the last check, and when that byte count last changed. */
   unreadAnswers: { readonly sizeBytes: number, readonly sinceMs: number } | undefined
-  /** The timeout of each large answer that is being sent, until the kernel has all of it. */
+  /** A timer for each large answer being sent, kept until the whole answer has been passed to the kernel. */
   readonly largeAnswers: Set<NodeJS.Timeout>
   readonly order: RequestOrder
   /**
@@ -60,7 +60,8 @@ export interface Connection {
 /** Milliseconds after which a new connection without a request counts as idle. Before that, its first request may be on its way. */
 const FIRST_REQUEST_MS = 1000
 /**
- * ms of silence before the kernel sends a keepalive probe. Cloud load balancers and routers drop connections that are silent for four to six minutes.
+ * How long a connection must be silent before the kernel sends a keepalive probe, in ms. Cloud load balancers and routers drop connections that are
+ * silent for four to six minutes.
  */
 const TCP_KEEPALIVE_DELAY_MS = 120_000
 

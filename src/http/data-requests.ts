@@ -35,8 +35,8 @@ export function parseSetQuery (query: Buffer, timeoutMsDefault: number): number 
 }
 
 /**
- * Parses the query of a write whose key is in its body, and returns the timeout in ms.
- * @param known the fields of the query: `timeout`, then `ttl` if the route has it
+ * Parses the query string of a write request that has its key in the body, and returns the timeout in ms.
+ * @param known the query fields to look for: `timeout`, then optionally `ttl` (a request that sets `ttl` is refused)
  */
 export function parseWriteQuery (query: Buffer, known: FormFields, timeoutMsDefault: number): number | Refusal {
   if (query.length === 0) return timeoutMsDefault

@@ -81,7 +81,7 @@ function queryBytes (query: string): Buffer {
   return Buffer.from(query, 'latin1')
 }
 
-/** Returns the format of the body, for routes that take no value. Multipart is refused. */
+/** Returns the format of the body, for routes whose body has no value to store. Multipart is refused. */
 export function formatOf (exchange: Exchange): Exclude<BodyFormat, 'multipart'> | Refusal {
   const { headers } = exchange.request
   const format = bodyFormat(headers['content-type'], headers['content-encoding'])

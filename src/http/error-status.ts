@@ -1,6 +1,6 @@
 import { type KvErrorCode, type KvErrorDetail, describeKvError, outcomeByCode } from '../base/index.js'
 
-/** The HTTP status of each error. A new code does not compile without its line here. */
+/** The HTTP status of each error. If a code is missing here, the program does not compile. */
 export const statusByCode = {
   bad_request: 400,
   key_missing: 404,
@@ -43,7 +43,7 @@ export function retryAfterSeconds (detail: KvErrorDetail): number | undefined {
 
 const keyMissingText = text({ code: 'key_missing' })
 
-/** The JSON body of an error: code, message, and whether the state is unchanged or unknown. */
+/** The JSON body of an error: code, message, and outcome (whether the request changed nothing, or its effect is unknown). */
 export function errorText (detail: KvErrorDetail): string {
   return detail.code === 'key_missing' ? keyMissingText : text(detail)
 }

@@ -14,7 +14,7 @@ const DISCARD_BYTES_MAX = 64 * 1024
 export class Exchange extends BaseExchange {
   readonly request: IncomingMessage
   readonly response: ServerResponse
-  /** Without its `?`. */
+  /** The query string, without the leading `?`. */
   readonly query: string
   readonly #number: number
   /** Whether `continueBody` was called. Until then, a client that sent `Expect: 100-continue` has no permission to send its body. */
@@ -125,7 +125,7 @@ export class Exchange extends BaseExchange {
 
   /**
    * Whether to close the connection instead of reading the rest of the request. A client that was not told to continue may or may not send its body,
-   * so the start of the next request would be unknown.
+   * so the server could not tell where the next request on this connection starts.
    */
   #hasUnread (): boolean {
     const { complete, headers } = this.request
@@ -136,7 +136,7 @@ export class Exchange extends BaseExchange {
   }
 
   /**
-   * Sends the answer immediately, but delays `response.end` until the client has sent nothing for `lingerMs`, or for at most `requestTimeoutMs`. Many
+   * Sends the answer immediately, but delays `response.end` until the client has been silent for `lingerMs` or `requestTimeoutMs` has passed. Many
    * clients start to read only after they have sent the whole request. They would get a connection error if the answer ended earlier.
    */
   #linger (body: string | Uint8Array): void {

@@ -12,7 +12,7 @@ const OPENING_BRACE = 0x7b
 const PERCENT = 0x25
 const PLUS = 0x2b
 const SPACE = 0x20
-/** A loop searches this many bytes in the time that one call of `Buffer.indexOf` takes. */
+/** Up to this many bytes, a plain loop searches faster than one call of `Buffer.indexOf`. */
 const SEARCHED_BYTES_MAX = 32
 
 const NO_DIGIT = 0xff
@@ -40,7 +40,7 @@ export function formFields (...names: string[]): FormFields {
  * time is linear in the size of `form`.
  */
 export function parseForm (form: Buffer, fields: FormFields): Array<Buffer | undefined> | Refusal {
-  // `curl -d` declares every body as a form, and no field's name begins with a brace.
+  // `curl -d` labels every body as a form, even JSON. No field name begins with a brace, so this check refuses no valid form.
   if (form[0] === OPENING_BRACE) return badRequest('form', 'looks like JSON; send JSON as the body, with "content-type: application/json"')
   const values: Array<Buffer | undefined> = []
   for (let index = 0; index < fields.names.length; index++) values.push(undefined)

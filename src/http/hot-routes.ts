@@ -6,9 +6,9 @@ import { wantsJson } from './media.js'
 import { Refusal } from './refusal.js'
 import type { Reply } from './reply.js'
 
-/** The handlers of `/get` and `/set`, for requests that node:http has read and for those that the faster parser in `fast/` has read. */
+/** The handlers of `/get` and `/set`. They are used whether the request was parsed by node:http or by the faster parser in `fast/`. */
 
-/** A reply to a request that may have to wait for earlier requests of its connection. */
+/** The reply to a request. With pipelining, the request may have to wait for earlier requests on its connection. */
 export interface OrderedReply extends Reply {
   /** Runs the work for `key` as soon as no earlier request of the connection prevents it (`RequestOrder.begin`). */
   runInOrder (key: Uint8Array, step: () => void): void

@@ -7,8 +7,8 @@ const QUOTE = 0x22
 const BACKSLASH = 0x5c
 
 /**
- * Bytes that a body may have outside its strings: braces, colons, white space, a number. This also limits the number of strings. Without this limit,
- * `JSON.parse` could block the whole node: it needs three seconds for six megabytes of brackets (measured).
+ * The maximum number of bytes outside a body's strings: braces, colons, white space, a number. This also limits the number of strings.
+ * Without this limit, `JSON.parse` could block the whole node: it needs three seconds for six megabytes of brackets (measured).
  */
 const OUTSIDE_STRINGS_BYTES_MAX = 1024
 

@@ -2,15 +2,15 @@ import type { Connection } from './connections.js'
 import type { HttpShared } from './shared.js'
 
 /**
- * Answers of this size or larger count against the server's memory limit for large answers. `response.end` is called only when the kernel has all
- * bytes of such an answer. Otherwise, node:http would treat the connection as idle too early, and close it when the server stops. Smaller answers fit
- * into the socket's buffers.
+ * Answers (HTTP responses) of this size or larger count against the server's memory limit for large answers. `response.end` is called only when the
+ * kernel has all bytes of such an answer. If it were called earlier, node:http would treat the connection as idle, and a server shutdown would close
+ * the connection in mid-answer. Smaller answers fit into the socket's buffers.
  */
 export const LARGE_ANSWER_BYTES_MIN = 16 * 1024
 
 /** A large answer that is being sent. */
 export interface LargeAnswer {
-  /** To be called when the answer is written to the socket. */
+  /** To be called when writing the answer to the socket begins. */
   readonly onWriteStart: () => void
   /** To be called when the kernel has the whole answer. */
   readonly onFlushed: () => void
@@ -19,7 +19,7 @@ export interface LargeAnswer {
 /**
  * Tracks a large answer whose size the caller has reserved in `answers`. The reservation is released when the answer is sent or its connection
  * closes. The connection is closed if the client does not read the answer within `answerTimeoutMs`. This timeout restarts whenever the client
- * finishes reading an earlier large answer.
+ * finishes reading an earlier large answer on the same connection.
  */
 export function awaitLargeAnswer ({ largeAnswers, onClose, socket }: Connection, sizeBytes: number, { answers, options }: Pick<HttpShared, 'answers' | 'options'>): LargeAnswer {
   let timer: NodeJS.Timeout | undefined

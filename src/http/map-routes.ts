@@ -7,8 +7,8 @@ import { Refusal } from './refusal.js'
 import { toJson } from './report-routes.js'
 
 /**
- * Maximum ms for which a request with `?after=` still waits for changes after the client has closed its sending side. The client may still be
- * reading, or may be gone.
+ * The longest that a request with `?after=` keeps waiting for changes once the client has half-closed the connection, in ms. Such a client might
+ * still be reading, or might be gone.
  */
 const HALF_CLOSED_MS_MAX = 1000
 

@@ -8,7 +8,7 @@ const FORM = 'application/x-www-form-urlencoded'
 const JSON_TYPE = 'application/json'
 const MULTIPART = 'multipart/form-data'
 const EXPECTED = `the header "Content-Type: ${FORM}", or ${JSON_TYPE}, in UTF-8`
-/** Media ranges in `Accept` that request the raw value instead of JSON, whether the value is text or binary. */
+/** Media ranges in `Accept` that request a key's raw value instead of JSON, whether the value is text or binary. */
 const RAW_RANGES = ['*/*', 'application/*', 'application/octet-stream', 'text/*', 'text/plain']
 
 /**
@@ -62,8 +62,8 @@ function unsupported (mediaType: string, expected: string): Refusal {
 }
 
 /**
- * Whether an `Accept` header gives `application/json` a higher weight than every range that matches the raw value (RFC 9110 section 12.5.1). The
- * order of the list does not count: axios lists JSON first, but expects the raw value.
+ * Whether an `Accept` header gives `application/json` a higher weight than every range in `RAW_RANGES` (RFC 9110 section 12.5.1). The
+ * order within the header is ignored: axios lists JSON first, but expects the raw value.
  */
 export function wantsJson (accept: string | undefined): boolean {
   if (accept === undefined || accept === '*/*') return false

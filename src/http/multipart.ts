@@ -19,7 +19,7 @@ const ENCODED = /^\s*(?:base64|quoted-printable)\s*$/i
 
 /**
  * Returns the fields of a `multipart/form-data` body (RFC 7578) as `parseForm` does, each with its bytes unchanged. Browsers send such bodies for
- * forms with files, and so does `curl -F value=@photo.png`. The whole body is parsed at once, so all errors occur here, where they can be answered.
+ * forms with files, and so does `curl -F value=@photo.png`. The whole body is parsed at once, so any parse error is caught here, as a `Refusal`.
  */
 export function readMultipart (contentType: string, body: Buffer, known: FormFields): Array<Buffer | undefined> | Refusal {
   const values: Array<Buffer | undefined> = known.names.map(() => undefined)

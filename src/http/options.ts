@@ -16,13 +16,13 @@ export interface HttpOptions {
    */
   readonly bodiesBytesMax: number
   /**
-   * If this is set, large bodies wait unread while others of this many bytes are in progress (`BodyQueue`). It is set on nodes with a memory limit, to
-   * less than `bodiesBytesMax`, which leaves room for small bodies.
+   * Total bytes of the large request bodies that may be in progress at once. Further large bodies wait unread (`BodyQueue`). Set only on nodes with a
+   * memory limit, and lower than `bodiesBytesMax` to leave room for small bodies.
    */
   readonly queuedBodiesBytesMax?: number
   /**
-   * Total bytes of the large answers (from 16 KiB) that clients have not read yet. Above the limit, requests get 429. Default 64 MiB. A higher value
-   * allows more slow readers of large values; a lower one needs less memory.
+   * Total bytes of the large answers (16 KiB or more) that clients have not read yet. Above the limit, requests get 429. Default 64 MiB. A higher
+   * value allows more slow readers of large values; a lower one needs less memory.
    */
   readonly answersBytesMax: number
   /**
@@ -52,9 +52,9 @@ export interface HttpOptions {
    */
   readonly headersBytesMax: number
   /**
-   * Milliseconds without input after which the connection of a refused request is closed. Default 1000. Until then, input is read and discarded. A
-   * body that keeps arriving is cut off after `requestTimeoutMs`. Without the delay, the connection would be reset, and the client would often lose
-   * the answer (RFC 9112 section 9.6).
+   * After a request is refused, its connection is closed once the client has sent nothing for this many milliseconds. Default 1000. Until then, input
+   * is read and discarded. A body that keeps arriving is cut off after `requestTimeoutMs`. Without the delay, the connection would be reset, and the
+   * client would often lose the answer (RFC 9112 section 9.6).
    */
   readonly lingerMs: number
   /**

@@ -67,10 +67,10 @@ export function errorHeaders (detail: KvErrorDetail, text: string, more: readonl
 /** The error that a client gets if this program has a bug. */
 export const unexpected: KvErrorDetail = { code: 'internal', reason: 'unexpected; the log of this node says more' }
 
-/** The limit for bodies is reached. */
+/** The error for when the server already holds too many bytes of request bodies. */
 export const bodiesOverloaded: KvErrorDetail = { code: 'overloaded', reason: 'too many bytes of request bodies at once', retryAfterSeconds: 1 }
 
-/** The limit for large answers is reached. */
+/** The error for when the server already holds too many bytes of large answers. */
 export const answersOverloaded: KvErrorDetail = { code: 'overloaded', reason: 'too many bytes of answers at once', retryAfterSeconds: 1 }
 
 /** Logs an exception that was thrown while a request was handled. It is a bug of this program, never the client's fault. */

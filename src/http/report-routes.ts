@@ -10,7 +10,7 @@ import { errorObject } from './error-status.js'
 const RECHECKS_MAX = 5
 const RECHECK_EVERY_MS = 100
 
-/** Converts a report to JSON. Unknown fields become `null` instead of being left out. */
+/** Converts a report to JSON. Fields that are `undefined` become `null` instead of being left out. */
 export const toJson = (report: unknown): string => JSON.stringify(report, (_name, value: unknown) => value === undefined ? null : value)
 
 /**
@@ -31,7 +31,7 @@ const isVerbose = (query: string): boolean => /(?:^|&)verbose(?:=|&|$)/.test(que
 
 /**
  * `GET /v1/members`: the membership as this node sees it. With `?verbose`, the node also asks the members about themselves, which takes a second if
- * one is silent.
+ * a member does not answer.
  */
 export function members (exchange: Exchange, query: string): void {
   const { api } = exchange.shared
@@ -40,7 +40,7 @@ export function members (exchange: Exchange, query: string): void {
   else send(api.members())
 }
 
-/** `GET /v1/partitions`: the partitions with their masters, for which the node asks the other members. */
+/** `GET /v1/partitions`: the partitions and their masters (Raft leaders). The node asks the other members which partitions they lead. */
 export function partitions (exchange: Exchange): void {
   exchange.shared.api.surveyPartitions(exchange.awaitAnswer((found) => { exchange.succeedJson(toJson({ partitions: found })) }))
 }

@@ -1,24 +1,24 @@
 import type { KvErrorDetail } from '../base/index.js'
 
 /**
- * A request on a connection that may have other unanswered ones. Such pipelined requests may run concurrently only if the client cannot notice (RFC
- * 9112 section 9.3.2). That means that a read must see the writes before it, and that the later of two writes must win. Requests for different keys
- * never wait for each other, so a burst of writes still shares one Raft log entry and one fsync.
+ * An HTTP request, possibly pipelined with others on the same connection. Pipelined requests are allowed to run concurrently only if the client
+ * cannot tell (RFC 9112 section 9.3.2). That means that a read must see the writes before it, and that the later of two writes must win. Requests for
+ * different keys never wait for each other, so a burst of writes still shares one Raft log entry and one fsync.
  */
 export interface OrderedRequest {
   /** Whether the request changes nothing. */
   readonly isSafe: boolean
   /** The key that the request reads or writes. Undefined if the key is not known yet, or if there is more than one. */
   key: Uint8Array | undefined
-  /** The work for the request, if it waits for earlier requests. */
+  /** The request's deferred work. Set only while the request waits for earlier requests. */
   waiting: (() => void) | undefined
-  /** The nearest earlier request that prevented this request from beginning at the last check. */
+  /** The nearest earlier request that blocked this one when `RequestOrder` last checked. */
   blocker: OrderedRequest | undefined
   /** Whether the node may have begun to work on the request. */
   isBegun: boolean
   /** Whether the request is answered, or its client has disconnected. */
   readonly settled: boolean
-  /** Runs a step of the work. An exception is answered with an error, and does not affect other requests. */
+  /** Runs a step of the work. If the step throws, this request is answered with an error, and other requests are not affected. */
   run (step: () => void): void
   fail (detail: KvErrorDetail): void
 }

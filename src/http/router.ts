@@ -45,7 +45,7 @@ export function route (exchange: Exchange): void {
   if (problem !== undefined) {
     exchange.fail(problem)
   } else if (isPreflight(request)) {
-    exchange.succeedEmpty([]) // also for a wrong path or method: a page can read errors only in the answer to the real request, not to its preflight
+    exchange.succeedEmpty([]) // even for a wrong path or method: a web page can read the error of the real request, but not of a preflight
   } else if (path === '/set' && method === 'POST') {
     set(exchange, query)
   } else if (path === '/get' && method === 'GET') {
@@ -55,7 +55,7 @@ export function route (exchange: Exchange): void {
   }
 }
 
-/** Whether this is a CORS preflight request. `WebPages` has already refused preflights from pages that may not use this node. */
+/** Whether this is a CORS preflight. The `WebPages` middleware has already refused preflights from pages that are not allowed to use this node. */
 const isPreflight = ({ method, headers }: IncomingMessage): boolean =>
   method === 'OPTIONS' && headers.origin !== undefined && headers['access-control-request-method'] !== undefined
 

@@ -46,7 +46,7 @@ const reasonByCode: ReadonlyMap<string, string> = new Map([
   ['ENOTFOUND', 'that host name is not known (ENOTFOUND)']
 ])
 
-/** Number of connections that are accepted beyond `connectionsMax` while no connection is idle. */
+/** How many connections are accepted beyond `connectionsMax` if there is no idle connection that could be closed to make room. */
 const SPARE_CONNECTIONS = 16
 /** Size of the kernel's accept queue, which fills while this process is busy. If it is full, clients wait seconds for the next TCP retry. */
 const BACKLOG = 4096
@@ -57,9 +57,9 @@ const DROP_LOG_INTERVAL_MS = 10_000
  * line break that old clients send after a body.
  */
 const STRAY_BYTES_MS = 500
-/** Milliseconds for sending the last error answers, after the server has stopped waiting for the node's answers. */
+/** When its grace period ends, a stopping server answers all pending requests with an error. It allows this many ms for sending those errors. */
 const LAST_ANSWERS_MS = 50
-/** Milliseconds between two checks of a stopping server for idle connections. */
+/** How often a stopping server looks for idle connections, in ms. */
 const IDLE_CHECK_INTERVAL_MS = 50
 
 /** The HTTP front end of a node (`README.md`, "HTTP"). Listens once, stops once. */
@@ -97,13 +97,13 @@ export class HttpServer {
       keepAliveTimeout: options.keepAliveTimeoutMs,
       connectionsCheckingInterval: options.checkIntervalMs,
       maxHeaderSize: options.headersBytesMax,
-      noDelay: false, // `keepOpen` turns it on later
+      noDelay: false, // `keepOpen` (connections.ts) turns it on later, for the connections that need it
       requireHostHeader: false // the router answers a missing header with a JSON error
     })
     this.#server = server
     Reflect.set(server, 'httpAllowHalfOpen', true) // so that a client that closes its sending side, as `nc -N` does, still gets its answer
     this.#closeIdle = server.closeIdleConnections.bind(server)
-    server.closeIdleConnections = () => {} // `server.close()` calls this, which would close connections whose next request is still unread
+    server.closeIdleConnections = () => {} // `server.close()` calls this; the original also closes connections with an unread request
     server.maxHeadersCount = 0 // no limit, because node:http would silently drop further headers; `maxHeaderSize` limits their total size
     const handle = (request: IncomingMessage, response: ServerResponse): void => {
       const connection = shared.connections.of(request.socket)
@@ -111,7 +111,7 @@ export class HttpServer {
       const exchange = new Exchange(request, response, connection, shared)
       exchange.begin(() => { route(exchange) })
     }
-    // `FastFront` answers simple gets and sets itself. The listeners of node:http get a connection only when `FastFront` hands it over.
+    // `FastFront` answers simple reads and writes of keys without node:http, which sees a connection only when `FastFront` hands it over.
     const listeners = server.listeners('connection')
     server.removeAllListeners('connection')
     this.#front = new FastFront(shared, (socket) => {
@@ -167,8 +167,8 @@ export class HttpServer {
   }
 
   /**
-   * Drains for `forMs`, and then keeps connections open again until the server stops. Clients that still use this node by then have no other node to
-   * switch to. If they had to reconnect for each request, a connection attempt could fail just as the port closes.
+   * Drains for `forMs`, then allows keep-alive again until the server stops. A client that is still here after `forMs` has no other node to switch
+   * to. If draining went on, that client would reconnect for each request, and could fail to connect just as the port closes.
    */
   drainFor (forMs: number): void {
     this.drain()

@@ -12,11 +12,11 @@ export interface HttpShared {
   readonly api: NodeApi
   readonly options: HttpOptions
   readonly log: Logger
-  /** The limit for request bodies. */
+  /** Limits the total bytes of request bodies that are held at once. */
   readonly bodies: ByteBudget
-  /** Undefined if large bodies need not take turns. */
+  /** The queue in which large request bodies wait to be read. Undefined if they are read without queueing. */
   readonly bodyQueue: BodyQueue | undefined
-  /** The limit for large answers. */
+  /** Limits the total bytes of large answers that are held at once. */
   readonly answers: ByteBudget
   readonly connections: Connections
   readonly middleware: MiddlewareChain

@@ -17,7 +17,7 @@ export const tooSlow: SocketError = { status: 408, field: 'request', reason: 'di
 /** The client closed its sending side before the request was complete. */
 export const cutShort: SocketError = { status: 400, field: 'request', reason: 'ended before it was complete' }
 
-/** Errors of node:http before there is a request object, by their code. All other codes mean that the input is not HTTP. */
+/** The answers to errors that node:http reports before there is a request object, by error code. All other codes mean that the input is not HTTP. */
 const errorByCode: ReadonlyMap<unknown, SocketError> = new Map([
   ['HPE_HEADER_OVERFLOW', { status: 431, field: 'headers', reason: 'are larger than this node allows' }],
   ['HPE_CHUNK_EXTENSIONS_OVERFLOW', { status: 413, field: 'body', reason: 'has chunk extensions larger than this node allows' }],
@@ -37,15 +37,15 @@ export function answerSocketError (error: Error & { readonly code?: unknown }, s
   if (error.code === 'HPE_CLOSED_CONNECTION') return
   const known = errorByCode.get(error.code) ?? { status: 400, field: 'request', reason: `is not HTTP: ${error.message}` }
   const connection = shared.connections.of(socket)
-  if (connection?.closing === true) return // node:http also reports a malformed request as late if its answer has to wait
+  if (connection?.closing === true) return // if the answer to a malformed request has to wait, node:http also reports a timeout for that request
   if (known === tooSlow && connection !== undefined && hasEarlierUnanswered(connection)) restartTimeout(connection, shared)
   else endWithError(socket, known, shared)
 }
 
 /**
- * Writes an error directly to the socket and ends the connection; input is still read and discarded for a moment. The node has not seen the request,
- * so the error's `outcome` is `unchanged`. All earlier requests are answered first. If the error is in the body of a request that already has its
- * answer, the connection ends without a second answer.
+ * Writes an error directly to the socket and ends the connection; input is still read and discarded for a moment. The request was not executed,
+ * so the error's `outcome` is `unchanged`. All earlier requests are answered first. If the error is in the body of a request that was already
+ * answered, the connection ends without a second answer.
  */
 export function endWithError (socket: Duplex, { status, field, reason }: SocketError, shared: HttpShared): void {
   const connection = shared.connections.of(socket)
@@ -80,7 +80,7 @@ export function endWithError (socket: Duplex, { status, field, reason }: SocketE
 }
 
 /**
- * Gives a request that has timed out a new timeout, which starts when all earlier requests are answered. The delay may not be the client's fault,
+ * Gives a request that has timed out a new timeout, which starts when all earlier requests are answered. The client might not be to blame,
  * because the server may have paused reading while the earlier requests were waiting. This function needs its own timer, because node:http reports
  * each request's timeout only once.
  */

@@ -1,4 +1,7 @@
-/** The state machine of one partition: writes that are applied at most once, revisions, key counts, and the overlay of unflushed values. */
+/**
+ * The state machine of one partition. It applies each write at most once, and tracks revisions and key counts. Values that are applied but not in the
+ * database yet are kept in memory, in the `Overlay`.
+ */
 export { Overlay, type UnflushedWrite } from './overlay.js'
 export { decodeSession, encodeSession } from './session-codec.js'
 export { SEQUENCE_MAX, type Session } from './session.js'

@@ -8,9 +8,9 @@ export type OutcomeKind = 0 | 1 | 2
 export type KeptResult = Exclude<CommandResult, { readonly kind: 'expired' }>
 
 /**
- * The results of the commands that came from one node, sorted by sequence number. There may be thousands, and all are read each time the session's
- * record is written. So they are stored as three arrays instead of objects. Commands mostly arrive in order, so a new result is usually added at the
- * end.
+ * The results of the commands that came from one node (its session), sorted by sequence number. They are kept so that a retried command is not
+ * applied twice. There may be thousands, and all are read each time the session is written to disk. So they are stored as three arrays instead of
+ * objects. Commands mostly arrive in order, so a new result is usually added at the end.
  */
 export class Outcomes {
   readonly #sequences: number[] = []

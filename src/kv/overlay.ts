@@ -12,8 +12,8 @@ export interface UnflushedWrite extends KvWrite {
 
 /**
  * Values that are applied but not in the database yet (`../node/DESIGN.md`, "Applied means readable"), and a cache of values that are in the
- * database. The state machines look here before they read the database. This class limits only the size of the cache. The state machines must write
- * the other values to the database before `sizeBytes` grows too large.
+ * database. The state machines look here before they read the database. This class limits only the size of the cache. The state machines must flush
+ * the unwritten values to the database before `sizeBytes` grows too large.
  */
 export class Overlay {
   readonly #writes = new Map<string, UnflushedWrite>()
@@ -71,7 +71,7 @@ export class Overlay {
     for (const write of writes) this.#remove(write)
   }
 
-  /** Removes all values of these hash buckets, even those that are in a batch. Called when other data has taken their place in the database. */
+  /** Removes all values of these hash buckets, even those that are in a batch. Called when the buckets' data in the database has been replaced. */
   replaceBuckets ({ first, last }: BucketRange): void {
     for (const write of this.#writes.values()) if (write.bucket >= first && write.bucket <= last) this.#remove(write)
     this.forget()
@@ -87,7 +87,7 @@ export class Overlay {
     this.#cache.put(keyText(key), value)
   }
 
-  /** Empties the cache, because the database has changed without `put`: a snapshot was installed, or a former replica's data was deleted. */
+  /** Empties the cache, because a change to the database bypassed `put`: a snapshot was installed, or a former replica's data was deleted. */
   forget (): void {
     this.#cache.clear()
   }

@@ -8,7 +8,7 @@ const FIELD = { generation: 1, floor: 2, stamp: 3, runs: 4, sequences: 5, revisi
  * Encodes a session (the results of the commands that came from one node) as a record's payload. The node's peer id is in the record's key. Under
  * load, sessions are written all the time, so the format is compact: each result takes about two bytes. The results are stored in three columns:
  * - the differences between successive sequence numbers;
- * - the absolute differences between successive revisions (each change gets the next revision);
+ * - the absolute differences between successive revisions (a revision is the partition's change counter);
  * - the kind of each result and the sign of its revision difference, run-length encoded.
  *
  * Equal sessions give equal bytes.
@@ -25,7 +25,7 @@ export function encodeSession (session: Session): Buffer {
     .finish()
 }
 
-/** Symbols of the third column: three for the kinds of results, and three more for results whose revision is lower than the previous one. */
+/** The run-length encoded column has two symbols for each of the three kinds of result. The second means that the revision went down. */
 const SYMBOL_COUNT = 6
 
 function writeRuns (writer: Writer, outcomes: Outcomes): void {

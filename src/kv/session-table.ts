@@ -2,12 +2,12 @@ import { DecodeError, assert, type Generation, type PeerId } from '../base/index
 import { Session } from './session.js'
 import type { SessionLimits } from './types.js'
 
-/** If too many sessions have results, one session in this many loses its results. Evicting many sessions at a time keeps evictions rare. */
+/** If too many sessions hold results, about 1/8 of the sessions lose theirs. Evicting many sessions at a time keeps evictions rare. */
 const EVICTED_FRACTION = 8
 
 /**
- * All sessions of a partition. A session holds the results of the commands that came from one node. Which results are dropped depends only on the
- * sessions and the order of the commands in the log. So all replicas drop the same results.
+ * All sessions of a partition. A session holds the results of the commands that came from one node, so that a repeated command is applied only once.
+ * When a limit is exceeded, results are dropped. The choice depends only on the sessions and the order of the log, so all replicas drop the same.
  */
 export class SessionTable {
   readonly #limits: SessionLimits
@@ -86,8 +86,8 @@ export class SessionTable {
       this.#sessions.get(session.peer)?.keepHighest(this.#limits.resultsPerSessionMax)
       changedSessions.add(session.peer)
     }
-    // The stamp counter is recomputed, because the session with the highest stamp may have been replaced. A replica that loads the sessions from a
-    // snapshot computes the same value.
+    // Stamps order the sessions by their last change. The counter is recomputed, because the session with the highest stamp may have been replaced.
+    // A replica that loads the sessions from a snapshot computes the same value.
     this.#stamp = this.#activeCount = 0
     for (const session of this.#sessions.values()) {
       this.#stamp = Math.max(this.#stamp, session.stamp)

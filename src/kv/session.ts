@@ -4,20 +4,20 @@ import { Outcomes, type KeptResult, type OutcomeKind } from './outcomes.js'
 /** The highest sequence number. The next number has to be a safe integer too, because it may become the session's floor (`Session.floor`). */
 export const SEQUENCE_MAX = Number.MAX_SAFE_INTEGER - 1
 
-/** The highest valid stamp (`Session.stamp`). With a million changes of sessions per second, it would be reached after 142 years. */
+/** The highest valid stamp (`Session.stamp`). At a million session changes per second, it would be reached after 142 years. */
 export const STAMP_MAX = 2 ** 52
 
 /**
  * A partition's record of the commands that came from one node, called their origin. It ensures that each command is applied at most once, no matter
- * how often it appears in the log. A session is never removed. Even without results, it prevents old commands from being applied again: those of
- * earlier processes (generations) of the origin, and those with sequence numbers below the floor.
+ * how often it appears in the log. A session is never removed. Even after its stored command results have been dropped, it prevents old commands from
+ * being applied again: those of earlier processes (generations) of the origin, and those with sequence numbers below the floor.
  */
 export class Session {
   readonly peer: PeerId
   #generation: Generation
   #floor: number
   #outcomes: Outcomes
-  /** The session table's counter when this session last changed. Sessions with low stamps lose their results first. */
+  /** The logical time of this session's last change, from a counter in the session table. Results of sessions with low stamps are evicted first. */
   stamp: number
 
   constructor (init: { readonly peer: PeerId, readonly generation: Generation, readonly floor: number, readonly stamp: number, readonly outcomes?: Outcomes }) {
@@ -58,8 +58,8 @@ export class Session {
   }
 
   /**
-   * Merges another partition's session of the same process into this one. The merged session applies a command only if both sessions would have
-   * applied it. If both have a result for a command, it is the same result, from before the partitions were split.
+   * Merges another partition's session, which has the same origin and generation, into this one. The merged session applies a command only if both
+   * sessions would have applied it. If both have a result for a command, it is the same result, from before the partitions were split.
    */
   unite (other: Session): void {
     assert(other.peer === this.peer && other.#generation === this.#generation, 'only sessions of one process can be merged')
@@ -91,7 +91,7 @@ export class Session {
     this.#outcomes.add(sequence, kind, revision)
   }
 
-  /** Keeps the `count` highest results, and raises the floor above the others. */
+  /** Keeps the `count` results with the highest sequence numbers, and raises the floor above the others. */
   keepHighest (count: number): void {
     const excess = this.#outcomes.count - count
     if (excess <= 0) return

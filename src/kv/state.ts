@@ -11,7 +11,7 @@ import {
 const EXPIRED: AppliedResult = { kind: 'expired' }
 const MISROUTED: AppliedResult = { kind: 'misrouted' }
 
-/** The initial state of a partition, from its records or empty. */
+/** The initial state of a partition: either loaded from its stored records, or empty. */
 export interface KvBoot {
   readonly revision: Revision
   readonly slice: Slice
@@ -116,7 +116,7 @@ export class KvState {
     for (const origin of origins) {
       const { peer, generation } = origin
       if (this.#sealed !== 0) {
-        // The left neighbour will take over the state that this partition had when it was sealed. At the time of the merge, some replicas will have
+        // In the merge, the left neighbour must take over the same state on every node: the state at the seal. By then, some replicas will have
         // applied entries after the seal, and others will not. So those entries must not change anything, not even a session's floor (its lowest
         // known sequence number).
         for (const { sequence } of origin.commands) results.push({ peer, generation, sequence, result: this.lookup(peer, generation, sequence) ?? MISROUTED })
@@ -220,7 +220,7 @@ export class KvState {
   /**
    * Takes over the buckets of the right neighbour. `right` must not be used afterwards. The higher of the two revisions is kept, so that the next
    * change of each key gets a higher revision than its last one.
-   * @returns the peers of changed sessions
+   * @returns the peers whose sessions changed
    */
   absorb (right: KvState): readonly PeerId[] {
     assert(this.#sealed === 0 && right.#sealed !== 0 && right.#firstBucket === this.#firstBucket + this.#keyCounts.length, 'a partition absorbs its sealed right neighbour')
@@ -237,7 +237,7 @@ export class KvState {
    * Extends the partition to the right, up to the bucket `last`. Called when an operator recovers the cluster, and this partition replaces lost ones.
    * `pieces` are old states of the lost partitions, from left to right, and must not be used afterwards. This partition takes over their buckets
    * and keys. Any new bucket that no piece covers starts empty.
-   * @returns the peers of changed sessions
+   * @returns the peers whose sessions changed
    */
   extend (pieces: readonly KvState[], last: Bucket): readonly PeerId[] {
     const addEmpty = (until: number): void => { while (this.#firstBucket + this.#keyCounts.length < until) this.#keyCounts.push(0) }

@@ -42,7 +42,7 @@ export interface AppliedCommands {
   readonly writes: readonly KvWrite[]
   /** One per command, in order. */
   readonly results: readonly AppliedCommand[]
-  /** The peers of changed sessions, each once: their records have to be written again. */
+  /** The peers whose sessions (see `SessionLimits`) changed, without duplicates. The records of these sessions have to be rewritten. */
   readonly changedSessions: readonly PeerId[]
   /** The partition's counters after the call. */
   readonly revision: Revision
@@ -57,15 +57,15 @@ export interface SessionLimits {
   /**
    * The maximum number of results in one session. With a higher value, the node may send more commands while its oldest one is unfinished. With a
    * lower value, the session records are smaller, which matters because they are written all the time. 16,384 results of 2 to 4 bytes take at most 64
-   * KiB. With this value, and 10,000 writes per second to one partition, the outcome of a command becomes unknown if it is delayed for more than 1.6
-   * s.
+   * KiB. With a limit of 16,384 and 10,000 writes per second to one partition, a command's outcome becomes unknown if the command is delayed for
+   * more than 1.6 s.
    */
   readonly resultsPerSessionMax: number
   /** The maximum number of sessions with results. It is far above the 512 members that a cluster can have, each of which has one session. */
   readonly activeSessionsMax: number
   /**
-   * The maximum number of sessions, including those without results, which are never removed. Commands from further nodes are refused. Otherwise a
-   * faulty member could exhaust the memory by sending commands in the name of nodes that do not exist.
+   * The maximum number of sessions, including those without results (sessions are never removed). At the limit, commands from nodes without a session
+   * are refused. Otherwise a faulty member could exhaust the memory by sending commands in the name of nodes that do not exist.
    */
   readonly sessionsMax: number
 }

@@ -1,6 +1,6 @@
 import type { StoredValue } from './types.js'
 
-/** Bytes that an entry takes in addition to its key and value: objects, and its place in the map. */
+/** The memory that an entry needs besides its key and value: its JavaScript objects and its slot in the `Map`. */
 const ENTRY_OVERHEAD_BYTES = 200
 /** Longer values are not cached: copying them costs more time than reading them from the database. */
 const CACHED_VALUE_BYTES_MAX = 4096
@@ -37,9 +37,9 @@ class CacheGeneration {
 }
 
 /**
- * Caches the most recently used values, within a memory limit: a read in LevelDB takes 5 to 10 µs, and every write needs the previous value. The
- * entries are not sorted by last use, but divided into two generations. An entry that is used is copied to the younger one. When the younger one has
- * filled half of the limit, the older one is dropped and the younger one takes its place.
+ * Caches the most recently used values, within a memory limit, because a LevelDB read takes 5 to 10 µs and every write needs the previous value.
+ * Instead of a strict LRU order, there are two generations of entries. A hit in the old generation copies the entry to the young one. When the young
+ * generation exceeds half of the limit, it replaces the old one, which is dropped.
  */
 export class ValueCache {
   readonly #generationBytesMax: number

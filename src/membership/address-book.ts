@@ -2,7 +2,7 @@ import type { PeerId } from '../base/index.js'
 import type { MemberRecord } from '../../protocols/membership/index.js'
 import { withHealth } from './precedence.js'
 
-/** The record as it is kept on disk and in the address book. A suspicion is left out, because it may be wrong. */
+/** The record as it is kept on disk and in the address book. A `suspect` member is stored as `alive`, because the suspicion may be wrong. */
 export const asRemembered = (record: MemberRecord): MemberRecord =>
   record.health === 'suspect' ? withHealth(record, 'alive') : record
 
@@ -23,7 +23,7 @@ export class AddressBook {
     return this.#records.get(peer)
   }
 
-  /** Remembers a record. Returns the peer that was evicted for it, if any. */
+  /** Remembers a record. Returns the peer that was evicted to make room, if any. */
   put (record: MemberRecord): PeerId | undefined {
     this.#records.delete(record.peer)
     this.#records.set(record.peer, asRemembered(record))

@@ -5,7 +5,10 @@ import type { MemberRecord, MemberVersion, MembershipMessage } from '../../proto
 import type { LocalView } from './local-view.js'
 import { compareStatements, deadAsSuspect, isLeap, isPresent } from './precedence.js'
 
-/** The versions (generation, incarnation and health) of the records that a peer has. */
+/**
+ * A summary of the member records that a node has: only the version of each. A version consists of the member's generation (how often its process has
+ * started), its incarnation and its health.
+ */
 export type Digest = Omit<MembershipMessage & { readonly kind: 'digest' }, 'kind'>
 
 /** The version that stands for an unknown peer. Every real version is newer, since generations count from 1. */
@@ -15,8 +18,8 @@ const versionOf = ({ peer, generation, incarnation, health }: MemberRecord): Mem
 
 /**
  * A digest of all records that this node has. It names the members in the member list, whose records the receiver may request. It also names the
- * former members that are only remembered (the address book), although their records cannot be requested. Otherwise other nodes would keep sending
- * the records of members that died long ago. If the address book is too large for a digest, only its newest records are named.
+ * former members that this node only remembers in its address book. Their records cannot be requested, but if the digest omitted them, other nodes
+ * would keep sending the records of members that died long ago. If the address book is too large for a digest, only its newest records are named.
  */
 export function digestOf (view: LocalView): Digest {
   const listed = [versionOf(view.own.record)]
@@ -50,8 +53,8 @@ export function recordsNewerThan (digest: Digest, view: LocalView): MemberRecord
 
 /**
  * A request for the records that are newer on a peer than on this node, according to the peer's digest. The request names this node's versions, so
- * that the peer sends everything newer. If this node only remembers a member, and the peer has the same version of its record, the request names the
- * member as remembered. The peer then sends the record again, and this node puts the member back into its list.
+ * that the peer sends everything newer. If this node has a member only in its address book, and the peer lists that member with the same version, the
+ * request names the member under `remembered`. The peer then sends the record again, and this node puts the member back into its list.
  */
 export function requestForNewer (digest: Digest, view: LocalView): Digest {
   const listed: MemberVersion[] = []

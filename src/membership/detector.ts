@@ -6,9 +6,9 @@ import type { MembershipOptions } from './options.js'
 import type { MessageSender } from './message-sender.js'
 
 /**
- * A hint, such as a closed connection, causes an additional probe. The additional probe is postponed while this many probes are under way. If many
- * connections break at once, the fault is probably this node's own. Without this limit, a burst of failed probes would make every member a suspect
- * before the first results could lower this node's local health.
+ * A hint that a member has failed, such as a closed connection, causes an extra probe, which is postponed while this many probes are under way. If
+ * many connections break at once, the fault is probably this node's own. Without this limit, a burst of failed probes would make every member a
+ * suspect before the first failures could worsen this node's local health (Lifeguard) and so lengthen its timeouts.
  */
 const PROBES_BESIDE_HINT_MAX = 3
 
@@ -55,7 +55,7 @@ export class Detector {
   readonly #probes = new Map<number, Probe>()
   /** The time at which a hint last caused a probe of the peer. Entries are dropped once they are a probe interval old. */
   readonly #hintedMs = new Map<PeerId, number>()
-  /** Peers for which a hint arrived while too many probes were under way. They are probed when those probes have ended. */
+  /** Peers for which a hint arrived while too many probes were under way. They are probed once fewer probes are under way. */
   readonly #waitingHints = new Set<PeerId>()
   #nextProbeMs: number
 
@@ -154,7 +154,7 @@ export class Detector {
     if (probe?.target === target && probe.helpers.includes(from)) probe.nacks.add(from)
   }
 
-  /** Drops all probes and ignores their results. To be called when this node was not running and may have missed the answers, or when it leaves. */
+  /** Drops all probes and ignores their results. To be called when this node was stalled and might have missed the answers, or when it leaves. */
   discard (): void {
     this.#probes.clear()
     this.#waitingHints.clear()

@@ -10,8 +10,8 @@ interface Update {
 }
 
 /**
- * A tier holds all updates that were sent equally often. Its replaced updates are removed once the tier has more entries than this number plus twice
- * the number of current updates.
+ * Updates are grouped into tiers by how often they were sent. Replaced updates are removed lazily: a tier is purged of them once its length exceeds
+ * `2 * current updates + REPLACED_MAX`.
  */
 const REPLACED_MAX = 64
 

@@ -4,9 +4,9 @@ import { asRemembered } from './address-book.js'
 import { isPresent, isSameContent } from './precedence.js'
 
 /**
- * `joined`: the member is listed for the first time, or again after its removal from the list. `restarted`: it has a higher generation, so its old
- * process has ended, even if no node noticed that. `recovered`: a suspect, dead or left member is alive again in the same generation. `changed`: only
- * its addresses or name have changed.
+ * `joined`: the member is listed for the first time, or again after its removal from the list. `restarted`: it has a higher generation (count of
+ * process starts), so its old process has ended, even if no node noticed that. `recovered`: a member that was `suspect`, `dead` or `left` is alive
+ * again in the same generation. `changed`: only its addresses or name have changed.
  */
 export type MembershipEventKind = 'joined' | 'changed' | 'suspected' | 'recovered' | 'died' | 'left' | 'restarted'
 
@@ -117,7 +117,7 @@ export class EffectCollector {
   }
 }
 
-/** The events that a change of a member's record causes. If this node has missed changes in between, the events for these are included. */
+/** The events caused by a change from `previous` to `record`. They include the events of intermediate changes that this node evidently missed. */
 export function eventsOfChange (previous: MemberRecord | undefined, record: MemberRecord): readonly MembershipEventKind[] {
   const kinds: MembershipEventKind[] = []
   const present = isPresent(record.health)

@@ -4,23 +4,23 @@ import { PROBE_UPDATE_COUNT_MAX, SYNC_RECORD_COUNT_MAX } from '../../protocols/m
 import type { MemberRecord } from '../../protocols/membership/index.js'
 import { HTTP_SIZE_BYTES_MAX, MULTIADDR_COUNT_MAX, MULTIADDR_SIZE_BYTES_MAX } from '../../protocols/index.js'
 
-/** Maximum number of members that one node lists, besides itself. Beyond that, a new member is only listed if a dead or left one can be removed. */
+/** Maximum number of members that one node lists, besides itself. Beyond that, a new member is only listed in place of a dead or departed one. */
 export const MEMBERS_MAX = SYNC_RECORD_COUNT_MAX - 1
 /**
- * Maximum number of records that are read from one probe message; further ones are ignored. For a sync or digest message, the limit is MEMBERS_MAX +
- * 1.
+ * Maximum number of member records that are read from one probe message; further ones are ignored. For a sync or digest message, the limit is
+ * `MEMBERS_MAX + 1`.
  */
 export const UPDATES_PER_MESSAGE_MAX = PROBE_UPDATE_COUNT_MAX
 /**
- * After this many statements without a valid signature, the rest of a message is ignored. Honest members send no such statements, and each one costs
- * a verification.
+ * A statement gives a member's generation, incarnation and health. After this many statements without a valid signature, the rest of a message is
+ * ignored. Honest members send no such statements, and each one costs a signature check.
  */
 export const UNSIGNED_PER_MESSAGE_MAX = 4
 /**
  * Maximum number of indirect probes that one node makes for others at the same time. Further requests are ignored, and not even answered with a nack.
  */
 export const RELAYS_MAX = 1024
-/** Maximum number of unanswered reconnect pings. Beyond that, the oldest one is forgotten. */
+/** Maximum number of unanswered pings that try to reconnect to dead or departed members. Beyond that, the oldest ping is forgotten. */
 export const RECONNECT_PINGS_MAX = 64
 /** Maximum number of peers with which a first exchange of member lists is pending. Beyond that, the oldest one is forgotten. */
 export const PENDING_EXCHANGES_MAX = 1024
@@ -28,7 +28,7 @@ export const PENDING_EXCHANGES_MAX = 1024
  * Maximum number of attempts at a first exchange of member lists with a peer. After that, this node does not try again until it sees the peer again.
  */
 export const EXCHANGE_ATTEMPTS_MAX = 10
-/** Maximum number of peers that are queued to be sent a current record because they hold an outdated one. Further peers catch up by anti-entropy. */
+/** Peers that hold an outdated record are queued for a correction. This is the queue's maximum length; further peers catch up by anti-entropy. */
 export const STALE_PEERS_MAX = 1024
 /** Maximum number of peers with an outdated record that are sent the current one per gossip interval. */
 export const CORRECTIONS_PER_GOSSIP_MAX = 16

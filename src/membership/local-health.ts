@@ -21,7 +21,10 @@ export class LocalHealth {
     this.#score = Math.max(0, this.#score - 1)
   }
 
-  /** Raises the score by 1. To be called for each failed probe, missed nack, refuted accusation and stall. */
+  /**
+   * Raises the score by 1. To be called for each failed probe, missing nack, refuted accusation against this node, and stall (a pause of this
+   * process).
+   */
   worsen (): void {
     this.#score = Math.min(this.#max, this.#score + 1)
   }

@@ -16,8 +16,8 @@ import { isSigned, isSameSignature } from './signatures.js'
 import { Suspicion, suspicionLimits } from './suspicion.js'
 
 /**
- * How a statement (a received record) about a member arrived. In `gossip`, a `dead` record is another node's new verdict. In a `sync`, a `dead`
- * record only shows what the sender has in its list.
+ * How a statement (a received record) about a member arrived. In `gossip`, a `dead` record means that another node has just declared the member dead.
+ * In a `sync` (two nodes reconcile their member lists), a `dead` record only shows what the sender has in its list.
  */
 export type Channel = 'gossip' | 'sync'
 
@@ -155,7 +155,7 @@ export class LocalView {
     for (const { suspicion } of this.list.suspects()) suspicion.postpone(lostMs)
   }
 
-  /** Moves members from the list to the address book once they have been dead or left for `deadRememberedMs` or `leftRememberedMs`. */
+  /** Moves a member from the list to the address book once it has been `dead` for `deadRememberedMs`, or `left` for `leftRememberedMs`. */
   forgetLongAbsent (nowMs: number): void {
     for (const { record, sinceMs } of this.list.absent()) {
       const rememberedMs = record.health === 'left' ? this.#options.leftRememberedMs : this.#options.deadRememberedMs
@@ -170,8 +170,8 @@ export class LocalView {
   }
 
   /**
-   * Handles the report that `confirmer`'s own probe of a suspect failed too. A member that only forwards the record of a suspect does not confirm the
-   * suspicion. If the confirmation counts, this node spreads it (Lifeguard section IV-B).
+   * Handles the report that `confirmer`'s own probe of a suspect failed too. Merely forwarding a `suspect` record does not count as a
+   * confirmation. If the confirmation counts, this node spreads it (Lifeguard section IV-B).
    */
   #confirm (member: Member, confirmer: PeerId): void {
     if (confirmer === member.record.peer || member.suspicion?.confirm(confirmer) !== true) return
@@ -229,7 +229,7 @@ export class LocalView {
   /**
    * Whether to accept a statement that is newer than the known record. Such a statement must stay within the limits of the wire format. It must also
    * be signed by the member that it is about, or be another node's opinion (suspect, dead) about a record that the member signed. No signature is
-   * verified twice. An opinion about the known record needs no signature of its own, and a record in the address book was verified when it arrived.
+   * verified twice: the check is skipped for an opinion about the known record, and for a record in the address book, which was verified on arrival.
    */
   #isAcceptable (record: MemberRecord, known: MemberRecord | undefined): boolean {
     if (!isPlausible(record)) return false

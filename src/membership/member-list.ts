@@ -9,7 +9,7 @@ import type { Suspicion } from './suspicion.js'
 /** A member other than this node, with what this node has observed of it. */
 export interface Member {
   readonly record: MemberRecord
-  /** The time at which this node last saw the member's health or generation change. */
+  /** The time at which this node last saw a change in the member's health or generation (how many times its process has started). */
   readonly sinceMs: number
   /** Defined only while the member is suspect. */
   readonly suspicion: Suspicion | undefined
@@ -29,7 +29,7 @@ export class MemberList {
   readonly #suspects = new Set<PeerId>()
   /** All present members. */
   readonly ring: ProbeRing
-  /** Selects the neighbours that this node watches if there are too many members to watch all of them. */
+  /** When there are too many members to watch them all, selects the subset that this node watches: its neighbours. */
   readonly overlay: Overlay
 
   /**
@@ -83,7 +83,7 @@ export class MemberList {
     if (!isPresent(health) && wasPresent) this.#remove(peer)
   }
 
-  /** Records that the member itself answered a ping of this node after `rttMs`. */
+  /** Records a round-trip time: the member answered a direct ping from this node after `rttMs`. */
   measured (peer: PeerId, rttMs: number): void {
     const member = this.#members.get(peer)
     if (member === undefined) return

@@ -140,15 +140,16 @@ export class Membership {
   }
 
   /**
-   * Whether `tick` has something to do. This may be the case before `nextDeadlineMs`: a probe that is due need not wait if the node is awake anyway.
+   * Whether `tick` has something to do. This may be the case before `nextDeadlineMs`: that deadline lets a probe start a little late, but if the node
+   * is awake anyway, the probe can start on time.
    */
   isDue (nowMs: number): boolean {
     return nowMs >= this.nextDeadlineMs || (!this.#own.leaving && nowMs >= this.#detector.probeMs)
   }
 
   /**
-   * To be called when the last connection to a peer closed. If this node watches the peer, it probes the peer now. A closed connection alone never
-   * makes a member dead.
+   * To be called when the last connection to a peer closed. If this node monitors the peer (`isNeighbour`), it probes the peer now. A closed
+   * connection alone never makes a member dead.
    */
   connectionClosed (peer: PeerId, nowMs: number): void {
     this.#advanceTime(nowMs)
@@ -157,9 +158,9 @@ export class Membership {
   }
 
   /**
-   * Probes a peer out of turn. To be called when the peer has not answered other messages of this node for a short time. If this node does not watch
-   * the peer, or too many other probes are under way, the peer gets a ping that belongs to no probe. Either way, the peer gets a chance to show that
-   * it is alive.
+   * Probes a peer out of turn. To be called when the peer has not answered other messages of this node for a short time. If this node does not
+   * monitor the peer (`isNeighbour`), or too many other probes are under way, the peer only gets a plain ping, which has no timeout. Either way, the
+   * peer gets a chance to show that it is alive.
    * @returns false if the peer is not probed again, because it has answered an out-of-turn probe that began less than a probe interval ago
    */
   probeNow (peer: PeerId, nowMs: number): boolean {
@@ -184,7 +185,8 @@ export class Membership {
 
   /**
    * Gives this process a later generation, after another process has used this node's identity. Members that accepted the other process's record then
-   * accept this node's record again. Only a node that is certainly the original may do this. The new generation must already be durable.
+   * accept this node's record again. The caller must be certain that this node is the original, not the copy. The new generation must already be
+   * durable.
    */
   supersede (generation: Generation, nowMs: number): void {
     this.#advanceTime(nowMs)
@@ -237,7 +239,7 @@ export class Membership {
     return [this.#own.record.peer, ...[...this.#view.list.values()].map(({ record }) => record.peer), ...this.#view.addressBook.peers()]
   }
 
-  /** The number of peers for which each kind of temporary state, such as a pending exchange, is kept. */
+  /** For each kind of temporary per-peer state, such as a pending exchange of member lists, the number of peers that have it. */
   get perPeer (): Readonly<Record<string, number>> {
     return { pendingExchanges: this.#exchange.pendingCount, stalePeers: this.#view.stalePeers.size, ...this.#detector.perPeer }
   }
@@ -265,7 +267,7 @@ export class Membership {
     return this.#view.list.overlay.isOn
   }
 
-  /** Whether this node itself probes the peer. In a mesh, it probes all present members; in the overlay, only its neighbours. */
+  /** Whether this node itself probes the peer. In a mesh, it probes all alive and suspect members; in the overlay, only its neighbours. */
   isNeighbour (peer: PeerId): boolean {
     const { list } = this.#view
     return list.overlay.isOn ? list.overlay.isNeighbour(peer) : list.isPresent(peer)
@@ -288,8 +290,8 @@ export class Membership {
   }
 
   /**
-   * Number of ignored statements without a valid signature of the member that they are about. If there are any, some member is forging statements or
-   * is faulty.
+   * How many received records were ignored because they were not validly signed by the member that they describe. If there are any, some member is
+   * forging records or is faulty.
    */
   get unsignedCount (): number {
     return this.#view.unsignedCount
@@ -312,7 +314,7 @@ export class Membership {
     this.#lastMs = Math.max(this.#lastMs, nowMs)
   }
 
-  /** To be called when a peer shows that it is alive. If this node does not list it as present, the two exchange their member lists. */
+  /** To be called when a peer shows that it is alive. If this node does not list it as alive or suspect, the two exchange their member lists. */
   #peerSeen (peer: PeerId, nowMs: number): void {
     if (peer !== this.#own.record.peer && !this.#own.leaving) this.#exchange.peerSeen(peer, nowMs)
   }

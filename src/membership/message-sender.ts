@@ -26,7 +26,7 @@ export class MessageSender {
     this.#effects = effects
   }
 
-  /** Sets the version of the cluster map (epoch) and the newest durable disk batch that this node reports in its probes and answers. */
+  /** Sets what this node reports in its probes and answers: its version of the cluster map (epoch), and the number of its last fsynced disk batch. */
   setReportedState (state: { readonly epoch: Epoch, readonly durableBatch: BatchNumber }): void {
     this.#epoch = state.epoch
     this.#durableBatch = state.durableBatch
@@ -78,9 +78,9 @@ export class MessageSender {
   }
 
   /**
-   * The updates of one message. The first ones let the receiver correct errors. They are this node's own record, if the receiver may lack it, and any
-   * suspicion of the receiver or of the member that the receiver is asked to ping. This is Lifeguard's buddy system (section IV-C), except that it
-   * applies to every message, and also to members that this node considers dead.
+   * The updates to piggyback on one message. This node's own record comes first, if the receiver might lack it. Next comes any suspicion against the
+   * receiver, or against the member that the receiver is asked to ping, so that the suspect can refute it. This is Lifeguard's buddy system (section
+   * IV-C), except that it applies to every message, and also to members that this node considers dead.
    */
   #updates (to: PeerId, about: PeerId | undefined): MemberRecord[] {
     const { own, list, broadcasts } = this.#view

@@ -8,18 +8,18 @@ export interface MembershipOptions {
    */
   readonly probeIntervalMs: number
   /**
-   * Maximum ms by which a due probe may be delayed. The probe can then be sent when this node wakes up anyway, for an input or another deadline. The
+   * How long a due probe may be delayed, in ms. This lets the probe be sent when this node wakes up anyway, for an input or another deadline. The
    * delay does not postpone the following probe. A higher value wakes an idle node less often; a lower one makes probes more regular. Default 0.
    */
   readonly probeDelayMsMax: number
   /**
-   * Time in ms after a ping at which the direct probe counts as unanswered, and helpers are asked to ping the target. A higher value means fewer
-   * indirect probes where the network retransmits (one TCP retransmission takes 200 ms and more); a lower one leaves the helpers more time. Default
-   * 500.
+   * How long to wait for the answer to a direct ping, in ms. After that, other members (helpers) are asked to ping the target. A higher value means
+   * fewer indirect probes where the network retransmits (one TCP retransmission takes 200 ms and more); a lower one leaves the helpers more time.
+   * Default 500.
    */
   readonly probeTimeoutMs: number
   /**
-   * Maximum ms that a message takes in one direction in a healthy network. Used only to check that `probeIntervalMs` exceeds `probeTimeoutMs` by
+   * The longest one-way delay of a message in a healthy network, in ms. Used only to check that `probeIntervalMs` exceeds `probeTimeoutMs` by
    * enough. A higher value requires a greater difference. Default 30.
    */
   readonly networkDelayMsMax: number
@@ -63,16 +63,16 @@ export interface MembershipOptions {
    */
   readonly syncIntervalMs: number
   /**
-   * Time in ms between two attempts to reconnect to members that are dead, have left, or are only remembered (serf's ReconnectInterval is 30 s). With
-   * a higher value, dead hosts are dialled less often; with a lower one, the sides of a healed network partition merge sooner. Default 10 000.
+   * Time in ms between two attempts to reconnect to members that are dead, have left, or are no longer listed (serf's ReconnectInterval is 30 s).
+   * With a higher value, dead hosts are dialled less often; with a lower one, the sides of a healed network partition merge sooner. Default 10 000.
    */
   readonly reconnectIntervalMs: number
   /**
-   * Time in ms for which a dead member stays listed. After that, only its address is remembered, for attempts to reconnect. With a higher value,
-   * operators see dead members for longer; with a lower one, syncs are shorter. Default 24 h (serf, foca #19).
+   * How long a dead member stays listed, in ms. After that, only its address is remembered, for attempts to reconnect. With a higher value,
+   * operators see dead members for longer; with a lower one, syncs (comparisons of member lists) are smaller. Default 24 h (serf, foca #19).
    */
   readonly deadRememberedMs: number
-  /** Time in ms for which a member that left stays listed, with the same effects as `deadRememberedMs`. Default 24 h (serf's TombstoneTimeout). */
+  /** How long a member that left stays listed, in ms. The trade-off is that of `deadRememberedMs`. Default 24 h (serf's TombstoneTimeout). */
   readonly leftRememberedMs: number
   /**
    * Lifeguard's S, the greatest local health score; 0 turns local health off. With a higher value, a node that has
@@ -80,7 +80,7 @@ export interface MembershipOptions {
    */
   readonly localHealthMax: number
   /**
-   * If this node misses a deadline by more than this many ms, multiplied by 1 + its local health score, it considers itself stalled. It then ignores
+   * This node considers itself stalled if it misses a deadline by more than `stallMsMax` · (1 + local health score) ms. It then ignores
    * the results of its current probes, and extends its suspicions by the lost time. Garbage collection, JSON and synchronous cryptography can stall
    * Node.js's event loop. If the value is too high, a slow node suspects others; with a lower one, it blames itself sooner. Default 100.
    */
@@ -92,10 +92,10 @@ export interface MembershipOptions {
   readonly membersMax: number
   /**
    * Up to this number of members, this node included, each member watches (probes) every other one; this is the mesh. With more members, a node only
-   * watches its neighbours in an overlay (20 at most), and needs few other connections. The nodes return to the mesh below 90 % of this number. The
-   * value must be the same on every node. Otherwise, some neighbours do not watch each other. A higher value means more connections
-   * (`docs/measured.md`, "What a connection costs"). With a lower one, updates take more hops, and the first request between two members must open a
-   * connection. Default 200.
+   * watches its neighbours in an overlay (20 at most), and needs few other connections. The nodes return to the mesh when the cluster shrinks below
+   * 90 % of this limit. The value must be the same on every node. Otherwise, some neighbours do not watch each other. A higher value means more
+   * connections (`docs/measured.md`, "What a connection costs"). With a lower one, updates take more hops, and the first request between two members
+   * must open a connection. Default 200.
    */
   readonly meshMembersMax: number
   /**
@@ -167,7 +167,7 @@ export function membershipOptionProblems (options: MembershipOptions): readonly 
   return problems
 }
 
-/** Time in ms for which a helper waits for the target before it sends a nack: 80 % of the probe timeout (Lifeguard, section IV-A). */
+/** How long a helper waits for the target before it sends a nack, in ms: 80 % of the probe timeout (Lifeguard, section IV-A). */
 export const nackDelayMs = (options: MembershipOptions): number => Math.floor(0.8 * options.probeTimeoutMs)
 
 /** Duration in ms of the shortest suspicion among `memberCount` members: α · max(1, log10 N) · interval (memberlist `suspicionTimeout`). */

@@ -3,8 +3,8 @@ import { ProbeRing } from './probe-ring.js'
 import { Rings } from './rings.js'
 
 /**
- * The overlay is switched off below this percentage of `meshMembersMax`. Otherwise, one member that joins and leaves repeatedly would switch it on
- * and off.
+ * The overlay is switched off only when the number of members falls below this percentage of `meshMembersMax`. Without this hysteresis, one member
+ * that joins and leaves repeatedly would switch the overlay on and off.
  */
 const MESH_BELOW_PERCENT = 90
 
@@ -18,8 +18,8 @@ export interface OverlayParts {
 
 /**
  * Selects the members that this node watches, that is, probes and gossips to. With up to `meshMembersMax` members, a node watches all present ones
- * (the mesh). With more members, it only watches its neighbours on K rings (the overlay), which limits its number of connections (DESIGN.md,
- * "Overlay").
+ * (the mesh). With more members, it only watches its neighbours on several pseudo-randomly ordered rings of all members (the overlay), which limits
+ * its number of connections (DESIGN.md, "Overlay").
  */
 export class Overlay {
   readonly #members: ProbeRing

@@ -10,8 +10,8 @@ export interface MembershipSelf {
   readonly peer: PeerId
   readonly name: NodeName
   /**
-   * The generation counts the starts of this node's process. It must be durable before this object is created, and higher than that of any earlier
-   * process.
+   * The generation counts the starts of this node's process. It must be on disk before this object is created, and higher than the generation of any
+   * earlier process.
    */
   readonly generation: Generation
   /** Only the first 16 that fit the wire format are announced. */
@@ -20,9 +20,10 @@ export interface MembershipSelf {
 }
 
 /**
- * What a statement about this node means. `stale`: this node has made a newer announcement, which the sender lacks. `accused`: this node has to
- * refute the statement with a higher incarnation. `later-generation` and `same-generation`: the statement is about an announcement that this process
- * never made. `nothing`: the statement agrees with this node's own record, or names an incarnation too high to be true.
+ * How this node classifies a statement about itself, that is, a member record received by gossip. `stale`: this node has made a newer announcement,
+ * which the sender lacks. `accused`: this node has to refute the statement with a higher incarnation. `later-generation` and `same-generation`: the
+ * statement is about an announcement that this process never made. `nothing`: the statement agrees with this node's own record, or names an
+ * incarnation too high to be true.
  */
 export type SelfVerdict = 'nothing' | 'stale' | 'accused' | 'later-generation' | 'same-generation'
 
@@ -68,8 +69,8 @@ export class OwnRecord {
   }
 
   /**
-   * Whether an accusation against this node must carry this node's own signature in order to count. Only `suspect` and `dead` statements about this
-   * node's current announcement are exempt, because any member may make those.
+   * Whether an accusation (a statement that this node is `suspect`, `dead` or `left`) only counts if it carries this node's own signature. Only
+   * `suspect` and `dead` statements about this node's current announcement are exempt, because any member may make those.
    */
   needsOwnSignature (statement: MemberRecord): boolean {
     return statement.health === 'left' || !isSameAnnouncement(statement, this.#record)
@@ -95,7 +96,7 @@ export class OwnRecord {
     this.#record = signed({ ...this.#record, generation, incarnation: toIncarnation(0) }, this.#signatures)
   }
 
-  /** Announces that this generation leaves. */
+  /** Announces that this node is leaving. The announcement applies only to the current generation. */
   leave (): void {
     this.#record = signed({ ...this.#record, health: 'left' }, this.#signatures)
   }

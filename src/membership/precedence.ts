@@ -4,7 +4,10 @@ import { GENERATION_LEAP_MAX, INCARNATION_LEAP_MAX } from './limits.js'
 
 const rankByHealth = { alive: 0, suspect: 1, dead: 2, left: 3 } as const satisfies Record<MemberHealth, number>
 
-/** The part of a member record by which statements about the member are ordered. */
+/**
+ * A claim about a member's health, reduced to the fields that decide which claim wins. `generation` counts the starts of the member's process. Within
+ * one generation, the member raises `incarnation` to refute a suspicion.
+ */
 export type Statement = Omit<MemberVersion, 'peer'>
 
 /**
@@ -17,8 +20,8 @@ export function compareStatements (a: Statement, b: Statement): number {
 }
 
 /**
- * Whether two statements about one member refer to the same announcement. Each announcement is made by the member itself, and has its own generation
- * and incarnation.
+ * Whether two statements about one member refer to the same announcement. An announcement is a record that the member signs and publishes about
+ * itself, identified by its generation and incarnation.
  */
 export const isSameAnnouncement = (a: Statement, b: Statement): boolean =>
   a.generation === b.generation && a.incarnation === b.incarnation
@@ -36,7 +39,7 @@ export function combine (stored: MemberRecord, incoming: MemberRecord): MemberRe
   return incoming.health === 'left' ? { ...combined, signature: incoming.signature } : combined
 }
 
-/** Returns the record with another health. `accuser` is the member that reported the suspicion, and is only given with health `suspect`. */
+/** Returns the record with the given health. `accuser` is the member that reported the suspicion, and is only given with health `suspect`. */
 export function withHealth (record: MemberRecord, health: MemberHealth, accuser?: PeerId): MemberRecord {
   const { accuser: _former, ...announcement } = record
   return accuser === undefined ? { ...announcement, health } : { ...announcement, health, accuser }
@@ -44,7 +47,7 @@ export function withHealth (record: MemberRecord, health: MemberHealth, accuser?
 
 /**
  * While this node sees a member as present, another node's statement that the member is dead counts only as a suspicion,
- * so that the member can refute it (memberlist `mergeState`).
+ * so that the member can refute it (as in `mergeState` of HashiCorp's memberlist).
  */
 export function deadAsSuspect<Incoming extends Statement> (incoming: Incoming, stored: MemberHealth): Incoming {
   return incoming.health === 'dead' && isPresent(stored) ? { ...incoming, health: 'suspect' } : incoming

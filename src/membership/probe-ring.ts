@@ -1,8 +1,8 @@
 import type { PeerId, Prng } from '../base/index.js'
 
-/** If the ring has more than this many members per member to be picked, drawing at random is cheaper than listing all eligible members. */
+/** If the ring is larger than this factor times the `count` given to `pick`, drawing at random is cheaper than listing all eligible members. */
 const MEMBERS_PER_PICK_MIN = 8
-/** Maximum number of random draws per member to be picked. After that, all eligible members are listed instead. */
+/** `pick` makes at most `count` times this many random draws. After that, it falls back to listing all eligible members. */
 const DRAWS_MAX = 8
 
 /**

@@ -15,7 +15,7 @@ interface Relay {
   readonly expiresAtMs: number
 }
 
-/** Indirect probes that this node makes as the helper of other members. */
+/** SWIM's indirect probes: when another member gets no answer from a target, this node pings the target for it and relays the answer. */
 export class Relays {
   readonly #sender: MessageSender
   readonly #options: MembershipOptions

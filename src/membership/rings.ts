@@ -2,9 +2,10 @@ import { Prng } from '../base/index.js'
 import type { PeerId } from '../base/index.js'
 
 /**
- * K, the number of rings in the overlay. In a large cluster, each member only watches (probes) its neighbours: the next and the previous member on
- * each ring. With more rings, each member has more connections and is watched by more others. Ten is Rapid's K (Suresh et al., ATC 2018, section 4.1:
- * the union of ten random cycles is an expander with high probability), and means about 20 connections.
+ * K, the number of rings. Each ring holds all members, in a different pseudo-random order. In a large cluster, a member only watches (probes) its
+ * neighbours: the next and the previous member on each ring. With more rings, each member has more connections and more watchers. Ten rings mean
+ * about 20 connections. The value is from Rapid (Suresh et al., ATC 2018, section 4.1: the union of ten random cycles is an expander with high
+ * probability).
  */
 export const OVERLAY_RINGS = 10
 /** Maximum number of neighbours of one member. A member has fewer if the same neighbour is next to it on several rings. */

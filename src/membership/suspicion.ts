@@ -3,11 +3,11 @@ import { confirmationsWanted, suspicionMsMin } from './options.js'
 import type { MembershipOptions } from './options.js'
 
 export interface SuspicionLimits {
-  /** How long a fully confirmed suspicion lasts, in ms. */
+  /** How long a suspicion lasts once K other nodes have confirmed it, in ms. */
   readonly minMs: number
   /** How long an unconfirmed suspicion lasts, in ms. */
   readonly maxMs: number
-  /** K: the number of confirmations that have an effect. If K is 0, every suspicion lasts `minMs`. */
+  /** K: the maximum number of confirmations that shorten a suspicion. If K is 0, every suspicion lasts `minMs`. */
   readonly confirmations: number
 }
 
@@ -56,13 +56,13 @@ export class Suspicion {
 
   /**
    * Shortens the suspicion, because another node has declared the member dead. The suspicion then lasts at most half of `minMs` from its start, so
-   * its deadline may already have passed. A living member needs much less than half of `minMs` to refute it.
+   * its deadline may already have passed. A live member needs much less than half of `minMs` to refute a suspicion.
    */
   shorten (): void {
     this.#deadlineMs = Math.min(this.#deadlineMs, this.#startMs + Math.ceil(this.#limits.minMs / 2))
   }
 
-  /** Extends the suspicion by a time in which this node was not running. */
+  /** Extends the suspicion by `lostMs`, the time during which this node was not running. */
   postpone (lostMs: number): void {
     this.#startMs += lostMs
     this.#deadlineMs += lostMs

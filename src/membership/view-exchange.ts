@@ -8,7 +8,7 @@ import type { MessageSender } from './message-sender.js'
 
 /**
  * While this node knows no other living member, it sends up to this many reconnect pings per probe interval to dead or departed members in its list.
- * It sends as many again to the former members in its address book.
+ * The same limit applies separately to its address book (former members that are not in the list).
  */
 const RECONNECTS_WHEN_ALONE = 3
 
@@ -62,7 +62,7 @@ export class ViewExchange {
   }
 
   /**
-   * To be called when a connection or message of a peer shows that the peer is alive. If this node does not list the peer as present (alive or
+   * To be called when a connection or message from a peer shows that the peer is alive. If this node does not list the peer as present (alive or
    * suspect), the two exchange views. A node that knows no other living member does this at once, and so joins the cluster. Other nodes wait for one
    * probe interval, in which gossip may introduce the peer. Without this wait, every member would exchange views with every new member.
    */
@@ -82,7 +82,7 @@ export class ViewExchange {
     this.#pending.delete(peer)
   }
 
-  /** Answers a digest (a list of the record versions that the peer has), or a request for records that the peer lacks. */
+  /** Answers a peer's digest (the version of each member record that it has), or its request for records that it lacks. */
   digest (from: PeerId, digest: Digest, nowMs: number): void {
     this.#sender.answerDigest(from, digest, this.#shouldAsk(from, nowMs))
     if (!digest.reply) this.endExchange(from)
@@ -154,7 +154,7 @@ export class ViewExchange {
   /**
    * In each round, pings one random dead or departed member from the list, and one random former member from the address book. If there are fewer
    * candidates (A) than present members (P), the ping is only sent with probability A / P. As a result, the cluster as a whole pings each absent peer
-   * about once per round (serf `reconnect`), and the smaller side of a network partition always tries.
+   * about once per round (as in Serf's `reconnect`), and nodes on the smaller side of a network partition ping in every round.
    */
   #reconnect (): void {
     const { list, addressBook } = this.#view

@@ -47,7 +47,7 @@ export interface NodePorts {
   departed (): void
 }
 
-/** Other nodes may have this many times as many requests waiting here as this node's own clients. Further requests are refused. */
+/** The limit on waiting requests from other nodes, as a multiple of the limit for this node's own clients. Further requests are refused. */
 const REMOTE_REQUESTS_FACTOR = 4
 
 /**
@@ -126,8 +126,8 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
   }
 
   /**
-   * A write was applied on this node. The result goes to the queue that proposed the write, if it was proposed here, and to the gateway, if the
-   * client's request arrived here.
+   * A write was applied on this node. The result goes to the queue that proposed the write, if it was proposed here, and to the gateway (which
+   * answers clients), if the client's request arrived here.
    */
   applied (partition: PartitionId, result: AppliedCommand): void {
     const { options, boot } = this.#given
@@ -155,7 +155,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     if (this.cluster.map !== undefined) this.#startReplicas(this.cluster.map)
   }
 
-  /** Implements `ClusterOwner.peerAccepted`. Frames of the peer that arrived before its handshake are handled now. */
+  /** Implements `ClusterOwner.peerAccepted`. Frames that arrived from the peer before its handshake are handled now. */
   peerAccepted (peer: PeerId, hello: Hello): void {
     const { nowMs } = this.#given.turn
     this.peerManager.accepted(peer, hello, nowMs)

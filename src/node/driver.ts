@@ -15,9 +15,9 @@ import type { BootState } from './persistence/boot.js'
 import { MasterlessTime } from './status/masterless-time.js'
 import type { NodeView } from './status/reports.js'
 
-/** Milliseconds between two checks of waiting requests for timeouts. */
+/** How often waiting requests are checked for timeouts, in ms. */
 const EXPIRE_EVERY_MS = 100
-/** Milliseconds between two test writes to a disk that was too slow. The writes show whether the disk is fast enough again. */
+/** How often a disk that was too slow gets a test write, in ms. The writes show whether the disk is fast enough again. */
 const PROVE_DISK_EVERY_MS = 500
 
 /**
@@ -252,7 +252,7 @@ export class NodeDriver extends LocalApi implements Turn {
     this.#isDraining = true
   }
 
-  /** Begins a graceful stop: masterships go to slaves that have caught up. */
+  /** Begins a graceful stop: where this node is the master (Raft leader), it transfers leadership to a follower that has caught up. */
   handOver (): void {
     this.input({ kind: 'hand-over' })
   }

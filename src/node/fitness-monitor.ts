@@ -1,9 +1,9 @@
 import type { Fitness } from '../replication/index.js'
 import type { NodeTuning } from '../ports/index.js'
 
-/** Disk flushes and turns of the main loop may be late by this many heartbeat intervals. This is enough for busy machines and spinning disks. */
+/** Disk flushes and turns of the main loop are allowed to be this many heartbeat intervals late: enough for busy machines and spinning disks. */
 const TOLERATED_BEATS = 1
-/** To become fit again, an unfit node must run without delays for this many times as long as the time that it lost. */
+/** To become fit again, an unfit node must run without delays for this many ms per ms that it lost. */
 const PROOF_FACTOR = 10
 /** The cap on lost time, in election timeouts. With the defaults, a minute without delays makes a node fit again, even after a long failure. */
 const REMEMBERED_TIMEOUTS = 6
@@ -14,7 +14,7 @@ const START_TIMEOUTS = 5
  * Decides whether this node is fast enough to be a master (Raft leader): its disk flushes and the turns (passes) of its main loop must not be late.
  * All delays are added up as lost time. Once they amount to an election timeout, the node is unfit. Each ms without a delay then deducts a tenth of a
  * ms, and the node is fit again when no lost time is left. Thus many short delays count as much as one long delay. Also, a node that is too slow once
- * a minute does not get its masterships back each time.
+ * a minute does not become master again between its slow periods.
  */
 export class FitnessMonitor {
   readonly #toleratedMs: number

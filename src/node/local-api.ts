@@ -9,11 +9,14 @@ import { settingsReport } from './status/settings-report.js'
 import { statusReport } from './status/status.js'
 import { surveyAnswer, surveyedMembers, surveyedPartitions } from './status/surveyed-reports.js'
 
-/** A node's API for clients. Reads, changes and surveys are queued for the next turn of the node's main loop. Other reports are returned at once. */
+/**
+ * A node's API for clients. Reads, changes and surveys (reports that query the other members) are queued for the next turn, or iteration, of the
+ * node's main loop. Other reports are returned at once.
+ */
 export abstract class LocalApi implements NodeApi, SurveySource {
   protected abstract readonly parts: NodeParts
 
-  /** Queues an input and requests a turn. */
+  /** Queues an input and schedules a turn of the main loop. */
   abstract input (input: NodeInput): void
 
   /** The current state of the node, from which reports are made. */

@@ -1,8 +1,8 @@
 /** Milliseconds between two calls of `Shutdown.proceed`. */
 export const SHUTDOWN_CHECK_MS = 10
-/** Maximum time in ms that a stopping node spends handing over its masterships. */
+/** Maximum time in ms that a stopping node spends handing over its masterships (Raft leaderships). */
 const HAND_OVER_MS_MAX = 2000
-/** Maximum time in ms to wait until no request is waiting and the disk is flushed. The node waits twice: before and after it announces its stop. */
+/** Timeout in ms for pending requests to finish and the disk to be flushed. It applies twice: before and after the node announces its stop. */
 const FINISH_MS_MAX = 2000
 /** Milliseconds to wait after announcing the stop, so that the messages reach the other members. */
 const ANNOUNCE_MS = 100

@@ -2,11 +2,13 @@ import { assert } from '../base/index.js'
 import { assign } from './min-cost-flow.js'
 import { repair } from './repair.js'
 
-/** The current desired placement, and the members that may hold replicas. */
+/** Where replicas are currently assigned, and which members are allowed to hold replicas. */
 export interface BalanceInput<Member> {
   /** For each partition, the members that should hold a replica, all different, the preferred master first. */
   readonly partitions: ReadonlyArray<readonly Member[]>
-  /** The members that may hold replicas, at least one, in a fixed order: equal inputs give equal results. Any other member loses its replicas. */
+  /**
+   * The members allowed to hold replicas (at least one), in a fixed order so that the result is deterministic. Any other member loses its replicas.
+   */
   readonly members: readonly Member[]
   /**
    * The members that may be given more replicas (default: all). If this leaves out any member, replicas are not balanced: only missing copies are
@@ -25,10 +27,10 @@ export interface BalanceInput<Member> {
 }
 
 /**
- * Computes the desired placement: min(replicaCount, members) different members per partition, the preferred master first. The numbers of replicas per
- * member differ by at most one, and so do the numbers of preferred masters. As few replicas as possible are moved. Once the replica sets are chosen,
- * as few preferred masters as possible are changed. A balanced input is returned unchanged. In each set, the members that stay keep their order,
- * except that another member may become the first. New members are added at the end.
+ * Computes the desired placement: min(replicaCount, members) different members per partition, the preferred master first. Any two members differ by
+ * at most one in how many replicas they hold, and in how many partitions have them as preferred master. As few replicas as possible are moved. Once
+ * the replica sets are chosen, as few preferred masters as possible are changed. A balanced input is returned unchanged. In each set, the members
+ * that stay keep their order, except that a new preferred master moves to the front. New members are added at the end.
  */
 export function balance<Member> ({ partitions, members, receivers = members, replicaCount, repairsOnly = false, avoids = () => false }: BalanceInput<Member>): Member[][] {
   assert(members.length > 0 && replicaCount > 0, 'there must be a member and a copy to place')
@@ -62,8 +64,8 @@ function chooseSets (present: readonly number[][], firsts: readonly number[], { 
   const numbers = present.map((_, partition) => partition)
   const candidates = present.map((set, partition) => kept[partition] === NONE ? set : set.slice(0, 1))
   const preferred = assign({ memberCount, perPartition: 1, allowed, present: candidates, preferred: kept, order: numbers }).map(([master]) => master as number)
-  // Partitions that come early in `order` get the first chance to keep their replicas where they are. Those without a replica on their tentative master
-  // (`preferred`) come last. If a replica has to move anyway, it should be one of theirs, so that it can go to that master.
+  // Partitions that come early in `order` get the first chance to keep their replicas where they are. Those without a replica on their tentative
+  // master (`preferred`) come last. If a replica has to move anyway, it should be one of theirs, so that it can go to that master.
   const hasPreferred = (partition: number): boolean => present[partition]?.includes(preferred[partition] as number) === true
   const order = [...numbers.filter(hasPreferred), ...numbers.filter((partition) => !hasPreferred(partition))]
   const sets = assign({ memberCount, perPartition: copies, allowed, present, preferred, order })
@@ -82,8 +84,8 @@ function chooseMasters (sets: readonly number[][], firsts: readonly number[], me
 }
 
 /**
- * Keeps as many preferred masters as possible such that no member has more than an equal share. Partitions that need another preferred master get
- * `NONE`.
+ * Lets as many partitions as possible keep their preferred master, without giving any member more than an equal share of the masterships. Partitions
+ * that need another preferred master get `NONE`.
  */
 function keepFirsts (firsts: readonly number[], memberCount: number): number[] {
   const kept = firsts.map(() => NONE)

@@ -6,9 +6,9 @@ const OPEN = 0x7b // {
 const CLOSE = 0x7d // }
 
 /**
- * The bucket of a key: the one of 1,024 fixed parts of the key space that the key belongs to. It is the top 10 bits of the hash of the key's first
- * non-empty `{tag}`, or of the whole key if it has no tag. Keys with the same tag share a bucket, and so a partition, whatever the number of
- * partitions.
+ * The bucket of a key. The key space is divided into 1,024 fixed buckets, and a partition is a range of them. The bucket number is the top 10 bits of
+ * a hash, which covers the key's first non-empty `{tag}`, or the whole key if there is no tag. Keys with the same tag share a bucket, and so a
+ * partition, whatever the number of partitions.
  *
  * A tag is the text between a `{` and the next `}`, as in Redis Cluster's hash tags. Unlike in Redis Cluster, an empty `{}` does not end the search:
  * `{}{a}` has the tag `a`.
@@ -24,7 +24,7 @@ export function bucketOf (key: Uint8Array): Bucket {
   return topBits(murmur3_32(key))
 }
 
-/** `Buffer.indexOf` calls into C++, which takes longer than hashing a short key. */
+/** Used instead of `Buffer.indexOf`, whose call into C++ takes longer than hashing a short key. */
 function indexOf (key: Uint8Array, byte: number, start: number): number {
   for (let at = start; at < key.length; at++) if (key[at] === byte) return at
   return -1
@@ -33,8 +33,8 @@ function indexOf (key: Uint8Array, byte: number, start: number): number {
 const topBits = (hash: number): Bucket => (hash >>> (32 - BUCKET_BITS)) as Bucket
 
 /**
- * The partition that holds a bucket in a cluster founded with `count` partitions: the bucket's top log2(count) bits. So if there are twice as many
- * partitions, partitions 2i and 2i + 1 together have the buckets of partition i.
+ * The partition that holds a bucket in a cluster created with `count` partitions: the bucket's top log2(count) bits. So doubling `count` divides the
+ * buckets of partition i between partitions 2i and 2i + 1.
  */
 export function partitionOf (bucket: Bucket, count: number): PartitionId {
   assert(isPartitionCount(count), `a partition count is a power of two, 1 to ${PARTITION_COUNT_MAX}, got ${count}`)

@@ -1,6 +1,6 @@
 import { assert } from '../base/index.js'
 
-/** Which members each partition may get, and how many. Partitions and members are given as numbers from 0. */
+/** Which members (cluster nodes) each partition may get for its replicas, and how many. Partitions and members are given as numbers from 0. */
 export interface AssignmentInput {
   readonly memberCount: number
   /** Number of members that each partition gets. */
@@ -10,8 +10,8 @@ export interface AssignmentInput {
   /** For each partition, the allowed members that it has now. Keeping one of them has cost 0, and any other member has cost 1. */
   readonly present: ReadonlyArray<readonly number[]>
   /**
-   * For each partition, the member that it should get if that does not raise the total cost, or -1 for no preference. No member may be preferred by
-   * more partitions than its equal share.
+   * For each partition, the member that it should get if that does not raise the total cost, or -1 for no preference. The number of partitions that
+   * prefer a member must not exceed that member's equal share of the replicas.
    */
   readonly preferred: readonly number[]
   /** The order in which partitions get members. If a member has too little room, the last partitions in this order have to take another member. */
@@ -35,11 +35,11 @@ export function assign (input: AssignmentInput): number[][] {
 
 /** The state of one calculation. The nodes of the flow are the partitions, from 0, followed by the members. */
 class Assignment {
-  /** The members that each partition has got so far. */
+  /** For each partition, the members assigned to it so far. */
   readonly given: number[][]
   readonly #input: AssignmentInput
   readonly #partitionCount: number
-  /** The partitions that have got each member so far. */
+  /** For each member, the partitions assigned to it so far. */
   readonly #held: Array<Set<number>>
   /** How many partitions each member gets. `#extraMax` members may get one more. */
   readonly #share: number
@@ -87,7 +87,7 @@ class Assignment {
 
   /**
    * Lets partitions keep as many of their present members as the shares allow.
-   * @param keepsPreferred whether partitions that have got their preferred member must not give it up to others
+   * @param keepsPreferred if true, a partition that already has its preferred member never gives it up to another partition
    */
   keepPresent (keepsPreferred: boolean): void {
     const dead = new Uint8Array(this.#costs.length)
@@ -99,8 +99,8 @@ class Assignment {
   }
 
   /**
-   * Gives each partition its missing members, each time the allowed member with the most room. If all allowed members are full, the cheapest chain of
-   * exchanges makes room.
+   * Gives each partition its missing members, always picking the allowed member with the most room. If all allowed members are full, the cheapest
+   * chain of exchanges makes room.
    */
   complete (): void {
     for (const partition of this.#rounds()) {
@@ -140,9 +140,9 @@ class Assignment {
   }
 
   /**
-   * Finds the cheapest path from a partition to a member with room, that is, a chain of exchanges. In each exchange, a partition gets a full member,
-   * and that member gives up another partition in return. Alternatively, a full member with exactly its share may go one over, if another member that
-   * is one over gives up a partition. The search ends early if it finds a path with cost `costMin`, the lowest possible.
+   * Finds the cheapest path from a partition to a member with room, that is, a chain of exchanges. In each exchange, a partition gets a member that
+   * has no room, and that member gives up another partition in return. Alternatively, a member with exactly `#share` partitions can take one more, if
+   * a member with `#share + 1` gives one up. The search ends early if it finds a path with cost `costMin`, the lowest possible.
    * @returns the path's last node, or undefined if there is no path
    */
   #search (start: number, { edges, costMin, keepsPreferred, dead }: SearchOptions): number | undefined {

@@ -1,13 +1,13 @@
 import { assert } from '../base/index.js'
 
-/** How much may be moved at the same time. */
+/** Limits on how many partitions, and how many bytes, may be moving between cluster members at the same time. */
 export interface MoveLimits {
-  /** Maximum number of partitions that move at the same time: in all, and to one member. */
+  /** Maximum number of partitions that move at the same time: cluster-wide, and to any one member. */
   readonly movesMax: number
   readonly perMemberMax: number
   /**
-   * Maximum size of the partitions that move at the same time: in all, and to one member. A partition larger than `bytesPerMemberMax` counts as that
-   * size, so that it can still move. By default there is no limit.
+   * Maximum combined size of the partitions that move at the same time: cluster-wide, and to any one member. A partition's size is capped at
+   * `bytesPerMemberMax` for this purpose, so that even a larger one can move. By default there is no limit.
    */
   readonly bytesMax?: number
   readonly bytesPerMemberMax?: number

@@ -8,15 +8,15 @@ export interface MovesInput<Member> extends BalanceInput<Member>, MoveLimits {
   /** Partitions that are moving: not all of their replicas are where `partitions` places them. */
   readonly busy: ReadonlySet<number>
   /**
-   * Moving partitions that send no data at the moment. They count towards the limits of the members that will get them, but not towards the
+   * Moving partitions that send no data at the moment. They count towards the per-member limits of their destinations, but not towards the
    * cluster-wide limits.
    */
   readonly stalled?: ReadonlySet<number>
-  /** The size of each partition in bytes, for the limits in bytes. Small partitions may be given as 0. By default all are 0. */
+  /** The size of each partition in bytes, used for the byte limits. Small partitions may be given as 0. By default all are 0. */
   readonly sizesBytes?: readonly number[]
   /**
    * For each member, the moving partitions that it will get a replica of. If this is not given, each moving partition counts for every member of its
-   * replica set. That never exceeds the limits, but fewer partitions move at once than the limits allow.
+   * replica set. This fallback is conservative: the limits hold, but fewer partitions move at once than they allow.
    */
   readonly arriving?: ReadonlyMap<Member, readonly number[]>
 }
@@ -31,8 +31,8 @@ export interface Move<Member> {
 /**
  * The next moves on the way to the placement that `balance` computes. Partitions that lack copies, or have a copy on a removed member, come first.
  * Among these, the partitions with the fewest remaining copies come first. Then come moves that balance the number of replicas. Once no replica has
- * to move, preferred masters are balanced, without limits, since that moves no data. Partitions that are moving already are left alone. The exception
- * is a partition with a removed member in its replica set, because its current move would never end.
+ * to move, preferred masters (Raft leaders) are balanced, without limits, since that moves no data. Partitions that are moving already are left
+ * alone. The exception is a partition with a removed member in its replica set, because its current move would never end.
  */
 export function nextMoves<Member> (input: MovesInput<Member>): Array<Move<Member>> {
   const { partitions, busy } = input
@@ -48,8 +48,8 @@ export function nextMoves<Member> (input: MovesInput<Member>): Array<Move<Member
   const moves: Array<Move<Member>> = []
   for (const { move, newcomers } of candidates) {
     const sizeBytes = input.sizesBytes?.[move.partition] ?? 0
-    // A partition may lose a member without gaining one, because no receiver can take the copy. Such a change must not use up the limits, since the
-    // caller may leave the partition as it is.
+    // A partition may lose a member without gaining one, because no other member can take the copy. Such a change does not count towards the
+    // limits, since the caller might not apply it.
     const isFree = (newcomers.length === 0 && move.to.length < Math.min(input.replicaCount, members.size)) || (busy.has(move.partition) && input.stalled?.has(move.partition) !== true)
     if (!isFree && !budget.mayBegin(sizeBytes)) continue
     if (newcomers.some((member) => !budget.mayArrive(sizeBytes, member))) continue

@@ -1,4 +1,4 @@
-/** The replica sets, and the members that may get more replicas. Members are given as numbers from 0. */
+/** The current replica set of each partition (`present`), and the members allowed to get more replicas (`receivers`). Members are numbered from 0. */
 export interface RepairInput {
   readonly present: ReadonlyArray<readonly number[]>
   readonly receivers: readonly number[]
@@ -9,8 +9,8 @@ export interface RepairInput {
 }
 
 /**
- * Adds missing copies, each on the receiver with the fewest replicas, and removes surplus ones, but never the first of a set. Changes nothing else.
- * If there are too few possible receivers for a set, it remains incomplete.
+ * Brings each set to `copies` replicas, and changes nothing else. A missing replica goes to the receiver with the fewest replicas. Surplus replicas
+ * are removed, but never the first of a set. A set remains incomplete if it has too few possible receivers.
  */
 export function repair ({ present, receivers, memberCount, copies, avoids }: RepairInput): number[][] {
   const counts = new Array<number>(memberCount).fill(0)

@@ -2,7 +2,7 @@
 export interface VotersInput<Member> {
   /** The current voters, according to the group's Raft configuration. */
   readonly seated: readonly Member[]
-  /** The voters that were chosen last. Some of them may not have joined the group yet. */
+  /** The result of the previous choice of voters. Some of them may not have joined the group yet. */
   readonly desired: readonly Member[]
   /** The members that may vote, in a fixed order: equal inputs give equal results. */
   readonly members: readonly Member[]
@@ -22,7 +22,8 @@ const SAFE_COUNT = 3
  * Chooses the largest odd number of voters, up to `countMax`, among the members that are reachable or expected back. An even number would need a
  * larger quorum and tolerate no more failures.
  * - A current voter keeps its vote as long as it is expected back. A new voter has to be reachable.
- * - Three voters are not reduced to one while two of them are alive. Keeping the third voter costs nothing, and every entry is then on two disks.
+ * - Three voters are not reduced to one while two of them are alive. Keeping the lost third voter costs nothing, and with a quorum of two, every
+ *   committed entry is on two disks.
  * - One voter that is running but cut off from the master keeps its vote if that makes the number odd. This costs no fault tolerance, and if the
  *   master is lost, the remaining voters may still reach that voter.
  */

@@ -38,13 +38,13 @@ export interface ChannelLimit {
   /** Maximum number of unsent frames while there is no connection. */
   readonly waitingFramesMax: number
   readonly overflow: Overflow
-  /** Returns whether a frame contains an answer for which the peer waits. Such frames are dropped last. */
+  /** Returns whether a frame contains an answer that the peer is waiting for. Such frames are dropped last. */
   readonly keeps: (frame: Uint8Array) => boolean
 }
 
 export type ChannelLimits = Readonly<Record<ChannelName, ChannelLimit>>
 
-/** Bytes of the length in front of each frame on the wire, big-endian. They count towards the limits of a queue. */
+/** Size of the big-endian length prefix of each frame on the wire. The prefix counts towards a queue's byte limits. */
 export const FRAME_LENGTH_BYTES = 4
 
 /** Maximum number of queued frames. Only a bug can make a queue this long, because under load the limit on bytes is reached first. */
@@ -84,7 +84,7 @@ export const channelLimits: ChannelLimits = {
   },
   membership: {
     frameBytesMax: MEMBERSHIP_FRAME_SIZE_BYTES_MAX,
-    queueBytesMax: MEMBERSHIP_FRAME_SIZE_BYTES_MAX + MIB, // the largest sync, and probes after it
+    queueBytesMax: MEMBERSHIP_FRAME_SIZE_BYTES_MAX + MIB, // room for the largest `sync` (member list), plus the probes behind it
     queueFramesMax: 64, // a minute of probes
     waitingBytesMax: 256 * KIB,
     waitingFramesMax: 8,

@@ -20,7 +20,7 @@ export interface KeyRange {
 
 /** A range of keys that contains data of one kind, such as the log of one partition. */
 export interface DiskUse extends KeyRange {
-  /** Approximate bytes of all entries in the range that are still needed, or Infinity if unknown. */
+  /** The approximate size of the live data in the range, in bytes, or Infinity if unknown. */
   readonly neededBytes: number
 }
 
@@ -65,7 +65,8 @@ export interface DiskSnapshot {
  */
 export interface Disk {
   /**
-   * A growing batch should be written once it has this many bytes. The store processes a batch as a whole, which takes memory, time and free space.
+   * A caller that collects operations in a batch should write it once it has this many bytes. The store processes a batch as a whole, so a large one
+   * takes much memory, time and free space.
    */
   readonly batchBytesMax: number
   /** The value, or undefined if the key is missing. @throws {DiskError} if the read fails */
@@ -82,14 +83,14 @@ export interface Disk {
   clear (range: KeyRange, done: (error: DiskError | undefined) => void, isAwaited?: () => boolean): void
   snapshot (): DiskSnapshot
   /**
-   * Bytes that may still be written before the disk's reserve is used. The reserve is free space that is kept for deletions and compactions. The
+   * How many bytes can still be written without using the disk's reserve. The reserve is free space that is kept for deletions and compactions. The
    * measurement is at most a second old.
    * @param pendingBytes bytes that are waiting to be written. They are subtracted from the result
    */
   freeBytes (pendingBytes?: number): number
   /**
-   * Classifies the free space. It is `ample` only if `freeBytes` is above 0. After a shortage, the result becomes `ample` again only when `freeBytes`
-   * exceeds a margin.
+   * Classifies the free space. It is `ample` only if `freeBytes` is above 0. There is hysteresis: after a shortage, the result becomes `ample`
+   * again only when `freeBytes` is above 0 by some margin.
    */
   room (pendingBytes?: number): DiskRoom
 }

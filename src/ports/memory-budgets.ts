@@ -1,17 +1,17 @@
 const MIB = 1024 * 1024
 
 /**
- * A node does not start with less memory than this. With large values, about half of a node's memory is free but kept by glibc's allocator, which
- * Node.js cannot be told to change once it runs (`docs/measured.md`, "Where the memory of a busy node is").
+ * A node does not start with less memory than this. With large values, about half of a node's memory has been freed but is still held by glibc's
+ * allocator. A running Node.js process cannot change that behaviour (`docs/measured.md`, "Where the memory of a busy node is").
  */
 export const MEMORY_BYTES_MIN = 256 * MIB
-/** With this much memory, every budget has the value that it has without a limit. */
+/** From this memory limit upwards, the budgets are as large as on a node without a memory limit. */
 export const MEMORY_BYTES_AMPLE = 1536 * MIB
 
 /**
- * All budgets that follow from a node's memory limit. Each has its `least` value at `MEMORY_BYTES_MIN`, and grows in proportion to the limit until
- * `MEMORY_BYTES_AMPLE`. `most` is the default of the option with the same meaning, which a test checks. The least values add up to much less than the
- * limit, because a value is copied several times on its way to the disk, and the copies stay in memory until the garbage collector finds them.
+ * All budgets that follow from a node's memory limit. Each has its `least` value at `MEMORY_BYTES_MIN`, and grows linearly to `most` at
+ * `MEMORY_BYTES_AMPLE`. A test checks that `most` equals the default of the corresponding option. The `least` values add up to much less than the
+ * limit, because a client's data is copied several times on its way to the disk, and the copies stay in memory until they are garbage-collected.
  * `npm run bench -- memory` shows whether a node keeps to its limit.
  */
 export const MEMORY_BUDGETS = {
@@ -29,15 +29,15 @@ export const MEMORY_BUDGETS = {
   unroutedBytesMax: { least: 4 * MIB, most: 40 * MIB },
   snapshotInstallsMax: { least: 2, most: 8 },
   requestsMax: { least: 2000, most: 10_000 },
-  /** This budget has no counterpart without a limit: a turn then answers all reads that are ready. */
+  /** Applies only with a memory limit. Without one, each turn (pass of the node's main loop) answers all reads that are ready. */
   turnReadBytesMax: { least: 2 * MIB, most: 32 * MIB },
-  /** `HttpOptions`. The least budget for bodies holds the largest one: a value of 1 MiB in JSON, with every byte escaped. */
+  /** `HttpOptions`. The `least` value fits the largest request body: a value of 1 MiB in JSON, with every byte escaped. */
   bodiesBytesMax: { least: 6.5 * MIB, most: 64 * MIB },
-  /** This budget has no counterpart without a limit: bodies then never wait. */
+  /** Applies only with a memory limit. Without one, request bodies are never queued. */
   queuedBodiesBytesMax: { least: 3.5 * MIB, most: 48 * MIB },
   answersBytesMax: { least: 6.5 * MIB, most: 64 * MIB },
   clientConnectionsMax: { least: 512, most: 4096 },
-  /** `TransportLimits`. A queue holds the entries in flight to its peer, and two of the largest values more. */
+  /** `TransportLimits`. A send queue has room for the log entries in flight to its peer, plus two values of the maximum size. */
   sendQueueBytesMax: { least: 4 * MIB, most: 16 * MIB },
   /** Above this many bytes of V8's objects and buffers, garbage collections are forced (`MemoryGuard`). Without a limit, they never are. */
   heapBytesMax: { least: 64 * MIB, most: 640 * MIB }
@@ -48,14 +48,17 @@ export type MemoryBudgets = { readonly [Name in MemoryBudgetName]: number }
 
 /** What a node's process has measured about its memory. Reading it costs nothing. */
 export interface MemoryGauge {
-  /** Whether more than `liveBytesMaxOf` the limit are in use, and cannot be collected. */
+  /** Whether the live bytes, which garbage collection cannot free, exceed `liveBytesMaxOf(limitBytes)`. */
   readonly isShort: boolean
 }
 
 /** 0 at `MEMORY_BYTES_MIN` or less, 1 at `MEMORY_BYTES_AMPLE`, and more beyond that. */
 const shareOf = (limitBytes: number): number => Math.max(0, (limitBytes - MEMORY_BYTES_MIN) / (MEMORY_BYTES_AMPLE - MEMORY_BYTES_MIN))
 
-/** With more live bytes of V8's objects and buffers, a node is short of memory. This is the heap's budget, but it grows beyond `MEMORY_BYTES_AMPLE`. */
+/**
+ * A node is short of memory if V8's live objects and buffers take more than this many bytes. The result equals the budget `heapBytesMax`, except that
+ * it keeps growing for limits above `MEMORY_BYTES_AMPLE`.
+ */
 export function liveBytesMaxOf (limitBytes: number): number {
   const { least, most } = MEMORY_BUDGETS.heapBytesMax
   return Math.floor(least + shareOf(limitBytes) * (most - least))

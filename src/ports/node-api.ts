@@ -6,8 +6,8 @@ import type { DiskRoom } from '../../protocols/replication/messages.js'
 export type { PlanStage }
 
 /**
- * Counts of the state that a node keeps in memory for requests and connections, and has to release when they end. The simulator checks these counts
- * after each run, so every new kind of such state has to be added here.
+ * Counts of a node's in-memory state for requests and connections, which must be released when the request or connection ends. The simulator checks
+ * these counts after each run, so every new kind of such state has to be added here.
  */
 export interface NodeCounts {
   /**
@@ -21,7 +21,7 @@ export interface NodeCounts {
   readonly peers: number
 }
 
-/** Minimum ms for which a node still answers after it has left its cluster, so that the client that requested the leave can see the result. */
+/** After leaving its cluster, a node keeps answering for at least this many ms, so that the client that requested the leave can see the result. */
 export const DEPARTED_MS = 2000
 
 /** A node's answer to one request. `ageMsMax` is an upper bound on how stale the answer is, in ms. */
@@ -68,8 +68,8 @@ export interface StatusReport {
   /** What the node keeps in memory for pending requests and other nodes. If these counts keep growing, there is a memory leak. */
   readonly remembered: NodeCounts
   /**
-   * `durableBatch`: the number of the newest disk batch that is durable. `unstoredBytes`: bytes of applied keys and values that are on this disk only
-   * as part of the log; they are also stored as records within seconds. `logBytes`: approximate size of the logs, in memory and on disk. Up to 64 MiB
+   * `durableBatch`: the number of the newest disk batch that is durable. `unstoredBytes`: bytes of applied keys and values that so far are on disk
+   * only in the log; they reach the stored state within seconds. `logBytes`: approximate size of the logs, in memory and on disk. Up to 64 MiB
    * of logs are kept so that slaves can catch up after an absence.
    */
   readonly storage: { readonly healthy: boolean, readonly durableBatch: number, readonly freeBytes: number, readonly room: DiskRoom, readonly unstoredBytes: number, readonly logBytes: number }
@@ -134,10 +134,10 @@ export interface PartitionReport {
   readonly keyCount: number | undefined
 }
 
-/** A member, with what it has just said about itself. The added fields and `localHealth` are undefined unless `answer` is `given`. */
+/** A member's report, plus its reply to `surveyMembers`. The added fields and `localHealth` are undefined unless `answer` is `given`. */
 export interface SurveyedMember extends MemberReport {
   /**
-   * A `silent` member did not answer in time: it is busy or lost, or runs a version that does not know the question. A member is `not_asked` if it is
+   * A `silent` member did not answer in time: it is busy or lost, or runs a version that does not support surveys. A member is `not_asked` if it is
    * gone or not in the cluster map, or if a limit on waiting clients or on new connections was reached.
    */
   readonly answer: 'given' | 'silent' | 'not_asked'
@@ -153,14 +153,14 @@ export interface SurveyedMember extends MemberReport {
 export type MasterState =
   /** The master has just said so itself, and no newer master is known. */
   | 'confirmed'
-  /** The master is the last one that was heard of. It did not answer, or was not asked. */
+  /** This is the last known master. It did not answer, or was not asked. */
   | 'unconfirmed'
   /** All members with a replica have answered, and none of them is the master. */
   | 'none'
   /** No master is known, but some members with a replica have not answered. */
   | 'unknown'
 
-/** A partition, after the members were asked. If this node has no replica, the figures from `term` on are those of the confirmed master. */
+/** A partition as `surveyPartitions` reports it. If this node has no replica, `term` and the fields after it come from the confirmed master. */
 export interface SurveyedPartition extends PartitionReport {
   readonly masterState: MasterState
 }
@@ -205,10 +205,10 @@ export type PlanAnswer =
 
 export type PlanCallback = (answer: PlanAnswer) => void
 
-/** A value that a file or a command has requested for a setting of the cluster. */
+/** A request, made by a configuration file or a command, to give a cluster-wide setting a certain value. */
 export interface RequestReport {
   readonly setting: 'partitions' | 'placement'
-  /** The value in the words of the configuration file, such as `nodes: 8`. A long list of groups is shortened. */
+  /** The value in the syntax of the configuration file, such as `nodes: 8`. A long list of replica groups is shortened. */
   readonly value: string
   /** `unknown` stands for a change that was made by a version that did not record requests. */
   readonly source: 'founding' | 'file' | 'command' | 'unknown'
@@ -216,9 +216,9 @@ export interface RequestReport {
   readonly node: string | undefined
   /** The source and the node in human-readable form. */
   readonly from: string
-  /** The epoch of the map in which the request was accepted or, if it never was, recorded. */
+  /** The map epoch at which the request was accepted. If it was never accepted, the epoch at which it was recorded. */
   readonly epoch: number
-  /** A newer request has `replaced` this one after it was followed, or had it `dropped` while it was `waiting`. */
+  /** `followed`: in effect. `replaced`: was in effect until a newer request took over. `dropped`: superseded while it was `waiting`. */
   readonly state: 'followed' | 'replaced' | 'waiting' | 'dropped' | 'cancelled'
 }
 
@@ -288,7 +288,7 @@ export interface MapReport {
 
 /** The change that led to one epoch of the map. Partitions are named by their ids, since their positions change. */
 export type MapChange = { readonly epoch: number } & (
-  /** A process joined under a name that the configuration lists (`bind`), or under another name (`admit`). */
+  /** A process joined under a name that the configuration file lists (`bind`), or under another name (`admit`). */
   | { readonly kind: 'bind' | 'admit', readonly member: string, readonly peer: string }
   /** A member began to leave (`leave`), was declared lost (`lose`), stays after all (`stay`), or has left (`remove`). */
   | { readonly kind: 'leave' | 'lose' | 'stay' | 'remove', readonly member: string }
@@ -301,7 +301,7 @@ export type MapChange = { readonly epoch: number } & (
   | { readonly kind: 'cancel', readonly reason: string }
   /** The plan that began with the map of epoch `plan` has ended. */
   | { readonly kind: 'finish', readonly plan: number }
-  /** Each partition with more than 1/`partitions` of all hash buckets was halved. */
+  /** A step towards `partitions` partitions: each partition with more than 1/`partitions` of all hash buckets was split in half. */
   | { readonly kind: 'split', readonly partitions: number }
   /** The merge of a partition into the one before it was begun (`seal`), made final (`join`), revoked (`unseal`) or completed (`merged`). */
   | { readonly kind: 'seal' | 'join' | 'unseal' | 'merged', readonly id: number }
@@ -337,7 +337,7 @@ export interface NodeApi {
   /**
    * Removes members that have been lost permanently, along with their disks. A partition that has no quorum without them continues from the newest
    * remaining copy; data that only the lost members had is lost. `answer` is called as for `changeMember`.
-   * @param lost names of all members that cannot be reached; none of them may run any more
+   * @param lost names of all members that cannot be reached; they must all have stopped running
    */
   recover (lost: readonly string[], options: { readonly timeoutMs: number }, answer: ChangeCallback): void
   /**
@@ -361,9 +361,9 @@ export interface NodeApi {
   watchMap (options: { readonly after: number, readonly timeoutMs: number }, answer: MapCallback): () => void
   /** The state of this node, or undefined while it is still starting. */
   status (): StatusReport | undefined
-  /** The members as this node knows them without asking. */
+  /** The members as this node knows them, without asking other nodes. */
   members (): readonly MemberReport[]
-  /** The partitions as this node knows them without asking. */
+  /** The partitions as this node knows them, without asking other nodes. */
   partitions (): readonly PartitionReport[]
   /** Asks the members about themselves. `answer` is called within a second, with what is known by then. */
   surveyMembers (answer: (members: readonly SurveyedMember[]) => void): void

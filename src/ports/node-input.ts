@@ -14,16 +14,16 @@ export type NodeInput =
   | { readonly kind: 'write', readonly operation: WriteOperation, readonly timeoutMs: number, readonly answer: AnswerCallback }
   /** A piece of work that began in an earlier turn is done; `proceed` continues from there. */
   | { readonly kind: 'work-done', readonly work: BackgroundWork, readonly partition: PartitionId, readonly proceed: Proceed }
-  /** The node begins a graceful stop, and hands its masterships to slaves. */
+  /** The node begins a graceful stop, and transfers the leadership of its partitions to followers. */
   | { readonly kind: 'hand-over' }
   /** The node accepts no more requests, and tells the other members that it is stopping. */
   | { readonly kind: 'announce-stop' }
 
 export type Proceed = (nowMs: number) => void
 
-/** Work of the disk and of streams that continues between turns. */
+/** Disk and stream I/O that runs in the background, between turns. */
 export type BackgroundWork =
-  /** Deleting the records of a replica that its group has removed, one key range after another. */
+  /** Deleting the records of a replica that was removed from its Raft group, one key range after another. */
   | 'clear-retired'
   /** Deleting the old state of a replica that is receiving a snapshot, one key range after another. */
   | 'clear-replaced'

@@ -1,14 +1,16 @@
 import type { ClusterId, Multiaddr, NodeName, PeerId } from '../base/index.js'
 import type { NodeTuning } from './tuning.js'
 
-/** What is known about a node listed in the configuration before the first connection to it. */
+/** A node listed in the configuration file: what is known about it before the first connection. */
 export interface NamedPeer {
   readonly name: NodeName
   /** The address of its libp2p port, without `/p2p/…`, since its peer id is not known yet. */
   readonly multiaddr: Multiaddr
 }
 
-/** A replica group in the configuration: the preferred master and its slaves. Partition i is placed on group i modulo the number of groups. */
+/**
+ * A replica group in the configuration file: the preferred master (Raft leader) and its slaves. Partition i is placed on group `i % groups.length`.
+ */
 export interface ReplicaGroup {
   readonly master: NodeName
   readonly slaves: readonly NodeName[]
@@ -28,7 +30,10 @@ export type NodeOrigin =
     readonly groups: readonly ReplicaGroup[] | undefined
     /** Number of replicas of each partition. Only used if `groups` is undefined. */
     readonly replicas: number
-    /** The configuration's `cluster` section as canonical JSON, which nodes compare. Edits are found by its keys `nodes`, `replicas` and `master_slaves`. */
+    /**
+     * The configuration's `cluster` section as canonical JSON, so that nodes can compare theirs. To detect edits to the file, a node compares the
+     * keys `nodes`, `replicas` and `master_slaves` with those of its previous start.
+     */
     readonly configuration: string
   }
 

@@ -4,6 +4,6 @@ export interface Scheduler {
   requestTurn (): void
   /** Calls back after everything that this turn sends has been handed to the network. To be used at most once per turn, at its end. */
   whenSent (call: () => void): void
-  /** Requests a turn at this time, or as soon as possible after it. Replaces the time of the previous request. */
+  /** Requests a turn at `deadlineMs`, or as soon as possible after it. Replaces the deadline of the previous call. */
   wakeAt (deadlineMs: number): void
 }

@@ -2,7 +2,7 @@ import type { Multiaddr, PeerId } from '../base/index.js'
 
 /**
  * The long-lived streams between two peers, each with its own protocol id and frame limit. `urgent` carries the same kinds of messages as
- * `replication`. Votes, heartbeats and answers use it while large entries fill the `replication` stream. `values` carries those messages of `kv`
+ * `replication`. Votes, heartbeats and answers use `urgent` while large entries fill the `replication` stream. `values` carries the `kv` messages
  * that contain a large value.
  */
 export type ChannelName = 'cluster' | 'membership' | 'replication' | 'urgent' | 'kv' | 'values'

@@ -29,8 +29,8 @@ export const TUNING = {
     min: 50, max: 120_000, default: 1000,
     comment: 'Milliseconds without a heartbeat after which slaves elect another master, {min} to {max}, default {default}, at least three times heartbeat_ms. The same for all nodes: while it differs, masters change again and again. Raising it avoids elections on slow disks and networks; lowering it shortens failovers.'
   },
-  // The maximum is a little more than twice the rate at which chrony corrects a clock by default (`maxslewrate`, 8.3 %). Clocks that differ by more
-  // are broken.
+  // The maximum is a little more than twice the fastest rate at which chrony, by default, corrects a clock (`maxslewrate`, 8.3 %). Clocks whose
+  // speeds differ by more are broken.
   clockDriftPercentMax: {
     min: 0, max: 20, default: 0,
     comment: 'Percent by which one node\'s clock may run slower than another\'s, {min} to {max}, default {default}: unknown. If it is set, a master answers reads without asking its slaves. Use the same value for all nodes; {max} is safe if NTP corrects the clocks. Do not set it for virtual machines that are paused or migrated live: their clocks may stand still, and reads may then be stale. A higher value costs almost nothing. While it is set, a failed master is replaced up to three heartbeats later, and a node does not vote for as long after its start.'
@@ -93,7 +93,10 @@ const FIXED_TUNING = {
    * value, so that its tiny partitions reach these limits.
    */
   smallPartitionBytes: 64 * 1024,
-  /** Bytes of log that all replicas of a node together keep for slow slaves. A higher value means fewer snapshots; a lower one takes less memory. */
+  /**
+   * Bytes of log that all replicas of a node together keep for slow slaves (Raft followers). A higher value means fewer snapshots; a lower one takes
+   * less memory.
+   */
   logRetainBytes: 64 * 1024 * 1024,
   /**
    * A replica's share of `logRetainBytes` is at least this many bytes. With many partitions, a higher value means fewer
@@ -101,18 +104,19 @@ const FIXED_TUNING = {
    */
   logBytesMin: 64 * 1024,
   /**
-   * ms within which applied values are written to the database, batched with the next fsync of the log. With a higher value, keys that change often
-   * are written less often, and an idle node has fewer fsyncs; with a lower one, less of the log has to be applied again after a crash.
+   * How long applied values may wait before they are written to the database, in ms. They are batched with the next fsync of the log. With a higher
+   * value, keys that change often are written less often, and an idle node has fewer fsyncs; with a lower one, less of the log has to be applied
+   * again after a crash.
    */
   lazyFlushMs: 2000,
   /**
-   * Maximum ms for which a write is delayed so that more writes share its batch. Writes are only delayed while many are in progress. A higher value
-   * allows more writes a second; a lower one means a lower latency if the processors are not busy.
+   * How long a write may be delayed so that more writes share its batch (group commit), in ms. Writes are only delayed while many are in progress. A
+   * higher value allows more writes a second; a lower one means a lower latency if the processors are not busy.
    */
   commitDelayMsMax: 4,
   /**
-   * ms for which log entries may be held back from slaves that are not needed to commit them, so that several entries are sent together (0 disables
-   * the delay). A higher value means fewer messages and fsyncs; with a lower one, these slaves lag less behind the fastest ones.
+   * How long log entries may be held back from slaves that are not needed for the quorum, in ms (0 disables the delay). The delay lets several
+   * entries be sent together. A higher value means fewer messages and fsyncs; with a lower one, these slaves lag less behind the fastest ones.
    */
   thriftyDelayMs: 10,
   /**
@@ -144,13 +148,13 @@ const MEMORY_TUNING = {
   /** Bytes of uncommitted entries above which a master refuses the writes to a partition. */
   uncommittedBytesMax: 16 * 1024 * 1024,
   /**
-   * Once the requests that wait for a master have this many bytes of values, new requests for the same partitions are refused. The rest of what the
-   * HTTP server holds for all requests together (`HttpOptions.bodiesBytesMax`) is reserved for partitions that have a master.
+   * Once the requests for partitions without a known master hold this many bytes of values, new requests for these partitions are refused. The rest
+   * of the HTTP server's budget for request bodies (`HttpOptions.bodiesBytesMax`) is reserved for partitions that have a master.
    */
   unroutedBytesMax: 40 * 1024 * 1024,
   /** Snapshots that a node installs at once. Further streams wait for a free slot, or until their senders give up (`snapshotLimits.stallMs`). */
   snapshotInstallsMax: 8,
-  /** Once reads have been answered with this many bytes of values, further reads wait for the next turn, when these answers have been sent. */
+  /** Bytes of values that reads may return in one turn of the main loop. Further reads wait for the next turn, after these answers have been sent. */
   turnReadBytesMax: Infinity
 }
 

@@ -10,14 +10,14 @@ export type AppendMessage = Extract<ReplicationMessage, { kind: 'append' }>
 export type AppendOutcome =
   /** The log agrees with the leader's up to `index`. */
   | { readonly kind: 'accepted', readonly index: LogIndex }
-  /** The log lacks the entry that the append follows. `index` and `hintTerm` are the last position at which the two logs may agree. */
+  /** The log has no entry matching `prevIndex` and `prevTerm`. `index` and `hintTerm` are the last position at which the two logs might agree. */
   | { readonly kind: 'refused', readonly index: LogIndex, readonly hintTerm: Term }
   /** No correct leader sends this. */
   | { readonly kind: 'anomaly', readonly reason: string }
   /** The leader's log lacks an entry that is committed here. This only happens after the disks of a majority were rolled back. */
   | { readonly kind: 'contradiction', readonly reason: string }
 
-/** Steps 2 to 5 of a receiver of AppendEntries (thesis, figure 3.1), for an append of the current term. */
+/** Handles an append of the current term: steps 2 to 5 of the AppendEntries receiver (Raft thesis, figure 3.1). */
 export function acceptAppend (state: ReplicaState, message: AppendMessage): AppendOutcome {
   const { log } = state
   const malformed = findMalformation(message)

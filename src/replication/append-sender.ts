@@ -9,7 +9,7 @@ import type { Rounds } from './rounds.js'
 import type { SendWindow } from './send-windows.js'
 
 const noEntries: readonly LogEntry[] = []
-/** The position before the first entry. Every follower accepts an append that follows it. */
+/** The position before the first entry. Every follower accepts an append that starts right after this position. */
 const LOG_BEGINNING: LogPosition = { index: toLogIndex(0), term: toTerm(0) }
 
 /**
@@ -19,8 +19,8 @@ const LOG_BEGINNING: LogPosition = { index: toLogIndex(0), term: toTerm(0) }
 const PROBE_BYTES_MAX = 16 * 1024
 
 /**
- * An append of up to this many bytes may bypass the send window (the byte limit that all groups share for one member), provided that its group has no
- * other append in flight to that member.
+ * An append of up to this many bytes may bypass the send window (a limit on the bytes in flight to one member, shared by all Raft groups), provided
+ * that its group has no other append in flight to that member.
  */
 const SMALL_BYTES = 16 * 1024
 
@@ -31,7 +31,7 @@ export class AppendSender {
   /** Whether appends offer quiescence (no more heartbeats in this group) to the followers, because no work is pending. */
   offersQuiescence = false
   /**
-   * The time at which a quorum last followed this leader, to be reported in the next appends. Undefined if there is nothing to report: either no
+   * The time at which a quorum last acknowledged this leader, to be reported in the next appends. Undefined if there is nothing to report: either no
    * heartbeat is due, or the group's commit index is not known yet.
    */
   quorumContactMs: number | undefined
@@ -66,7 +66,7 @@ export class AppendSender {
     if (progress.mode === 'probe' && !progress.isProbeSent) {
       const entries = this.#batch(progress)
       const isLarge = bytesOf(entries) > PROBE_BYTES_MAX
-      if (isLarge) this.#rounds.begin() // without a new round, the follower would not answer the empty append
+      if (isLarge) this.#rounds.begin() // the empty append needs a new round number (see `Rounds`), or the follower would not answer it
       this.#append(progress, toLogIndex(progress.nextIndex - 1), isLarge ? noEntries : entries)
       progress.isProbeSent = true
       return false

@@ -15,7 +15,7 @@ export interface GroupBoot {
   readonly entries: readonly LogEntry[]
   /** The last log position that was applied to the state on disk. It is meaningless while `installing`. */
   readonly appliedIndex: LogIndex
-  /** Whether a snapshot was being installed when the last process exited. If so, there is a log, but no state. */
+  /** Whether a snapshot was being installed when the previous process exited. If so, there is a log, but no applied state. */
   readonly installing: boolean
   /**
    * This replica does not vote before its log reaches this index. An earlier replica of the partition was removed from this node, and may have
@@ -23,14 +23,14 @@ export interface GroupBoot {
    */
   readonly voteFloor: LogIndex
   /**
-   * The member that leads the term in `hardState` without an election, because the group was created by the split of a partition. Each member gives
-   * this leader its vote when it applies the split. The field is only set in the process that created the replica, and only after that vote is
-   * durable. If it is undefined, a leader is elected as usual.
+   * In a group created by splitting a partition, the member that is leader for `hardState.term` without an election. Each member, on applying the
+   * split, records a vote for this leader. The field is only set in the process that created the replica, and only after that vote is durable. If the
+   * field is undefined, a leader is elected as usual.
    */
   readonly initialLeader?: MemberId | undefined
   /**
-   * For this many ms after its start, this replica neither votes nor campaigns. An earlier process may have promised its leader not to elect another
-   * one (`leases.ts`), and that promise must be kept. Undefined if no promise was ever made.
+   * For this many ms after its start, this replica neither votes nor campaigns. Before a restart, it may have promised its leader not to elect a new
+   * leader (`leases.ts`), and that promise must be kept. Undefined if no promise was ever made.
    */
   readonly promisedMs?: number | undefined
 }

@@ -4,8 +4,8 @@ import type { Verdict } from './quorum.js'
 import type { ReplicaState } from './replica-state.js'
 
 /**
- * Heartbeat intervals until an unanswered vote request is repeated for the first time. Busy voters can take that long to answer. If all groups
- * repeated their requests sooner, these voters would only get busier.
+ * How long to wait before the first retry of an unanswered vote request, in heartbeat intervals. Busy voters can take that long to answer. If all
+ * Raft groups retried sooner, these voters would only get busier.
  */
 const REPEAT_AFTER_BEATS = 3
 /**
@@ -60,7 +60,7 @@ export class Candidacy {
 
   /**
    * To be called when another candidate asks for votes in the same term. The votes are then split, and neither candidate gains anything by waiting
-   * for a whole timeout. Both start over soon, at random times, and the first one gets the other's pre-vote.
+   * for a whole timeout. Both start over soon, at random times, and whichever starts first gets the other's pre-vote.
    */
   onRival (): void {
     const { nowMs, random, options } = this.#state

@@ -2,10 +2,10 @@ import type { GroupTuning } from './options.js'
 
 /**
  * Decides how long a leader stays in office without a fresh answer from a quorum (check-quorum, thesis section 6.2). A leader stays as long as a
- * quorum keeps answering, however slowly. Time in which the leader's own node stalled does not count. If it did, busy nodes with a thousand groups
- * would lose all their leaderships, and the elections would make them even busier. But after a stall of a whole election timeout, the other members
- * have probably elected another leader. In that case, the old leader stays only if a quorum has answered it recently, which `Leadership.hearsLeader`
- * checks.
+ * quorum keeps answering, however slowly. Time in which the leader's own node stalled does not count. If it counted, busy nodes with a thousand
+ * groups would lose all their leaderships, and the elections would make them even busier. But after a stall of a whole election timeout, the other
+ * members have probably elected another leader. In that case, the old leader stays only if a quorum has answered it recently, which
+ * `Leadership.hearsLeader` checks.
  */
 export class CheckQuorum {
   readonly #options: GroupTuning
@@ -36,15 +36,18 @@ export class CheckQuorum {
     this.#isSuspended = false
   }
 
-  /** To be called when the group becomes quiescent. The leader asks nothing from now on, so its next heartbeat gets a whole timeout for its answers. */
+  /**
+   * To be called when the group becomes quiescent. The leader stops sending heartbeats. When it resumes, its followers get a whole election timeout
+   * to answer.
+   */
   suspend (): void {
     this.#isSuspended = true
   }
 
   /**
-   * Whether the leader of a quiescent group stays in office although its contact with a quorum is not recent. Node heartbeats are rare, and their
-   * echoes are slow on a busy link. So it is enough that they keep arriving. The limit on the contact's age is for a leader whose process was paused,
-   * and which now reads old heartbeats.
+   * Whether the leader of a quiescent group stays in office although its contact with a quorum is not recent. Such a group relies on node-to-node
+   * heartbeats (`NodeLiveness`). These are infrequent, and their acknowledgements are slow on a busy link. So it is enough that heartbeats keep
+   * arriving from a quorum. The age of `contactMs` is still limited, in case the leader's process was paused and is now reading old heartbeats.
    * @param heardMs the time at which a quorum was last heard
    * @param contactMs the time at which a quorum last followed the leader
    */

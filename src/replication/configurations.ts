@@ -7,7 +7,7 @@ export const isMember = ({ voters, learners }: Configuration, member: MemberId):
 export const hasSameVoters = (a: readonly MemberId[], b: readonly MemberId[]): boolean => a.length === b.length && a.every((member) => b.includes(member))
 
 /**
- * The group's members according to its log. The newest configuration in the log is in force as soon as it is appended, committed or not. If that
+ * The configurations (voters and learners) in a Raft group's log. The newest one is in force as soon as it is appended, committed or not. If that
  * entry is truncated, the configuration before it is in force again (thesis section 4.1).
  */
 export class Configurations {

@@ -12,7 +12,7 @@ export class ConfirmedReads {
     if (ids.length > 0) this.#waiting.push({ index, ids })
   }
 
-  /** Moves the reads that `appliedIndex` satisfies into `ready`. */
+  /** Moves the reads whose read index is at most `appliedIndex` into `ready`. */
   take (appliedIndex: LogIndex, ready: number[]): void {
     if (this.#waiting.length === 0) return
     this.#waiting = this.#waiting.filter(({ index, ids }) => {

@@ -12,8 +12,8 @@ export class DamagedReplica {
   #term: Term
   #vote: MemberId | 0
   /**
-   * The highest log index that a leader has named. A removal notice applies to this replica only if its index is higher. Any other notice is about an
-   * earlier replica of this partition on this node.
+   * The highest log index seen in any leader's append. A removal notice applies to this replica only if the notice has a higher index. Any other
+   * notice is about an earlier replica of this partition on this node.
    */
   #heardIndex = toLogIndex(0)
   #retiredIndex: LogIndex | undefined
@@ -26,8 +26,8 @@ export class DamagedReplica {
   }
 
   /**
-   * The term and vote with which the next replica must be created. They keep the next replica from helping to elect a second leader in a term in
-   * which this replica has already heard from one.
+   * The term and vote that this replica's replacement must start with. If this replica has heard from the leader of a term, they prevent the
+   * replacement from helping to elect a second leader in that term.
    */
   get hardState (): HardState {
     return { term: this.#term, vote: this.#vote, commitIndex: toLogIndex(0) }

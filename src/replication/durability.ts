@@ -4,7 +4,7 @@ import type { HardState, LoggedConfiguration } from '../../protocols/replication
 import type { PersistEffect } from './effects.js'
 import type { RetainedLog } from './log.js'
 
-/** A `persist` effect (a batch of changes) that was handed out and is not durable yet. */
+/** A `persist` effect (a batch of changes) that was handed to the disk and is not durable yet. */
 interface Pending {
   readonly token: number
   /** When this persist is durable, so are all entries up to this index. A truncation lowers the index (see `Durability`). */
@@ -26,14 +26,14 @@ export class Durability {
   #pending: Pending[] = []
   #newestToken = 0
   #durableToken = 0
-  /** Entries up to this index were handed out in a persist. */
+  /** Entries up to this index were handed to the disk, but may not be durable yet. */
   #handedIndex: LogIndex
   #durableIndex: LogIndex
   #truncateFrom: LogIndex | undefined
   #logStartChanged = false
   /** What has changed in the hard state since the last persist. `vote` means the term or the vote, and perhaps the commit index too. */
   #unsavedChange: 'nothing' | 'commit' | 'vote' = 'nothing'
-  /** The token of the persist that contained the newest term and vote. */
+  /** The token (sequence number) of the persist that contained the newest term and vote. */
   #voteToken = 0
 
   /** @param durableIndex the last entry on the disk at start */
@@ -42,7 +42,7 @@ export class Durability {
     this.#durableIndex = durableIndex
   }
 
-  /** Entries up to this index are durable, with the same contents as in the log. */
+  /** Entries up to this index are durable, and are the same on the disk as in the in-memory log. */
   get durableIndex (): LogIndex {
     return this.#durableIndex
   }

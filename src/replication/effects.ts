@@ -6,14 +6,14 @@ import type { LogPosition } from './log.js'
 export interface AddressedMessage {
   readonly to: MemberId
   readonly message: ReplicationMessage
-  /** Whether the message is a heartbeat that should overtake the entries that are under way to the receiver. */
+  /** Whether the message is a heartbeat that should bypass the entries that are still in flight to the receiver. */
   readonly isUrgent?: true
 }
 
 /**
- * Changes of the stored records that must become durable, in one atomic batch. The state after applying `GroupEffects.committed` must be stored in
- * the same batch or a later one. The changes are made in the order of the fields: truncate the log, append entries, then drop its head. Tokens
- * increase, and batches become durable in the order of their tokens.
+ * Changes to the stored log and hard state, which the caller must make durable in one atomic batch. The state machine's changes from applying
+ * `GroupEffects.committed` must be stored in the same batch or a later one. The order of the fields is the order of the changes: truncate the log's
+ * end, append entries, then drop the oldest entries. `token` is an increasing sequence number, and batches become durable in that order.
  */
 export interface PersistEffect {
   readonly token: number
@@ -27,12 +27,12 @@ export interface PersistEffect {
   readonly logStart: LogStart | undefined
 }
 
-/** The position after which the kept log begins, and the configuration at that position. */
+/** The position just before the first entry that is still in the log, and the Raft configuration (the group's members) at that position. */
 export interface LogStart extends LogPosition {
   readonly configuration: LoggedConfiguration
 }
 
-/** What a group requests from its caller after one or more inputs. The fields are in the order in which they must be carried out. */
+/** The actions that a Raft group asks of its caller after one or more inputs. They must be carried out in the order of the fields. */
 export interface GroupEffects {
   readonly persist: PersistEffect | undefined
   /** Messages that may be sent at once: a leader's appends, and others that remain valid after a crash of this node. */
@@ -84,12 +84,12 @@ export class EffectCollector {
     this.now.push({ to, message })
   }
 
-  /** As `sendNow`, for a heartbeat that should overtake the entries that are under way. */
+  /** As `sendNow`, for a heartbeat that should bypass the entries that are still in flight. */
   sendUrgent (to: MemberId, message: ReplicationMessage): void {
     this.now.push({ to, message, isUrgent: true })
   }
 
-  /** Sends a message once all earlier decisions of this replica are durable. */
+  /** Sends a message once all earlier changes to this replica's log and hard state are durable. */
   sendAfter (to: MemberId, message: ReplicationMessage): void {
     this.after.push({ to, message })
   }

@@ -27,7 +27,7 @@ export class FollowersRoom {
     return this.#state.room === 'ample' && (!this.isAnyShort || this.#state.voters.quorumValue(this.#hasRoom) === 1)
   }
 
-  /** Whether the leader can stop sending entries to followers that have no room, because the other voters form a quorum. */
+  /** Whether the voters that still have room form a quorum, so that the leader can stop sending entries to followers that have none. */
   get canSkipFull (): boolean {
     return this.isAnyShort && this.#state.voters.quorumValue(this.#takesEntries) === 1
   }

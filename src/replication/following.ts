@@ -21,8 +21,8 @@ export class Following {
   #isTrusted = false
   #electionMs: number
   /**
-   * The session of the heartbeats between the two nodes (`NodeLiveness`), if the leader's newest append offered to make the group quiescent.
-   * Otherwise 0.
+   * Nonzero if the leader's newest append offered to make the group quiescent (see `#isQuiescent`). The value is the session id of the heartbeats
+   * that the leader's node sends to this node (`NodeLiveness`).
    */
   #offeredSession = 0
   /** Whether the group is quiescent (idle). Heartbeats between the nodes then replace those of the leader, and there is no election timer. */
@@ -73,8 +73,8 @@ export class Following {
   }
 
   /**
-   * A quiescent follower has everything that is committed, unless its leader was replaced and has not noticed that yet. The old leader notices it
-   * within an election timeout, so the result is the time of the last contact minus an election timeout.
+   * A quiescent follower has everything that is committed, unless its leader was replaced and has not noticed that yet. A replaced leader notices
+   * within an election timeout, so the state is up to date as of one election timeout before the last contact.
    */
   #quiescentAsOfMs (contactMs: number): number {
     const { appliedIndex, commitIndex, options } = this.#state
@@ -105,12 +105,12 @@ export class Following {
   /**
    * Ends quiescence, because node heartbeats no longer show that the leader is still in office.
    * @param heardMs the time at which the leader's node was last heard
-   * @param contactMs the time at which this node sent the newest heartbeat that the leader's node has echoed
+   * @param contactMs the send time of this node's newest heartbeat that was echoed by the leader's node
    */
   woken (heardMs: number, contactMs: number): void {
     if (!this.#isQuiescent) return
     const { options, random, freshness, liveness, partition, term } = this.#state
-    // The heartbeat that woke this replica may be older than the offer that it has accepted. The leader then still considers it quiescent.
+    // The heartbeat that woke this replica may predate the quiescence offer. The leader then still thinks this replica is quiescent, so tell it.
     if (this.#leader !== 0) liveness.checkAcceptance(this.#leader, partition, term)
     freshness.reached(this.#quiescentAsOfMs(contactMs))
     this.#isQuiescent = false
@@ -175,7 +175,7 @@ export class Following {
     }
     if (message.round > this.#round) this.#round = message.round
     this.#state.freshness.heard(message.term, message.heardRound, message.commitIndex, message.quorumAgeMs, this.#state.appliedIndex)
-    // An append of an outdated round was overtaken, perhaps by the offer. It says nothing about whether the group has work now.
+    // An append without a quiescence offer wakes this replica, unless it is from an old round: it may then have been sent before the offer.
     if (message.quiesceSession === 0 && message.round === this.#round) this.wake()
     this.#offeredSession = 0
     if (outcome.kind === 'refused') {
@@ -207,7 +207,7 @@ export class Following {
     this.#commitConfirmed()
   }
 
-  /** Commits up to the index that came with a read, as far as the logs are known to agree, so that the read need not wait for the next append. */
+  /** Commits up to the leader's read index, but not past `#matchedIndex`, so that the read need not wait for the next append. */
   #commitConfirmed (): void {
     const index = this.#confirmedIndex < this.#matchedIndex ? this.#confirmedIndex : this.#matchedIndex
     if (!this.#state.installing) this.#state.commitTo(index)
@@ -228,8 +228,8 @@ export class Following {
   }
 
   /**
-   * Answers the appends that were received since the last call. A new round is answered at once, with the entries that are already durable: reads and
-   * check-quorum need that answer, and should not wait for a disk. The other entries are confirmed once they are durable.
+   * Answers the appends that were received since the last call. A new round is answered at once, because reads and check-quorum need the
+   * answer and should not wait for a disk. That answer confirms only the entries that are already durable; the rest are confirmed once they are.
    */
   collect (): void {
     if (this.#leader === 0) return
@@ -271,7 +271,7 @@ export class Following {
   }
 
   /**
-   * Becomes quiescent if the leader has offered it and the whole log, which must end at `index`, is durable and committed. Returns the session to
+   * Becomes quiescent if the leader has offered it, the log ends at `index`, and all of the log is durable and committed. Returns the session id to
    * send in the answer, or 0 if this replica stays awake.
    */
   #quiesce (index: LogIndex): number {

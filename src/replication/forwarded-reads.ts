@@ -19,8 +19,8 @@ export class ForwardedReads {
 
   constructor (state: ReplicaState) {
     this.#state = state
-    // Numbers count from a random multiple of 2^16 below 2^48. If two processes send up to 2^16 requests each, they use the same numbers with a
-    // probability of 2^-32.
+    // Request numbers start at a random multiple of 2^16 below 2^48. If the processes before and after a restart send up to 2^16 requests each, their
+    // numbers collide with a probability of 2^-32.
     this.#nextRequest = state.random.uint32() * 0x10000
   }
 
@@ -29,7 +29,7 @@ export class ForwardedReads {
     return this.#requests.size > 0 ? this.#repeatMs : Infinity
   }
 
-  /** Number of collected reads and of unanswered requests. */
+  /** The number of reads not sent yet, plus the number of unanswered requests. */
   get count (): number {
     return this.#unsentReads.length + this.#requests.size
   }

@@ -5,9 +5,9 @@ import type { LogIndex, Term } from '../base/index.js'
  * The reported age of a local read counts from that time.
  *
  * A follower cannot see when a message was sent: an append may have waited for a minute in the buffers of a stopped process. So the leader numbers
- * its rounds of appends, and each append names the newest round for which the leader has received this follower's answer. The commit index in that
- * append was read after the answer was sent, and the follower knows when it sent the answer. Once the follower has applied everything up to that
- * commit index, its state is up to date as of that time, however long applying took.
+ * its rounds of appends, and each append names the newest round for which the leader has received this follower's answer. The follower knows the
+ * time T at which it sent that answer, and the leader read the append's commit index after T. Once the follower has applied everything up to that
+ * commit index, its state is up to date as of T, however long applying took.
  */
 export class Freshness {
   #asOfMs = -Infinity
@@ -20,7 +20,7 @@ export class Freshness {
    * same leader again if the pre-vote fails.
    */
   #answeredRound = 0
-  /** The answered round whose receipt the leader has yet to confirm, and the time of the answer. Only one round is tracked at a time. */
+  /** A round that this replica has answered, and when. Kept until an append shows that the leader got the answer. Only one is tracked at a time. */
   #timed: { readonly round: number, readonly atMs: number } | undefined
 
   /** To be called when this replica answers a round of the leader of `term`. */
@@ -33,7 +33,7 @@ export class Freshness {
 
   /**
    * To be called for each append. The leader of `term` had this replica's answer to `round` when its commit index was `index`.
-   * @param quorumAgeMs how many ms before that answer a quorum had last confirmed the leader
+   * @param quorumAgeMs the time, in ms, from the leader's last confirmation by a quorum to the arrival of that answer
    */
   heard (term: Term, round: number, index: LogIndex, quorumAgeMs: number, appliedIndex: LogIndex): void {
     this.#enter(term)

@@ -75,7 +75,7 @@ export class GroupView {
     return this.#state.commitIndex
   }
 
-  /** The last position handed out in `committed` or brought by a snapshot. */
+  /** The last log index that was handed out to be applied (`GroupEffects.committed`), or that an installed snapshot covers. */
   get appliedIndex (): LogIndex {
     return this.#state.appliedIndex
   }
@@ -119,7 +119,7 @@ export class GroupView {
     return role.role === 'leader' && role.isReady
   }
 
-  /** The latest time as of which the applied state is known to contain everything committed, or -Infinity if no such time is known. */
+  /** How fresh the applied state is: it is known to contain everything that was committed up to this time. -Infinity if no such time is known. */
   get asOfMs (): number {
     const role = this.#roles.current
     const { freshness, appliedIndex } = this.#state
@@ -192,7 +192,10 @@ export class GroupView {
     return role.role === 'leader' && role.hasRoom
   }
 
-  /** Whether this replica leads, and every quorum includes a follower whose log is full. Clients' writes must then be refused. */
+  /**
+   * Whether this replica leads, and no quorum can be formed without a follower whose log has reached its size limit. Clients' writes must then be
+   * refused.
+   */
   get needsFullLog (): boolean {
     const role = this.#roles.current
     return role.role === 'leader' && role.needsFullLog

@@ -80,7 +80,7 @@ export class ReplicationGroup extends GroupView {
 
   /** Changes the group's members by one step. The new configuration is in force as soon as it is accepted, and final once it is committed. */
   changeConfiguration (change: ConfigurationChange, nowMs: number): ConfigurationProposal {
-    this.#touch(nowMs) // otherwise the time could be old in a quiescent (idle) group, and a new member would seem to have been silent for long
+    this.#touch(nowMs) // the stored time of a quiescent (idle) group may be stale, which would make a new member seem long silent
     const role = this.#roles.current
     const { configurations, commitIndex } = this.#state
     if (role.role !== 'leader') return { kind: 'refused', reason: 'not_leader' }
@@ -88,8 +88,8 @@ export class ReplicationGroup extends GroupView {
     if (configurations.current.index > commitIndex) return { kind: 'refused', reason: 'pending' }
     const next = nextConfiguration(configurations.current, change)
     if (next === undefined || findConfigurationProblem(next) !== undefined) return { kind: 'refused', reason: 'invalid' }
-    // A learner must have stored the configuration that added it. Until then, a late notice of an earlier removal could delete the learner
-    // (`retiredIndex`).
+    // Promote a learner only after it has stored the configuration that added it. If the same member was removed earlier, a delayed notice of that
+    // removal could delete the learner until then (see `retiredIndex`).
     if (change.kind === 'promote' && !role.hasConfirmed(change.member, configurations.current.index)) return { kind: 'refused', reason: 'behind' }
     return this.propose('configuration', encodeConfiguration(next))
   }
@@ -98,7 +98,7 @@ export class ReplicationGroup extends GroupView {
    * Continues the group with this replica as its only voter, after an operator has declared its quorum permanently lost. The applied state must
    * already contain the whole log. The caller makes sure that no other replica of the group is recovered in this way.
    * @param term a term higher than any that the abandoned replicas have reached or could reach through elections
-   * @returns false if this replica has no state, or is already in this term or a later one
+   * @returns false if this replica has no applied state, or is already in this term or a later one
    */
   recover (term: Term, nowMs: number): boolean {
     const state = this.#state
@@ -108,7 +108,7 @@ export class ReplicationGroup extends GroupView {
     return true
   }
 
-  /** Sets the voter to which leadership returns whenever that voter can lead. If `member` is undefined, leadership stays where it is. */
+  /** Sets the preferred leader: a voter that gets leadership back whenever it can lead. If `member` is undefined, leadership stays where it is. */
   setPreferred (member: MemberId | undefined): void {
     this.#state.preferred = member
     const role = this.#roles.current
@@ -116,8 +116,8 @@ export class ReplicationGroup extends GroupView {
   }
 
   /**
-   * To be called when `member` has woken the group, or when its node has fallen silent. This only concerns quiescent (idle) groups, which send no
-   * heartbeats of their own.
+   * Only for quiescent (idle) groups, which send no heartbeats of their own. To be called when `member` has ended the quiescence (woken the group),
+   * or when that member's node has fallen silent.
    */
   woken ({ member, heardMs, contactMs }: WakeUp, nowMs: number): void {
     this.#touch(nowMs)
@@ -151,7 +151,7 @@ export class ReplicationGroup extends GroupView {
 
   /**
    * Begins a linearizable read at this replica, leader or follower. `takeEffects` returns the id once, in `readsReady` or `readsRefused`. If the
-   * leader stays silent, that may never happen, so the caller needs a deadline of its own.
+   * leader stays silent, the id might never be returned, so the caller needs a deadline of its own.
    */
   read (id: number, nowMs: number): void {
     this.#touch(nowMs)
@@ -185,7 +185,7 @@ export class ReplicationGroup extends GroupView {
     this.#touch(nowMs)
   }
 
-  /** To be called when a connection to this member opened. A candidate soon asks it for its vote, and a leader of a quiescent group contacts it. */
+  /** To be called when a connection to `member` opened. A candidate soon asks for that member's vote; a quiescent leader contacts the member. */
   memberConnected (member: MemberId, nowMs: number): void {
     const role = this.#roles.current
     if (role.role === 'follower') return
@@ -205,8 +205,8 @@ export class ReplicationGroup extends GroupView {
   }
 
   /**
-   * Sets whether this replica's node can do a leader's work. Call this repeatedly while the node is unfit. Other voters may become able to take over,
-   * and a quiescent group has no timer that would check for that.
+   * Sets whether this replica's node can do a leader's work. Call this repeatedly while the node is unfit: another voter might become able to take
+   * over, and a quiescent group has no timer that would check for that.
    */
   setFitness (fitness: Fitness, nowMs: number): void {
     const state = this.#state
@@ -236,7 +236,7 @@ export class ReplicationGroup extends GroupView {
     role.roomChanged()
   }
 
-  /** Sets whether the log has reached its size limit. To be called while this replica has no state, and so cannot compact its log. */
+  /** Sets whether the log has reached its size limit. To be called while this replica has no applied state, and so cannot compact its log. */
   setLogFull (isFull: boolean): void {
     this.#state.isLogFull = isFull
   }
@@ -277,7 +277,7 @@ export class ReplicationGroup extends GroupView {
     return true
   }
 
-  /** To be called when the snapshot is complete. The next `persist` must be in one batch with the records that make the snapshot final. */
+  /** To be called when the snapshot is complete. Write the next `persist` effect in the same batch as the records that finalize the snapshot. */
   snapshotInstalled (position: Pick<SnapshotPosition, 'lastIndex' | 'lastTerm' | 'configuration'>, nowMs: number): void {
     this.#touch(nowMs)
     const role = this.#roles.current
@@ -307,7 +307,7 @@ export class ReplicationGroup extends GroupView {
     const state = this.#state
     this.#touch(nowMs)
     if (this.#roles.current.role !== 'follower') this.#roles.follow(state.term)
-    this.#roles.wake() // this replica asks for a snapshot in its answers to heartbeats, which a quiescent group does not send
+    this.#roles.wake() // the request for a snapshot goes in a heartbeat reply, and a quiescent group sends no heartbeats
     state.installing = true
     this.#roles.forwarded.refuseAll()
     state.reads.refuse(state.effects.readsRefused)

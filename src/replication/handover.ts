@@ -55,8 +55,8 @@ export class Handover {
   }
 
   /**
-   * Whether this leader has ever told a voter to campaign. The message may arrive at any later time, and the others may then vote for that voter
-   * although they still hear this leader.
+   * Whether this leader has ever told a voter to campaign. The message may arrive at any later time, and the others may then elect that voter even
+   * though they still hear from this leader.
    */
   get hasSentTimeoutNow (): boolean {
     return this.#hasSentTimeoutNow
@@ -99,8 +99,8 @@ export class Handover {
   }
 
   /**
-   * Hands over from an unfit node, if enough other voters for a quorum are fit. To count as fit, a voter must have stored everything that was in the
-   * log at the previous call. If all disks hang, perhaps on shared storage, leadership stays where it is.
+   * Hands over from an unfit node, if the other voters that are fit form a quorum. To count as fit, a voter must have stored everything that was in
+   * the log at the previous call. If all disks hang, perhaps on shared storage, leadership stays where it is.
    */
   handOverIfUnfit (): boolean {
     const { nowMs, log, voters, options, partition } = this.#state
@@ -111,7 +111,7 @@ export class Handover {
       const progress = this.#followers.get(member)
       return progress?.isFitToLead(nowMs) === true && progress.matchIndex >= index
     })
-    // Different partitions of this node choose different successors, so that no single node gets all of them.
+    // Different partitions of this node choose different successors, so that no single node takes over all these partitions.
     return able.length >= voters.quorumCount && this.begin(able[(partition + this.#unfitHandoversFailed) % able.length], 'unfit')
   }
 
@@ -144,7 +144,7 @@ export class Handover {
     const { nowMs, options, commitIndex, isStopping, voters, returnDelay } = this.#state
     const preferred = this.#state.preferred === undefined ? undefined : this.#followers.get(this.#state.preferred)
     if (preferred === undefined || !voters.includes(preferred.member)) return
-    // Under load, the newest entries are always under way. So a voter counts as caught up if it has everything that was committed at the last
+    // Under load, the newest entries are always in flight. So a voter counts as caught up if it has everything that was committed at the last
     // heartbeat.
     const isCaughtUp = preferred.isFitToLead(nowMs) && preferred.matchIndex >= this.#previousCommitIndex
     this.#previousCommitIndex = commitIndex

@@ -1,6 +1,6 @@
 import type { LogIndex } from '../base/index.js'
 
-/** Appends with entries on their way to one follower, oldest first. A ring buffer, so that steady traffic allocates nothing. */
+/** The non-empty AppendEntries messages in flight to one follower, oldest first. A ring buffer, so that steady traffic allocates nothing. */
 export class InflightWindow {
   readonly #lastIndexes: LogIndex[] = []
   readonly #sizes: number[] = []

@@ -5,8 +5,9 @@ import type { ReplicaState } from './replica-state.js'
 /** Maximum number of waiting read requests from followers. Further requests are dropped, and the followers repeat them. */
 const FOLLOWER_REQUESTS_MAX = 4096
 /**
- * Maximum ms for which new reads are collected while a round (numbered appends that a quorum must answer) is under way. On a fast network, the round
- * ends earlier, and all collected reads share the next one. On a slow network, the next round begins before the current one has ended.
+ * How long new reads are collected at most while a round is under way, in ms. In a round, the leader confirms its leadership: it sends appends that
+ * carry the round's number, and a quorum must answer them. On a fast network, the round ends within this time, and all collected reads share the next
+ * round. On a slow network, the next round begins before the current one has ended.
  */
 const GATHER_MS = 2
 /** Maximum number of batches that wait for their rounds. Further reads join the newest batch. */
@@ -25,7 +26,7 @@ interface Batch {
 /**
  * ReadIndex (thesis section 6.4): the leader notes its commit index when a read arrives, begins a round, and waits until a quorum has answered it.
  * The quorum's answers show that no later leader had been elected when the read arrived. The read is answered once the noted index is applied. A new
- * leader does not know the commit index of the group before it has committed an entry of its own term.
+ * leader does not know the commit index of the group until it has committed an entry of its own term, so reads also wait for that commit.
  */
 export class LeaderReads {
   readonly #state: ReplicaState
@@ -44,7 +45,7 @@ export class LeaderReads {
     return this.#newest?.round === Infinity && (this.#batches.length === 1 || this.#isDue || this.#state.nowMs >= this.#beganMs + GATHER_MS)
   }
 
-  /** The time by which `tick` must be called for collected reads. Infinity if there are none, or if their round is already due. */
+  /** When `tick` must be called, so that the collected reads get their round. Infinity if there are no such reads, or their round is already due. */
   get nextDeadlineMs (): number {
     return this.#newest?.round === Infinity && !this.#isDue ? this.#beganMs + GATHER_MS : Infinity
   }
@@ -91,7 +92,7 @@ export class LeaderReads {
   }
 
   /**
-   * To be called when a quorum, this replica included, has answered `round`, and an entry of this term is committed.
+   * To be called once an entry of this term is committed and a quorum (counting this replica) has answered `round`.
    * @param round the answered round, or Infinity if the leader has a lease and needs no round
    * @returns whether this confirms any read
    */

@@ -23,7 +23,7 @@ const noPayload = new Uint8Array(0)
 
 /**
  * An idle group skips this many heartbeats between appends to an unreachable follower. It never stops sending altogether, because a new learner knows
- * no member that it could contact itself.
+ * no other members, and so cannot make the first contact.
  */
 const UNREACHABLE_BEATS = 10
 
@@ -51,11 +51,11 @@ export class Leadership {
   readonly #removedMembers = new Map<MemberId, { readonly atIndex: LogIndex, readonly matchIndex: LogIndex }>()
   /** The commit index at the last heartbeat. A follower whose log reaches it counts as caught up. */
   #previousCommitIndex = toLogIndex(0)
-  /** When the next heartbeat is due. In a quiescent (idle) group, this is when leadership returns to the preferred voter, or Infinity if never. */
+  /** When the next heartbeat is due. A quiescent (idle) group sends none: there, it is when to hand back to the preferred leader, or Infinity. */
   #nextHeartbeatMs: number
   /** The time at which the next commit notice is due, or Infinity if all followers know the commit index. */
   #commitNoticeMs = Infinity
-  /** The deadline for sending entries that are being held back to go out with later ones, or Infinity if there are none. */
+  /** The deadline for sending deferred entries, which are held back to be batched with later ones. Infinity if there are none. */
   #deferredEntriesMs = Infinity
   /** When to ask all followers, not only the quickest, to confirm waiting reads. Infinity if no reads are waiting, or all were already asked. */
   #askAllMs = Infinity
@@ -125,8 +125,8 @@ export class Leadership {
 
   /**
    * Whether this leader holds a lease, and so can confirm reads without asking its followers. For a lease, a quorum must have promised not to elect
-   * another leader, and the promises must still be valid on every clock within the configured drift. Once this leader has told a member to campaign,
-   * it has no lease any more, because that member may be elected in spite of the promises.
+   * another leader, and the promises must still be valid on every clock within the configured drift. The lease ends once this leader has told
+   * a member to campaign, because that member may be elected in spite of the promises.
    */
   get #isLeased (): boolean {
     const { options, nowMs, voters } = this.#state
@@ -146,7 +146,7 @@ export class Leadership {
     return this.#room.isAmple
   }
 
-  /** Whether every quorum includes a follower whose log is full (`FollowersRoom.needsFullLog`). */
+  /** Whether no quorum can be formed without a follower whose log has reached its size limit (`FollowersRoom.needsFullLog`). */
   get needsFullLog (): boolean {
     return this.#room.needsFullLog
   }
@@ -202,7 +202,7 @@ export class Leadership {
     this.followerWoken(member)
   }
 
-  /** A follower is no longer quiescent, or its node's heartbeats no longer say that it follows. */
+  /** To be called when a follower is no longer quiescent, or its node's heartbeats no longer confirm that it follows this leader. */
   followerWoken (member: MemberId, heardMs = -Infinity, contactMs = -Infinity): void {
     const progress = this.#progress.get(member)
     if (progress === undefined) return
@@ -225,7 +225,7 @@ export class Leadership {
     return entry.index
   }
 
-  /** Adds and removes followers, so that they are the other members of the configuration in force. */
+  /** Adds and removes followers to match the current Raft configuration: every voter and learner except this leader. */
   #updateFollowers (): void {
     const { voters, learners, self, options, log, nowMs, configurations } = this.#state
     const members = [...voters.others, ...learners.filter((member) => member !== self)]
@@ -287,10 +287,10 @@ export class Leadership {
     if (progress === undefined) return
     if (reply.round > this.#rounds.newest || (reply.accepted && reply.index > log.lastIndex)) {
       effects.anomaly(`member ${from} answers for entry ${reply.index} and round ${reply.round}, which were never sent`)
-      progress.isProbeSent = false // the next probe shows the follower whether this log contradicts its committed entries
+      progress.isProbeSent = false // probe again, so that the follower can check its committed entries against this leader's log
       return
     }
-    this.#readLiveness() // before this answer may end the follower's quiescence
+    this.#readLiveness() // do this first: it only updates quiescent followers, and this answer may wake the follower
     progress.answeredMs = nowMs
     progress.hasAnswered = true
     progress.hasLostLog = false
@@ -306,7 +306,7 @@ export class Leadership {
       progress.askedMs = Infinity
       const beganMs = this.#rounds.beganMs(reply.round)
       progress.contactMs = Math.max(progress.contactMs, beganMs)
-      // The promise counts from when the follower received the round. Counting from the start of the round, which was earlier, is safe.
+      // The follower's promise to elect no other leader runs from when it received the round. Counting from the round's earlier start is safe.
       progress.promisedUntilMs = Math.max(progress.promisedUntilMs, beganMs + leaseMsOf(reply.promiseMs, options))
       if (this.#rounds.isTimed(reply.round)) this.#state.windows.of(from, options.inflightBytesMax, nowMs).adapt(progress.repliedAfter(nowMs - beganMs), beganMs, nowMs)
     }
@@ -380,7 +380,7 @@ export class Leadership {
     return this.handover.begin(to)
   }
 
-  /** To be called if this node is unfit (cannot do a leader's work). Hands over if enough other voters for a quorum are on fit nodes. */
+  /** To be called if this node is unfit (its disk or event loop is too slow). Hands over if the other voters on fit nodes form a quorum. */
   handOverIfUnfit (): void {
     this.#readLiveness()
     if (this.isReady && this.handover.handOverIfUnfit()) this.scheduleHeartbeat()
@@ -405,7 +405,7 @@ export class Leadership {
     return false
   }
 
-  /** To be called when the state has become much smaller. Snapshots that failed may now fit on the followers' disks. */
+  /** To be called when the state machine's data has become much smaller. Snapshots that failed may now fit on the followers' disks. */
   stateShrank (): void {
     for (const { snapshots } of this.#progress.values()) snapshots.retry()
   }

@@ -2,7 +2,7 @@ import type { GroupTuning } from './options.js'
 
 /**
  * How long a follower's promise not to elect another leader lasts, in heartbeat intervals. Each heartbeat renews the promise, so that the leader's
- * lease survives a lost heartbeat or a busy event loop. With a higher value, fewer reads have to wait for answers of followers. With a lower one, a
+ * lease survives a lost heartbeat or a busy event loop. With a higher value, fewer reads need a round trip to the followers. With a lower one, a
  * failed leader is replaced sooner, since no follower campaigns before its promise has ended.
  */
 const PROMISE_BEATS = 3
@@ -18,8 +18,8 @@ export function promiseMsOf ({ heartbeatMs, clockDriftPercentMax }: LeaseTuning)
 }
 
 /**
- * How long a promise of `promiseMs` is certain to hold, in ms of the leader's clock. This allows for a follower's clock that runs faster by the
- * maximum drift.
+ * How long a promise of `promiseMs` is certain to hold, in ms of the leader's clock. It assumes the worst case: that the follower's clock runs
+ * fast by the maximum drift.
  */
 export function leaseMsOf (promiseMs: number, { clockDriftPercentMax }: LeaseTuning): number {
   return promiseMs * (100 - clockDriftPercentMax) / 100

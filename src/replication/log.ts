@@ -11,16 +11,16 @@ export interface LogPosition {
 /** Approximate bytes of memory that an entry takes besides its payload: an object and its slot in an array. */
 const ENTRY_OVERHEAD_BYTES = 64
 /**
- * Minimum number of dropped slots at the head of the array before the array is copied without them. The copy also waits until there are at least as
- * many dropped slots as remaining slots.
+ * Compaction leaves empty slots at the head of the array. The array is copied without them once there are at least this many, and they make up at
+ * least half of the array.
  */
 const HEAD_SLOTS_MIN = 64
 
 const emptySlot: LogEntry = { term: toTerm(0), index: toLogIndex(0), kind: 'noop', payload: new Uint8Array(0) }
 
 /**
- * Payloads of up to this many bytes are copied to a buffer (slab) that only log entries share. A payload is a view of a received message or of
- * Node.js' buffer pool. Without the copy, a payload of a hundred bytes could keep kilobytes of other data in memory.
+ * Payloads of up to this many bytes are copied to a buffer (slab) that only log entries share. The original payload is a view into a received message
+ * or into Node.js' buffer pool. Without the copy, a payload of a hundred bytes could keep kilobytes of other data in memory.
  */
 const COPIED_BYTES_MAX = 1024
 const SLAB_BYTES = 8 * 1024
@@ -180,8 +180,8 @@ export class RetainedLog {
 
   /**
    * The last position at or before `index` whose term is at most `term`. If another log has `term` at `index`, this is the last position at which the
-   * two can agree (thesis section 3.5, refined as in etcd's findConflictByTerm). Terms before this log's start are unknown. If the search gets that
-   * far, the result is the position before the start, or `index` if that is lower.
+   * two can agree (thesis section 3.5, refined as in etcd's findConflictByTerm). Terms before this log's start are unknown. If the search would have
+   * to go back past the start, the result is the index just before the start, or `index` if that is lower.
    */
   lastIndexWithTermAtMost (index: LogIndex, term: Term): LogIndex {
     if (index < this.#start.index) return index

@@ -3,7 +3,7 @@ import type { NodeHeartbeat } from '../../protocols/replication/index.js'
 import type { GroupTuning } from './options.js'
 import { Rounds } from './rounds.js'
 
-/** A quiescent (idle) group that must wake up, because a member has woken it or has fallen silent. */
+/** A quiescent (idle) Raft group that must wake up on this node, because `member` has woken its own replica or has fallen silent. */
 export interface WakeUp {
   readonly partition: PartitionId
   readonly member: MemberId
@@ -23,16 +23,16 @@ export interface LivenessEffects {
 }
 
 /**
- * Number of node heartbeats within the shortest election timeout. There are fewer if `heartbeatMs` is too long to allow this many. With this number,
- * a single late heartbeat or a brief stall of an event loop does not wake any group. Also, a leader always gets the echo of one of its last two
- * heartbeats within the timeout.
+ * How many node-to-node heartbeats (see `NodeLiveness`) are sent per minimum election timeout; fewer if `heartbeatMs` is too long for that. At this
+ * rate, a single late heartbeat or a brief stall of an event loop does not wake any group. Also, a leader always gets the echo (acknowledgement) of
+ * one of its last two heartbeats within the timeout.
  */
 const NODE_HEARTBEATS_PER_TIMEOUT = 2.5
 
 /**
  * The shortest gap between two heartbeats, as a share of the interval. Heartbeats are due at multiples of the interval. The share is below 1, so a
  * heartbeat that was sent a little late does not delay the next one. In each pair of nodes, one sends first and the other answers. The answering node
- * waits half an interval longer, because its answer usually makes a separate heartbeat unnecessary.
+ * sets its timer half an interval later, because its answer counts as a heartbeat and usually goes out before the timer fires.
  */
 const LATE_BEAT = 0.9
 /** At most this many intervals pass between two heartbeats. The rest of the election timeout is left for network delays. */
@@ -46,7 +46,7 @@ class Link {
   peerSession = 0
   /** Groups that are quiescent between the two nodes, and their terms. A leader adds a group as soon as it has offered quiescence to its follower. */
   readonly quiescent = new Map<PartitionId, Term>()
-  /** Groups that this node has woken, and the first heartbeat round that says so. Every heartbeat lists them until the peer has echoed that round. */
+  /** Groups that this node has woken. Heartbeats are numbered by round: each one from `round` on lists the group, until one is echoed. */
   readonly woken = new Map<PartitionId, { readonly term: Term, readonly round: number }>()
   readonly rounds: Rounds
   heardRound = 0
@@ -80,9 +80,9 @@ class Link {
 
 /**
  * Exchanges heartbeats with every other node, for all quiescent groups that the two nodes share. A quiescent group has no work, and so has no
- * heartbeats and no deadlines of its own. With one heartbeat, a node vouches for all these groups: its replicas still lead or follow, in the term in
- * which the group became quiescent. A node that wakes a group lists the group in its heartbeats until the peer has echoed one of them. If a peer is
- * silent for an election timeout, every group that depends on the peer wakes.
+ * heartbeats and no deadlines of its own. With one heartbeat, a node vouches for all these groups: each of its replicas still has the role and the
+ * term that it had when the group became quiescent. A node that wakes a group lists the group in its heartbeats until the peer has echoed one of
+ * them. If a peer is silent for an election timeout, every group that depends on the peer wakes.
  *
  * Votes, commits and read indexes never depend on these heartbeats. Only timers and the reported age of local reads do.
  */
@@ -109,7 +109,7 @@ export class NodeLiveness {
     return link
   }
 
-  /** The next multiple of the interval. The groups' own heartbeats are due at multiples of their interval too, so both often share a frame. */
+  /** The next multiple of the interval. Active groups align their Raft heartbeats in the same way, so both kinds often share a network frame. */
   #nextBeatMs (nowMs: number): number {
     return (Math.floor(nowMs / this.#intervalMs) + 1) * this.#intervalMs
   }

@@ -1,7 +1,7 @@
 import { assert } from '../base/index.js'
 import type { MemberId, PartitionId } from '../base/index.js'
 
-/** Settings that all groups share. */
+/** Settings that all Raft groups share. */
 export interface GroupTuning {
   /**
    * The interval in ms between a leader's heartbeats (default 100). A higher value means less idle traffic, but lost messages are noticed later, and
@@ -27,9 +27,9 @@ export interface GroupTuning {
    */
   readonly leaderLostDelayMsMax: number
   /**
-   * The time in ms (default 1000) for which the preferred voter (`preferred`) must have answered and kept up before leadership returns to it. A
-   * higher value causes fewer handovers to and from a node that keeps failing; a lower one restores the configured placement sooner. If leadership
-   * does not last after a return, the next return is delayed longer (`ReturnDelay`).
+   * How long the preferred leader (`preferred`) must have been responsive and caught up before leadership returns to it, in ms (default 1000). A
+   * higher value causes fewer handovers to and from a node that keeps failing; a lower one restores the configured placement sooner. If that node
+   * soon loses leadership again, the delay increases (backoff, see `ReturnDelay`).
    */
   readonly transferBackAfterMs: number
   /**
@@ -45,9 +45,9 @@ export interface GroupTuning {
    */
   readonly inflightAppendsMax: number
   /**
-   * The time in ms (default 0) by which new entries may be delayed for followers that are not needed for a commit, so that several entries are sent
-   * together. The leader always sends entries at once to the fastest followers that form a quorum with it. A higher value means fewer messages and
-   * fsyncs. With a lower one, the other followers have entries sooner, and writes wait less when one of the fast followers fails.
+   * How long the leader may hold back new entries from followers that are not needed for a commit, in ms (default 0). The delay lets it send several
+   * entries together. The leader always sends entries at once to the fastest followers that form a quorum with it. A higher value means fewer
+   * messages and fsyncs. With a lower one, the other followers have entries sooner, and writes wait less when one of the fast followers fails.
    */
   readonly thriftyDelayMs: number
   /**
@@ -63,13 +63,13 @@ export interface GroupTuning {
   /** Maximum number of entries in one append (default 256). Higher and lower values have the same effects as those of `appendBytesMax`. */
   readonly appendEntriesMax: number
   /**
-   * Uncommitted payload bytes at a leader (default 16 MiB) above which `propose` refuses. Under overload, a higher value means longer queues; a lower
-   * one means earlier refusals.
+   * Maximum uncommitted payload bytes at a leader (default 16 MiB). Above this limit, `propose` refuses new entries. Under overload, a higher value
+   * means longer queues; a lower one means earlier refusals.
    */
   readonly uncommittedBytesMax: number
   /**
-   * The time in ms (default 60,000) after which the leader requests that a snapshot be sent again, if the follower has not confirmed it. A higher
-   * value gives large states more time; a lower one means a faster recovery when a stream was lost.
+   * How long the leader waits for a follower to confirm a snapshot before it has the snapshot sent again, in ms (default 60,000). A higher value
+   * gives large states more time; a lower one means a faster recovery when a stream was lost.
    */
   readonly snapshotTimeoutMs: number
 }
@@ -104,7 +104,7 @@ export const defaultGroupOptions: GroupTuning = {
   snapshotTimeoutMs: 60_000
 }
 
-/** Throws if options contradict each other. That would be a bug, because the configuration was checked before. */
+/** Throws if options contradict each other. That would be a bug, because the node's settings have already been validated. */
 export function assertGroupOptions (options: GroupOptions): void {
   assert(options.heartbeatMs > 0, 'heartbeatMs is positive')
   assert(options.heartbeatMs * 2 <= options.electionTimeoutMsMin, 'electionTimeoutMsMin is at least two heartbeats')

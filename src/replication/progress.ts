@@ -13,13 +13,13 @@ import type { GroupOptions } from './options.js'
  */
 export type ProgressMode = 'probe' | 'replicate' | 'snapshot'
 
-/** Heartbeats without an answer after which a follower counts as silent. */
+/** A follower counts as silent once it has not answered for this many heartbeat intervals. */
 const SILENT_HEARTBEATS = 3
 
 /** The number of answers over which reply times are averaged. It is low, so that a pause is soon forgotten and a slower path soon noticed. */
 const REPLIES_AVERAGED = 8
 
-/** The factor by which one answer can raise the estimated round-trip time. With this, a path that has become longer is recognized within a minute. */
+/** One answer can raise the estimated round-trip time by at most this factor. That is enough to notice a slower network path within a minute. */
 const ROUND_TRIP_GROWTH = 1.01
 
 /**
@@ -40,13 +40,13 @@ export class Progress {
   #nextIndex: LogIndex
   /** Whether a probe was already sent for the current position. */
   isProbeSent = false
-  /** The greatest commit index that the follower can know from appends sent so far. */
+  /** The highest commit index that the follower can have learned from the appends sent so far. */
   commitSent = 0
   /** The newest round that the follower echoed. */
   echoedRound = 0
   /**
    * The time at which this leader sent the newest round or node heartbeat that the follower has echoed. The follower still followed this leader at
-   * that time or later.
+   * that time or later. (A node heartbeat is a single heartbeat between two nodes for all the idle groups that they share.)
    */
   contactMs: number
   /** The time at which the first answer to `echoedRound` came. */
@@ -66,21 +66,21 @@ export class Progress {
    * must be sent without delay.
    */
   heldBackSinceMs = Infinity
-  /** The time of this node's clock until which the follower has promised not to help elect another leader. */
+  /** The follower has promised not to help elect another leader until this time, measured on this node's clock. */
   promisedUntilMs = -Infinity
-  /** Whether the follower is quiescent (idle, without messages of this group). Heartbeats of its node then replace its answers. */
+  /** Whether the follower is quiescent (the group is idle and sends it no messages). Node heartbeats then count as its answers. */
   isQuiescent = false
   /** Whether the follower reports that its node is stopping or cannot do a leader's work, or that its disk is nearly full. */
   isUnfit = false
   /** The free space on the follower's disk, as last reported. */
   room: DiskRoom = 'ample'
-  /** Whether the follower reports that its log has reached its size limit. This happens to a follower without state, which cannot compact its log. */
+  /** Whether the follower reports that its log has reached its size limit. A follower that lacks the state machine's data cannot compact its log. */
   isLogFull = false
   /** Whether the follower's log or votes are damaged, as it has reported or its answers have shown. */
   hasLostLog = false
   /** Whether the follower lacks entries but is sent none, since its disk or its log is full. */
   isSkipped = false
-  /** Whether the follower reports that it has no state. */
+  /** Whether the follower reports that it has no copy of the partition's state (the state machine's data). */
   wantsSnapshot = false
   /**
    * Whether the follower has log entries, as far as this leader knows. Even if they do not match this log, they show that the follower has an old
@@ -119,8 +119,8 @@ export class Progress {
   }
 
   /**
-   * Records that the follower answered a heartbeat after `ms`. The heartbeat had to wait behind all appends under way.
-   * @returns whether the answer came soon. If it was late, the caller has to lower the limit on bytes under way. Otherwise heartbeats could be
+   * Records that the follower answered a heartbeat after `ms`. The heartbeat had to wait behind all appends in flight.
+   * @returns whether the answer came in time. If it was late, the caller has to lower the limit on bytes in flight. Otherwise heartbeats could be
    * delayed so much that the follower considers its leader lost.
    */
   repliedAfter (ms: number): boolean {
@@ -143,7 +143,7 @@ export class Progress {
     if (contactMs > this.contactMs) this.contactMs = contactMs
   }
 
-  /** Whether an answer is overdue. Node heartbeats come less often than answers to heartbeats, so a quiescent follower has more time. */
+  /** Whether an answer is overdue. A quiescent follower gets more time, because node heartbeats are less frequent than the group's own. */
   isSilent (nowMs: number): boolean {
     return nowMs - this.answeredMs > (this.isQuiescent ? this.#unreachableAfterMs : this.#silentAfterMs)
   }
@@ -202,7 +202,7 @@ export class Progress {
     this.#enter('probe')
   }
 
-  /** Probes again after the last confirmed entry, because the appends under way are probably lost. */
+  /** Probes again after the last confirmed entry, because the appends in flight are probably lost. */
   probeAgain (): void {
     if (this.#mode !== 'replicate') return
     this.#nextIndex = toLogIndex(this.#matchIndex + 1)
@@ -210,8 +210,8 @@ export class Progress {
   }
 
   /**
-   * Whether only a snapshot can bring the follower up to date. That includes a follower with a full disk: it may have room for a state that has
-   * become smaller, but not for all the entries that led to it.
+   * Whether only a snapshot can bring the follower up to date. That includes a follower with a full disk: if the state has shrunk, the disk may
+   * have room for a snapshot, but not for all the entries that the follower has missed.
    */
   get needsSnapshot (): boolean {
     return this.#mode === 'snapshot' || this.wantsSnapshot || this.isSkipped

@@ -12,7 +12,7 @@ export type ConfigurationProposal =
   /**
    * Nothing was appended. `pending`: the previous change is not committed yet. `not_ready`: no entry of this term is committed yet. (Without this
    * rule, two leaders of different terms could each change one voter, and their quorums might not overlap.) `behind`: the learner to be promoted has
-   * not confirmed the configuration in force. `invalid`: the change does not apply to the member's current role, or the new configuration would be
-   * invalid.
+   * not acknowledged the log entry with the current configuration. `invalid`: the change does not apply to the member's current role, or the new
+   * configuration would be invalid.
    */
   | { readonly kind: 'refused', readonly reason: 'pending' | 'not_ready' | 'behind' | 'invalid' }

@@ -8,7 +8,7 @@ export const quorumOf = (voterCount: number): number => Math.floor(voterCount / 
 
 /**
  * The voters of a group. Any two quorums share a voter. All counting of voters is done here, so only this class would have to change to support joint
- * configurations, which need two majorities (thesis section 4.3).
+ * configurations, which need two majorities (Raft thesis section 4.3).
  */
 export class VoterSet {
   readonly members: readonly MemberId[]
@@ -32,7 +32,7 @@ export class VoterSet {
     return this.members.includes(member)
   }
 
-  /** The greatest value that a quorum has reached: at least `quorumCount` voters have this `valueOf(voter)` or a greater one. */
+  /** The greatest value that a quorum has reached: the greatest `v` such that `valueOf(voter) >= v` for at least `quorumCount` voters. */
   quorumValue (valueOf: (member: MemberId) => number): number {
     const sorted = this.#scratch
     let count = 0

@@ -6,7 +6,7 @@ import { ReplicaState } from './replica-state.js'
 import type { Roles } from './roles.js'
 
 /**
- * Handles a message of another member: first its term, then its kind, according to this replica's role. Messages of members that are not in this
+ * Handles a message from another member: first its term, then its kind, according to this replica's role. Messages from members that are not in this
  * replica's configuration are handled too, since those members may have a newer configuration (thesis section 4.2.2). Such members are not counted
  * for quorums.
  */
@@ -17,8 +17,9 @@ export function receive (state: ReplicaState, roles: Roles, from: MemberId, mess
   }
   if (message.kind === 'removal-notice') {
     const { log, installing } = state
-    // Before this replica is deleted, it applies the entries that the notice shows to be committed. One of them may split the partition, which
-    // creates a replica of a new partition on this node. The new partition may need that replica for its quorum (simulator, --scaling 50095).
+    // The notice says that the group has removed this replica. Before the replica is deleted, it applies the entries that the notice shows to be
+    // committed. One of them may split the partition, which creates a replica of a new partition on this node. The new partition may need that
+    // replica for its quorum (simulator, --scaling 50095).
     if (roles.current.role !== 'leader' && !installing && log.has(message.agreedIndex, message.agreedTerm)) state.commitTo(message.agreedIndex)
     state.learnRemoval(message.index)
     return

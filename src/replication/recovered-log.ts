@@ -4,7 +4,8 @@ import type { LogPosition } from './log.js'
 import { ReplicaState } from './replica-state.js'
 
 /**
- * When a group is recovered after the permanent loss of its quorum, its log starts again at an index that is the recovery's term times this number.
+ * When a Raft group is recovered after the permanent loss of its quorum, it continues in a new term, and its log restarts at the index
+ * `term * INDEXES_PER_TERM`.
  */
 const INDEXES_PER_TERM = 4096
 /**
@@ -23,18 +24,19 @@ export function recoveryTerm (copies: ReadonlyArray<{ readonly term: Term, reado
   return toTerm(Math.max(0, ...reached.filter((term) => term <= ReplicaState.termMax)) + TERMS_AHEAD) // only a faulty member reports a higher term
 }
 
-/** Whether `recoveryTerm` can return this term. If a faulty member names a higher one, no log can start in it (`recoveredStart`). */
+/** Whether `recoveryTerm` can return this term. A higher term comes only from a faulty member, and must not be passed to `recoveredStart`. */
 export const isRecoveryTerm = (term: Term): boolean => term <= ReplicaState.termMax + TERMS_AHEAD
 
 /**
- * The position at which the log starts again when a group continues after its quorum was permanently lost. No earlier replica has acknowledged
- * anything at or after this position. So a replica with an older log has to install a snapshot. Its log then reaches every vote floor
- * (`GroupBoot.voteFloor`, the index that a replica must reach before it votes), and the replica may vote.
+ * The position at which the log starts again when a group continues after its quorum was permanently lost. No replica acknowledged anything at or
+ * after this position before the recovery. So a replica with an older log has to install a snapshot. That brings its log past any vote floor from
+ * before the recovery (`GroupBoot.voteFloor`, the index that a replica must reach before it votes), so the replica is allowed to vote.
  * @param term the result of `recoveryTerm`
  */
 export const recoveredStart = (term: Term): LogPosition => ({ index: toLogIndex(term * INDEXES_PER_TERM), term })
 
 /**
- * The term of the last recovery before this log index, plus 1 for every `INDEXES_PER_TERM` entries since then. Returns 0 if there was no recovery.
+ * An upper bound on the term of the last recovery before this log index, or 0 if there was no recovery. The result exceeds that term by 1 for every
+ * `INDEXES_PER_TERM` entries since the recovery.
  */
 export const recoveredTermAt = (index: LogIndex): Term => toTerm(index < TERMS_AHEAD * INDEXES_PER_TERM ? 0 : Math.floor(index / INDEXES_PER_TERM))

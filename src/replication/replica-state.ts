@@ -21,8 +21,8 @@ import type { SendWindows } from './send-windows.js'
 
 /**
  * The state that a replica has in every role: term, vote, log, commit index and applied index, and how much of this is durable. Every change is made
- * here, so that the rules for all roles are checked in one place: term, commit index and applied index only grow, a term has one vote, and start ≤
- * applied ≤ commit ≤ last.
+ * here, so that the rules for all roles are checked in one place: term, commit index and applied index only grow, the replica votes at most once per
+ * term, and the log's indexes satisfy start ≤ applied ≤ commit ≤ last.
  */
 export class ReplicaState {
   readonly options: GroupOptions
@@ -40,7 +40,7 @@ export class ReplicaState {
   readonly freshness = new Freshness()
   readonly returnDelay: ReturnDelay
   effects = new EffectCollector()
-  /** The latest time that came with an input. */
+  /** The current time, as given by the latest input. */
   nowMs: number
   /** The time at which this replica last heard from a leader or, as the leader, from a quorum. -Infinity if it never has. */
   leaderContactMs = -Infinity
@@ -67,7 +67,7 @@ export class ReplicaState {
   fitness: Fitness = 'fit'
   /** The voter that leadership returns to. */
   preferred: MemberId | undefined
-  /** The index in the newest removal notice. The configuration at this committed position does not contain this replica. */
+  /** The index in the newest notice that this replica was removed. The configuration at this committed index does not contain this replica. */
   #removalIndex: LogIndex | undefined
   #term: Term
   #vote: MemberId | 0
@@ -188,7 +188,7 @@ export class ReplicaState {
     return this.#commitIndex
   }
 
-  /** The last position that was handed out to be applied. While `installing`, it is the last one from before the state was lost. */
+  /** The last index that was handed to the caller to apply. While `installing`, it keeps the value that it had before the state was lost. */
   get appliedIndex (): LogIndex {
     return this.#appliedIndex
   }
@@ -337,8 +337,9 @@ export class ReplicaState {
   }
 
   /**
-   * No correct group ever reaches this term. Messages with a higher one are ignored, so that a single hostile message cannot use up all terms. Even
-   * at this term, the log index at which a recovered group would continue (`recoveredStart`) is a safe integer.
+   * No correct group ever reaches this term. Messages with a higher one are ignored, so that a single hostile message cannot use up all terms. A
+   * group that recovers from a lost quorum computes its new log index from its term (`recoveredStart`). Even at this term, that index is a safe
+   * integer.
    */
   static readonly termMax = toTerm(2 ** 40)
 }

@@ -2,13 +2,13 @@ import type { MemberId } from '../base/index.js'
 import type { GroupTuning } from './options.js'
 
 /**
- * The delay after the first return of leadership that failed or did not last, as a multiple of the usual delay. The usual delay is
- * `transferBackAfterMs`, but at least an election timeout.
+ * A "return" is a transfer of leadership back to the group's preferred voter. The first time a return fails or does not last, the next one waits this
+ * many times the usual delay. The usual delay is `transferBackAfterMs`, but at least an election timeout.
  */
 const RETRY_FACTOR = 10
 /**
- * The longest delay in ms. Once the delay has grown to this, leadership is returned at most once in this time, however often the returns fail. A
- * voter that has led for at least this time gets leadership back without a delay.
+ * The longest delay in ms. Once the delay has reached this cap, returns are at least this far apart, however often they fail. A voter that led for
+ * at least this long before it lost leadership gets it back without a delay.
  */
 const DELAY_MS_MAX = 5 * 60_000
 
@@ -22,7 +22,7 @@ export class ReturnDelay {
   readonly #options: GroupTuning
   /** The most recent known leader, or 0 if none has been known since this replica started. */
   #leader: MemberId | 0 = 0
-  /** The time since which `#leader` has led. It is -Infinity for the first known leader, which may have led for a long time already. */
+  /** When `#leader` became leader. It is -Infinity for the first known leader, which may have led for a long time already. */
   #ledSinceMs = -Infinity
   /** The preferred voter that most recently lost leadership. The delay does not apply to any other voter. */
   #delayed: MemberId | 0 = 0
@@ -37,7 +37,7 @@ export class ReturnDelay {
     this.#options = options
   }
 
-  /** To be called when the leader of a new term is known, and when a return begins or fails. A failed return thus counts as one that did not last. */
+  /** To be called when the leader of a new term is known, and when a return begins or fails. A failed return thus counts as a brief leadership. */
   ledBy (leader: MemberId, preferred: MemberId | undefined, nowMs: number): void {
     if (leader === this.#leader) return
     if (preferred !== undefined && preferred === this.#leader) this.#lost(preferred, nowMs)
@@ -59,7 +59,7 @@ export class ReturnDelay {
     if (preferred === this.#delayed) this.#interruptedMs = nowMs
   }
 
-  /** The time from which leadership may return to the preferred voter, if there is no further interruption. */
+  /** The earliest time at which leadership may return to the preferred voter, if there is no further interruption. */
   endMs (preferred: MemberId): number {
     return preferred === this.#delayed ? this.#interruptedMs + this.#delayMs : -Infinity
   }

@@ -12,8 +12,8 @@ type VoteRequest = Extract<ReplicationMessage, { kind: 'vote-request' }>
 type VoteReply = Extract<ReplicationMessage, { kind: 'vote-reply' }>
 
 /**
- * Election timeouts double with each failed election, up to this factor. Votes may take longer than one timeout while nodes are busy with the
- * elections of a thousand groups. With constant timeouts, every candidate would then start over before it could win.
+ * Election timeouts double with each failed election, up to this factor. Votes may take longer than one timeout to arrive when nodes are busy with
+ * the elections of a thousand groups. With constant timeouts, every candidate would then start over before it could win.
  */
 const BACKOFF_MAX = 4
 
@@ -30,8 +30,8 @@ export class Roles {
    */
   #hasYielded = false
   /**
-   * Whether this replica has delayed its campaign since it last heard from a leader, because its node is not fit to lead. It does so only once, since
-   * it may be the only replica that can win.
+   * Whether, since it last heard from a leader, this replica has delayed a campaign because its node is not fit to lead (slow disk or event loop).
+   * It delays only once, because it may be the only replica that can win.
    */
   #hasDeferred = false
   /** Number of campaigns since this replica last heard from a leader. */
@@ -47,7 +47,7 @@ export class Roles {
     this.forwarded = new ForwardedReads(state)
     const following = new Following(state, this.forwarded, 0)
     following.resetElectionTimer()
-    // No leader is known yet at this point, so the preferred voter campaigns soon, before the others do. If there is a leader, the pre-vote fails.
+    // No leader is known yet, so the preferred leader among the voters campaigns soon, before the others. If there is a leader, the pre-vote fails.
     if (state.preferred === options.self && state.isVoter && state.mayVote) following.campaignBy(state.promiseEndMs + random.between(0, options.leaderLostDelayMsMax))
     this.#current = following
     if (initialLeader !== undefined) {
@@ -112,7 +112,7 @@ export class Roles {
     return following
   }
 
-  /** The follower role, for an append or a snapshot of the current term. Undefined if this replica leads that term. */
+  /** Becomes or stays a follower, to handle an append or a snapshot of the current term. Returns undefined if this replica leads that term. */
   followCurrent (): Following | undefined {
     this.#hasYielded = false
     this.#hasDeferred = false
@@ -194,7 +194,7 @@ export class Roles {
       role.defer(options.electionTimeoutMsMin)
     } else if (nowMs >= role.electionMs) {
       if (this.#mayCampaign && !isStopping) this.campaign('pre-vote')
-      else this.follow(term).resetElectionTimer() // even if this replica may not campaign, it no longer regards the silent member as its leader
+      else this.follow(term).resetElectionTimer() // even if this replica cannot campaign, it no longer regards the silent member as its leader
     } else if (role.role !== 'follower') {
       role.repeatIfDue()
     }

@@ -1,11 +1,11 @@
-/** The time at which a round began. It is only kept for timed rounds, and only for the last `rememberMs`. */
+/** The time at which a round (see `Rounds`) began. Kept only for rounds begun with `beginTimed`, and only for `rememberMs`. */
 interface Checkpoint {
   readonly round: number
   readonly beganMs: number
 }
 
 /**
- * Numbers the rounds of one leadership. A round consists of the appends that carry its number. Followers repeat (echo) the number in their answers,
+ * Numbers a leader's rounds of messages in one term. Each append carries the number of its round. Followers echo that number in their answers,
  * which proves that they were in the leader's term at some time after the round began. Read indexes and check-quorum need this proof. The arrival
  * time of an answer proves nothing, because the answer may have been delayed (thesis sections 6.2, 6.4).
  */
@@ -14,7 +14,7 @@ export class Rounds {
   readonly #checkpoints: Checkpoint[] = []
   readonly #rememberMs: number
 
-  /** @param rememberMs for how many ms the times of rounds are kept */
+  /** @param rememberMs how long the start times of rounds are kept, in ms */
   constructor (rememberMs: number) {
     this.#rememberMs = rememberMs
   }

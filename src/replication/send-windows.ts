@@ -1,7 +1,7 @@
 import type { MemberId, PartitionId } from '../base/index.js'
 import type { NodeHeartbeat, ReplicationMessage } from '../../protocols/replication/index.js'
 
-/** Bytes that may always be under way, so that small entries never wait for a slow link. */
+/** The smallest send window. This many bytes may always be in flight to a member, so that small entries never wait for a slow link. */
 const BYTES_MIN = 256 * 1024
 /**
  * Raft groups that may not send yet wait in a queue, and have to ask again. The first `RETRYING_COUNT` groups of the queue ask after `RETRY_MS`, and
@@ -12,14 +12,18 @@ const RETRYING_COUNT = 8
 const RETRY_LATER_MS = 100
 /** A group that has not asked again for this many ms loses its place in the queue. */
 const GIVEN_UP_MS = 300
-/** After this many ms without a report, a group's bytes no longer count as under way. A group stops reporting when this node no longer leads it. */
+/** If a group has not called `report` for this many ms, its bytes no longer count as in flight. That happens when this node stops leading it. */
 const OUTDATED_MS = 1000
 /**
- * A stream counts as backed up for this many ms after it had `BYTES_MIN` under way, or `SLOW_SHARE` of that and an overdue heartbeat. The delay keeps
- * messages from constantly switching streams.
+ * There are two streams to each member: a regular one, and an urgent one for messages that must not wait behind entries. The regular stream counts as
+ * backed up when `BYTES_MIN` bytes are in flight, or when a heartbeat is overdue while `SLOW_SHARE` of that amount is in flight. It then stays backed
+ * up for this many ms, so that messages do not constantly switch streams.
  */
 const BACKED_UP_MS = 5000
-/** On a slow link, this share of `BYTES_MIN` is enough to delay heartbeats. Fewer bytes are all on the wire, where nothing can overtake them. */
+/**
+ * On a slow link, this share of `BYTES_MIN` is enough to delay heartbeats. If fewer bytes are in flight, all of them are already on the wire, where
+ * nothing can overtake them.
+ */
 const SLOW_SHARE = 1 / 4
 /**
  * After a late heartbeat, heartbeats are also sent on the urgent stream for this many ms, where they overtake entries. Then the regular stream alone
@@ -30,18 +34,18 @@ const OVERTAKING_MS = 1000
 const UNUSED_MS = 60_000
 
 /**
- * Limits the bytes of entries that are under way to one member, in total over all groups that this node leads. Otherwise, heartbeats would have to
+ * Limits the bytes of entries that are in flight to one member, in total over all groups that this node leads. Otherwise, heartbeats would have to
  * wait too long behind these bytes. When the limit is reached, the groups take turns.
  */
 export class SendWindow {
   readonly #bytesMin: number
   readonly #bytesMax: number
-  /** The bytes that may be under way now. `adapt` changes it. */
+  /** The bytes that may be in flight now. `adapt` changes it. */
   #bytesAllowed: number
   #bytes = 0
-  /** The bytes that each group has under way, and the time of its report. */
+  /** The bytes that each group has in flight, and the time of its report. */
   readonly #groups = new Map<PartitionId, { readonly bytes: number, readonly atMs: number }>()
-  /** The time at which each waiting group last asked. The first one has waited for the longest time. */
+  /** The time at which each waiting group last asked. The first group in the map has waited longest. */
   readonly #waiting = new Map<PartitionId, number>()
   /** Whether the window was full since the limit was last checked. */
   #wasFull = false
@@ -60,7 +64,7 @@ export class SendWindow {
     this.#bytesAllowed = this.#bytesMin
   }
 
-  /** Reports how many bytes a group has under way. Groups repeat this with every heartbeat. */
+  /** Reports how many bytes a group has in flight. Groups repeat this with every heartbeat. */
   report (partition: PartitionId, bytes: number, nowMs: number): void {
     const known = this.#groups.get(partition)
     if (known === undefined && bytes === 0) return
@@ -71,17 +75,17 @@ export class SendWindow {
     if (this.#bytes >= this.#bytesMin) this.#backedUpUntilMs = nowMs + BACKED_UP_MS
   }
 
-  /** Whether enough bytes are under way to delay other messages if the link is slow. */
+  /** Whether enough bytes are in flight to delay other messages if the link is slow. */
   get mayDelay (): boolean {
     return this.#bytes >= SLOW_SHARE * this.#bytesMin
   }
 
-  /** Whether so many bytes are under way, or were a moment ago, that small messages may have to wait behind them. */
+  /** Whether so many bytes are in flight, or were a moment ago, that small messages may have to wait behind them. */
   isBackedUp (nowMs: number): boolean {
     return nowMs < this.#backedUpUntilMs
   }
 
-  /** To be called when the answer to a heartbeat is overdue. If the entries under way can be the cause, the next heartbeats overtake them. */
+  /** To be called when the answer to a heartbeat is overdue. If the entries in flight can be the cause, the next heartbeats overtake them. */
   heartbeatOverdue (sentMs: number, nowMs: number): void {
     if (this.mayDelay) this.#backedUpUntilMs = nowMs + BACKED_UP_MS
     if (!this.isBackedUp(nowMs)) return
@@ -130,7 +134,7 @@ export class SendWindow {
   }
 
   /**
-   * Adapts the limit when the member has answered a heartbeat. A late answer halves the limit, because heartbeats wait behind the bytes under way. A
+   * Adapts the limit when the member has answered a heartbeat. A late answer halves the limit, because heartbeats wait behind the bytes in flight. A
    * prompt answer doubles it, but only if the window was full, because a window that never filled has not tested the limit (RFC 7661). Every group
    * reports its answers here, but the limit changes at most once per round trip.
    * @param sentMs when the heartbeat was sent
@@ -170,9 +174,9 @@ export class SendWindows {
   }
 
   /**
-   * Whether a message to this member takes the urgent stream. Appends must stay in order, so they take it only if their group asks for that. The
-   * frequent kinds of messages take it once the regular stream is backed up. Votes and node heartbeats are rare, and one late message can cost a
-   * leadership. So they take it as soon as a delay is possible.
+   * Whether a message to this member takes the urgent stream. Appends must stay in order, so they take it only if their group asks for that. Append
+   * replies, read requests and read replies are frequent, and take it once the regular stream is backed up. Votes and node heartbeats are rare, and a
+   * single late one can cost a leader its leadership. So they take the urgent stream as soon as a delay is possible (`mayDelay`).
    */
   isUrgent (member: MemberId, kind: (ReplicationMessage | NodeHeartbeat)['kind'], nowMs: number): boolean {
     const window = kind === 'append' ? undefined : this.#windows.get(member)

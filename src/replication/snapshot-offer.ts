@@ -9,11 +9,11 @@ export interface SnapshotPosition {
   /** The last log position the state contains. */
   readonly lastIndex: LogIndex
   readonly lastTerm: Term
-  /** The configuration at that position. */
+  /** The group's Raft configuration as of `lastIndex`. */
   readonly configuration: LoggedConfiguration
 }
 
-/** No correct log gets this long. A snapshot with a higher index would leave the log too few safe integers to grow into. */
+/** No correct log gets this long. After a snapshot with a higher index, later indexes could exceed `Number.MAX_SAFE_INTEGER`. */
 const INDEX_MAX = 2 ** 53 - 2 ** 40
 
 /**

@@ -12,13 +12,13 @@ export class SnapshotSchedule {
   #failureCount = 0
   #needsLogUntilMs = -Infinity
   /**
-   * The log's start when the snapshot was requested. The snapshot contains everything up to there. Undefined if the follower needs no snapshot, or if
-   * none was requested yet.
+   * The index at which the leader's log started when the snapshot was requested. The snapshot contains everything up to there. Undefined if the
+   * follower needs no snapshot, or if none was requested yet.
    */
   #fromIndex: LogIndex | undefined
   /**
-   * The leader stamps its appends with a growing number, called the round. This is the round in which the follower finished reading the last
-   * snapshot. Answers to later rounds show whether the snapshot was installed. Infinity if the snapshot failed, or if its result is already known.
+   * The leader stamps its appends with a growing number, called the round. This field holds the round in which the follower finished reading the
+   * last snapshot. Answers to later rounds show whether the snapshot was installed. Infinity if the snapshot failed or its result is already known.
    */
   #readRound = Infinity
 
@@ -31,7 +31,7 @@ export class SnapshotSchedule {
     return this.#isUnderWay
   }
 
-  /** Whether the log after a snapshot must be kept for the follower, so that the follower does not need another snapshot at once. */
+  /** Whether the leader must keep the log entries that follow the snapshot, so that the follower does not need another snapshot at once. */
   needsLog (nowMs: number): boolean {
     return nowMs < this.#needsLogUntilMs
   }

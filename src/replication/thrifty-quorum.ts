@@ -2,8 +2,8 @@ import type { Progress } from './progress.js'
 import type { ReplicaState } from './replica-state.js'
 
 /**
- * Followers count as equally quick if they answer within twice the quickest one's time plus this many ms. So all groups of a node usually choose the
- * same followers.
+ * Followers count as equally quick if their reply time is at most `2 * quickestMs + ALIKE_MS`. Because small differences are ignored, all Raft groups
+ * that a node leads usually choose the same followers.
  */
 const ALIKE_MS = 2
 
@@ -31,8 +31,8 @@ export class ThriftyQuorum {
     if (fit.length < needed) return
     const quickestMs = Math.min(...fit.map(({ replyMs }) => replyMs))
     const slownessOf = ({ replyMs }: Progress): number => replyMs <= 2 * quickestMs + ALIKE_MS ? 0 : replyMs
-    // Among equally quick followers, those with the next member ids after this replica's are chosen. Leaders on other nodes then choose other
-    // followers, which spreads the load.
+    // Among equally quick followers, choose those whose member ids follow this replica's, wrapping around. So leaders on different nodes choose
+    // different followers, which spreads the load.
     const distanceOf = ({ member }: Progress): number => member > self ? member - self : member - self + 2 ** 32
     fit.sort((a, b) => slownessOf(a) - slownessOf(b) || distanceOf(a) - distanceOf(b))
     this.#quorum = fit.slice(0, needed)

@@ -6,7 +6,7 @@ export interface ClockSources {
   monotonicMs (): number
   /** Continues while the machine is suspended, but can be set by users and time servers. */
   wallMs (): number
-  /** Continues while the machine is suspended, and cannot be set. Reading it for every timestamp would take too long. */
+  /** Continues while the machine is suspended, and cannot be set. Too slow to read for every timestamp. */
   uptimeMs (): number
 }
 
@@ -15,7 +15,7 @@ export interface ClockSources {
  * one after the other.
  */
 const CLOCK_JUMP_MS = 100
-/** Replaces `CLOCK_JUMP_MS` if `uptime()` returns whole seconds, as it does on macOS, and on Linux if /proc/uptime is hidden. */
+/** Used instead of `CLOCK_JUMP_MS` if `uptime()` returns whole seconds, as it does on macOS, and on Linux if /proc/uptime is hidden. */
 const COARSE_CLOCK_JUMP_MS = 1000
 
 const systemClocks: ClockSources = { monotonicMs: () => performance.now(), wallMs: () => Date.now(), uptimeMs: () => uptime() * 1000 }

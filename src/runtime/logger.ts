@@ -21,7 +21,7 @@ export interface LoggerOptions {
 const WRITE_WAIT_MS_MAX = 50
 
 /**
- * Whether the last line could not be written. If so, later lines do not wait. Without this, a full pipe would delay the node on every line.
+ * Whether the last line could not be written. If so, the next line does not wait for a full pipe, which would otherwise delay every line.
  */
 let isStuck = false
 
@@ -49,9 +49,9 @@ export const stderrStream: LogStream = {
 }
 
 /**
- * Returns a logger that writes each line as one JSON object: `time` (ISO 8601, UTC), `level`, `msg`, then the fields, which cannot replace those
- * three. The logger never throws. If the stream throws (a closed pipe, a full disk), the line is lost and the node continues. The next line that can
- * be written reports the number of lost lines in `linesLost`.
+ * Returns a logger that writes each line as one JSON object: `time` (ISO 8601, UTC), `level`, `msg`, then the caller's fields, which cannot
+ * override those three. The logger never throws. If the stream throws (a closed pipe, a full disk), the line is lost and the node continues. The next
+ * line that can be written reports the number of lost lines in `linesLost`.
  */
 export function createLogger ({ level, stream }: LoggerOptions): Logger {
   const least = level === 'silent' ? LEVELS.length : LEVELS.indexOf(level)

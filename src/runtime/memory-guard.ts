@@ -4,15 +4,18 @@ import { runInNewContext } from 'node:vm'
 import type { MemoryGauge } from '../ports/index.js'
 
 const MIB = 1024 * 1024
-/** The guard checks again before the room that is left can be used up at this rate, which is faster than any node was seen to allocate. */
+/** A worst-case allocation rate, higher than any seen on a node. The next check is timed for when this rate would use up the remaining headroom. */
 const ALLOCATED_BYTES_PER_MS_MAX = MIB
 const CHECK_MS_MIN = 4
 const CHECK_MS_MAX = 1000
-/** The heap may always grow by this share of its budget between two collections. Otherwise a heap of live objects would be collected without end. */
+/**
+ * The heap is always allowed to grow by this share of its budget between two collections. Otherwise, if live objects filled the budget, the guard
+ * would force one collection after another.
+ */
 const GROWTH_SHARE_MIN = 1 / 5
-/** While memory is short, the whole heap is collected at least once in this many ms, to find out whether it still is. */
+/** While memory is short (`isShort`), a full collection runs at least once in this many ms, to find out whether the shortage is over. */
 const SHORT_COLLECT_MS = 500
-/** With a lower budget for the heap, V8's young generation keeps its first size. It would otherwise grow to 32 MiB. */
+/** If the heap's budget is below this, V8's young generation is kept at its initial size. It would otherwise grow to 32 MiB. */
 const YOUNG_GROWS_FROM_BYTES = 128 * MIB
 
 /** The bytes of memory that the container (the cgroup) of this process allows, or Infinity if it sets no limit. */
@@ -32,24 +35,24 @@ export interface Heap {
 }
 
 export interface HeapLimits {
-  /** Garbage is collected if more is used. */
+  /** The guard forces a garbage collection when usage exceeds this. */
   readonly budgetBytes: number
-  /** Memory is short if more is left after a collection. */
+  /** Memory counts as short if more than this is still in use after a full collection. */
   readonly liveBytesMax: number
 }
 
 /**
  * Keeps the heap and its buffers within a budget by forcing garbage collections. V8 itself collects when its objects take too much space, but lets
- * dead buffers pile up to more than 64 MiB, whatever the memory limit is. The guard does nothing while the budget is kept. What a
- * collection cannot free, only less work can: the guard then reports that memory is short.
+ * dead buffers pile up to more than 64 MiB, whatever the memory limit is. The guard does nothing while usage is within the budget. If a collection
+ * does not free enough, the guard reports that memory is short, so that the node can shed load.
  */
 export class MemoryGuard implements MemoryGauge {
   readonly #heap: Heap
   readonly #budgetBytes: number
   readonly #liveBytesMax: number
-  /** The pauses between checks since the last full collection, in ms. */
+  /** The time since the last full collection, in ms, counted as the sum of the pauses between checks. */
   #pausedMs = 0
-  /** The least that was in use since the last full collection. */
+  /** An estimate of the live data: the lowest usage seen since the last full collection. */
   #liveBytes = 0
 
   constructor (heap: Heap, { budgetBytes, liveBytesMax }: HeapLimits) {
@@ -81,7 +84,7 @@ export class MemoryGuard implements MemoryGauge {
     return pauseMs
   }
 
-  /** @returns the bytes that are left */
+  /** @returns the bytes still in use after the collection */
   #collectAll (): number {
     this.#heap.collectAll()
     this.#pausedMs = 0
@@ -94,7 +97,7 @@ export class MemoryGuard implements MemoryGauge {
 export function guardMemory (limits: HeapLimits): MemoryGauge {
   setFlagsFromString('--expose-gc')
   setFlagsFromString('--no-concurrent-array-buffer-sweeping') // otherwise dead buffers are still counted when a collection returns
-  if (limits.budgetBytes < YOUNG_GROWS_FROM_BYTES) setFlagsFromString('--semi-space-growth-factor=1') // V8 reads its maximum size only at the start
+  if (limits.budgetBytes < YOUNG_GROWS_FROM_BYTES) setFlagsFromString('--semi-space-growth-factor=1') // V8 reads the size limit only at startup
   const collect = runInNewContext('gc') as (options?: { readonly type: 'minor' }) => void
   const guard = new MemoryGuard({
     usedBytes: () => {

@@ -1,19 +1,19 @@
 import type { Scheduler } from '../ports/index.js'
 import { nowMs } from './world.js'
 
-/** The longest delay in ms that `setTimeout` supports. A longer delay would be replaced by 1 ms. */
+/** The longest delay in ms that `setTimeout` supports. Node.js treats a longer delay as 1 ms. */
 const TIMEOUT_DELAY_MS_MAX = 2 ** 31 - 1
 
 /**
  * If the deadline is postponed by no more than this many ms, the timer is left as it is. A busy node postpones its deadline a little in every turn
  * (pass of its main loop), so it would otherwise set a new timer each time. In exchange, the timer of an idle node sometimes fires before the
- * deadline. The timer is then simply set again, which costs half as much processor time as a turn.
+ * deadline. The timer is then simply set again. Such an early wake-up costs half as much processor time as a turn.
  */
 const TIMER_SLACK_MS = 50
 
 /**
  * Runs the turns of the node's main loop. A turn runs in the check phase of the event loop (`setImmediate`), after the input of the same iteration
- * has been read. It never runs within a call to this class. One timer serves all deadlines.
+ * has been read. It never runs synchronously inside a method of this class. One timer serves all deadlines.
  */
 export class LoopScheduler implements Scheduler {
   readonly #turn: () => void

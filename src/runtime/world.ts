@@ -1,12 +1,12 @@
 import { randomBytes } from 'node:crypto'
 import { createClock } from './clock.js'
 
-/** Returns the ms since the process started, with a fraction, by a monotonic clock. For deadlines and intervals only, never shown to people. */
+/** Monotonic clock: returns the time since the process started, in fractional ms. For deadlines and intervals only, never shown to people. */
 export const nowMs = createClock()
 
 /**
- * Returns a random number, called a mark. A process adds a mark to its disk when it starts. The list of marks distinguishes the disk from its copies
- * and from its own older states (`Lineage`).
+ * Returns a random number, called a mark. At every start, a node appends a new mark to a list on its disk (`Lineage`). This list tells the disk apart
+ * from a copy or an older backup of it.
  */
 export const randomMark = (): number => randomBytes(6).readUIntBE(0, 6)
 

@@ -1,21 +1,21 @@
 import type { Database } from './level-entries.js'
 import type { LevelDiskOptions } from './options.js'
 
-/** LevelDB delays writes once its first level has this many tables, and stops them at 12. Both are constants of LevelDB. */
+/** LevelDB delays writes once level 0 has this many tables, and stops all writes at 12 tables. Both numbers are constants of LevelDB. */
 const FIRST_TABLES_MAX = 8
-/** An upper bound of the bytes that an operation takes in a write buffer, besides its key and value. */
+/** An upper bound on the overhead of one operation in a write buffer: the bytes that it needs besides its key and value. */
 const OPERATION_BYTES = 64
 
 /**
  * Tells whether LevelDB's background thread is falling behind. LevelDB stalls all writes if a write buffer is full before the previous one has been
- * written to a table, or if too many tables wait for a compaction. A snapshot arrives fast enough to cause both, and clients' writes would then stall
- * with it.
+ * written to a table, or if too many tables wait for a compaction. An incoming Raft snapshot, if not throttled, arrives fast enough to cause both,
+ * and would stall clients' writes too.
  */
 export class Backlog {
   readonly #database: Database
   /** The memory of a full cache and a full write buffer. */
   readonly #fullBytes: number
-  /** A buffer is replaced only when the next write begins, so it may exceed its size by the last batch. */
+  /** LevelDB replaces a full write buffer only when the next write begins, so a buffer can exceed its limit by the size of the last batch. */
   #lastBatchBytes = 0
 
   constructor (database: Database, { cacheBytes, writeBufferBytes }: Pick<LevelDiskOptions, 'cacheBytes' | 'writeBufferBytes'>) {

@@ -5,14 +5,14 @@ import { join } from 'node:path'
 const CHUNK_BYTES = 1024 * 1024
 
 /**
- * The part of the ballast file, in bytes, that is held back while the database is being opened, if opening can do without that space. LevelDB starts
- * to compact as soon as it is open. If that compaction fills the disk, LevelDB accepts no more writes until the database is reopened. The bytes that
- * were held back provide the space for this second opening.
+ * How many bytes of the ballast file (see `Ballast`) are kept when the file is shrunk to make room for opening the database, unless opening needs
+ * them too. LevelDB starts to compact as soon as it is open. If that compaction fills the disk, LevelDB accepts no more writes until the database is
+ * reopened. The kept bytes can then be freed to make room for reopening it.
  */
 const KEPT_BYTES = 2 * CHUNK_BYTES
 
 /**
- * A file without meaningful content, which keeps other programs from taking the last free space. It is deleted when the space is needed, so that a
+ * A filler file that reserves disk space, so that other programs cannot take the last of it. The file is deleted when the space is needed, so that a
  * node on a full disk can still start, delete data and compact its database.
  */
 export class Ballast {

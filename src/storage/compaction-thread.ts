@@ -3,9 +3,9 @@ import { setPriority } from 'node:os'
 import type { Database } from './level-entries.js'
 
 /**
- * The niceness (setpriority(2)) of the thread in which LevelDB compacts. With a higher value, requests and starts wait less for compactions when
- * processors are busy. Going from 0 to 10 made nodes with a million keys start in 20 % less time, and handle 10 % more writes of 4 KiB per second.
- * With a lower value, compactions keep up with more writes. Compactions cannot fall behind without limit: even on a busy processor
+ * The niceness (setpriority(2)) of the thread in which LevelDB compacts. With a higher value, compactions delay requests and node startup less
+ * when the CPUs are busy. Going from 0 to 10 made nodes with a million keys start in 20 % less time, and handle 10 % more 4 KiB writes per
+ * second. With a lower value, compactions keep up with more writes. Compactions cannot fall behind without limit: even on a busy CPU
  * their thread gets about a tenth of the time, and LevelDB makes writes wait for urgent compactions.
  */
 const NICENESS = 10

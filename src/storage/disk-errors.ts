@@ -4,7 +4,7 @@ import type { DiskErrorCode } from '../ports/index.js'
 /** Matches a full disk or an exhausted quota in the messages of LevelDB and the error codes of Node.js. */
 const FULL = /no space left|disk quota exceeded|not enough space|ENOSPC|EDQUOT/i
 
-/** Matches the error codes of `level` for closed databases, iterators and snapshots. */
+/** Matches the error codes of `level` (the LevelDB package) for a closed database, iterator or database snapshot. */
 const NOT_OPEN = /^LEVEL_\w+_NOT_OPEN$/
 
 /** The codes and messages of an error and of its chain of causes, outermost first. */
@@ -21,7 +21,7 @@ export function describeCause (thrown: unknown): string {
   return causes(thrown).at(-1)?.message ?? String(thrown)
 }
 
-/** Whether an error or one of its causes has this code of `level` or Node.js. */
+/** Whether an error or one of its causes has the given error code, from `level` or Node.js. */
 export function hasCode (thrown: unknown, code: string): boolean {
   return causes(thrown).some((cause) => cause.code === code)
 }
@@ -35,7 +35,7 @@ export function toDiskError (thrown: unknown, otherwise: DiskErrorCode, action: 
   const all = causes(thrown)
   let code = otherwise
   if (all.some((cause) => cause.code === 'LEVEL_CORRUPTION')) code = 'corrupt'
-  else if (NOT_OPEN.test(all.at(-1)?.code ?? '')) code = 'closed' // innermost only: such a code also wraps the real cause of a failed open
+  else if (NOT_OPEN.test(all.at(-1)?.code ?? '')) code = 'closed' // innermost only: a failed open wraps its real cause in such an error
   else if (all.some((cause) => FULL.test(cause.code) || FULL.test(cause.message))) code = 'full'
   return new DiskError(code, `${action}: ${describeCause(thrown)}`, { cause: thrown })
 }

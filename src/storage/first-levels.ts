@@ -9,7 +9,7 @@ const FIRST_TABLES_MIN = 4
 const SECOND_MEBIBYTES_MIN = 10
 
 /**
- * Measures LevelDB's first two levels. A compaction may rewrite both levels completely. Until it has finished, it needs as much additional space as
+ * Measures LevelDB's first two levels. A compaction may rewrite both levels completely. While it runs, such a compaction needs as much extra space as
  * the two levels occupy. If the disk gets full during a compaction, LevelDB accepts no more writes. The size of the levels must be measured, because
  * it depends not only on the options, but also on the size of past batches and on how far compactions are behind.
  */

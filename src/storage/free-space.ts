@@ -3,14 +3,14 @@ import type { DiskRoom } from '../ports/index.js'
 import type { Ballast } from './ballast.js'
 import type { FirstLevels } from './first-levels.js'
 
-/** Free space is measured again if it is queried and the last measurement is at least this many ms old. */
+/** A query for the free space starts a new measurement if the last one is at least this many ms old. */
 const REFRESH_INTERVAL_MS = 1000
 /** The interval in ms between two measurements while the free space is not queried. It is long, so that an idle node causes little work. */
 const REFRESH_IDLE_INTERVAL_MS = 10_000
 
 /**
- * The reserve is space that is kept free for compactions and restarts. Space is short if the free space above the reserve is less than this share of
- * the file system and also less than this many bytes. While space is short, the space of deleted data is freed more eagerly.
+ * The reserve is space that is kept free for compactions and restarts. Space is short if the free space above the reserve is less than both
+ * `SHORT_SHARE` of the file system and `SHORT_BYTES`. While space is short, the space of deleted data is freed more eagerly.
  */
 const SHORT_SHARE = 1 / 8
 const SHORT_BYTES = 2 * 1024 ** 3
@@ -100,9 +100,9 @@ export class FreeSpace {
   }
 
   /**
-   * Returns `short` once writes have begun to use the reserve, and `none` once they have used up its usable part (`USABLE_SHARE`). The way back has
-   * margins. `none` changes to `short` only when the whole reserve is free again. `short` changes to `ample` only when free space exceeds the reserve
-   * plus the size of the usable part. Without these margins, the result would change with every compaction, because each compaction takes some space
+   * Returns `short` once writes have begun to use the reserve, and `none` once they have used up its usable part (`USABLE_SHARE`). The result has
+   * hysteresis: `none` goes back to `short` only when the whole reserve is free again, and `short` goes back to `ample` only when free space exceeds
+   * the reserve plus the size of the usable part. Otherwise the result would change with every compaction, because each compaction takes some space
    * temporarily.
    */
   room (pendingBytes: number): DiskRoom {

@@ -11,12 +11,12 @@ export interface Stretch extends DiskUse {
 export const GARBAGE_SHARE_MIN = 0.25
 
 const FIRST_KEY = Buffer.alloc(0)
-/** A key that comes after all keys of a node's records. */
+/** A key that sorts after every key that a node stores. */
 export const LAST_KEY = Buffer.alloc(8, 0xff)
 
 /**
- * Returns ranges that cover all possible keys, in order: the ranges in use, and the gaps between them, which should be empty. If two ranges overlap,
- * their common keys are counted for the range that begins first. If both begin at the same key, they are counted for the range that needs more bytes.
+ * Returns ranges that cover all possible keys, in order: the ranges in use, and the gaps between them, which should hold no data. If two ranges
+ * overlap, the overlap goes to the range that begins first or, if both begin at the same key, to the one with the larger `neededBytes`.
  */
 export function withGaps (uses: readonly DiskUse[]): DiskUse[] {
   const all: DiskUse[] = []

@@ -1,7 +1,7 @@
 import type { KeyRange } from '../ports/index.js'
 import type { Database } from './level-entries.js'
 
-/** To find where a range can be divided, only this many bytes at the beginning of the keys are compared. */
+/** The search for a cut point compares only this many leading bytes of each key. */
 const CUT_BYTES = 64
 
 /**
@@ -23,7 +23,7 @@ export async function cutAfter (database: Database, { from, to }: KeyRange, size
   return Buffer.compare(cut, from) > 0 && Buffer.compare(cut, to) < 0 ? cut : to
 }
 
-/** The first bytes of a key as a number with the same order as the keys. */
+/** The first `CUT_BYTES` of a key as a big-endian number, so that the numbers sort like the keys. */
 const toNumber = (key: Uint8Array): bigint => {
   const bytes = Buffer.alloc(CUT_BYTES)
   bytes.set(key.subarray(0, CUT_BYTES))

@@ -24,7 +24,7 @@ const SCAN_CHUNK_BYTES = 256 * 1024
  */
 export class LevelDisk implements Disk {
   /**
-   * Maximum bytes of a batch: half of LevelDB's write buffer. LevelDB would write a batch that is larger than the buffer to a single table, and might
+   * Maximum bytes of a batch: half of LevelDB's write buffer. If a batch exceeded the buffer, LevelDB would write it to a single table, and might
    * then compact up to twelve such oversized tables together.
    */
   readonly batchBytesMax: number

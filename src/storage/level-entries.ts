@@ -15,8 +15,8 @@ const CLEAR_KEYS_MAX = 500
 const CLEAR_CHUNK_BYTES = 256 * 1024
 
 /**
- * Reads the entries of a range in key order. LevelDB skips a damaged block and reports it only at the end of the iteration. So the caller must not
- * rely on the entries before the iteration has ended without an error.
+ * Reads the entries of a range in key order. LevelDB skips a damaged block and reports the damage only at the end of the iteration. So the caller
+ * must not rely on the entries before the iteration has ended without an error.
  * @throws {DiskError} while iterating
  */
 export async function * readChunks (

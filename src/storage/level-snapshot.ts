@@ -4,7 +4,7 @@ import { toDiskError } from './disk-errors.js'
 import { readChunks } from './level-entries.js'
 import type { Database } from './level-entries.js'
 
-/** A LevelDB snapshot. Until it is closed, overwritten data stays on the disk. Closing it makes unfinished reads of ranges fail. */
+/** A LevelDB snapshot. Until it is closed, overwritten data stays on the disk. Range reads that are still in progress fail when it is closed. */
 export class LevelSnapshot implements DiskSnapshot {
   readonly #database: Database
   readonly #snapshot: Snapshot

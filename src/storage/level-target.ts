@@ -11,10 +11,11 @@ import type { Reopening } from './reopening.js'
 import type { WriteTarget } from './write-queue.js'
 
 /**
- * `level` takes a batch as chained calls or as an array. Chained calls are used if the operations have at most this many bytes on average. Chained
- * calls take 0.5–3 µs per operation on the main thread, and an array takes 7–14 µs. But the native memory of chained calls is only freed by the
- * garbage collector, which does not know how large this memory is: after 600 batches of 1 MB, 549 MB were resident with chained calls, but only 98 MB
- * with arrays. At 4 KiB per operation, the two methods differ by less than 10 MB (measured on two cores, ext4, `sync: true`).
+ * The `level` package accepts a batch either as chained `put` and `del` calls or as an array. Chained calls are used if the operations have at most
+ * this many bytes on average. Chained calls take 0.5–3 µs per operation on the main thread, and an array takes 7–14 µs. But the native memory of
+ * chained calls is only freed by the garbage collector, which does not know how large this memory is: after 600 batches of 1 MB, 549 MB were resident
+ * with chained calls, but only 98 MB with arrays. At 4 KiB per operation, the two methods differ by less than 10 MB (measured on two cores, ext4,
+ * `sync: true`).
  */
 const CHAINED_BYTES_PER_OPERATION_MAX = 4096
 
@@ -27,13 +28,13 @@ const SMALL_BYTES = 64 * 1024
 const EXISTENCE_CHECK_MS = 1000
 
 /**
- * Writes the batches of the write queue to LevelDB. Every batch is synced. Otherwise an earlier batch could be lost although later ones are durable,
- * because LevelDB does not sync a log file when it begins the next one.
+ * Writes the batches of the write queue to LevelDB. Every batch is synced. LevelDB does not sync a log file when it switches to the next one, so an
+ * unsynced batch could be lost although later batches are durable.
  */
 export class LevelTarget implements WriteTarget {
   readonly #opened: OpenedDirectory
   readonly #database: Database
-  /** Whether the marker file exists, which says that the database contains data. */
+  /** Whether the marker file exists. That file records that the database contains data. */
   #marked: boolean
   #checkAtMs = -Infinity
   /**
@@ -48,8 +49,8 @@ export class LevelTarget implements WriteTarget {
   }
 
   /**
-   * If the disk is full, the batch is written again once the database has recovered. That is safe, because the first attempt is either complete or
-   * absent, and no other batch was written after it.
+   * If the disk is full, the batch is written again once the database has recovered. That is safe, because the first attempt was written either
+   * completely or not at all, and no other batch was written after it.
    */
   async write (operations: readonly DiskOperation[]): Promise<void> {
     for (let isRepeated = false; ; isRepeated = true) {
@@ -87,7 +88,7 @@ export class LevelTarget implements WriteTarget {
     this.#opened.free.spend(sizeBytes)
     this.#opened.backlog.wrote(sizeBytes, operations.length)
     if (performance.now() >= this.#checkAtMs) await this.#checkExistence()
-    // Usually nothing is awaited here: an `await` would delay the write until the node's turn is over.
+    // Usually nothing is awaited here: an `await` would delay the write until the current pass of the node's main loop is over.
     if (!isRepeated && this.#opened.free.isShort) await this.#awaitRoom(sizeBytes)
     if (sizeBytes <= operations.length * CHAINED_BYTES_PER_OPERATION_MAX) await this.#writeChained(operations)
     else await this.#writeArray(operations)
@@ -105,7 +106,7 @@ export class LevelTarget implements WriteTarget {
     const { free, firstLevels } = this.#opened
     for (const endMs = performance.now() + WAIT_MS_MAX; performance.now() < endMs; await pause(CHECK_INTERVAL_MS)) {
       const { compactionBytes, isShrinking } = firstLevels.measure()
-      // New data takes its size twice: first in a log file, and then also in a table, which the next compaction reads.
+      // New data needs twice its size in free space: first in a log file, and then also in a table, which the next compaction reads.
       if (await free.has(compactionBytes + 2 * writtenBytes) || !isShrinking || writtenBytes < SMALL_BYTES) return
       await this.#database.del(LAST_KEY) // throws if the compaction has failed
     }

@@ -28,7 +28,7 @@ export interface DirectoryState {
   readonly marked: boolean
   /** Whether LevelDB's CURRENT file exists. Without it, LevelDB would create a new, empty database. */
   readonly current: boolean
-  /** Whether there are logs or tables, which LevelDB only creates after CURRENT. */
+  /** Whether LevelDB's log or table files exist. LevelDB creates them only after it has created CURRENT. */
   readonly remains: boolean
 }
 
@@ -52,7 +52,7 @@ export function isDatabaseGone (directory: string): Promise<boolean> {
   return access(join(databaseDirectory(directory), 'CURRENT')).then(() => false, (error: unknown) => hasCode(error, 'ENOENT'))
 }
 
-/** Returns `value` if the file does not exist; any other error is thrown. */
+/** Makes an error handler that returns `value` if the file does not exist, and rethrows any other error. */
 function absent<Value> (value: Value): (error: unknown) => Value {
   return (error) => {
     if (hasCode(error, 'ENOENT')) return value

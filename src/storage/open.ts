@@ -21,8 +21,8 @@ import type { LevelDiskOptions } from './options.js'
 
 /**
  * Opens a node's database in `directory`, exclusively for this process. Creates the directory and the database if the directory never contained data.
- * While the database is open, nothing else in this process may open LevelDB's LOCK file, not even to copy the directory: closing that file again
- * releases the lock.
+ * While the database is open, nothing else in this process may open LevelDB's LOCK file, not even to copy the directory: closing any
+ * descriptor of that file releases the process's lock.
  * @throws {DiskError} `locked`, `lost`, `corrupt`, `full`, or `read_failed` if the file system reported another error
  */
 export async function openLevelDisk (directory: string, chosen: Partial<LevelDiskOptions> = {}, budgets?: MemoryBudgets): Promise<LevelDisk> {
@@ -84,8 +84,8 @@ async function openClaimed (directory: string, options: LevelDiskOptions, releas
 }
 
 /**
- * Creates the database object, without opening the database. On Node.js, `level` is implemented by `classic-level`. The latter's type is used here,
- * because the declarations of `level` lack `getSync` and some options.
+ * Creates the database object, without opening the database. On Node.js, `level` is implemented by `classic-level`. The result has the type from
+ * `classic-level`, because the declarations of `level` lack `getSync` and some options.
  */
 function makeDatabase (directory: string, options: LevelDiskOptions, createIfMissing: boolean): Database {
   const database: unknown = new Level<Uint8Array, Uint8Array>(databaseDirectory(directory), {
@@ -107,7 +107,7 @@ async function toOpenError (directory: string, thrown: unknown): Promise<DiskErr
     return new DiskError('locked', `${directory} is in use by ${holder}: stop that process, or start this node with another directory`, { cause: thrown })
   }
   if (/does not exist/.test(describeCause(thrown))) return lost(directory, describeCause(thrown), thrown)
-  // LevelDB opens only files that are referred to by its CURRENT file. If one of them is missing, the database is damaged.
+  // LevelDB opens only files that its CURRENT file refers to, directly or indirectly. So a missing file means that the database is damaged.
   if (hasCode(thrown, 'LEVEL_CORRUPTION') || /no such file/i.test(describeCause(thrown))) {
     return damaged(directory, thrown)
   }

@@ -5,9 +5,9 @@ const MEBIBYTE = 1024 * 1024
 
 /**
  * The sizes that determine a database's memory and disk space. LevelDB uses at most two write buffers, the cache, and about 70 KiB of index and
- * filter for each open table of 4 MiB. Open tables are also mapped into memory, which counts as resident but can be reclaimed. With the defaults, a
- * process that only loaded or read 100,000 keys of 22 bytes with values of 100 bytes took at most 94 MiB. With 1,000,000 keys it took 226 MiB, of
- * which 160 MiB were mapped files. (Node.js alone takes 51 MiB.)
+ * filter for each open table (SSTable file) of 4 MiB. Open tables are also memory-mapped; those pages count as resident but can be reclaimed. With
+ * the defaults, a process that did nothing but load or read 100,000 keys (22-byte keys, 100-byte values) took at most 94 MiB. With 1,000,000 keys it
+ * took 226 MiB, of which 160 MiB were mapped files. (Node.js alone takes 51 MiB.)
  */
 export interface LevelDiskOptions {
   /**
@@ -27,7 +27,7 @@ export interface LevelDiskOptions {
    */
   readonly tableBytes: number
   /**
-   * Tables that are kept open. If the database has more tables than this, writes and reads have to open tables first. In a measurement, this reduced
+   * How many tables are kept open. If the database has more tables, writes and reads have to open tables first, which in one measurement reduced
    * the writes per second to a quarter. A lower value takes less memory and fewer descriptors. LevelDB's minimum is 74.
    */
   readonly openFilesMax: number
@@ -37,14 +37,14 @@ export interface LevelDiskOptions {
    */
   readonly reserveBytes: number
   /**
-   * The interval in ms between two searches for the space of deleted data, while there are writes. A higher value means fewer queries to LevelDB.
-   * With a lower one, the space is freed sooner.
+   * How often to search for space that deleted data still occupies, in ms, as long as the database is being written to. A higher value means fewer
+   * queries to LevelDB. With a lower one, the space is freed sooner.
    */
   readonly reclaimIntervalMs: number
 }
 
 /**
- * The default sizes of a write buffer and of a table are the size of the disk divided by these numbers, within limits. The default reserve depends on
+ * By default, a write buffer is 1/256 of the disk and a table is 1/512, each clamped to a fixed range. The default reserve depends on
  * the size of the write buffer, so it is also smaller on a small disk.
  */
 const BUFFERS_PER_DISK = 256
@@ -64,8 +64,8 @@ export const startBytesOf = ({ writeBufferBytes }: LevelDiskOptions): number => 
 
 /**
  * The space that a compaction needs, plus the space for a start after a crash. A compaction needs as much space as LevelDB's first two levels occupy.
- * The first level is compacted once it has four tables. Each of these counts as two write buffers, because it also contains the batch that filled the
- * buffer.
+ * The first level is compacted once it has four tables. Each table is counted as two write buffers, because it holds a full buffer plus the batch
+ * that made the buffer overflow.
  */
 const compactionBytesOf = (options: LevelDiskOptions): number => 8 * options.writeBufferBytes + SECOND_LEVEL_BYTES + startBytesOf(options)
 
@@ -90,7 +90,7 @@ export function defaultLevelDiskOptions (capacityBytes: number): LevelDiskOption
 
 const clamp = (value: number, min: number, max: number): number => Math.min(max, Math.max(min, value))
 
-/** Lowers the options to the budgets of a memory limit. The reserve stays, because an earlier process may have left larger write buffers behind. */
+/** Lowers the options to fit a memory limit. `reserveBytes` is not lowered, because an earlier process may have left larger write buffers on disk. */
 const withinBudgets = (options: LevelDiskOptions, budgets: MemoryBudgets): LevelDiskOptions => ({
   ...options, cacheBytes: budgets.blockCacheBytes, writeBufferBytes: Math.min(options.writeBufferBytes, budgets.writeBufferBytes), openFilesMax: budgets.openTablesMax
 })

@@ -10,8 +10,9 @@ import type { OpenedDirectory } from './opened-directory.js'
 const MEBIBYTE = 1024 * 1024
 
 /**
- * Compacting may free little space, because an open snapshot still needs the data, or because the size of the needed data was estimated too low. In
- * that case the interval between two searches for garbage doubles, up to this many ms. The maximum is lower if space is short.
+ * The longest interval between two searches for garbage (deleted or overwritten data), in ms. The interval doubles whenever compacting frees little
+ * space. That happens if an open LevelDB snapshot still needs the data, or if the live data was underestimated. A lower maximum applies if disk space
+ * is short.
  */
 const SEARCH_INTERVAL_MS_MAX = 600_000
 const SEARCH_INTERVAL_MS_MAX_SHORT = 60_000
@@ -21,26 +22,26 @@ const QUIET_BYTES_MAX = MEBIBYTE
 
 /**
  * If nothing was written since the last search, the next search comes after this many intervals. Searches continue even without writes: a search
- * sees only data in tables, and LevelDB may have moved more data there since the previous search.
+ * sees only data in table files (SSTables), and LevelDB may have moved more data there since the previous search.
  */
 const IDLE_FACTOR = 6
 
 /**
- * Less garbage than this is ignored. The limit is higher for a busy database, because LevelDB will soon compact most of its garbage anyway, above all
- * Raft log entries that are no longer needed.
+ * Less garbage than this is ignored. The limit is higher for a busy database, because LevelDB will soon compact most of its garbage anyway,
+ * especially obsolete Raft log entries.
  */
 const TOLERATED_BYTES_QUIET = 16 * MEBIBYTE
 const TOLERATED_BYTES_BUSY = 256 * MEBIBYTE
 
 /**
- * A range is compacted in slices of this many bytes. While it compacts a slice, LevelDB does no other background work, except writing full buffers to
- * tables. A higher value leaves fewer small tables. With a lower one, LevelDB's own compactions and `close` wait less.
+ * A range is compacted in slices of this many bytes. While it compacts a slice, LevelDB does no other background work, except flushing memtables.
+ * Larger slices leave fewer small tables behind. Smaller slices block LevelDB's own compactions and `close` for a shorter time.
  */
 const SLICE_BYTES = 32 * MEBIBYTE
 
 /**
- * After each slice there is a pause of this many times the duration of the slice, because clients' requests need the disk and the processor too. The
- * pause is shorter if space is short.
+ * After each slice, compacting pauses to leave the disk and the processor to clients' requests. The pause is the time that the slice took, multiplied
+ * by this factor. The pause is shorter if space is short.
  */
 const REST_FACTOR = 4
 const REST_FACTOR_SHORT = 0.5
@@ -146,8 +147,8 @@ export class Reclaimer {
 
   /**
    * Compacts a range in slices.
-   * @returns false if too little space is free for a compaction. LevelDB's own compactions can still run and free some space, because they work on
-   * one table at a time and so need less
+   * @returns false if too little space is free for a compaction. LevelDB's own compactions can still run and free some space: they work on one table
+   * at a time, so they need less free space
    */
   async #compact ({ from, to }: KeyRange): Promise<boolean> {
     for (let at = from; !this.#isClosed && Buffer.compare(at, to) < 0;) {

@@ -18,13 +18,13 @@ const PATIENCE_MS = 250
 const PATIENCE_MS_MAX = 5000
 
 /**
- * Recovers a database after the disk had no space for one of its files (a log, a table or the manifest). LevelDB then accepts no more writes, or
- * continues after an incomplete record. The remedy is to reopen the database. As after a crash, it then contains all data that were durable: LevelDB
+ * Recovers a database after the disk had no space for one of its files (a log, a table or the manifest). LevelDB then either refuses all writes,
+ * or appends after a torn record. The remedy is to reopen the database. As after a crash, it then contains all data that were durable: LevelDB
  * writes the contents of its logs to new tables, syncs them, and deletes incomplete tables. Until there is space for these new tables, the database
  * stays open for reads.
  *
- * If a compaction needs more space than there is, the disk is soon full again. But some writes succeed after each recovery. They include deletions,
- * which make the next compaction smaller.
+ * If a compaction needs more space than there is, the disk is soon full again. Recovering still helps: some writes succeed after each
+ * recovery, and the deletions among them make the next compaction smaller.
  */
 export class Reopening {
   readonly #directory: string
@@ -82,8 +82,8 @@ export class Reopening {
   /** @returns false if there is no longer enough space, because other programs have taken it */
   async #open (): Promise<boolean> {
     try {
-      // The ballast is a file that reserves space for opening the database. If it were shortened before the database is closed, a compaction could
-      // take that space.
+      // The ballast is a file that reserves space for opening the database. It is shrunk only now that the database is closed, because
+      // otherwise a compaction could take the freed space.
       const neededBytes = await measureOpeningBytes(this.#directory)
       await this.#free.withShortBallast(neededBytes, () => this.#database.open({ createIfMissing: false }))
       return true

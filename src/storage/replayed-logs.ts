@@ -27,13 +27,13 @@ export async function measureOpeningBytes (directory: string): Promise<number> {
 
 /**
  * The write-ahead logs that LevelDB replays and deletes when it opens a database. If a log is damaged, LevelDB skips batches and continues with later
- * ones. Acknowledged keys and Raft votes would then be missing. Therefore the logs get a second name (a hard link), which they keep until they have
+ * ones. Acknowledged keys and Raft votes would then be missing. So each log gets a hard link, which preserves it until it has
  * been checked. Only the last batch may be incomplete: a power failure can interrupt a batch that was never acknowledged.
  */
 export class ReplayedLogs {
   readonly #directory: string
   readonly #database: string
-  /** Whether an earlier start kept logs but exited before it had checked them. */
+  /** Whether an earlier process hard-linked logs but exited before it had checked them. */
   readonly #isOverdue: boolean
 
   private constructor (directory: string, database: string, isOverdue: boolean) {
@@ -42,7 +42,7 @@ export class ReplayedLogs {
     this.#isOverdue = isOverdue
   }
 
-  /** Gives the logs their second names. Has to be called before LevelDB opens the database. */
+  /** Creates the hard links to the logs. Has to be called before LevelDB opens the database. */
   static async keep (directory: string): Promise<ReplayedLogs> {
     const database = databaseDirectory(directory)
     const kept = join(directory, 'replayed')
@@ -63,7 +63,7 @@ export class ReplayedLogs {
     return isBatchMissing(await Promise.all(logs.map((log) => readFile(join(this.#directory, log)))))
   }
 
-  /** Deletes the second names. To be called once the logs have been checked. */
+  /** Deletes the hard links. To be called once the logs have been checked. */
   async release (): Promise<void> {
     await rm(this.#directory, { recursive: true, force: true })
   }

@@ -9,14 +9,14 @@ import { toDiskError } from './disk-errors.js'
 const JOBS_WAITING_MAX = 4096
 
 /**
- * A clear deletes a range of keys in chunks. After each chunk it pauses for this many times the duration of the chunk, unless something waits for the
- * clear. Most clears delete the data of a replica that has moved to another node. This is not urgent, and clients' requests need the disk and the
- * processor. With a higher value, the space is freed later. With a lower one, latencies rise while replicas move.
+ * A clear deletes a range of keys in chunks. After each chunk it pauses for the chunk's duration multiplied by this factor, unless something waits
+ * for the clear. Most clears delete the data of a replica that has moved to another node. This is not urgent, and clients' requests need the disk and
+ * the processor. With a higher value, the space is freed later. With a lower one, latencies rise while replicas move.
  */
 const REST_PER_CHUNK = 8
 /**
- * The longest pause in ms. Without a limit, the pauses on a busy node would be long, because a chunk takes longer there. But the clear must end
- * before the node can accept a new copy of the same keys.
+ * The longest pause in ms. Without a limit, the pauses on a busy node would be long, because a chunk takes longer there. Long pauses hurt, because
+ * the node cannot accept a new copy of the same keys until the clear has ended.
  */
 const REST_MS_MAX = 50
 
@@ -57,8 +57,8 @@ interface RunningClear {
  * run if none of its keys are in the range. So the deletion of a large replica does not delay writes of other replicas. After each chunk the clear
  * pauses, unless a write or the caller waits for the clear to end.
  *
- * After the first failure, all waiting and all later calls fail with the same error, because LevelDB itself would continue after an incomplete log
- * record.
+ * After the first failure, all waiting and all later calls fail with the same error, because LevelDB itself would keep appending to its log after a
+ * torn record.
  */
 export class WriteQueue {
   readonly #target: WriteTarget
@@ -70,7 +70,7 @@ export class WriteQueue {
   #busy = false
   /** While this timer runs, clears that have already begun are paused, unless something waits for one of them. */
   #rest: NodeJS.Timeout | undefined
-  /** Whether the last step was a chunk of a clear, so that a waiting write is next. */
+  /** Whether the last step was a chunk of a clear. If so, a waiting write goes next. */
   #hasCleared = false
   /** The error with which all later calls fail, once a write has failed or the queue was closed. Undefined until then. */
   #refusal: DiskError | undefined
@@ -121,8 +121,8 @@ export class WriteQueue {
     while (this.#waiting[0]?.kind === 'clear') this.#clears.push({ job: this.#waiting.shift() as ClearJob, after: undefined, hasBegun: false })
     const head = this.#waiting[0]
     const blocking = head === undefined ? undefined : this.#clears.find(({ job }) => touches(head.operations, job.range))
-    // A clear that has not begun goes first. Installing a snapshot begins with a clear, usually of an empty range. This clear should not wait for the
-    // clear of a large range.
+    // A clear that has not begun goes first. The reason: installing a Raft snapshot begins with a clear, usually of an empty range, which should not
+    // wait behind the clear of a large range.
     const clear = blocking ?? (this.#refusal === undefined ? this.#clears.find(({ hasBegun }) => !hasBegun) ?? this.#clears.find(({ job }) => job.isAwaited()) ?? this.#clears[0] : undefined)
     const isResting = this.#rest !== undefined && clear?.hasBegun === true && blocking === undefined && !clear.job.isAwaited()
     if (head !== undefined && blocking === undefined && (clear === undefined || this.#hasCleared || isResting)) {

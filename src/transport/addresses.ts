@@ -24,7 +24,7 @@ export const peerOfMultiaddr = (address: Libp2pMultiaddr): string | undefined =>
 /** An address as text, without its `/p2p/…`. */
 export const bareText = (address: Libp2pMultiaddr): string => address.toString().replace(/\/p2p\/[^/]*$/, '')
 
-/** The IP addresses of an address's host name, as one text. Undefined if it has no host name, or the name cannot be resolved now. */
+/** Resolves a multiaddr's host name to a sorted, comma-separated list of IP addresses. Undefined if there is no host name, or the lookup fails. */
 export async function resolvedHost (address: Libp2pMultiaddr): Promise<string | undefined> {
   const [host] = address.getComponents()
   const name = host !== undefined && /^dns[46]?$/.test(host.name) ? host.value : undefined
@@ -61,7 +61,7 @@ const isRarelyReachable = (text: string): boolean => /^\/ip4\/(172\.(1[6-9]|2\d|
 
 /**
  * The addresses that this node announces: at most as many as other nodes accept, the most useful ones first. Loopback comes first, because users are
- * only shown the first address, and nodes on the same machine can use it to join.
+ * shown only the first address, and a loopback address lets other nodes on the same machine join.
  */
 export function addressesToAnnounce (addresses: readonly Libp2pMultiaddr[]): Libp2pMultiaddr[] {
   const rank = (address: Libp2pMultiaddr): number => isLoopback(address.toString()) ? 0 : isRarelyReachable(address.toString()) ? 2 : 1

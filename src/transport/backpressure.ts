@@ -4,13 +4,13 @@ import type { Chunks } from './frame-decoder.js'
 /**
  * js-libp2p 3's own back-pressure is incomplete (`docs/measured.md`, "Back-pressure on streams"): `stream.onDrain()` stays resolved after its first
  * use, async iteration buffers without limit, and `pause()` inside `resume()` un-pauses the muxer. So the transport waits for events (`drain`,
- * `idle`, `message`) instead, and calls `pause` and `resume` only outside `resume`.
+ * `idle`, `message`) instead, and never calls `pause()` or `resume()` while a call to `resume()` is in progress.
  */
 
 /**
- * Maximum bytes that a channel passes to the muxer in one send. Together with the muxer's 12-byte header and the tag of the noise encryption layer,
- * they fill one noise message.
- * A higher value would need two noise messages; lowering it to 16 KiB costs 30–40 % of the throughput (`docs/measured.md`, "Many messages in one
+ * Maximum bytes passed to the muxer in one send. Together with the muxer's 12-byte header and the authentication tag, they fill exactly one message
+ * of the Noise encryption protocol.
+ * A higher value would need two Noise messages; lowering it to 16 KiB costs 30–40 % of the throughput (`docs/measured.md`, "Many messages in one
  * send").
  */
 export const PIECE_BYTES = 65_519 - 12

@@ -8,7 +8,7 @@ export interface ChannelRules extends ChannelLimit {
   readonly protocol: string
   /** Its priority on a busy connection. */
   readonly priority: Priority
-  /** The channel that carries its frames to peers of older versions, which do not speak its protocol. */
+  /** The channel to use instead for peers that run an older version and do not speak `protocol`. */
   readonly fallback?: ChannelName
 }
 
@@ -24,5 +24,5 @@ export const channelTable: Readonly<Record<ChannelName, ChannelRules>> = {
 
 export const channelNames: readonly ChannelName[] = ['cluster', 'membership', 'replication', 'urgent', 'kv', 'values']
 
-/** The private Kademlia DHT; its own name keeps other libp2p networks out of its routing table. */
+/** The protocol id of the private Kademlia DHT. It differs from the default id, so peers of other libp2p networks stay out of the routing table. */
 export const DHT_PROTOCOL = '/gokeydb/kad/1.0.0'

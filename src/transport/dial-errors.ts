@@ -23,7 +23,7 @@ export class DialError extends Error {
   }
 }
 
-/** Why an attempt to connect failed, whether at the dial itself or before or after it. */
+/** Why an attempt to connect failed. The error can come from the dial itself, or from a step before or after the dial. */
 export const dialFailureOf = (error: unknown): DialFailure => ({ reason: messageOf(error), refused: error instanceof DialError && error.refused })
 
 /** Why libp2p could not dial a peer. */
@@ -31,7 +31,7 @@ export function describeDialError (error: unknown, timeoutMs: number): DialFailu
   if (error instanceof AggregateError) {
     const failures = error.errors.map((each: unknown) => describeDialError(each, timeoutMs))
     const reasons = [...new Set(failures.map(({ reason }) => reason))]
-    // a wrong secret fails at every address, and is the only reason that the operator can fix
+    // a wrong cluster secret fails at every address, and is the only reason that the operator can fix
     const reason = reasons.find((each) => each === WRONG_SECRET) ?? reasons.join('; ')
     return { reason: reason === '' ? messageOf(error) : reason, refused: failures.length > 0 && failures.every(({ refused }) => refused) }
   }

@@ -22,8 +22,8 @@ interface PendingDial {
 }
 
 /**
- * The head start in ms that the first address gets before the other addresses are tried too. The address at which the peer was last reached comes
- * first.
+ * How long a peer's first address is tried alone, in ms, before its other addresses are tried too. The first address is the one at which the peer
+ * was last reached.
  */
 const HEAD_START_MS = 250
 
@@ -124,7 +124,8 @@ export class Dialer {
 
   /**
    * Dials the first address. If that takes too long, the other addresses are probed with plain TCP connections (`ReachableAddresses`). When one of
-   * them accepts, the dial to the first address is aborted and the reachable address is dialled. libp2p itself would try them one by one.
+   * them accepts, the dial to the first address is aborted and the reachable address is dialled. Given all the addresses, libp2p would try them
+   * one by one.
    */
   async #connect ([first, ...others]: readonly Libp2pMultiaddr[], signal: AbortSignal): Promise<Connection> {
     if (first === undefined) throw new Error('there is no address to dial')
@@ -159,7 +160,7 @@ export class Dialer {
     }
   }
 
-  /** If the other side refuses the secret, dials once more at once: `encrypter` then uses this node's other secret. */
+  /** If the peer rejects the cluster secret and this node has a fallback secret, redials immediately: `encrypter` then uses the other secret. */
   async #dialAddress (address: Libp2pMultiaddr, signal: AbortSignal): Promise<Connection> {
     try {
       return await this.#node.dial(address, { signal })

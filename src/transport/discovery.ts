@@ -92,7 +92,7 @@ export class Discovery {
   }
 
   /**
-   * The results of a search, until its time is over or this node stops. Each search has its own controller: with a single one for the node's
+   * Yields a search's results until it times out or this node stops. Each search has its own controller: with a single one for the node's
    * lifetime, `AbortSignal.any` would leak memory for every signal derived from it (Node.js 20).
    */
   async * #limited<T> (search: (signal: AbortSignal) => AsyncIterable<T>): AsyncGenerator<T> {

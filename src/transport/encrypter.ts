@@ -3,7 +3,7 @@ import type { NoiseComponents } from '@chainsafe/libp2p-noise'
 import type { ConnectionEncrypter, MessageStream } from '@libp2p/interface'
 import { isWrongSecret } from './dial-errors.js'
 
-/** The noise prologues of a node (`derivePrologue`). An empty one stands for "no secret". */
+/** A node's Noise handshake prologues, each derived from a cluster secret (`derivePrologue`). An empty prologue means "no secret". */
 export interface Prologues {
   /** Used for every inbound connection, and first for outbound ones. */
   readonly own: Uint8Array
@@ -11,13 +11,13 @@ export interface Prologues {
   readonly fallback: Uint8Array | undefined
 }
 
-/** Maximum number of addresses that are remembered. A forgotten address costs one more handshake. */
+/** Maximum number of addresses that are remembered as needing the fallback prologue. A forgotten address costs one more handshake. */
 const ADDRESSES_MAX = 4096
 
 /**
- * Noise with the cluster's secret, and with a fallback while that secret is being changed. The side that answers must choose its prologue before it
- * has learnt anything from the other side, so only the side that dials can try two. A failed handshake ends its connection: the encrypter remembers
- * the address, and takes the other prologue when the `Dialer` dials it again.
+ * A Noise encrypter that uses the cluster's secret, plus a fallback secret during a rotation. The listener must choose its prologue before it has
+ * learnt anything from the other side, so only the side that dials can try both. A failed handshake closes the connection, so the encrypter remembers
+ * the address and uses the other prologue the next time the `Dialer` dials that address.
  */
 export function encrypter ({ own, fallback }: Prologues): (components: NoiseComponents) => ConnectionEncrypter {
   return (components) => {
@@ -46,5 +46,5 @@ export function encrypter ({ own, fallback }: Prologues): (components: NoiseComp
   }
 }
 
-/** libp2p declares a plain stream, but passes the transport's connection, which has an address. */
+/** libp2p's types declare a plain stream, but at run time it passes the transport's connection, which has an address. */
 const addressOf = (connection: MessageStream): string => 'remoteAddr' in connection ? String(connection.remoteAddr) : ''

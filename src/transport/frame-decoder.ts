@@ -1,7 +1,7 @@
 import { UNTRUSTED_FRAME_SIZE_BYTES_MAX } from '../../protocols/index.js'
 import { FRAME_LENGTH_BYTES } from '../ports/index.js'
 
-/** The buffer of a long frame starts with this size and doubles as bytes arrive, so that a hostile length alone cannot allocate more. */
+/** The buffer of a long frame starts with this size and doubles as bytes arrive, so a forged length prefix cannot force a large allocation. */
 const FIRST_ALLOCATION_BYTES = 64 * 1024
 
 /** Bytes as a stream delivers them: one chunk, or a list of chunks. */
@@ -17,21 +17,21 @@ export class FrameTooLongError extends Error {
 }
 
 /**
- * Splits a stream into frames: a big-endian u32 length, then that many bytes. A frame within one chunk is passed on as a view of it. A frame that
- * spans chunks is copied to a buffer, or skipped if it is longer than `UNTRUSTED_FRAME_SIZE_BYTES_MAX` and not allowed.
+ * Splits a stream into frames: a big-endian u32 length, then that many bytes. A frame within one chunk is passed on without copying. A frame that
+ * spans chunks is copied to a buffer, or skipped if it is longer than `UNTRUSTED_FRAME_SIZE_BYTES_MAX` and the `allows` callback refuses it.
  */
 export class FrameDecoder {
   readonly #frameBytesMax: number
   /** How many bytes of the length prefix have arrived. */
   #lengthBytes = 0
   #length = 0
-  /** The buffer of the current frame, and its number of received bytes. */
+  /** The buffer of the current frame, and how many bytes of that frame have arrived. */
   #gathered: Buffer | undefined
   #gatheredBytes = 0
   readonly #allows: (frameBytes: number) => boolean
   #skips = false
 
-  /** @param allows called at the start of each frame that is longer than allowed for untrusted peers */
+  /** @param allows called at the start of a frame that spans chunks and exceeds the size limit for untrusted peers; returns false to skip it */
   constructor (frameBytesMax: number, allows: (frameBytes: number) => boolean = () => true) {
     this.#frameBytesMax = frameBytesMax
     this.#allows = allows

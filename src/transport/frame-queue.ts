@@ -1,13 +1,13 @@
 import { assert } from '../base/index.js'
 import { FRAME_LENGTH_BYTES } from '../ports/index.js'
 
-/** Taken frames are removed from the array together, when there are at least this many. */
+/** The array is compacted only when at least this many of its slots belong to frames that `take` has already consumed. */
 const COMPACT_AT = 1024
 
 /**
- * Frames that wait for one stream, and how many bytes of the first one were already sent. `take` joins many frames into one flat buffer, which is 35
- * times as fast as one send for each frame (`docs/measured.md`, "Many messages in one send"). It cuts long frames into pieces, so that no frame fills
- * the muxer's buffer.
+ * A queue of frames waiting to be sent on one stream. It tracks how much of the first frame was already sent. `take` joins many frames into one flat
+ * buffer, which is 35 times as fast as one send for each frame (`docs/measured.md`, "Many messages in one send"). `take` also cuts long frames into
+ * pieces, so that no frame fills the stream multiplexer's buffer.
  */
 export class FrameQueue {
   /** Taken frames are replaced by undefined, so that their memory can be freed. */

@@ -1,7 +1,7 @@
 import type { AbortOptions, ConnectionProtector, MessageStream } from '@libp2p/interface'
 import { writeInOnePiece } from './joined-writes.js'
 
-/** The first bytes that every libp2p node with noise sends, in one write: multistream-select's header and a single proposal. */
+/** A libp2p node that encrypts with Noise first sends these bytes, in one write: the multistream-select header and one protocol proposal. */
 const HANDSHAKE_START = Buffer.from('\x13/multistream/1.0.0\n\x07/noise\n')
 
 /**
@@ -42,5 +42,5 @@ async function readHandshakeStart (connection: MessageStream, signal: AbortSigna
     signal?.addEventListener('abort', onAbort)
     if (signal?.aborted === true) onAbort()
   })
-  connection.unshift(seen) // for multistream-select, which reads next
+  connection.unshift(seen) // puts the bytes back for multistream-select, which reads them next
 }

@@ -27,10 +27,10 @@ const OWNER_ONLY = 0o600
 const PKCS8_HEAD = Buffer.from('302e020100300506032b657004220420', 'hex')
 
 /**
- * Reads the identity in `file`. If there is none, creates one and writes it durably to a temporary file that only the owner can read. After the first
- * database record of the node has become durable, `makePermanent` renames that file. So if `file` exists but the database is empty, the node's data
- * were lost. An interrupted first start is continued by the next start, with the same peer id. Permissions that are too open are corrected with a
- * warning.
+ * Reads the identity in `file`. If there is none, creates one and writes it durably to a temporary file that only the owner can read. Once the node's
+ * first database record is durable, `makePermanent` renames the temporary file to `file`. So if `file` exists but the database is empty, the node's
+ * data were lost. An interrupted first start is continued by the next start, with the same peer id. If others can access `file`, its permissions are
+ * tightened and a warning is logged.
  * @throws {TransportError} `identity_broken` if the file cannot be read or written, or is invalid; the file is then left as it is
  */
 export async function loadOrCreateIdentity (file: string, logger: Logger = silentLogger): Promise<Identity> {
@@ -95,7 +95,7 @@ function parse (file: string, content: Buffer): PrivateKey {
   }
   try {
     const privateKey = privateKeyFromProtobuf(content)
-    // the public key is derived again, because libp2p accepts any pair, and a flipped bit would give this node a different or invalid identity
+    // libp2p does not check that the two keys match, so this code does: otherwise a flipped bit would give this node a different or invalid identity
     const derived = derivePublicKey(privateKey.raw.subarray(0, SEED_BYTES))
     if (derived.equals(privateKey.raw.subarray(SEED_BYTES)) && content.equals(privateKeyToProtobuf(privateKey))) return privateKey
   } catch (cause) {

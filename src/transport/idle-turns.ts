@@ -8,8 +8,8 @@ export interface Loop {
 /** A turn of the event loop that takes at most this many ms counts as empty (measured here: an empty turn takes 0.02 ms). */
 const EMPTY_TURN_MS = 0.2
 /**
- * Maximum ms to wait for an empty turn. With a higher value, background work disturbs the clients of a permanently busy node less; with a lower one,
- * snapshots from that node arrive sooner.
+ * The longest wait for an empty turn, in ms. This is a trade-off for a node that is always busy: a higher value protects its clients better from
+ * background work, and a lower value lets it send snapshots faster.
  */
 const WAIT_MS_MAX = 10
 

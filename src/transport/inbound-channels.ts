@@ -6,7 +6,10 @@ import type { Counters } from './counters.js'
 import { messageOf, toError } from './errors.js'
 import { FrameDecoder, FrameTooLongError } from './frame-decoder.js'
 
-/** Bytes that the incomplete long frames of all trusted peers that are not members may take together. Every frame that they need to send fits. */
+/**
+ * The buffer space for partly received long frames (over 64 KiB), shared by all peers that are trusted but are not cluster members. It is large
+ * enough for any frame that such a peer needs to send.
+ */
 export const NON_MEMBER_FRAME_BYTES_MAX = 8 * 1024 * 1024
 
 /** What is left of `NON_MEMBER_FRAME_BYTES_MAX`. One object is shared by all peers. */
@@ -14,7 +17,7 @@ export interface NonMemberSpace {
   freeBytes: number
 }
 
-/** What the receiving half needs from its peer. */
+/** What `InboundChannels` needs from the object that owns it. */
 export interface InboundHost {
   readonly counters: Counters
   readonly log: Logger

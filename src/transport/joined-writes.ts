@@ -7,16 +7,19 @@ type Data = Parameters<MessageStream['send']>[0]
 const HEADER_BYTES = 12
 const TYPE_WINDOW_UPDATE = 1
 const NOISE_LENGTH_BYTES = 2
-/** The payload of one noise message: 65,535 bytes minus its tag. Larger data are not joined with others. */
+/**
+ * The largest payload of one message of noise (the encryption layer): 65,535 bytes minus the authentication tag. A larger yamux frame is not joined
+ * with other frames.
+ */
 const JOINED_BYTES_MAX = 65_519
 /**
  * Window updates are held back until another frame is sent, or until they grant the peer this many bytes in total. This is a quarter of a stream's
- * window. A sender may rely on an update once it has sent this much (`WireLimit`), so the value must never be raised.
+ * window. A peer that has sent this much can stop and wait for an update (`WireLimit`), so the value must never be raised.
  */
 export const HELD_WINDOW_BYTES_MAX = 64 * 1024
 /**
  * A connection is closed if yamux sends this many frames while the socket is full. Streams wait for the socket, but yamux answers each ping and each
- * new stream at once. So a peer that asks and never reads would make this node keep all the answers.
+ * new stream at once. Without this limit, a peer that keeps sending those and never reads would make this node buffer all the answers.
  */
 export const FRAMES_WHILE_FULL_MAX = 4096
 
@@ -80,7 +83,7 @@ export function joinFrames (connection: MessageStream): void {
 export class FrameJoiner {
   readonly #send: (data: Data) => boolean
   readonly #isWritable: () => boolean
-  /** The frame that waits, as long as there is only one. */
+  /** The buffered frame if there is exactly one, otherwise undefined. */
   #onlyFrame: Data | undefined
   #chunks: Uint8Array[] = []
   #bytes = 0
@@ -88,7 +91,7 @@ export class FrameJoiner {
   #isFull = false
   /** Number of frames, except window updates, that were accepted since the connection became full. */
   framesWhileFull = 0
-  /** Window updates that wait, by stream. Updates of one stream are added up in one header. */
+  /** Window updates that are held back, by stream id. Updates of one stream are added up in one header. */
   #windowUpdates = new Map<number, Buffer>()
   #windowUpdateBytes = 0
 

@@ -24,7 +24,7 @@ export interface NodeOptions {
   readonly privateKey: PrivateKey
   readonly listen: readonly string[]
   readonly announce: readonly string[]
-  /** Bytes derived from the cluster's secret, which both ends of a noise handshake must have. */
+  /** Bytes derived from the cluster's secret. A Noise handshake succeeds only if both ends use the same bytes. */
   readonly prologues: Prologues
   readonly limits: TransportLimits
   /** Returns the real addresses of the listeners. libp2p itself would withhold public addresses that were not verified. */
@@ -34,20 +34,20 @@ export interface NodeOptions {
 /**
  * The receive window of one stream, which limits its bytes in flight. It stays at yamux's initial 256 KiB, so that SWIM probes are not delayed for
  * long. A probe cannot overtake bytes that are already in the kernel's buffers, and the kernel accepts megabytes. So a probe may have to wait until a
- * full window of every bulk stream on its connection is sent (replication, kv and 4 snapshots make 1.5 MiB). This takes 126 ms at 100 Mb/s. With
+ * full window of every bulk stream on its connection is sent (replication, kv and 4 snapshots: 1.5 MiB in all). This takes 126 ms at 100 Mb/s. With
  * windows of up to 1 MiB, we measured 430 ms. Raising the window speeds up single streams over long distances, which transfer one window per round
  * trip (5 MB/s at 50 ms). The window cannot be lowered, because the other side assumes 256 KiB. On slow links, the sender uses only a part of it
  * (`wire-limit.ts`).
  */
 const STREAM_WINDOW_BYTES_MAX = 256 * 1024
 /**
- * This must be larger than the window. Otherwise a full window that arrives while the reader is paused would overflow this buffer, and the stream
+ * The read buffer must be larger than the window. Otherwise a full window that arrives while the reader is paused would overflow it, and the stream
  * would be reset (`docs/measured.md`, "A paused reader").
  */
 const STREAM_READ_BUFFER_BYTES_MAX = 2 * STREAM_WINDOW_BYTES_MAX
 /** This is larger than any of our queues. Our writers wait for `drain`, so they can reach this limit only because of a bug. */
 const STREAM_WRITE_BUFFER_BYTES_MAX = 16 * 1024 * 1024
-/** Maximum streams per connection and direction: our 6 protocols, snapshots, 32 of the DHT, identify and ping. */
+/** Maximum streams per connection and direction. It leaves room for our 6 protocols, snapshots, the DHT's 32 streams, identify and ping. */
 const STREAMS_PER_CONNECTION_MAX = 128
 const CLOSE_TIMEOUT_MS = 500
 /**

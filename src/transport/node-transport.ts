@@ -24,7 +24,7 @@ import { SnapshotReceiver } from './snapshot-receiver.js'
 import { sendSnapshot } from './snapshot-sender.js'
 import { awaitPeersRead, closeConnection, stopNode } from './stop-node.js'
 
-/** An incoming snapshot waits for the disk for at most this share of `snapshotStallMs`, and then reads a few more frames. */
+/** While the disk has a backlog, an incoming snapshot pauses for at most this fraction of `snapshotStallMs`. Then a few more frames are read. */
 const DISK_WAIT_SHARE = 1 / 30
 
 /** The connections between nodes, over libp2p: TCP, noise, yamux, a private DHT. */
@@ -63,8 +63,8 @@ export class NodeTransport implements Libp2pTransport {
   /** Addresses that are being dialled. Another call of `dial` for one of them does nothing. */
   readonly #dials = new Set<string>()
   /**
-   * The peer that answered at an address without `/p2p/…`, and what the address's host name stood for then. While that peer is connected and the name
-   * has not changed, dialling the address would only add a second connection.
+   * For each dialled address (without its `/p2p/…` part): the peer that answered, and what the host name resolved to then. While that peer is
+   * connected and the name still resolves to the same host, dialling the address again would only add a second connection.
    */
   readonly #peerByAddress = new Map<string, { readonly peer: string, readonly host: Promise<string | undefined> }>()
   /** Inputs that are held until `createTransport` has returned the transport to its caller. Undefined from then on. */
@@ -222,7 +222,7 @@ export class NodeTransport implements Libp2pTransport {
     if (link.announcement <= before) link.announce()
   }
 
-  /** The connected peer that answered at this address, unless the address's host name now stands for another machine. */
+  /** The connected peer that answered at this address, unless the address's host name now resolves to another machine. */
   async #connectedPeerAt (address: Libp2pMultiaddr): Promise<string | undefined> {
     const earlier = this.#peerByAddress.get(bareText(address))
     if (earlier === undefined || this.#links.get(earlier.peer)?.connected !== true) return undefined
@@ -249,8 +249,8 @@ export class NodeTransport implements Libp2pTransport {
   }
 
   /**
-   * Accepts a stream as soon as its connection is in use. A second connection to a peer is not used before this node knows which process it leads to.
-   * Streams of connections that are never used are reset.
+   * Accepts a stream as soon as its connection is in use. A second connection to a peer is not used until this node knows which process is at the
+   * other end, since several processes can have the same peer id. Streams of connections that are never used are reset.
    */
   #accept (stream: Stream, connection: Connection, accept: (link: PeerLink) => void): void {
     const link = this.#links.get(connection.remotePeer.toString())
@@ -270,7 +270,7 @@ export class NodeTransport implements Libp2pTransport {
     for (const input of early) this.#deliver(input)
   }
 
-  /** An exception in a callback of the node is a bug. It is thrown again outside of libp2p's event handlers, so that it terminates the process. */
+  /** An exception in a callback passed to this transport is a bug. It is rethrown outside libp2p's event handlers, to terminate the process. */
   #guard (call: () => void): void {
     try {
       call()

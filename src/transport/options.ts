@@ -12,14 +12,19 @@ export interface TransportOptions {
   readonly announce?: readonly string[]
   /** `cluster.secret`: only nodes with the same secret can complete the handshake. If undefined, any node can. */
   readonly secret: string | undefined
-  /** While the secret is being changed: the secret to dial with if a peer refuses `secret`. If that one is undefined, the node dials without any. */
+  /**
+   * While the secret is being changed: the secret to dial with if a peer refuses `secret`. If `fallback.secret` is undefined, that second dial uses
+   * no secret.
+   */
   readonly fallback?: { readonly secret: string | undefined } | undefined
   /** Only for log lines. */
   readonly clusterName: string
   /** Addresses remembered from an earlier run. */
   readonly knownPeers?: ReadonlyMap<PeerId, readonly Multiaddr[]>
   readonly logger: Logger
-  /** Whether the disk has a backlog of work (`LevelDisk.isBehind`). While it has, incoming snapshots wait. By default they never wait. */
+  /**
+   * Whether the disk has a backlog of work (`LevelDisk.isBehind`). Incoming Raft snapshots wait while this returns true. By default they never wait.
+   */
   readonly isDiskBehind?: () => boolean
   /** Overrides of `transportLimits`. */
   readonly limits?: Partial<TransportLimits>
@@ -29,16 +34,16 @@ export interface TransportOptions {
 export interface TransportLimits {
   /**
    * Maximum number of connections; further inbound ones are refused. In a full mesh of 200 nodes, each node needs 199. In larger clusters, where a
-   * node only watches a few neighbours, each node needs about 25, and more for replication. When a cluster is first formed, all N nodes of its
-   * configuration join through the same seed node and connect to each other. For a minute, each node then has N - 1 connections, or twice as many if
-   * all nodes dial each other at the same time. Each connection costs 36–56 KB (`docs/measured.md`, "What a connection costs").
+   * node only watches a few neighbours, each node needs about 25, and more for replication. When a cluster is first formed, all N nodes in its
+   * configuration file join through the same seed node and connect to each other. For a minute, each node then has N - 1 connections, or twice as
+   * many if all nodes dial each other at the same time. Each connection costs 36–56 KB (`docs/measured.md`, "What a connection costs").
    */
   readonly connectionsMax: number
   /** Maximum number of inbound connections per second from one host. libp2p's default of 5 would refuse nodes that start together on one machine. */
   readonly inboundPerSecondMax: number
   /** Maximum number of inbound handshakes in progress. A client that connects and sends nothing occupies one for `handshakeTimeoutMs`. */
   readonly inboundPendingMax: number
-  /** Timeout of an inbound handshake. Lowering it frees silent sockets sooner, raising it helps slow links. */
+  /** Timeout of an inbound handshake. A lower value frees silent sockets sooner; a higher one helps slow links. */
   readonly handshakeTimeoutMs: number
   /** Maximum number of known peers, connected or not; further ones are ignored. */
   readonly peersMax: number
@@ -55,9 +60,9 @@ export interface TransportLimits {
   readonly dialTimeoutMs: number
   /** Timeout of a dial to a single address. */
   readonly addressDialTimeoutMs: number
-  /** Time in ms to wait after a first failed dial. This pause doubles with each further failure in a row. */
+  /** The backoff after the first failed dial, in ms. It doubles with each consecutive failure. */
   readonly backoffMsMin: number
-  /** Maximum ms between two attempts to dial a peer, and so the longest time until this node notices that the peer has returned. */
+  /** The longest backoff between two dials of a peer, in ms. It bounds how long this node takes to notice that the peer is back. */
   readonly backoffMsMax: number
   /** Timeout for opening a stream on an open connection. */
   readonly streamOpenTimeoutMs: number
@@ -74,23 +79,25 @@ export interface TransportLimits {
    * record. The delay lets the new peer enter the DHT's routing table first.
    */
   readonly discoveryDelayMs: number
-  /** Time in ms until the record is published again if no peer accepted it. */
+  /** How long to wait before publishing the provider record again if no peer accepted it, in ms. */
   readonly discoveryRetryMs: number
   /** Time in ms between two searches for members if this node already has connections. */
   readonly discoverySpacingMs: number
-  /** Time in ms between two publications of the record, which expires after 48 h. Lowering it replaces lost records sooner. */
+  /** Time in ms between two publications of the provider record, which expires after 48 h. A lower value replaces lost records sooner. */
   readonly discoveryIntervalMs: number
   /** Timeout of one DHT lookup. */
   readonly lookupTimeoutMs: number
   /** Minimum ms between two lookups of one peer, and between two searches for members. */
   readonly lookupSpacingMs: number
-  /** Maximum unsent bytes of one channel to one peer, if that is less than the channel's own limit (`ChannelLimit.queueBytesMax`). */
+  /**
+   * Maximum unsent bytes per peer and channel (kind of traffic). If the channel's own limit (`ChannelLimit.queueBytesMax`) is lower, that applies.
+   */
   readonly sendQueueBytesMax: number
   /** Maximum number of simultaneous DHT lookups; further ones are ignored. */
   readonly lookupsMax: number
 }
 
-/** The defaults, for clusters of up to 300 nodes. 64 or more of them may run on one host. */
+/** The defaults, for clusters of up to 300 nodes. They allow for 64 or more nodes on one host. */
 export const transportLimits: TransportLimits = {
   connectionsMax: 1024,
   inboundPerSecondMax: 512,

@@ -18,7 +18,7 @@ export interface ChannelHost {
   readonly counters: Counters
   readonly log: Logger
   readonly connected: boolean
-  /** Decides which of this peer's writers is next. */
+  /** Decides which of the streams to this peer writes next. */
   readonly writeScheduler: WriteScheduler
   /** Opens a stream on any open connection. @throws {Error} if that fails */
   openStream (protocol: string): Promise<Stream>
@@ -28,7 +28,7 @@ export interface ChannelHost {
 
 /**
  * The sending half of one channel to one peer: a bounded queue in front of one stream, which is opened once there are
- * frames and a connection. `send` only queues a frame; all queued frames are joined when the channel's turn comes.
+ * frames and a connection. `send` only queues a frame; queued frames are written in batches when the `WriteScheduler` picks this channel.
  */
 export class OutboundChannel implements Writer {
   readonly #host: ChannelHost

@@ -53,12 +53,12 @@ export class PeerLink implements ChannelHost {
   readonly counters: Counters
   readonly log: Logger
   readonly inbound: InboundChannels
-  /** Decides which of the peer's channels and snapshots writes next. */
+  /** Decides which channel or snapshot transfer writes to the peer next. */
   readonly writeScheduler = new WriteScheduler()
   readonly #host: LinkHost
   /** The connections in use, the oldest first. */
   readonly #connections = new Set<Connection>()
-  /** Connections that are not in use yet, because they may lead to another process. Each has callbacks that are called once it is in use. */
+  /** Connections that are not in use yet, because they might lead to a second process with this peer id. Each has callbacks to run once in use. */
   readonly #waiting = new Map<Connection, Array<() => void>>()
   readonly #channels = new Map<ChannelName, OutboundChannel>()
   readonly #backoff: Backoff
@@ -182,8 +182,8 @@ export class PeerLink implements ChannelHost {
   }
 
   /**
-   * Removes an older connection if it no longer answers. It may be broken, for example because a firewall has dropped it, and that may be why the
-   * peer dialled again.
+   * Removes an older connection if it no longer answers. The peer might have dialled again because that connection is broken, for
+   * example after a firewall dropped it.
    */
   async #dropIfSilent (connection: Connection): Promise<void> {
     if (await this.#host.processes.answers(connection) || !this.#connections.has(connection) || this.#connections.size === 1) return
@@ -220,7 +220,7 @@ export class PeerLink implements ChannelHost {
     for (const channel of this.#channels.values()) channel.reconnected()
   }
 
-  /** Tells the node's main loop that the peer is connected. This is repeated if the main loop dials a peer that is already connected. */
+  /** Tells the node's main loop that the peer is connected. Called again if the main loop dials a peer that is already connected. */
   announce (): void {
     const connection = this.#announcedConnection
     if (connection === undefined) return
@@ -233,7 +233,7 @@ export class PeerLink implements ChannelHost {
     const connection = [...this.#connections].find(({ status }) => status === 'open')
     if (connection === undefined) throw new Error('no open connection')
     const stream = await connection.newStream(protocol, { signal: AbortSignal.timeout(this.limits.streamOpenTimeoutMs) })
-    // a peer at its limit only resets the stream, without an error (docs/measured.md, "Streams beyond a limit")
+    // a peer at its stream limit just resets the new stream, and `newStream` does not throw (docs/measured.md, "Streams beyond a limit")
     if (stream.status !== 'open') throw new Error('the other side takes no more streams of this kind')
     return stream
   }

@@ -19,8 +19,8 @@ import { Processes } from './processes.js'
 
 const FLUSH_POLL_MS = 5
 /**
- * A peer stays in libp2p's peer store for at least this many ms after it has lost its link, and at most twice as long. The delay is needed because
- * libp2p reads the peer's protocols from the store after the disconnection, in order to notify the services that use them.
+ * After its `PeerLink` is removed, a peer stays in libp2p's peer store for at least this many ms, and at most twice as long. The delay is needed
+ * because libp2p reads the peer's protocols from the store after the disconnection, in order to notify the services that use those protocols.
  */
 const FORGET_STORED_AFTER_MS = 5000
 
@@ -61,7 +61,7 @@ export class PeerLinks implements LinkHost {
     this.processes = new Processes(options.node, options.limits)
   }
 
-  /** Number of `peer-connected` inputs so far. */
+  /** How many times a connected peer has been announced to the node (as a `peer-connected` input). */
   get announcements (): number {
     return this.#announcements
   }
@@ -79,8 +79,8 @@ export class PeerLinks implements LinkHost {
   }
 
   /**
-   * Returns the link of a peer, and creates it if necessary. At the limit of `peersMax`, the new link replaces an idle one, which only holds
-   * addresses. Returns undefined if no link is idle.
+   * Returns the link of a peer, and creates it if necessary. At the limit of `peersMax`, the new link replaces an idle one (not connected
+   * and not being dialled). If no link is idle then, returns undefined.
    */
   getOrAdd (peer: PeerId): PeerLink | undefined {
     let link = this.#links.get(peer)

@@ -26,8 +26,8 @@ interface Identity {
 }
 
 /**
- * Distinguishes processes with the same key by the random number at the end of each process's user agent. The key alone is not enough, because a copy
- * of a node's disk contains the same key.
+ * Tells apart processes with the same libp2p private key, by the random number at the end of each process's user agent. The key alone is not enough,
+ * because a process that is started from a copy of a node's disk has the same key as that node.
  */
 export class Processes {
   readonly #limits: TransportLimits
@@ -53,7 +53,7 @@ export class Processes {
     if (agent === this.#identities.get(incumbent)?.agent) return 'same'
     const isAlive = await this.answers(incumbent)
     if (!isAlive) return 'successor'
-    const known = await this.#agentOf(incumbent) // identify asks only once on each connection, so this waits if a busy process answers late
+    const known = await this.#agentOf(incumbent) // identify runs only once per connection, so wait for it: a busy process can answer late
     return known === undefined ? 'silent' : agent === known ? 'same' : 'rival'
   }
 

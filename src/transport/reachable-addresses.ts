@@ -47,7 +47,7 @@ export class ReachableAddresses {
     })
   }
 
-  /** The next address that answers, or undefined if no other address answers or `end` was called. */
+  /** Waits for the next address that answers. Resolves to undefined once no address is left, or after `end`. */
   async next (): Promise<Libp2pMultiaddr | undefined> {
     while (this.#found.length === 0 && this.#sockets.size > 0) await new Promise<void>((resolve) => { this.#wake = resolve })
     return this.#found.shift()

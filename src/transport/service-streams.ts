@@ -6,7 +6,7 @@ import { channelNames, channelTable } from './channel-table.js'
 const REQUEST_BYTES_MAX = 8 * 1024
 /** Maximum bytes that a peer may send on a stream that this node has opened. The longest answer is a list of peers from the DHT. */
 const ANSWER_BYTES_MAX = 256 * 1024
-/** Each chunk counts as this many bytes more, because it also takes memory if it has only one byte. */
+/** Added to the size of each received chunk when it is counted against a limit, because even a one-byte chunk has a memory overhead. */
 const CHUNK_OVERHEAD_BYTES = 128
 
 /** Streams of these protocols have limits of their own. */
@@ -23,8 +23,8 @@ interface AcceptingMuxer extends StreamMuxer {
 }
 
 /**
- * Limits what a peer can send to libp2p's own services: the DHT, identify, ping, and the negotiation of a stream's protocol. They answer every peer
- * that can connect, and each of their streams buffers up to 4 MiB. A stream that exceeds its limit is reset.
+ * Limits what a peer can send to libp2p's own services: the DHT, identify, ping, and the negotiation of a stream's protocol. These services answer
+ * any peer that can connect, and each of their streams buffers up to 4 MiB. A stream that exceeds its limit is reset.
  */
 export function limitServiceStreams (muxer: StreamMuxer): StreamMuxer {
   const accepting = muxer as AcceptingMuxer
@@ -35,7 +35,7 @@ export function limitServiceStreams (muxer: StreamMuxer): StreamMuxer {
   return muxer
 }
 
-/** A listener could not count the bytes, because a stream that has one no longer keeps data for its later reader. */
+/** Counts bytes by wrapping `onData`. A `message` listener would not work: a stream that has a listener stops buffering data for its real reader. */
 function limited (stream: Stream, bytesMax: number): Stream {
   const receiving = stream as ReceivingStream
   const { onData } = receiving

@@ -6,12 +6,12 @@ import type { IdleTurns } from './idle-turns.js'
  * the machine is short of CPU time. With a higher value, snapshots are faster under load; with a lower one, clients of a busy node wait less.
  */
 const BYTES_PER_WAIT = 192 * 1024
-/** A stream that waits for the disk checks it again after this many ms. */
+/** How often a stream polls the disk while the disk is behind with its writes, in ms. */
 const DISK_CHECK_MS = 20
 
 /** The disk to which incoming snapshots are written. */
 export interface ReceivingDisk {
-  /** Whether the disk has so much work left from earlier writes that more data would soon stall all writes, including those of clients. */
+  /** Whether the disk has such a backlog from earlier writes that more data would soon stall all writes, including those of clients. */
   isBehind (): boolean
   /** The longest wait for the disk, in ms. It must be shorter than the time after which a sender gives up. */
   readonly waitMsMax: number

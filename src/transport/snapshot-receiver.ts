@@ -23,12 +23,12 @@ interface InboundSnapshot {
   pumping: boolean
 }
 
-/** How long, in ms, the sender may take to close its end after the answer. */
+/** How long, in ms, the sender may take to close its end of the stream after this node has confirmed the snapshot. */
 const CLOSE_GRACE_MS = 5000
 
 /**
- * Snapshot streams that peers have opened. Each `next` delivers one frame. Frames that were not requested stay with the sender, except for a bounded
- * buffer on this side. Calls for streams that have ended are ignored.
+ * Receives snapshots on streams that peers have opened. Each call of `next` delivers one frame. This side buffers only a bounded amount of
+ * unrequested data; back-pressure holds the rest at the sender. Calls for streams that have ended are ignored.
  */
 export class SnapshotReceiver {
   readonly #limits: TransportLimits
@@ -45,7 +45,7 @@ export class SnapshotReceiver {
     this.#deliver = deliver
   }
 
-  /** @param isTrusted whether the node has accepted the peer. If not, the stream is refused, and none of its data is buffered. */
+  /** @param isTrusted whether this node trusts the peer. If not, the stream is refused, and none of its data is buffered. */
   accept (stream: Stream, peer: PeerId, isTrusted: boolean): void {
     if (stream.status !== 'open') return
     if (!isTrusted) {

@@ -10,7 +10,7 @@ import { Watchdog } from './watchdog.js'
 
 /**
  * How a snapshot stream ends: the sender closes its writing end after the last frame. The receiver answers with one byte, followed by the reason in
- * case of an error, and closes its own end. A stream that ends without an answer counts as not completely read.
+ * case of an error, and closes its own end. If the stream ends without an answer, the sender treats the transfer as failed.
  */
 export const ANSWER_OK = 0
 export const ANSWER_FAILED = 1
@@ -26,7 +26,7 @@ export async function sendSnapshot (stream: Stream, frames: AsyncIterable<Uint8A
   const watchdog = new Watchdog(stallMs, () => { stream.abort(new Error(`no progress for ${stallMs} ms`)) })
   try {
     const sent = pipe(frames, lengthPrefixed(() => { watchdog.touch() }), toSink(stream, writeScheduler, stallMs))
-    // an answer before the end is a refusal, and has more information than the reset that follows
+    // an answer before the last frame is a refusal; its reason says more than the error from the stream reset that follows
     await Promise.race([sent, answer.failure])
     watchdog.touch()
     await answer.received
@@ -39,7 +39,7 @@ export async function sendSnapshot (stream: Stream, frames: AsyncIterable<Uint8A
   }
 }
 
-/** An it-pipe transform: adds length prefixes to frames, and cuts them into pieces for one send each. */
+/** An it-pipe transform: prefixes each frame with its length, and cuts the result into pieces that each fit in one send. */
 function lengthPrefixed (onProgress: () => void): (source: AsyncIterable<Uint8Array>) => AsyncGenerator<Uint8Array, void, undefined> {
   return async function * (source) {
     const queue = new FrameQueue()

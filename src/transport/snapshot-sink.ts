@@ -3,7 +3,10 @@ import { isFull } from './backpressure.js'
 import { toError } from './errors.js'
 import type { WriteScheduler, Writer } from './write-scheduler.js'
 
-/** An it-pipe sink that writes each piece when its turn comes, and closes the writing end after the last one. An error resets the stream. */
+/**
+ * An it-pipe sink that writes each piece of a snapshot to `stream` when `writeScheduler` allows it. After the last piece, it closes the stream for
+ * writing. An error resets the stream.
+ */
 export function toSink (stream: Stream, writeScheduler: WriteScheduler, closeTimeoutMs: number): (source: AsyncIterable<Uint8Array>) => Promise<void> {
   return async (source) => {
     const writer = new PieceWriter(stream, writeScheduler)
@@ -21,8 +24,8 @@ export function toSink (stream: Stream, writeScheduler: WriteScheduler, closeTim
 }
 
 /**
- * Holds one piece, and passes it on only when the stream has no unsent bytes. So a SWIM probe has to wait for at most one piece of each snapshot
- * (`docs/measured.md`, "Bulk data beside probes").
+ * Holds one piece, and passes it on only when the stream has no unsent bytes. So a SWIM probe (a failure detector's ping) on the same connection
+ * has to wait for at most one piece of each snapshot (`docs/measured.md`, "Bulk data beside probes").
  */
 class PieceWriter implements Writer {
   readonly #stream: Stream

@@ -6,7 +6,7 @@ const STOP_TIMEOUT_MS = 600
 /** libp2p's ping protocol: the other side echoes the bytes. */
 const PING_PROTOCOL = '/ipfs/ping/1.0.0'
 const PING_BYTES = 32
-/** The timeout of a ping, and the interval between two checks of its result, both in ms. */
+/** The timeout of the ping that `answersWithin` sends, and how often it polls for the result, both in ms. */
 const ANSWER_MS_MAX = 10_000
 const ANSWER_CHECK_INTERVAL_MS = 100
 
@@ -21,9 +21,9 @@ export async function stopNode (node: Node): Promise<void> {
 }
 
 /**
- * Waits for at most `timeoutMs` until the peers have read everything that was sent to them. If this node closes a socket while the peer still sends
- * on it (for example the stream muxer's window updates), this node's kernel resets the connection. The peer then loses all data that it has not read
- * yet.
+ * Waits for at most `timeoutMs` until the peers have read everything that was sent to them. If this node closes a socket while the peer is still
+ * sending on it (for example the stream muxer's window updates), this node's kernel resets the connection. The peer then loses all data that it has
+ * not read yet.
  */
 export async function awaitPeersRead (connections: readonly Connection[], timeoutMs: number): Promise<void> {
   const written = connections.filter(({ streams }) => streams.some(({ direction, protocol }) => direction === 'outbound' && protocol.startsWith('/gokeydb/')))

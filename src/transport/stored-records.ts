@@ -7,14 +7,15 @@ type Key = Parameters<Datastore['put']>[0]
 const DHT_PREFIX = '/dht/'
 /** Maximum number of the DHT's records. Each node of a cluster stores one here, and replaces it every half hour. */
 export const DHT_RECORDS_MAX = 4096
-/** Maximum bytes of one of the DHT's records and its key. A node's record takes about 150 bytes. */
+/** Maximum size of one DHT record, including its key. A node's record takes about 150 bytes. */
 const DHT_RECORD_SIZE_BYTES_MAX = 512
-/** Maximum bytes of a record of the peer store and its key. That of a peer with many addresses takes a few thousand. */
+/** Maximum size of one peer store record, including its key. The record of a peer with many addresses takes a few thousand bytes. */
 const PEER_RECORD_SIZE_BYTES_MAX = 64 * 1024
 
 /**
  * Limits what other nodes can store in libp2p's datastore, which is in memory. kad-dht 16 accepts any number of records from every peer that can
- * connect, and keeps them for 48 hours. If there are too many, the oldest one is deleted. A record that is too large is not stored.
+ * connect, and keeps them for 48 hours. With this limit, the oldest DHT record is deleted when there are too many, and a record that is too large is
+ * not stored.
  */
 export function limitRecords (datastore: Datastore): void {
   /** The keys of the DHT's records, the oldest first. */

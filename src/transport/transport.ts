@@ -44,6 +44,6 @@ export async function createTransport (options: TransportOptions, onInput: (inpu
   return transport
 }
 
-/** All addresses of the listeners. libp2p would withhold public ones that were not verified by AutoNAT. */
+/** All addresses of the listeners. By default, libp2p withholds public addresses that AutoNAT has not verified. */
 const listeningAt = (listeners: ReadonlySet<Listener>, self: string): Libp2pMultiaddr[] =>
   addressesToAnnounce([...listeners].flatMap((listener) => listener.getAddrs())).map((address) => address.encapsulate(`/p2p/${self}`))

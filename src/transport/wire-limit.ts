@@ -2,24 +2,27 @@ import type { StreamMuxer } from '@libp2p/interface'
 import { HELD_WINDOW_BYTES_MAX } from './joined-writes.js'
 
 /**
- * The bytes on the wire may make a round trip this many ms longer. With a higher value, votes, heartbeats and probes wait longer on a slow link. With
- * a lower one, short stalls of either node lower the limit.
+ * How much queueing delay the bytes in flight may add to a round trip, in ms. With a higher value, votes, heartbeats and probes wait longer on a slow
+ * link. With a lower one, short stalls of either node lower the limit.
  */
 const QUEUE_MS = 150
-/** The limit is lowered only if no measurement has supported it for this many ms. A slow link delays every round trip, but a busy node only some. */
+/**
+ * The limit is lowered only if all measurements for this many ms have called for a lower one. A slow link delays every round trip, but a busy node
+ * delays only some.
+ */
 const KEPT_MS = 1000
 
 /**
  * Limits the bytes of one stream that are on the wire: passed to the socket, and not yet confirmed by a window update. No message can overtake these
- * bytes, whatever its priority. So the limit is what the link carries in a round trip and `QUEUE_MS`. It is never below `HELD_WINDOW_BYTES_MAX`,
- * because the receiver need not confirm less.
+ * bytes, whatever its priority. So the limit is what the link can carry in one round-trip time plus `QUEUE_MS`. It is never below
+ * `HELD_WINDOW_BYTES_MAX`, because the receiver may hold back its window update until it has received that many bytes.
  */
 export class WireLimit {
   readonly #bytesMax: number
   #bytesAllowed = HELD_WINDOW_BYTES_MAX
   #supportedMs = -Infinity
   #bytes = 0
-  /** Measures how long it takes until all bytes are confirmed that were on the wire when the limit was reached. */
+  /** The current measurement. It begins when the limit is reached, and ends when all bytes that were then on the wire are confirmed. */
   #sample: { readonly beganMs: number, readonly bytes: number, leftBytes: number } | undefined
 
   constructor (bytesMax: number) {

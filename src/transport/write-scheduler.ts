@@ -3,8 +3,8 @@ import { assert } from '../base/index.js'
 /** A source of bytes for one peer. */
 export interface Writer {
   /**
-   * Passes one piece of data to the writer's stream and returns true. Returns false if there are no data or the stream is full; the writer then
-   * calls `request` once that has changed. Never throws.
+   * Passes one piece of data to the writer's stream and returns true. Returns false if the writer has no data or the stream is full; the writer then
+   * calls `WriteScheduler.request` when it can write again. Never throws.
    */
   write (): boolean
 }
@@ -14,7 +14,7 @@ export const PRIORITIES = ['probes', 'control', 'bulk'] as const
 export type Priority = typeof PRIORITIES[number]
 
 /**
- * Decides which writer is next. libp2p has no priorities: a connection that accepts bytes again notifies all its streams. The stream that was opened
+ * Decides which writer is next. libp2p has no priorities: when a full connection drains, it notifies all its streams. The stream that was opened
  * first then fills the connection, and later streams may never be able to write. (Measured here without this class: of 585 SWIM probes that shared a
  * connection with a busy replication stream, only one was answered.) So this class decides when each stream of a peer may write, by priority. Writers
  * of the same priority take turns, one piece each, until the connection accepts no more.

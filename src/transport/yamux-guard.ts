@@ -12,9 +12,9 @@ const HEADER_BYTES = 12
 const TYPE_DATA = 0
 
 /**
- * A yamux muxer that refuses hostile lengths. @chainsafe/libp2p-yamux 8.0.1 buffers a whole data frame before it
- * compares its length with the window, so a header that announces 4 GiB makes it buffer everything that arrives. With this guard, no
- * frame may be longer than the largest window that we ever grant.
+ * A yamux muxer that rejects oversized frames. @chainsafe/libp2p-yamux 8.0.1 buffers a whole data frame before it checks the frame's length against
+ * the receive window, so a hostile header that announces 4 GiB makes the library buffer everything that arrives. With this guard, no frame may be
+ * longer than the largest window that we ever grant.
  */
 export function guardedYamux (init: YamuxMuxerInit, frameBytesMax: number): () => StreamMuxerFactory {
   return () => {

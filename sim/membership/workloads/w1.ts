@@ -8,12 +8,15 @@ import type { Workload, WorkloadRequest } from '../workload.js'
 
 const ANOMALOUS = [1, 4, 8, 12, 16, 20, 24, 28, 32]
 const DURATIONS_MS = [128, 512, 2048, 8192, 16_384, 32_768]
-/** A member that blocks for a shorter time than this, in ms, recovers before it can be declared dead. At α = 5, that takes 10.54 s plus a probe. */
+/**
+ * The shortest of `DURATIONS_MS` for which a blocked member is declared dead before it recovers. Declaring it dead takes a probe plus the suspicion
+ * timeout, which is 10.54 s with Lifeguard's multiplier α = 5.
+ */
 const DETECTABLE_MS = 16_384
 const SEEDS = 3
 const SEEDS_FULL = 10
 
-/** Table V of the Lifeguard paper, in s: median and 99th percentile. */
+/** Table V of the Lifeguard paper: seconds until first detection and until full dissemination, each as [median, 99th percentile]. */
 const published: Record<ModeName, { readonly first: readonly [number, number], readonly full: readonly [number, number] } | undefined> = {
   'swim': { first: [12.44, 16.96], full: [12.90, 16.93] },
   'lha-probe': { first: [12.42, 17.75], full: [12.90, 17.98] },

@@ -12,10 +12,13 @@ const FULL = {
   pausesMs: [1, 4, 16, 64, 256, 1024, 4096, 16_384],
   seeds: 10
 }
-/** The parameter combinations for pull requests: 36 runs. */
+/** The smaller set of parameter combinations that is run for pull requests: 36 runs. */
 const SUBSET = { anomalous: [4, 16, 32], durationsMs: [2048, 16_384], pausesMs: [64, 4096], seeds: 3 }
 
-/** Table IV of the Lifeguard paper, in per cent of SWIM: false positives at all members (FP), at healthy ones (FP-), messages, bytes. */
+/**
+ * Table IV of the Lifeguard paper, as percentages of plain SWIM's figures. The columns are: false positives raised by any member (FP), false
+ * positives raised by healthy members (FP-), messages, bytes.
+ */
 const published: Record<ModeName, readonly [number, number, number, number] | undefined> = {
   'swim': [100, 100, 100, 100],
   'lha-probe': [67.72, 32.88, 98.46, 90.03],
@@ -27,7 +30,7 @@ const published: Record<ModeName, readonly [number, number, number, number] | un
 
 /**
  * Sums over all parameter combinations of one mode. Bytes are only measured in the first seed's runs, because encoding every message takes most of
- * the time. `deal` selects a share of the combinations: one in every `parts`, beginning with number `part`.
+ * the time. `deal` selects a shard of the runs: those whose number modulo `parts` equals `part`.
  */
 export function measureInterval (name: ModeName, request: WorkloadRequest, deal = { part: 0, parts: 1 }): IntervalTotals & { runs: number } {
   const mode = modeOf(name, request)
@@ -48,7 +51,10 @@ export function measureInterval (name: ModeName, request: WorkloadRequest, deal 
   return totals
 }
 
-/** False positives caused by members that block repeatedly, relative to our own implementation configured as plain SWIM. */
+/**
+ * Counts false positives (healthy members declared dead) caused by members that stall repeatedly, relative to our own implementation configured as
+ * plain SWIM.
+ */
 export const w2: Workload = {
   id: 'W2',
   title: 'interval: C of 128 repeatedly block for D and work for I',

@@ -10,13 +10,13 @@ import type { MembershipWorld } from '../world.js'
 const SIZE = 100
 const SLOW = [1, 2, 4, 8, 16, 32]
 const DURATION_MS = 300_000
-/** Mean times for which a slow member runs and blocks, ms. */
+/** How long a slow member runs (on) and is blocked (off) at a time, on average, in ms. */
 const ON_MS = 200
 const OFF_MS = 800
-/** Number of slow members up to which there must be no false positives. */
+/** With up to this many slow members, no healthy member may be declared dead. */
 const SLOW_TARGET_MAX = 16
 
-/** Makes a member block and run for random times until the simulation ends. */
+/** Makes a member alternate between running and being blocked, for random durations, until the simulation ends. */
 function slowDown (world: MembershipWorld, node: MemberNode, random: Prng): void {
   const run = (): void => {
     world.release(node)

@@ -7,19 +7,22 @@ import { quietWorld } from '../workload.js'
 import type { Workload } from '../workload.js'
 
 const SIZES = [8, 40, 128, 512]
-/** Result (a) is the number of rounds until the crashed member is probed. This is its expected mean for each size, if probe targets are random. */
+/**
+ * This workload reports two results. Result (a) is the number of probe rounds until a crashed member is probed. These are the expected means of (a)
+ * for the cluster sizes in `SIZES`, if probe targets are random.
+ */
 const ROUNDS = [1.47, 1.55, 1.56, 1.58]
-/** Likewise for result (b): the time from the crash until that probe begins, in periods. */
+/** Likewise for result (b): the time from the crash until that probe begins, in probe periods. */
 const WAITS = [0.89, 0.97, 0.98, 1.00]
 /** Crashes per size, each at its own random time. */
 const CRASHES = 4000
 const CRASHES_FULL = 20_000
 const TOLERANCE = 0.05
-/** Number of probe periods at the start of a simulation. The crashes are at random times in these periods. */
+/** Crashes happen at random times within this many probe periods from the start of a simulation. */
 const PERIODS = 40
-/** Number of periods after these, so that the last crashes can still be found. */
+/** The simulation then runs for this many more periods, so that the last crashes can still be detected. */
 const PERIODS_AFTER = 20
-/** Number of processes that are really killed, one after another. The other members get a hint, because the connections close. */
+/** Number of processes that are really killed, one after another. Their connections close, which gives the other members a hint of the crash. */
 const HINTED = 5
 const HINTED_SIZE_MAX = 128
 const HINTED_GAP_MS = 30_000

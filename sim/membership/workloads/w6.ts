@@ -8,7 +8,7 @@ import type { Workload } from '../workload.js'
 const SIZES = [8, 16, 32, 56, 128, 512]
 const UPDATES = 20
 const GAP_MS = 12_000
-/** Figure 3(b) of the SWIM paper shows medians of 1 to 3 probe periods. */
+/** Figure 3(b) of the SWIM paper shows that the median time for an update to reach a member is 1 to 3 probe periods. */
 const MEDIAN_TARGET_MAX = 3
 
 /** How fast an update spreads after a member announces a new address. */

@@ -5,10 +5,10 @@ import { MembershipWorld } from '../world.js'
 import type { Workload } from '../workload.js'
 
 const SIZE = 17
-/** Virtual ms between two joins. */
+/** The time between two joins, in simulated ms. */
 const GAP_MS = 2000
 const SETTLING_MS = 20_000
-/** Virtual ms for which every member must see the full size. */
+/** How long every member must keep seeing all `SIZE` members as alive, in simulated ms. */
 const STABLE_MS = 120_000
 const SEEDS = 10
 
@@ -32,7 +32,7 @@ export function runJoins (seed: string, mode: ReturnType<typeof modeOf>, resets:
   return { sizeMin, deaths, virtualS: world.nowMs / 1000 }
 }
 
-/** Joins over a bad network. */
+/** A workload in which members join the cluster over a bad network. */
 export const w7: Workload = {
   id: 'W7',
   title: '17 join one after another while 10 % of all sends are late',

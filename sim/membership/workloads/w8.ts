@@ -6,12 +6,12 @@ import type { Mode } from '../modes.js'
 import { MembershipWorld } from '../world.js'
 import type { Workload } from '../workload.js'
 
-/** By number of members: how many different cluster sizes memberlist's members see during the bootstrap (Rapid paper, Table 1). */
+/** For each cluster size: how many distinct sizes the members saw while bootstrapping with the memberlist library (Rapid paper, Table 1). */
 const PUBLISHED_SIZES: ReadonlyMap<number, number> = new Map([[1000, 901], [1500, 1383], [2000, 1858]])
 const SEED_ALONE_MS = 10_000
 const LIMIT_MS = 200_000
 const CHECK_EVERY_MS = 100
-/** The Rapid paper samples the cluster size that each process sees once a second. */
+/** Once a second, as in the Rapid paper, each member is asked what cluster size it sees. */
 const SAMPLE_MS = 1000
 
 /** Starts a cluster: one member is running, and then all others start at the same time and know only that member. */
@@ -34,7 +34,7 @@ export function runBootstrap (seed: string, size: number, mode: Mode): { readonl
   return { allSeeS: isReached ? (world.nowMs - SEED_ALONE_MS) / 1000 : Infinity, sizes: sizes.size, virtualS: world.nowMs / 1000 }
 }
 
-/** The bootstrap experiment of the Rapid paper (section 7.1). One `sync` message has at most 1024 records, which also limits the cluster's size. */
+/** The bootstrap experiment of the Rapid paper (section 7.1). Cluster size is limited to 1024, the most member records that fit in a `sync`. */
 export const w8: Workload = {
   id: 'W8',
   title: 'bootstrap: one seed, N - 1 join at once',

@@ -10,7 +10,7 @@ const DURATION_MS = 60_000
 const SECOND_MS = 1000
 const KIB = 1024
 
-/** Rapid's Figure 8 and Table 2: ten of a thousand members crash at the same time. */
+/** The experiment in Figure 8 and Table 2 of the Rapid paper: ten of a thousand members crash at the same time. */
 export const w9: Workload = {
   id: 'W9',
   title: `crash: ${FAULTY} of ${RAPID_SIZE} at once`,

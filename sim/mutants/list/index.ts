@@ -16,7 +16,7 @@ import { sessionMutants } from './sessions.js'
 import { snapshotMutants } from './snapshots.js'
 import { storageMutants } from './storage.js'
 
-/** All mutants, by area. */
+/** All mutants (planted bugs that the simulator must find), by area. */
 export const MUTANTS: readonly Mutant[] = [
   ...electionMutants, ...logMutants, ...commitMutants, ...readMutants, ...leaseMutants, ...durabilityMutants, ...storageMutants,
   ...sessionMutants, ...snapshotMutants, ...membershipMutants, ...routingMutants, ...mapMutants, ...scalingMutants, ...attendanceMutants, ...fitnessMutants,

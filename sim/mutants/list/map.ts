@@ -1,6 +1,9 @@
 import type { Mutant } from '../mutant.js'
 
-/** Bugs in the founding of a cluster, and in the cluster map. They are planted to test whether the simulator finds them. */
+/**
+ * Bugs in the founding (bootstrap) of a cluster, and in the cluster map (the replicated list of members and partitions). They are planted in the code
+ * to test whether the simulator finds them.
+ */
 export const mapMutants: readonly Mutant[] = [
   {
     id: 'every-named-node-founds',

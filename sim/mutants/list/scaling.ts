@@ -1,7 +1,10 @@
 import { lines } from '../mutant.js'
 import type { Mutant } from '../mutant.js'
 
-/** Bugs in splits and merges of partitions, and in the plans that cause them. They are planted to test whether the simulator finds them. */
+/**
+ * Bugs in partition splits and merges, and in the plans (changes to the number of partitions) that drive them. The bugs are planted to test whether
+ * the simulator finds them.
+ */
 export const scalingMutants: readonly Mutant[] = [
   {
     id: 'right-half-without-sessions',

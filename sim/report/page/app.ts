@@ -18,12 +18,12 @@ import { readColours, watchTheme } from './theme.js'
 import { describeEvent } from './tooltip.js'
 import { View } from './view.js'
 
-/** Minimum µs shown before and after an event when the page zooms in on it. */
+/** When the page zooms in on an event, it shows at least this much time before and after the event, in µs. */
 const CLOSE_US = 20_000
-/** Preferred heights of the panes for nodes and for keys, px. If there is not enough space, it is divided in this proportion. */
+/** Preferred heights of the panes for nodes and for keys, in px. If both do not fit, they share the space in this proportion. */
 const NODES_PX = 800
 const KEYS_PX = 380
-/** px to the right of the time axis. */
+/** The margin to the right of the time axis, in px. */
 const MARGIN = 8
 
 /** Holds the state of the page (view, filter and selection), and draws everything. */
@@ -96,7 +96,7 @@ export class App {
     this.draw()
   }
 
-  /** Goes to a violation, by its position or relative to the current one. For a linearizability violation, it goes to the operation that shows it. */
+  /** Goes to a violation, by index or by offset from the current one. For a linearizability violation, goes to the offending operation. */
   jump (to: { readonly violation: number } | { readonly by: number }): void {
     const { length } = this.model.data.violations
     if (length === 0) return

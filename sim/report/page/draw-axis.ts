@@ -8,7 +8,7 @@ import type { View } from './view.js'
 const TICK_PX_MIN = 90
 const STEPS = [1, 2, 5]
 
-/** The µs between two ticks of the time axis: a round number that leaves enough space for the ticks' texts. */
+/** The distance between two ticks of the time axis, in µs: a round number that leaves enough space for the tick labels. */
 export function tickUs (view: View): number {
   const leastUs = view.spanUs * TICK_PX_MIN / view.width
   for (let power = 1; ; power *= 10) {
@@ -16,7 +16,7 @@ export function tickUs (view: View): number {
   }
 }
 
-/** A time in ms, with as many digits as the step needs. */
+/** Formats a time in ms, with enough decimals to tell apart ticks that are `stepUs` apart. */
 export function tickText (us: number, stepUs: number): string {
   const digits = stepUs % 1000 === 0 ? 0 : stepUs % 100 === 0 ? 1 : stepUs % 10 === 0 ? 2 : 3
   const [whole = '', fraction] = (us / 1000).toFixed(digits).split('.')
@@ -32,7 +32,7 @@ export function drawGrid (surface: Surface, view: View, colours: Colours): void 
   for (let us = Math.ceil(view.startUs / stepUs) * stepUs; us <= view.stopUs; us += stepUs) context.fillRect(Math.round(view.x(us)), 0, 1, surface.height)
 }
 
-/** Draws times, phases and violation flags. */
+/** Draws the time axis: tick labels, the phases of the simulated run, and flags that mark invariant violations. */
 export function drawAxis (surface: Surface, model: Model, view: View, colours: Colours): void {
   const context = surface.begin()
   const stepUs = tickUs(view)

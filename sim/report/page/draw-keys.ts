@@ -21,7 +21,7 @@ export interface KeysScene {
 }
 
 const BAR = OPERATION_LINE - 2
-/** px: bars that are closer than this are drawn as one. */
+/** Bars that are closer than this many pixels are drawn as one. */
 const COALESCED_PX = 1
 
 /** Draws the operations of each key as intervals from the call to the answer. */
@@ -112,7 +112,7 @@ function drawOperation ({ surface, model, view, colours, rows, selected, isShown
   surface.addBox(x0, y, x0 + width, y + BAR, id)
 }
 
-/** If an operation was never answered, its end stays open. */
+/** Outlines an operation's bar. If the operation was never answered, the right end is left open. */
 function drawOutline (context: CanvasRenderingContext2D, x0: number, y: number, width: number, isOpen: boolean): void {
   context.lineWidth = 1
   context.setLineDash(isOpen ? [3, 2] : [])

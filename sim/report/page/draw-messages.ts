@@ -6,7 +6,7 @@ import { FONT_SMALL } from './surface.js'
 export const ARROWS_MAX = 800
 /** With more arrows than this, they are drawn faintly, so that everything behind them stays legible. */
 const STRONG_ARROWS_MAX = 150
-/** Arrows have texts if there are at most this many. */
+/** With more arrows than this, they are drawn without labels. */
 const ARROW_TEXTS_MAX = 40
 /** A lost message's arrow covers this fraction of the way to the receiver. */
 const LOST_SHARE = 0.4
@@ -81,7 +81,7 @@ function fillHead (context: CanvasRenderingContext2D, x0: number, y0: number, x1
 }
 
 const TEXT_CHARACTERS_MAX = 44
-/** Positions of texts along their arrows, so that those of messages sent together do not overlap. */
+/** Label positions, as fractions of the arrow's length. They vary so that the labels of messages sent together do not overlap. */
 const TEXT_SHARES = [0.2, 0.5, 0.35, 0.65]
 
 /** Draws text with its own background. */

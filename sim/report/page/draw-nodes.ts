@@ -135,7 +135,7 @@ function drawRole ({ surface, model, view, colours, rows }: NodesScene, role: Ro
   surface.addBox(x0, y, x0 + width, y + height, -1, `${where} ${role.kind}${role.term === 0 ? '' : ` of term ${role.term}`}\nfrom ${msText(role.fromUs)} to ${msText(role.toUs)} ms`)
 }
 
-/** Minimum distance between marks on a band (a replica's row within a lane), px. */
+/** The minimum distance between two marks of the same kind on a band (a replica's row within a lane), in px. */
 const MARK_PX = 2.5
 /** Appends, acknowledgements and commits are only drawn if at most this many are visible. */
 const ENTRY_MARKS_MAX = 6000

@@ -5,9 +5,9 @@ import type { EventKind, Model } from './model.js'
 /** The user's filter. */
 export class Filter {
   text = ''
-  /** -1 selects all of them. */
+  /** -1 selects all partitions. */
   partition = -1
-  /** -1 selects all of them. */
+  /** -1 selects all nodes. */
   node = -1
   readonly channels: Set<string>
   readonly kinds: Set<EventKind> = new Set(['violation', 'fault', 'fact', 'operation'])
@@ -43,7 +43,7 @@ export class Filter {
     return words.every((word) => lower.includes(word))
   }
 
-  /** The events of the list, by time. */
+  /** The ids of the events that pass the filter, in time order. */
   events (): Float64Array<ArrayBuffer> {
     const { events } = this.#model
     return events.filter((id) => this.#isListed(id))

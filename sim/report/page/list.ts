@@ -17,7 +17,7 @@ export class EventList {
   readonly #count = element('list-count')
   #events = new Float64Array(0)
   #selected = -1
-  /** px by which the list scrolls per row. */
+  /** How far the list scrolls per row, in px. */
   #step = ROW_PX
   readonly #draw = oncePerFrame(() => { this.#fill() })
   /** Called when the user chooses an event. @param close whether to zoom in on it */
@@ -41,7 +41,7 @@ export class EventList {
     this.follow()
   }
 
-  /** Scrolls to the first event of the visible time, unless the pointer or the focus is on the list. */
+  /** Scrolls to the first event of the time range in view, unless the pointer is over the list or the list has the focus. */
   follow (): void {
     if (!this.#box.matches(':hover') && document.activeElement !== this.#box) this.#scrollTo(this.#first(this.#view.startUs))
     this.#draw()

@@ -8,4 +8,4 @@ const app = new App(JSON.parse(element('data').textContent) as PageData)
 attachControls(app)
 if (app.model.data.violations.length > 0) app.jump({ violation: 0 })
 app.view.fit()
-app.list.revealSelected() // the list has followed the view to the beginning of the run
+app.list.revealSelected() // `fit` has scrolled the event list to the start of the run, so scroll back to the selected event

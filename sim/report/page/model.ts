@@ -2,14 +2,14 @@ import type { PageData } from '../page-data.js'
 import { decodeFact } from '../columns.js'
 import { factText, operationText, partitionText } from '../format.js'
 
-/** The kinds of events, in the order in which events of the same time are sorted. */
+/** The kinds of events. Simultaneous events are sorted in this order. A fact is something that happened on a node. */
 export const EVENT_KINDS = ['violation', 'fault', 'fact', 'operation', 'message'] as const
 export type EventKind = typeof EVENT_KINDS[number]
 const KIND_COUNT_MAX = 8
 
 export interface PageEvent {
   readonly kind: EventKind
-  /** Its position among the events of its kind. */
+  /** The event's index among the events of the same kind. */
   readonly i: number
 }
 
@@ -28,9 +28,9 @@ export class Model {
   /** All events, sorted by time. */
   readonly events: Float64Array<ArrayBuffer>
   readonly operationByNumber: ReadonlyMap<number, number>
-  /** For each operation: its position in the valid order that was found for its key, or -1 if it is not in that order. */
+  /** For each operation, its position in the order that the linearizability check found for its key, or -1 if that order omits the operation. */
   readonly placeInOrder: Int32Array
-  /** For each key, the position of the first operation that does not fit into a valid order (`KeyStory.blocked`), if there is one. */
+  /** Indexes into `data.operations`: for each key that is not linearizable, the first operation that cannot be placed (`KeyStory.blocked`). */
   readonly blocked: ReadonlySet<number>
 
   constructor (data: PageData) {

@@ -2,7 +2,7 @@ import { showTip } from './tooltip.js'
 import type { Hit, Surface } from './surface.js'
 import type { View } from './view.js'
 
-/** Callbacks for the pointer on a surface. */
+/** What the pointer handlers of a `Surface` (one canvas of the page) need from the page. */
 export interface PointerHost {
   readonly view: View
   describe (hit: Hit): string
@@ -11,10 +11,10 @@ export interface PointerHost {
 
 const WHEEL_STEP = 0.0016
 const PIXELS_PER_LINE = 16
-/** A shorter movement counts as a click, px. */
+/** How far the pointer must move to start a drag, in px. A shorter movement counts as a click. */
 const DRAG_PX = 4
 
-/** The wheel zooms at the pointer. If it turns sideways or shift is pressed, it pans; with alt, it scrolls the rows. Dragging pans and scrolls. */
+/** The wheel zooms at the pointer. Shift+wheel or horizontal scrolling pans, and Alt+wheel scrolls the rows. Dragging pans and scrolls. */
 export function attachPointer (surface: Surface, host: PointerHost): void {
   const { box, canvas } = surface
   const { view } = host
@@ -63,7 +63,7 @@ export function attachPointer (surface: Surface, host: PointerHost): void {
   canvas.addEventListener('dblclick', (event) => { view.zoom(4, view.us(event.offsetX)) })
 }
 
-/** In the overview, clicking or dragging moves the visible part, and the wheel zooms. */
+/** In the overview of the whole run, clicking or dragging moves the visible time range, and the wheel zooms. */
 export function attachOverview ({ box, canvas }: Surface, view: View): void {
   const move = (event: PointerEvent): void => {
     const us = (event.offsetX - view.left) * view.endUs / view.width

@@ -10,7 +10,7 @@ export interface BandRow {
 
 export interface NodeRows {
   readonly faultRows: number
-  /** For each fault: its row. */
+  /** For each fault: its row, above the nodes' lanes. */
   readonly faultRow: Int32Array
   /** For each node: the top of its lane, the middle of its process bar, and the lane's end. */
   readonly top: readonly number[]
@@ -26,11 +26,11 @@ export interface NodeRows {
 export const FAULT_ROW = 17
 export const PROCESS_HEIGHT = 14
 const FAULT_ROWS_MAX = 6
-/** How many fault texts fit next to each other if the whole run is visible. */
+/** How many fault labels fit side by side when the timeline shows the whole run. */
 const TEXTS_ACROSS = 8
 const PAD = 6
 const LANE_GAP = 12
-/** Each pair gives a maximum total number of bands, and the height in px that a band has up to that number. */
+/** Pairs of [maximum total number of bands, band height in px]: the more bands there are, the thinner they are drawn. */
 const BAND_HEIGHTS: ReadonlyArray<readonly [number, number]> = [[24, 13], [60, 11], [150, 9], [Infinity, 7]]
 
 export const bandKey = (node: number, partition: number): number => node * 65_536 + partition
@@ -80,13 +80,13 @@ export interface KeyRow {
   readonly key: number
   readonly y: number
   readonly height: number
-  /** Positions of its operations, by time. */
+  /** The indexes of the key's operations in `PageData.operations`, sorted by call time. */
   readonly operations: Int32Array
 }
 
 export interface KeyRows {
   readonly rows: readonly KeyRow[]
-  /** For each operation: its line within its key. */
+  /** For each operation: its line within its key's row. */
   readonly line: Int32Array
   /** For each operation: the time until which it is drawn, µs. */
   readonly untilUs: Float64Array
@@ -100,7 +100,7 @@ const LINES_MAX = 20
 /** Drawn length of an operation without an answer, µs. */
 const OPEN_US = 300_000
 
-/** Lays out one row per key. Its number of lines is the greatest number of simultaneous operations. */
+/** Lays out one row per key. A row has as many lines as it needs to draw the key's concurrent operations without overlap, up to `LINES_MAX`. */
 export function layOutKeys (data: PageData): KeyRows {
   const byKey = new Map<string, number[]>()
   data.operations.forEach(({ key }, i) => {

@@ -1,6 +1,6 @@
 import type { View } from './view.js'
 
-/** px to the left of the time axis, for names. */
+/** Width of the margin for names, to the left of the time axis, in px. */
 export const GUTTER = 96
 export const FONT = '11px ui-sans-serif, system-ui, sans-serif'
 export const FONT_BOLD = '600 11px ui-sans-serif, system-ui, sans-serif'
@@ -18,7 +18,7 @@ export interface Hit {
   readonly text: string
 }
 
-/** Distance at which the pointer still hits a thin element, px. */
+/** How far the pointer can be from a thin element and still hit it, in px. */
 const REACH = 4
 
 /** A canvas with the screen's resolution, in a box that can scroll its rows. */

@@ -1,12 +1,12 @@
-/** The shortest visible time, µs. */
+/** The shortest time span that the view can zoom in to, in µs. */
 const SPAN_US_MIN = 20
 
-/** The visible part of virtual time, shared by all panes with a time axis. */
+/** The visible range of simulated time, shared by all panes with a time axis. */
 export class View {
   readonly endUs: number
   startUs = 0
   spanUs: number
-  /** Left end and width of the time axis, px. */
+  /** The left edge and the width of the time axis, in pixels. */
   left = 0
   width = 1
   #listeners: Array<() => void> = []
@@ -59,7 +59,7 @@ export class View {
     this.show(startUs, startUs + this.spanUs)
   }
 
-  /** Moves a time to the middle, unless it is already visible. */
+  /** Centres the view on the time `us`, unless that time is already visible. */
   reveal (us: number): void {
     if (us >= this.startUs && us <= this.stopUs) return
     this.show(us - this.spanUs / 2, us + this.spanUs / 2)

@@ -5,7 +5,7 @@ import type { Answer } from '../base-exchange.js'
 /** Writes the status lines and headers of answers, byte for byte as node:http does. */
 export class HeadWriter {
   readonly #keepAlive: string
-  /** The end of the second that `Date` shows, by `performance.now()`. */
+  /** When the cached `Date` header expires: the end of the second that it shows, on the clock of `performance.now()`. */
   #secondEndsAtMs = -Infinity
   /** `Date` and all headers after it, for a connection that is kept open and for one that is closed. */
   #endIfKeptOpen = ''
@@ -15,7 +15,7 @@ export class HeadWriter {
     this.#keepAlive = `Connection: keep-alive\r\nKeep-Alive: timeout=${Math.floor(keepAliveTimeoutMs / 1000)}\r\n\r\n`
   }
 
-  /** @param nowMs by `performance.now()` */
+  /** @param nowMs the current time, from `performance.now()` */
   write ({ status, common, headers }: Pick<Answer, 'status' | 'common' | 'headers'>, closing: boolean, nowMs: number): string {
     const line = status === 200 ? 'HTTP/1.1 200 OK\r\n' : `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\n`
     if (nowMs >= this.#secondEndsAtMs) this.#setDate(nowMs)
@@ -31,7 +31,7 @@ export class HeadWriter {
   }
 }
 
-/** Converts each byte to the character with the same number, because writing one string is faster than writing two buffers. */
+/** Returns the body's bytes as a Latin-1 string, so that head and body can be written as one string, which is faster than writing two buffers. */
 export function asLatin1 (body: string | Uint8Array): string {
   if (typeof body !== 'string') return (Buffer.isBuffer(body) ? body : Buffer.from(body.buffer, body.byteOffset, body.length)).toString('latin1')
   return Buffer.byteLength(body) === body.length ? body : Buffer.from(body).toString('latin1')

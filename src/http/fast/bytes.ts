@@ -18,7 +18,7 @@ const TEXT = 2
 const classes = new Uint8Array(256)
 for (let byte = 0x20; byte < 0x7f; byte++) classes[byte] = /[A-Za-z0-9_-]/.test(String.fromCharCode(byte)) ? NAME | TEXT : TEXT
 
-/** Printable ASCII, which is accepted here in targets (except the space) and header values. */
+/** Whether a byte is printable ASCII. This parser accepts such bytes in header values and, except for the space, in request targets. */
 export function isTextByte (byte: number): boolean {
   return classes[byte] !== 0
 }

@@ -40,7 +40,7 @@ export class FastConnection {
   readonly #front: FastConnections
   /** Requests whose answers are not sent yet, in order of arrival. */
   readonly #exchanges: FastExchange[] = []
-  /** Input that is not processed yet: an unfinished request or, if `#paused`, anything. */
+  /** Input that is not processed yet: an unfinished request or, if `#paused`, any number of requests. */
   #unread: Buffer | undefined
   /** Reading is paused until answers are sent. */
   #paused = false
@@ -213,7 +213,7 @@ export class FastConnection {
     }
     if (!closing) return keepOpen(this.record)
     this.record.closing = true
-    // The kernel still sends what it has when the socket is closed.
+    // Closing the socket loses nothing that is already in the kernel's send buffer: the kernel still sends it.
     if (socket.writableLength === 0) socket.destroy()
     else socket.destroySoon()
   }

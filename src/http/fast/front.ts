@@ -8,7 +8,7 @@ import { HeadWriter } from './answer-text.js'
 import { HeadReader } from './head.js'
 
 /**
- * The timeout for reading a connection's pending small answers, as a multiple of the timeout for one large answer. Up to 128 small answers can be
+ * How long a client has to read its pending small answers, as a multiple of the timeout for one large answer. Up to 128 small answers can be
  * pending, with 2 MiB in total, whereas a large answer has at most 1 MiB.
  */
 const SMALL_ANSWERS_TIMEOUT_FACTOR = 2
@@ -62,8 +62,8 @@ export class FastFront implements FastConnections {
 
   #tick (): void {
     const { connections, options } = this.shared
-    // This check must come before `connection.tick`, which removes idle connections from the count before they are closed. Such a connection stays
-    // open if a request has just arrived on it, and then still needs the timer.
+    // This check must come before `connection.tick`, which schedules idle connections for closing and removes them from the count at once. Such a
+    // connection stays open if a request has just arrived on it, and then still needs the timer.
     if (connections.count === 0) {
       clearInterval(this.#checkTimer)
       this.#checkTimer = undefined

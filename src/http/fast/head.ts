@@ -2,8 +2,8 @@ import { type ParseResult, isNameAt, isNameByte, isPlainHost, isTextByte, match,
 
 /**
  * Parses the request line and headers of a simple request without node:http: `GET /get?…` or `POST /set` with a `Content-Length`. Everything else is
- * `unsupported` and left to node:http. A second parser that is more lenient allows request smuggling (RFC 9112 section 11.2), so no rule here may be
- * more lenient than that of node:http.
+ * `unsupported` and left to node:http. This parser must never be more lenient than node:http, because that would allow request smuggling (RFC 9112
+ * section 11.2).
  */
 
 const CR = 0x0d
@@ -22,9 +22,9 @@ const VERSION = Buffer.from(' HTTP/1.')
 const LINE_END = Buffer.from('\r\n')
 
 /**
- * The headers that node:http, the handlers of `/get` and `/set`, or middleware read. All other headers are ignored, so every header that is read
- * anywhere needs a line here. A `text` header may have any value. A request is left to node:http if it has an `unsupported` header, or has any of
- * these headers twice.
+ * The headers that are read by node:http, by the handlers of `/get` and `/set`, or by middleware. All other headers are ignored, so every header that
+ * is read anywhere needs a line here. A `text` header may have any value. A request is left to node:http if it has an `unsupported` header, or has
+ * any of these headers twice.
  */
 const meanings = {
   host: 'host',
@@ -57,7 +57,7 @@ const meanings = {
 /** Whether the client wants the connection to stay open. */
 type ConnectionOption = 'keep' | 'close' | 'nothing'
 
-/** Options in `Connection` that only name other headers, which are ignored here. */
+/** Options in `Connection` that only name other headers. This parser skips these options. */
 const NAMES = new Set(['te', 'upgrade', 'http2-settings'])
 
 /** Parses the value of a `Connection` header, in lower case. Returns undefined if it has unknown or contradictory options. */
@@ -73,7 +73,7 @@ function connectionOptionOf (connection: string): ConnectionOption | undefined {
   return option
 }
 
-/** A header that can be read for every request, whether node:http or this parser has read it. */
+/** The name of a header that handlers can look up, whether the request was parsed here or by node:http. */
 export type HeaderName = keyof typeof meanings
 
 interface KnownHeader {
@@ -121,7 +121,9 @@ export class HeadReader {
   readonly #starts = new Uint32Array(Object.keys(meanings).length)
   readonly #ends = new Uint32Array(Object.keys(meanings).length)
 
-  /** @param sizeBytesMax heads of this size or larger are left to node:http. It may still accept them, because it counts slightly fewer bytes */
+  /**
+   * @param sizeBytesMax heads of this size or larger are left to node:http. That parser counts slightly fewer bytes, so it might still accept them
+   */
   constructor (sizeBytesMax: number) {
     this.#sizeBytesMax = sizeBytesMax
   }

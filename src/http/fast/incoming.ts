@@ -28,9 +28,9 @@ function copyOf (buffer: Buffer, size: number): Buffer {
 }
 
 /**
- * Reads an accepted socket without 'data' events. For each event `net` allocates 64 KiB and shrinks the buffer again, which is a tenth of the cost of
- * a small request. The socket option `onread` avoids that, but a server cannot set this option for the sockets that it accepts. So this class sets
- * the socket's internal fields directly. If a version of Node.js lacks those fields, the class falls back to 'data' events.
+ * Reads an accepted socket without 'data' events. For each such event, `net` allocates a 64 KiB buffer and then shrinks it, which accounts for a
+ * tenth of the cost of a small request. The socket option `onread` avoids that, but a server cannot set this option for the sockets that it accepts.
+ * So this class sets the socket's internal fields directly. If a version of Node.js lacks those fields, it falls back to 'data' events.
  */
 export class Incoming {
   readonly #socket: Socket
@@ -38,7 +38,7 @@ export class Incoming {
   readonly #isShared: boolean
   #isReleased = false
 
-  /** @param take is called with bytes that are not overwritten later */
+  /** @param take is called with the received bytes, which it can keep: later reads do not overwrite them */
   constructor (socket: Socket, take: Take) {
     this.#socket = socket
     this.#take = take
@@ -79,7 +79,7 @@ export class Incoming {
   }
 }
 
-/** The fields in which `net` keeps `onread`. They are looked up once, since a client may open a connection for each request. */
+/** The socket fields in which `net` keeps `onread`. Looked up once rather than per socket, since some clients open a connection for each request. */
 let fields: ReturnType<typeof fieldsOf> | undefined
 
 function fieldsOf (socket: Socket): { readonly buffer: symbol | undefined, readonly callback: symbol | undefined } {

@@ -12,11 +12,11 @@ export interface RequestInfo {
   readonly clientAddress: string | undefined
 }
 
-/** A request for which nothing has been done yet. */
+/** A request that has just arrived, before any work is done for it. */
 export interface ArrivingRequest extends RequestInfo {
   /**
-   * The value of a header, as node:http gives it, or undefined if the request does not have the header. To read another header, add it to `meanings`
-   * in `src/http/fast/head.ts`.
+   * The value of a header, as node:http gives it, or undefined if the request does not have the header. To read a header that is not a `HeaderName`,
+   * add it to `meanings` in `src/http/fast/head.ts`.
    */
   header (name: HeaderName): string | undefined
   /** Adds headers to the answer, even if it is an error. The list is flat: `addHeaders('Vary', 'Origin', 'Retry-After', 1)`. */

@@ -1,6 +1,6 @@
 import type { AnsweredRequest, Middleware } from './middleware.js'
 
-/** The answers of one path since the server started. */
+/** Counters for the answers (HTTP responses) to requests for one path, since the server started. */
 interface PathCounts {
   '2xx': number
   '4xx': number

@@ -5,7 +5,7 @@ import type { ArrivingRequest, Middleware } from './middleware.js'
 
 /** Names of the response headers that an allowed page's script may read. */
 const READABLE_HEADERS = 'ETag, Retry-After, X-Max-Age-Ms'
-/** Seconds for which a browser may reuse the answer to a preflight request (`OPTIONS`). */
+/** How long a browser may cache the answer to a preflight request (`OPTIONS`), in seconds. */
 const PREFLIGHT_SECONDS = 7200
 
 /**
@@ -53,7 +53,7 @@ export class WebPages implements Middleware {
     if (request.header('access-control-request-private-network') !== undefined) request.addHeaders('Access-Control-Allow-Private-Network', 'true')
   }
 
-  /** Checks a request whose `Origin` is missing or not allowed. Returns undefined if other headers show that it may be accepted. */
+  /** Checks a request whose `Origin` is missing or not allowed. Returns undefined if other headers show that it is safe to accept. */
   #refusal (request: ArrivingRequest, origin: string | undefined): KvErrorDetail | undefined {
     const host = request.header('host') ?? ''
     if (!this.#isOwnHost(host)) return { code: 'host_unknown', host: quote(host) }
@@ -98,7 +98,7 @@ const originOf = (url: string | undefined): string | undefined => url !== undefi
 
 /**
  * Whether the request comes from a page with the same origin as this node, or directly from the user, for example from the address bar. A request
- * with neither `Sec-Fetch-Site` nor `Origin` is also accepted, because pages of other sites cannot read its answer.
+ * with neither `Sec-Fetch-Site` nor `Origin` also counts as such, because pages of other sites cannot read its answer.
  */
 function isFromOwnPage (request: ArrivingRequest, host: string, origin: string | undefined): boolean {
   const site = request.header('sec-fetch-site')

@@ -2,14 +2,14 @@ import type { MemberId, NodeName, PeerId } from '../../base/index.js'
 import { applyMapCommand, memberByName } from '../../cluster-map/index.js'
 import type { ClusterMap, MapCommand, RefusalCode } from '../../../protocols/cluster/index.js'
 
-/** Whether a member runs, may come back, or is no longer waited for. */
+/** Whether a member is running, is absent but expected back (`awaited`), or is no longer expected (`gone`). */
 export type Presence =
   | { readonly kind: 'running' }
   | { readonly kind: 'awaited' }
   /** If the member is gone but cannot be removed yet, `needed` is the reason, as text for operators. Otherwise it is undefined. */
   | { readonly kind: 'gone', readonly needed: string | undefined }
 
-/** The answer to a peer that asks to become a member. The coordinator gives it, because it decides on all changes of the cluster map. */
+/** The answer to a peer that asks to become a member. It comes from the coordinator, the node that decides all changes to the cluster map. */
 export type Admission =
   | { readonly kind: 'propose', readonly command: MapCommand }
   | { readonly kind: 'refuse', readonly code: RefusalCode, readonly reason: string }

@@ -8,15 +8,15 @@ export interface ClusterOwner {
   /** A peer of the same cluster has connected. */
   peerAccepted (peer: PeerId, hello: Hello): void
   /**
-   * A node adds a random number (a mark) to its disk when it starts, so copies of a disk soon have different marks. Called when a member reports a
-   * new mark, which this node then has to store.
+   * Called when a member reports a new mark, which this node then has to store. A mark is a random number that a node adds to its disk at every
+   * start, so that a disk can be told from a copy of it.
    */
   memberMarked (peer: PeerId): void
-  /** This map is durable here. There may be a newer one that is not durable yet. */
+  /** This cluster map is now durable on this node. There may be a newer map that is not durable yet. */
   mapStored (map: ClusterMap): void
   /** A peer sent these changes of the map, which follow the map's version `after`. This node may know some or all of them already. */
   changesHeard (after: Epoch, commands: readonly MapCommand[]): void
-  /** A message about placement, changes of the cluster, plans (changes of the number of partitions), or a survey has arrived. */
+  /** A message has arrived about replica placement, a cluster change, a plan (to change the partition count) or a survey (a status query). */
   rebalancingMessage (from: PeerId, message: RebalancingMessage): void
   /** Whether most of these members are present, according to membership (the failure detector). This node counts as present. */
   isMajorityPresent (members: readonly MemberId[]): boolean

@@ -9,7 +9,7 @@ export interface ClusterView {
   readonly map: ClusterMap | undefined
   /** The map's version number, or 0 if there is no map. */
   readonly epoch: Epoch
-  /** This node's number in the map; undefined until it is admitted. */
+  /** This node's member id in the map; undefined until the node is admitted to the cluster. */
   readonly selfMember: MemberId | undefined
   memberOf (peer: PeerId): MemberId | undefined
   peerOf (member: MemberId): PeerId | undefined

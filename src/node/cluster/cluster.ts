@@ -102,7 +102,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     return this.#copy.map
   }
 
-  /** Whether a peer that this node's map does not list may have a newer map. */
+  /** Whether this node's map might be outdated: the map had no quorum, and a peer outside it has recently claimed to have a newer one. */
   get mayLackNewerMap (): boolean {
     return this.#trust.hasDoubted(this.#nowMs)
   }
@@ -181,7 +181,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     return this.#handshakes.knownDisks
   }
 
-  /** Drops what this node remembers about the disk of a peer that neither the membership list nor the map contains. */
+  /** Forgets the disk of a peer that is no longer in the gossip membership list, unless the cluster map still lists the peer. */
   forget (peer: PeerId): void {
     if (!this.isMember(peer)) this.#handshakes.forget(peer)
   }
@@ -191,12 +191,12 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     return this.#handshakes.names()
   }
 
-  /** The number of the newest durable storage batch that a peer ever announced, or 0 if it announced none. */
+  /** The highest storage batch (group commit) number that a peer has ever announced as durable, or 0 if it announced none. */
   heardBatch (peer: PeerId): BatchNumber {
     return this.#handshakes.heardBatch(peer)
   }
 
-  /** The number of the newest durable storage batch that this node may announce. */
+  /** The highest storage batch number that this node is allowed to announce as durable. */
   get announcedBatch (): BatchNumber {
     return this.#identity.announcedBatch
   }
@@ -263,7 +263,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     this.#identity.copied(this.#nowMs)
   }
 
-  /** Members have accepted this generation (start count) from a copy of this node. The original now continues with a higher generation. */
+  /** Members have accepted a copy of this node, with generation (start count) `announced`. This node moves to a higher one to supersede it. */
   supersedeCopy (announced: Generation, begin: (generation: Generation) => void): void {
     this.#identity.supersedeCopy(announced, begin, this.#nowMs)
   }
@@ -307,7 +307,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     this.#record.update({ isNewcomer: false })
   }
 
-  /** Stores the edits of this node's configuration file that are still open. */
+  /** Stores the edits to this node's configuration file that the cluster has neither applied nor discarded yet. */
   storeEdits (edits: readonly SettingEdit[]): void {
     this.#record.update({ edits })
   }

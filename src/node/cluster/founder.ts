@@ -8,9 +8,9 @@ import type { BootState } from '../persistence/boot.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import type { MapExchange } from './map-exchange.js'
 
-/** The methods that `Founder` calls. `Cluster` implements it. */
+/** The callbacks through which `Founder` reports to its owner. `Cluster` implements them. */
 export interface FounderOwner {
-  /** A map was founded or adopted: from now on this node belongs to its cluster. */
+  /** This node has created a cluster map, or adopted one from a peer. From now on, it belongs to the cluster that the map describes. */
   belong (map: ClusterMap): void
   /** This node refuses a peer. */
   peerRefused (peer: PeerId, code: RefusalCode, reason: string): void
@@ -50,7 +50,7 @@ export class Founder {
     return this.#wakeAtMs
   }
 
-  /** The reason why founding waits, as text for operators. */
+  /** What this node is still waiting for before it can found or join a cluster, as text for operators. */
   get waiting (): ReturnType<typeof describeFounding> {
     return describeFounding(this.#setup, this.#state)
   }

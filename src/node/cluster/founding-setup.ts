@@ -11,7 +11,7 @@ export function configuredSettings (origin: NodeOptions['origin']): Omit<FileSet
   return { partitionCount: origin.partitions, placement: placementOf(origin.replicas, origin.groups?.map(({ master, slaves }) => [master, ...slaves]) ?? []) }
 }
 
-/** How this node was started, in the form that the founding functions need. */
+/** How this node was started, in the form needed for founding (bootstrapping) a cluster. */
 export function foundingSetup (options: NodeOptions): FoundingSetup {
   const { origin, name, peer, clusterName, freshClusterId } = options
   const own = { ownName: name, ownPeer: peer, clusterName, freshClusterId }

@@ -5,17 +5,17 @@ import type { MemberContacts } from './member-contacts.js'
 import type { OwnRecord } from './own-record.js'
 
 /**
- * If no member is connected this many ms after the start, the process counts as the original node. It could be running on a copy of that node's disk,
- * but no member is there to tell. With a higher value, the first node of a restarted cluster is ready later. With a lower value, a copy on a slow
- * network seems ready before it is refused.
+ * If no other member is connected this many ms after the process starts, the process assumes that it runs on the node's original disk. The disk could
+ * be a copy, but no member is there to detect that. With a higher value, the first node of a restarted cluster is ready later. With a lower value, a
+ * copy on a slow network seems ready before it is refused.
  */
 const UNCONTRADICTED_MS = 10_000
 /**
- * If a member refuses this process as a copy, the process normally exits. It ignores the refusal if it was first accepted at least this many ms ago
- * and other members are connected. Those members would have refused a real copy immediately.
+ * If a member refuses this process as a copy, the process normally exits. But if the process was first accepted at least this many ms ago and other
+ * members are connected, it ignores the refusal. Those members would have refused a real copy immediately.
  */
 const ESTABLISHED_MS = 10_000
-/** If copies of a node's disk are seen, the node adds a mark to its own disk at most once in this many ms. */
+/** When a node hears of a copy of its disk, it writes a new mark (a random number) to its own disk, but at most once in this many ms. */
 const MARK_EVERY_MS = 600_000
 
 /** The part of the cluster that `Identity` uses. `Cluster` implements it. */
@@ -36,9 +36,11 @@ export class Identity {
   readonly #startedMs: number
   /** The disk's durable marks. If a mark were announced before it was durable, a crash could lose it, and this node would look like a copy. */
   #lineage: Lineage
-  /** Whether an earlier process of this node announced the same lineage. A copy of the disk that was made after that may announce it too. */
+  /**
+   * Whether an earlier process of this node announced the same lineage. If the disk was copied since then, the copy could announce this lineage too.
+   */
   readonly #isLineageInherited: boolean
-  /** Until a member accepts this process, the node announces this number as its newest durable batch. Undefined after that. */
+  /** The frozen value of `announcedBatch`: the number of a storage batch (group commit). Undefined once a member has accepted this process. */
   #unrecognisedSince: BatchNumber | undefined
   /** The time at which this process last added a mark because a copy was seen. */
   #markedMs = -Infinity
@@ -66,7 +68,7 @@ export class Identity {
 
   /**
    * The number of the newest durable storage batch that this node may announce. It does not grow until a member has accepted this process. Otherwise
-   * a copy could reach the original's number by being restarted.
+   * a copy could catch up with the original's number just by restarting, because each start writes a batch.
    */
   get announcedBatch (): BatchNumber {
     return this.#unrecognisedSince ?? this.#commit.durable
@@ -82,7 +84,7 @@ export class Identity {
   }
 
   /**
-   * Whether members have accepted this process for so long that it cannot run on a copy.
+   * Whether members have accepted this process for long enough to rule out that it runs on a copy of the disk.
    * @param without a member whose connection does not count
    */
   isEstablished (nowMs: number, without?: PeerId): boolean {
@@ -117,7 +119,7 @@ export class Identity {
 
   /**
    * A process on a copy of this disk has announced this generation (number of starts), and other members believe that the copy is the newest process
-   * of this node. If this process is established, it continues with the next generation, so that the members accept it again.
+   * of this node. If this process is established (`isEstablished`), it moves to generation `announced + 1`, so that the members accept it again.
    */
   supersedeCopy (announced: Generation, begin: (generation: Generation) => void, nowMs: number): void {
     if (announced < this.#record.now.generation || !this.isEstablished(nowMs)) return

@@ -18,7 +18,7 @@ export class MapCopy {
   readonly #commit: GroupCommit
   readonly #stored: (map: ClusterMap) => void
   #map: ClusterMap | undefined
-  /** Whether the next storage batch will contain the newest map. */
+  /** Whether a write of the newest map is already scheduled for the next storage batch. */
   #isStoreDue = false
 
   /** @param stored called when a map given to `take` has become durable here. By then, a newer map may be in memory. */
@@ -40,7 +40,7 @@ export class MapCopy {
   /**
    * Makes a newer map the current one, and stores it with the next storage batch. If more maps arrive before that batch is written, only the last one
    * is stored.
-   * @param command the change that leads from the current map to this one, or undefined if it is not known or there are several
+   * @param command the change that leads from the current map to this one, or undefined if the change is unknown or took several commands
    */
   take (map: ClusterMap, command: MapCommand | undefined): void {
     const before = this.#map
@@ -59,10 +59,10 @@ export class MapCopy {
   }
 
   /**
-   * Computes the maps that a peer's changes lead to, and leaves the current map as it is. Changes that the current map contains already are skipped.
+   * Computes the map after each of the changes that a peer sent, without modifying the current map. Skips changes that the current map already has.
    * @param after the epoch before the first of these changes
-   * @returns the new maps, or undefined if earlier changes are missing, the peer has sent none, or one of the changes cannot be applied. The last
-   * case means that the peer has a different map or another version of the program, because the same changes lead to the same map on every node.
+   * @returns the new maps, or undefined if earlier changes are missing, `commands` is empty, or a change cannot be applied. Applying
+   * changes is deterministic, so the last case means that the peer has a different map or runs another version of the program.
    */
   follow (after: Epoch, commands: readonly MapCommand[]): readonly MapEpoch[] | undefined {
     let map = this.#map

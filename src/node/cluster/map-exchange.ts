@@ -4,14 +4,14 @@ import type { Handshakes } from '../connections/handshakes.js'
 import type { Outbox } from '../connections/outbox.js'
 import type { MapCopy, MapEpoch } from './map-copy.js'
 
-/** Milliseconds between two requests to a peer whose changes could not be applied, so that a faulty peer cannot cause an endless exchange. */
+/** Minimum time between two requests to a peer whose map changes could not be applied, in ms. Keeps a faulty peer from causing an endless loop. */
 const ASK_AGAIN_MS = 100
-/** How many peers are asked at one time for changes that this node no longer knows. */
+/** How many peers are asked at one time for map changes that are older than this node's history. */
 const OLD_CHANGES_PEERS_MAX = 5
 
 /**
- * Sends the cluster map to other nodes, and requests it from them. If the sender still knows all changes that the receiver lacks, it sends those.
- * Otherwise it sends the whole map (`../../cluster-map/DESIGN.md`, "How it spreads").
+ * Sends the cluster map (the list of members and partitions) to other nodes, and requests it from them. If the sender still knows all changes that
+ * the receiver lacks, it sends those. Otherwise it sends the whole map (`../../cluster-map/DESIGN.md`, "How it spreads").
  */
 export class MapExchange {
   readonly #copy: MapCopy
@@ -46,7 +46,7 @@ export class MapExchange {
     }
   }
 
-  /** Returns the maps that a peer's changes lead to. If the changes cannot be applied, asks the peer for the missing ones or the whole map. */
+  /** Returns the map after each of a peer's changes. If the changes cannot be applied, asks the peer for the missing ones or the whole map. */
   follow (from: PeerId, { after, commands }: ClusterMessage & { readonly kind: 'map-changes' }, nowMs: number): readonly MapEpoch[] {
     const epochs = this.#copy.follow(after, commands)
     if (epochs !== undefined) return epochs

@@ -14,7 +14,7 @@ interface KeptChange {
  * older map, and to clients that watch the map. They are only in memory, so a new process starts without them.
  */
 export class MapHistory {
-  /** The epoch before the first change that is kept. */
+  /** The epoch of the map that the oldest kept change was applied to. */
   #since = toEpoch(0)
   #changes: KeptChange[] = []
   #sizeBytes = 0
@@ -26,7 +26,7 @@ export class MapHistory {
     return this.#since
   }
 
-  /** Drops all changes and starts again from this epoch, because the changes that led to it are not known. */
+  /** Drops all changes and restarts the history at `epoch`. Used when the changes that led to that epoch are not known. */
   begin (epoch: Epoch): void {
     this.#since = epoch
     this.#changes = []

@@ -8,7 +8,7 @@ import type { MapChange, MapReport } from '../../ports/index.js'
 /** The name of a member, for reports. */
 export type NameOf = (member: MemberId) => string
 
-/** The cluster map as a report, with names for members. */
+/** Converts the cluster map (the replicated list of members and partitions) to a report that refers to members by name. */
 export function mapReport (map: ClusterMap): MapReport {
   const nameOf = (member: MemberId): string => memberById(map, member)?.name ?? unnamed(member)
   const { plan } = map
@@ -27,13 +27,13 @@ export function mapReport (map: ClusterMap): MapReport {
   }
 }
 
-/** How many replicas of each partition the coordinator places, or undefined if the configuration file places them. */
+/** The number of replicas per partition if the cluster places them automatically, or undefined if the configuration file says where they go. */
 const placedCount = ({ replicaCount }: { readonly replicaCount: number }): number | undefined => replicaCount === PLACED_BY_FILE ? undefined : replicaCount
 
 /** The text for a member whose name this node no longer knows. */
 export const unnamed = (member: MemberId): string => `member ${member}`
 
-/** A change of the map as clients see it, with names for members. */
+/** A change of the map as clients see it, with member names instead of ids. */
 export function mapChange (epoch: Epoch, command: MapCommand, nameOf: NameOf): MapChange {
   switch (command.kind) {
     case 'bind':

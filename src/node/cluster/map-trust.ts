@@ -5,15 +5,16 @@ import type { ClusterView } from './cluster-view.js'
 import type { MemberContacts } from './member-contacts.js'
 
 /**
- * A map has a quorum while most of the members that decide on its changes are present. If this node's map has had no quorum for this many ms, most
- * members may have been replaced while the node was away. The node then takes a newer map from any peer that claims to belong to the same cluster.
- * Connected members do not prevent this, because they may have been away as well, and have the same old map.
+ * A cluster map (the replicated list of members and partitions) "has a quorum" while most of the members that vote on its changes are present. If
+ * this node's map has had no quorum for this many ms, most members may have been replaced while the node was away. The node then takes a newer map
+ * from any peer that claims to belong to the same cluster. It does so even if some members are connected, because they may have been away as well,
+ * and have the same old map.
  */
 const OUTDATED_MS = 60_000
 /** Milliseconds between two checks whether the map has a quorum. */
 const CHECK_EVERY_MS = 1000
 /**
- * For this many ms, this node remembers that a peer outside its own map has claimed to have a newer map. A connected peer repeats the claim with
+ * How long this node remembers that a peer not listed in its map has claimed to have a newer map, in ms. A connected peer repeats the claim with
  * every probe.
  */
 const DOUBT_MS = 5000
@@ -63,14 +64,14 @@ export class MapTrust {
   }
 
   /**
-   * Whether a peer that is not believed may have a newer map: it has recently claimed so, and this node's map had no quorum. The peer may be a member
+   * Whether this node recently rejected a claim of a newer map while its own map had no quorum. The claim might be true: the peer could be a member
    * that joined while this node was away.
    */
   hasDoubted (nowMs: number): boolean {
     return nowMs - this.#doubtedMs < DOUBT_MS
   }
 
-  /** Whether peers that are not believed have kept claiming to have a newer map, while no other member is connected that could confirm it. */
+  /** Whether untrusted peers have kept claiming to have a newer map, while no other member is connected that could confirm their claim. */
   isContradicted (nowMs: number): boolean {
     return this.#isAlone && nowMs - this.#contradictedSinceMs >= CONTRADICTED_MS
   }
@@ -86,7 +87,10 @@ export class MapTrust {
     return map === undefined || this.#owner.isMajorityPresent(map.systemVoters)
   }
 
-  /** Whether this node's map has had no quorum for so long that it is probably outdated. The coordinator's map never is. */
+  /**
+   * Whether this node's map has had no quorum for so long that it is probably outdated. Never true on the coordinator (the leader of the Raft group
+   * that replicates the map).
+   */
   #isOutdated (nowMs: number): boolean {
     return nowMs - this.#quorumSeenMs >= OUTDATED_MS && !this.#hasQuorum && this.#system.coordinatorMap === undefined
   }

@@ -8,8 +8,8 @@ import type { Cluster } from './cluster.js'
 import { mapChange, mapReport, unnamed } from './map-report.js'
 
 /**
- * How many clients may wait for changes of the map at this node. Further ones are told to retry. A higher value takes more memory, and more time for
- * answers at each change.
+ * Maximum number of clients that wait at this node for the cluster map to change. Further clients are told to retry. A higher limit costs more
+ * memory, and more time to answer all clients after each change.
  */
 export const MAP_WATCHERS_MAX = 1024
 /**
@@ -38,7 +38,7 @@ export class MapWatches {
   #map: ClusterMap | undefined
   /** The time at which `tick` next checks the watchers, or Infinity if there are none. */
   #nextAtMs = Infinity
-  /** The time from which other nodes may be asked again for changes. */
+  /** The earliest time at which this node asks the other nodes for old changes again. */
   #requestAtMs = -Infinity
   #isClosed = false
 
@@ -78,13 +78,13 @@ export class MapWatches {
     return () => {}
   }
 
-  /** This map is durable here. */
+  /** To be called when a new map has become durable on this node. */
   changed (map: ClusterMap, nowMs: number): void {
     this.#map = map
     this.#nextAtMs = nowMs
   }
 
-  /** Another node has sent these changes. If they precede this node's history, and a watcher needs old changes, they are added to the history. */
+  /** Handles changes sent by another node. If a watcher needs old changes, those older than this node's history of changes are prepended to it. */
   hear (after: Epoch, commands: readonly MapCommand[], nowMs: number): void {
     const isWanted = [...this.#watchers].some(({ requestUntilMs }) => requestUntilMs !== undefined)
     if (!isWanted || after >= this.#cluster.history.since) return
@@ -121,7 +121,7 @@ export class MapWatches {
   }
 
   /**
-   * @param answers the answers already made in this call of `tick`, by the epoch that the watcher has
+   * @param answers a cache of the answers built in this call of `tick`, keyed by the watcher's epoch
    * @returns the answer, or undefined if the watcher has to keep waiting
    */
   #answer (watcher: Watcher, map: ClusterMap, nowMs: number, answers: Map<Epoch, MapAnswer>): MapAnswer | undefined {

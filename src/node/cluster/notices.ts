@@ -3,14 +3,14 @@ import type { MapMember, RefusalCode } from '../../../protocols/cluster/index.js
 import { WRONG_SECRET } from '../../ports/index.js'
 import type { NamedPeer, NodeOrigin } from '../../ports/index.js'
 
-/** For this many ms after the start, unreachable nodes are logged as information, not as warnings. */
+/** The grace period after startup, in ms, during which unreachable nodes are logged at level `info` instead of `warn`. */
 const START_MS = 10_000
 /** How many messages are remembered, so that they are not logged again. */
 const LOGGED_MAX = 1000
 
 /**
- * Messages for operators about how this node and others connect and join: each message is logged once, however often the attempt is repeated, and
- * `/status` shows the last one as long as this node is not a member.
+ * Tells operators about problems with connecting to peers and joining the cluster. Each message is logged once, however often the attempt is
+ * repeated. Until this node is a member, `/status` also shows the latest problem.
  */
 export class Notices {
   readonly #log: Logger
@@ -29,8 +29,8 @@ export class Notices {
   }
 
   /**
-   * The known reasons why this node is not a member. Of the listed nodes that cannot be reached, the first is named, because that one founds the
-   * cluster. But a wrong secret goes before that, since waiting does not repair it.
+   * The known reasons why this node is not a member. Only one unreachable node is reported: the first in the configuration file's order, because
+   * the file's first node founds the cluster. A node with the wrong secret takes priority, since waiting will not fix that.
    */
   obstacles (connected: readonly NodeName[]): string[] {
     const unreached = this.#listed.filter(({ name }) => this.#dialFailures.has(name) && !connected.includes(name))

@@ -4,7 +4,7 @@ import type { ClusterView } from './cluster-view.js'
 
 /** Milliseconds between two requests to be admitted. */
 const ASK_EVERY_MS = 1000
-/** Milliseconds from a new connection to the next request, since the new peer may be the coordinator. */
+/** How soon to ask again after a peer connects, in ms. The new peer may be the coordinator, the only node that can admit this one. */
 const ASK_SOON_MS = 20
 
 /** Asks the voters of the system partition (the Raft group that replicates the cluster map) to admit this node, until the map lists it. */
@@ -40,12 +40,12 @@ export class OwnAdmission {
     return this.#askAtMs
   }
 
-  /** This node has its first map, which may not list it. */
+  /** Called when this node gets its first cluster map, which might not list it. */
   begin (nowMs: number): void {
     this.#askAtMs = nowMs
   }
 
-  /** A peer that may be the coordinator has connected. */
+  /** Called when a peer that might be the coordinator has connected. */
   askSoon (nowMs: number): void {
     this.#askAtMs = Math.min(this.#askAtMs, nowMs + ASK_SOON_MS)
   }

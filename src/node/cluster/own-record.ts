@@ -5,14 +5,14 @@ import type { GroupCommit } from '../persistence/group-commit.js'
 import type { ClusterView } from './cluster-view.js'
 
 /**
- * The node's own record on disk: its identity, its cluster, and how long its lease promises last. With a lease promise, a node assures a master that
- * it will not help to elect another master for that time.
+ * The node's own record on disk: its identity, its cluster, and how long its lease promises last. A lease promise tells a master (Raft leader) that
+ * this node will not help to elect another master until the promise expires.
  */
 export class OwnRecord {
   readonly #commit: GroupCommit
   readonly #cluster: Pick<ClusterView, 'clusterId' | 'selfMember'>
   readonly #startedMs: number
-  /** The longest lease promise of this process's replicas, in ms. */
+  /** The longest lease promise that a replica can make in the current process, in ms. */
   readonly #promiseMs: number
   #record: NodeRecord
 
@@ -28,7 +28,7 @@ export class OwnRecord {
     return this.#record
   }
 
-  /** Stores changed fields, for a node that belongs to a cluster. */
+  /** Stores the changed fields. Only for use once this node belongs to a cluster. */
   update (changed: Partial<NodeRecord>): void {
     const { clusterId, selfMember: memberId } = this.#cluster
     this.#record = { ...this.#record, ...changed, clusterId, memberId }
@@ -42,8 +42,8 @@ export class OwnRecord {
   }
 
   /**
-   * Lowers the stored `promiseMs` to the value of this process, once the promises of earlier processes have expired. After each start, replicas
-   * neither vote nor campaign for as many ms as the record says.
+   * Lowers the stored `promiseMs` to this process's value, once all promises made before the restart have expired. The stored value is how long
+   * replicas must wait after a start before they vote or campaign.
    */
   tick (nowMs: number): void {
     const { promiseMs } = this.#record

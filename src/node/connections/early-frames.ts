@@ -4,8 +4,8 @@ import type { ChannelName } from '../../ports/index.js'
 /** How many frames of one peer are kept until its handshake arrives. Further ones are dropped. */
 const FRAMES_PER_PEER_MAX = 8
 /**
- * The maximum number of bytes kept per peer. This is enough for the member list of the largest cluster. The peer's own queue for the membership
- * channel has the same limit while the peer dials (`waitingBytesMax`).
+ * The maximum number of bytes kept per peer. This is enough for the member list of the largest cluster. The same limit applies to the membership
+ * frames that the peer queues while it is still connecting (`waitingBytesMax`).
  */
 const BYTES_PER_PEER_MAX = 256 * 1024
 /** The maximum number of bytes kept for all peers together. */

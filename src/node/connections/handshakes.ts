@@ -9,23 +9,23 @@ import { describeStaleDisk } from '../persistence/stale-disk.js'
 /** The version of the protocol between nodes. A peer that speaks another version is refused, with the reason. */
 const PROTOCOL_VERSION = 1
 /**
- * ms between two handshakes to a peer that has not sent its own. A handshake is lost if its stream breaks. Without repetition, two connected nodes
- * might never learn who the other is.
+ * How often this node repeats its handshake to a peer that has not sent one, in ms. A handshake is lost if its stream breaks. Without repetition, two
+ * connected nodes might never learn who the other is.
  */
 const REPEAT_MS = 1000
-/** Milliseconds after which a connection is closed if the peer has sent no handshake, so that the peer is dialled again. */
+/** How long to wait for a peer's handshake, in ms. After that, the connection is closed, so that the peer is dialled again. */
 const HANDSHAKE_MS_MAX = 5000
 /**
- * A process that has been connected for this many ms counts as the original node. If it were running on a copy of the node's disk, members that know
- * the original would have refused it by then, and it would have stopped.
+ * After a peer's process has been connected for this many ms, it counts as the original node, not as a process on a copy of that node's disk. By
+ * then, members that know the original would have refused a copy, and the copy would have stopped.
  */
 const UNCONTRADICTED_MS = 10_000
 /**
- * ms after which the connection to a member of another cluster is closed. By then, the peer has read why it was refused, and the connection only
+ * How long the connection to a member of another cluster stays open, in ms. By then, the peer has read why it was refused, and the connection only
  * wastes memory.
  */
 const FOREIGN_MS_MAX = 30_000
-/** Milliseconds for which a connection stays open after a refusal, so that the peer can read the reason. */
+/** How long a connection stays open after a refusal, in ms, so that the peer can read the reason. */
 const REFUSAL_READ_MS = 300
 
 /**
@@ -46,8 +46,8 @@ interface Link {
   /** The time at which this node last sent its handshake. */
   sentMs: number
   /**
-   * The number of the newest durable storage batch that the peer had announced before the connection opened. If the peer's handshake contains a lower
-   * number, the peer's disk was rolled back to an older state.
+   * A node numbers its disk writes (batches), and announces the newest durable one. This is the highest number that the peer had announced before the
+   * connection opened. If the peer's handshake contains a lower number, the peer's disk was rolled back to an older state.
    */
   readonly heardBefore: BatchNumber
   /** Whether both sides belong to the same cluster. If not, this node reads only the cluster channel. */
@@ -74,7 +74,7 @@ export interface SelfIntroduction {
   readonly clusterId: ClusterId | undefined
   readonly generation: Generation
   readonly epoch: Epoch
-  /** The newest durable batch that the node may announce (`Identity.announcedBatch`). */
+  /** The newest durable batch that the node is allowed to announce (`Identity.announcedBatch`). */
   readonly durableBatch: BatchNumber
   /** The random marks that distinguish the node's disk from copies of it. Marks that are not durable yet are left out. */
   readonly lineage: Lineage
@@ -84,11 +84,11 @@ export interface SelfIntroduction {
 export interface HandshakesOwner {
   readonly introduction: SelfIntroduction
   /**
-   * Whether this node's own cluster map lists the peer. Other peers may claim to belong to the same cluster, but what they say about this node is
-   * ignored.
+   * Whether this node's own cluster map lists the peer. An unlisted peer can claim to belong to the same cluster, but what it says about this node
+   * is ignored.
    */
   isMember (peer: PeerId): boolean
-  /** A peer's handshake is valid, so messages may be sent to it. */
+  /** A peer has sent a valid handshake, so this node can now send it messages. */
   peerIntroduced (peer: PeerId, hello: Hello): void
   /** A connected peer belongs to the same cluster as this node. */
   peerAccepted (peer: PeerId, hello: Hello): void
@@ -128,8 +128,8 @@ export class Handshakes {
   readonly #rolledBack = new Map<PeerId, LineageMark>()
   readonly #knownBefore = new Map<PeerId, KnownBefore>()
   /**
-   * Members that were impersonated here by a process on another disk. In response, this node announced the genuine disk's newest mark to the other
-   * members. The value is the position of that mark in the member's lineage.
+   * Members whose identity was used by a process that connected to this node from another disk. In response, this node announced the genuine disk's
+   * newest mark to the other members. The value is the position of that mark in the member's lineage.
    */
   readonly #copied = new Map<PeerId, number>()
   /** The time at which `tick` next checks the connections, or Infinity if no connection needs a check. */
@@ -208,7 +208,7 @@ export class Handshakes {
     return this.#rolledBack.get(peer)
   }
 
-  /** Whether an accepted peer has been connected here for so long that it would be a member by now, if it were connected to the coordinator. */
+  /** Whether an accepted peer has been connected for `ADMITTED_WITHIN_MS`: long enough to have been admitted if it could reach the coordinator. */
   isAdmissionOverdue (peer: PeerId, nowMs: number): boolean {
     const link = this.#links.get(peer)
     return link?.accepted === true && nowMs - link.sinceMs >= ADMITTED_WITHIN_MS
@@ -376,8 +376,8 @@ export class Handshakes {
 
   /**
    * Remembers the newest mark of a member's disk. If this node is not a member itself, it relies on what members report instead (`learnMark`).
-   * @param isSure whether the peer's process counts as the original node. Its mark then replaces the known one, even if too many processes have run
-   * in between for the two lineages to be compared
+   * @param isSure whether the peer's process counts as the original node. Its mark then replaces the known one, even if the peer has restarted so
+   * often that its lineage no longer reaches back to the known mark
    */
   #remember (peer: PeerId, { lineage }: Hello, isSure = false): void {
     const { cluster, transport } = this.#parts
@@ -403,7 +403,7 @@ export class Handshakes {
   }
 
   /**
-   * Another member reports the newest mark of `peer`'s disk. This node may not know the mark, because this node is new, or was disconnected when
+   * Another member reports the newest mark of `peer`'s disk. This node might not know the mark, because it is new, or was disconnected when
    * `peer` last started. If a process with the identity of `peer` is connected here and its disk lacks the mark, the process is refused, and what it
    * has announced is forgotten. But if the process was accepted here at least `UNCONTRADICTED_MS` ago, the report is ignored.
    */

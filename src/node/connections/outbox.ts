@@ -16,7 +16,7 @@ import type { ChannelName, Transport } from '../../ports/index.js'
  */
 const WAITING_REPLICATION_MAX = 32
 
-/** Requests and answers with a longer value than this take a stream of their own, so that other requests and answers do not wait behind them. */
+/** Requests and answers whose value is longer than this use a separate stream, so that other requests and answers do not wait behind them. */
 export const SMALL_VALUE_BYTES_MAX = 16 * 1024
 
 class PeerBox {
@@ -25,10 +25,10 @@ class PeerBox {
   readonly replication: Array<ReplicationMessage | NodeHeartbeat> = []
   readonly urgent: Array<ReplicationMessage | NodeHeartbeat> = []
   readonly kv: KvMessage[] = []
-  /** Undefined if there are none, which is the usual case. */
+  /** Messages whose value is longer than `SMALL_VALUE_BYTES_MAX`. Undefined if there are none, which is the usual case. */
   values: KvMessage[] | undefined
 
-  /** Whether all messages answer probes, so that the peer need not react to them. */
+  /** Whether the box holds only answers to membership probes (`ack` or `nack`), to which the peer need not reply. */
   get isAnswer (): boolean {
     const count = this.cluster.length + this.replication.length + this.urgent.length + this.kv.length
     return count === 0 && this.values === undefined && this.membership.every(({ kind }) => kind === 'ack' || kind === 'nack')

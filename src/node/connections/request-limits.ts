@@ -3,9 +3,12 @@ import type { ClusterMessage } from '../../../protocols/cluster/index.js'
 
 /** Requests are counted in periods of this many ms. */
 const PERIOD_MS = 250
-/** Requests of one member that are answered per period. A member asks for the map once per change, and operators ask one question at a time. */
+/**
+ * How many costly requests from one cluster member are answered per period. That is enough, because a member asks for the cluster map only once per
+ * change of the map, and operators ask one question at a time.
+ */
 const MEMBER_REQUESTS_MAX = 32
-/** The same for any other peer. A node that joins only needs the map and the member list. */
+/** The same limit for a peer that is not a member. A joining node needs only the cluster map and the member list. */
 const NON_MEMBER_REQUESTS_MAX = 4
 
 /** Whether a message of a few bytes asks for an answer that may be large, or take long to compute. */
@@ -16,8 +19,9 @@ export function isCostly (message: ClusterMessage): boolean {
 }
 
 /**
- * Limits how many costly requests of each peer are answered. One frame can contain thousands of them, and all answers of a turn are in memory at the
- * same time. Further requests are ignored. That is like a lost message: every such request is repeated until it is answered.
+ * Rate-limits the costly requests of each peer. One network frame can contain thousands of requests, and all answers from one pass of the node's main
+ * loop are in memory at the same time. A request over the limit is ignored. To the sender it looks like a lost message, and every costly request is
+ * repeated until it is answered.
  */
 export class RequestLimits {
   readonly #cluster: { isMember (peer: PeerId): boolean }

@@ -9,7 +9,7 @@ import type { MessageRelay } from './message-relay.js'
 /** Milliseconds between two attempts to send a change to the coordinator, the master of the Raft group that replicates the cluster map. */
 const ASK_EVERY_MS = 300
 /**
- * The most changes that the clients of this node may wait for at one time. If this node is the coordinator, it may also have this many open proposals
+ * The most changes that the clients of this node may wait for at one time. On the coordinator, the same limit applies to pending proposals
  * for the clients of all nodes together. This is plenty, because operators make one change at a time.
  */
 const WAITING_MAX = 64
@@ -41,8 +41,8 @@ export interface ChangeReview {
    */
   isOpen (map: ClusterMap, command: MapCommand, nowMs: number): boolean
   /**
-   * Called if a recovery (groups without a quorum continue from the remaining copies) is requested on a node that is not the coordinator. This node
-   * may have to begin the recovery, because there may be no coordinator.
+   * Called if a recovery is requested on a node that is not the coordinator. (In a recovery, Raft groups that have lost their quorum continue from
+   * the remaining copies.) This node may have to begin the recovery itself, because there may be no coordinator.
    * @returns why the recovery is impossible, or undefined if this node knows of no reason
    */
   recoverMap (command: MapCommand & { readonly kind: 'recover' }, nowMs: number): string | undefined
@@ -50,7 +50,7 @@ export interface ChangeReview {
   objection (map: ClusterMap, command: MapCommand): string | undefined
   /** Completes a command with details that only the coordinator knows. Returns the complete command, or why the coordinator refuses it. */
   complete (map: ClusterMap, command: MapCommand, nowMs: number): MapCommand | Refused
-  /** Called when the coordinator has proposed to replace the map's record of requests for settings. */
+  /** Called when the coordinator has proposed `requests` as the map's new list of requested settings (number of partitions, placement). */
   recorded (map: ClusterMap, requests: readonly SettingRequest[]): void
 }
 
@@ -80,7 +80,7 @@ interface Proposed {
   readonly peer: PeerId | undefined
   readonly id: number
   readonly command: MapCommand
-  /** Whether the command changes nothing, so that the map's epoch does not show when it is committed. */
+  /** Whether the command is only recorded and changes nothing else. The map's epoch (version) then does not reveal whether it is committed. */
   readonly isOnlyRecorded: boolean
   readonly forgetAtMs: number
 }
@@ -93,7 +93,7 @@ export class Changes {
   readonly #parts: ChangesParts
   readonly #asked = new Map<number, Asked>()
   #proposed: Proposed[] = []
-  /** Starts at a random number. Otherwise a late answer to a request of an earlier process could match a new request. */
+  /** Starts at a random number. Otherwise a late answer to a request from before this node's restart could match a new request. */
   #nextId: number
   #askAtMs = Infinity
 
@@ -182,7 +182,8 @@ export class Changes {
     if (typeof outcome === 'object') return { kind: 'refused', code: outcome.refused, reason: outcome.reason }
     const objection = outcome === 'changed' ? this.#parts.review.objection(map, complete) : undefined
     if (objection !== undefined) return { kind: 'refused', code: 'placement_impossible', reason: objection }
-    // A command is recorded even if the cluster has that number of partitions already, because it overrules older edits that are still waiting.
+    // A `scale` command is recorded in the map even if the cluster already has that number of partitions, because it overrules older edits of
+    // configuration files that have not taken effect yet.
     const requests = command.kind === 'scale' ? recordScale(map, peer === undefined ? this.#parts.self : memberByPeer(map, peer)?.name, command, complete) : undefined
     if (outcome === 'unchanged' && requests === undefined) return { kind: 'done' }
     if (requests !== undefined && this.#parts.system.isMapChanging) return undefined

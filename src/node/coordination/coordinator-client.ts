@@ -13,13 +13,13 @@ import { planReport } from './plan-report.js'
 import type { PlanQuestions } from './plan-questions.js'
 
 /**
- * ms to wait for the coordinator's answer if this node passes on a new node's request for admission. The new node repeats the request each second.
+ * How long to wait for the coordinator's answer to a new node's forwarded request for admission, in ms. The new node repeats it every second.
  */
 const ADMIT_MS = 900
-/** While this many changes are in progress, no requests of new nodes are passed on, so that there is room for changes that clients request. */
+/** While this many changes are in progress, requests for admission are not forwarded, to leave room for changes that clients request. */
 const ADMISSIONS_MAX = 32
 
-/** The parts of the node that the client works with. */
+/** The parts of the node that `CoordinatorClient` works with. */
 export interface CoordinatorClientParts {
   readonly cluster: ClusterView
   readonly health: MemberHealth
@@ -30,8 +30,8 @@ export interface CoordinatorClientParts {
 }
 
 /**
- * Passes requests of this node's clients on to the coordinator (the current master of the system partition): changes of the cluster, and questions
- * about its plan (a change of the number of partitions).
+ * Passes requests of this node's clients on to the coordinator (the leader of the system partition, the Raft group that replicates the
+ * cluster map). They are changes to the cluster, and questions about a plan (a change of the number of partitions).
  */
 export class CoordinatorClient {
   readonly #parts: CoordinatorClientParts
@@ -59,7 +59,7 @@ export class CoordinatorClient {
     this.#parts.changes.ask(command, timeoutMs, nowMs, (given) => { answer(this.#failureOf(given, member)) })
   }
 
-  /** Declares members permanently lost. Groups that have no quorum without them continue from the remaining copies (`NodeApi.recover`). */
+  /** Declares members permanently lost. Raft groups that have no quorum without them continue from the remaining copies (`NodeApi.recover`). */
   recover (names: readonly string[], timeoutMs: number, nowMs: number, answer: ChangeCallback): void {
     const { map } = this.#parts.cluster
     const lost = map === undefined ? [] : names.map((name) => map.members.find((each) => each.name === name)?.id)
@@ -101,7 +101,7 @@ export class CoordinatorClient {
     else this.#parts.changes.ask(command, timeoutMs, nowMs, (given) => { answer(this.#failureOf(given)) })
   }
 
-  /** Asks for the progress of the plan or, with a number of partitions, for a preview of a plan that leads to it. */
+  /** Asks for the progress of the plan or, with a number of partitions, for a preview of a plan that leads to that number. */
   plan (partitionCount: number | undefined, timeoutMs: number, nowMs: number, answer: PlanCallback): void {
     const problem = partitionCount === undefined ? undefined : partitionCountProblem(partitionCount)
     if (problem !== undefined) answer({ kind: 'failed', detail: { code: 'bad_request', field: 'partitions', reason: problem } })

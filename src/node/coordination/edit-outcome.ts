@@ -3,17 +3,20 @@ import { describeRequest, editTo, followedRequest, newestRequest } from '../../c
 import type { SettingName, SettingRequest } from '../../../protocols/cluster/index.js'
 import type { SettingsAnswer } from './settings-questions.js'
 
-/** What came of an edit of this node's file. */
+/** The outcome of an edit: a change to a cluster-wide setting in this node's configuration file, which the node proposes to the cluster. */
 export interface EditOutcome {
   /** An edit that is `waiting` is proposed again. One that is `dropped` is not. */
   readonly outcome: 'accepted' | 'waiting' | 'dropped'
   /** What happened, and what an operator can do about it. */
   readonly detail: string
-  /** Whether an operator may not expect this outcome: the edit is not followed, or it undoes a command. */
+  /** Whether this outcome might surprise an operator: the cluster has not applied the edit, or the edit undoes a `gokeydb` command. */
   readonly isWarning: boolean
 }
 
-/** Reads from the coordinator's answer what came of editing a setting to `value` in the file of the node `self`. */
+/**
+ * The outcome of changing `setting` to `value` in the configuration file of the node `self`. It is derived from the answer of the coordinator, the
+ * node that decides on such changes.
+ */
 export function editOutcome ({ requests, refusal }: SettingsAnswer, setting: SettingName, value: string, self: NodeName): EditOutcome {
   const edit = editTo(requests, setting, value)
   const followed = followedRequest(requests, setting)

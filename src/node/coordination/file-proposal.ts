@@ -13,11 +13,14 @@ import type { SettingsAnswer, SettingsQuestions } from './settings-questions.js'
 
 /** Milliseconds to wait for the coordinator's answer. */
 const PATIENCE_MS = 10_000
-/** Milliseconds between two looks at this node's map while an edit is open. */
+/** How often this node checks its copy of the cluster map while an edit of its configuration file is open (unfinished), in ms. */
 const CHECK_EVERY_MS = 1000
-/** Milliseconds until an edit that has to wait is proposed again, unless the map changes sooner. */
+/** How long to wait before proposing a postponed edit again, in ms. A change of the map ends the wait early. */
 const RETRY_MS = 10_000
-/** Milliseconds until a plan that the coordinator gave up is proposed again. No other plan can begin while it runs, so operators need a pause. */
+/**
+ * How long to wait before proposing an edit again after the coordinator abandoned its plan (the steps that carry it out), in ms. Only one plan can
+ * run at a time, so the pause gives operators a chance to start another.
+ */
 const RETRY_GIVEN_UP_MS = 60_000
 
 const MESSAGES = {
@@ -37,8 +40,9 @@ export interface FileProposalParts {
 }
 
 /**
- * Proposes the settings that were edited in this node's file to the coordinator, and logs what came of each (`../../cluster-map/DESIGN.md`, "Files
- * and commands"). An edit is open, also across restarts, until its plan is completed or the edit is dropped.
+ * Proposes the settings that were edited in this node's configuration file to the coordinator (the node that manages the cluster map), and logs the
+ * outcome of each (`../../cluster-map/DESIGN.md`, "Files and commands"). An edit stays open, even across restarts, until its plan is completed or the
+ * edit is dropped.
  */
 export class FileProposal {
   readonly #parts: FileProposalParts
@@ -48,10 +52,10 @@ export class FileProposal {
   #edits: readonly SettingEdit[]
   /** The last outcome that was logged for each setting. */
   readonly #outcomes = new Map<SettingName, EditOutcome>()
-  /** The epoch of the coordinator's map at its last answer. This node's map says nothing about the edits before it has reached that epoch. */
+  /** The map epoch (version) in the coordinator's last answer. Until this node's map reaches that epoch, it is too old to judge the edits by. */
   #answeredEpoch = 0
   #askedMs = -Infinity
-  /** The last plan for an edit that the coordinator gave up, and when this node noticed that. */
+  /** The last time the coordinator abandoned a plan for an edit: the plan's epoch, and when this node noticed. */
   #givenUp: { readonly epoch: number, readonly sinceMs: number } | undefined
   #isSilenceLogged = false
   #checkAtMs: number
@@ -67,7 +71,7 @@ export class FileProposal {
     if (file !== undefined) this.#reportName(clusterName)
   }
 
-  /** A cluster's name cannot change. This is logged at every start with another name, because such a file keeps new nodes out. */
+  /** A cluster's name cannot change. If the file has a different name, every start logs a warning, because new nodes cannot join with that file. */
   #reportName (value: string): void {
     const kept = this.#parts.cluster.map?.clusterName
     if (kept === undefined || kept === value) return
@@ -103,7 +107,7 @@ export class FileProposal {
     })
   }
 
-  /** Follows the answered edits in this node's map: closes those that are completed, and returns whether the others are to be proposed again now. */
+  /** Checks the answered edits against this node's map and closes the completed ones. Returns whether to propose the others again now. */
   #isRetryDue (map: ClusterMap, values: SettingValues, nowMs: number): boolean {
     const { health, log } = this.#parts
     if (runningPlan(map) !== undefined) return false

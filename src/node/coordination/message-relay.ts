@@ -16,11 +16,11 @@ type Forward = Extract<ClusterMessage, { readonly kind: 'forward' }>
 
 /**
  * Sends messages to other nodes. If this node cannot connect to a running member, for instance because of a firewall, a third member passes the
- * message on. This helper is chosen at random each time, because some members may not reach the receiver either. So a sender that needs an answer has
- * to repeat the message.
+ * message on. This helper is chosen at random each time, because it might be unable to reach the receiver too. So a sender that needs an answer has
+ * to retry.
  *
- * In a large cluster, connections are opened on demand, and the message itself opens the connection. If it arrives before the handshake, the receiver
- * ignores it, so the sender has to repeat it in this case too.
+ * In a large cluster, connections are opened on demand, by sending the first message. The receiver ignores a message that arrives before the
+ * handshake, so the sender has to retry in this case too.
  */
 export class MessageRelay {
   readonly #parts: MessageRelayParts
@@ -34,7 +34,8 @@ export class MessageRelay {
   }
 
   /**
-   * Sends a message to the voters of the system partition. Its master is the coordinator, which decides on changes of the cluster.
+   * Sends a message to the voters of the system partition, the Raft group that replicates the cluster map. That group's master is the coordinator,
+   * which decides on changes to the cluster.
    * @returns whether the message was sent to at least one of them, or to a helper
    */
   sendToVoters (message: ForwardableMessage): boolean {
@@ -65,7 +66,7 @@ export class MessageRelay {
   /**
    * Handles a message that was sent through a helper. If this node is the helper, it passes the message on to its receivers. A message that comes
    * from a helper is not passed on again.
-   * @returns the message and the node that wrote it, if it is for this node
+   * @returns the message and its original sender, if the message is for this node
    */
   step (sender: PeerId, { to, from, message }: Forward): { readonly from: PeerId, readonly message: ForwardableMessage } | undefined {
     const { outbox, cluster } = this.#parts

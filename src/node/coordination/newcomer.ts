@@ -2,15 +2,15 @@ import type { Cluster } from '../cluster/cluster.js'
 import type { ReplicaSet } from '../replicas/replica-set.js'
 import type { PlanQuestions } from './plan-questions.js'
 
-/** Milliseconds between two questions to the coordinator (the node that decides on placement) about missing copies. */
+/** How often to ask the coordinator (the node that places replicas) whether any partition lacks copies of its data, in ms. */
 const ASK_EVERY_MS = 300
-/** Milliseconds to wait for the coordinator's answer. */
+/** How long to wait for the coordinator's answer, in ms. */
 const ANSWER_MS = 2000
 
 /**
- * Keeps a new node unready until the coordinator has reported once that no partition lacks copies. This protects against data loss when machines are
- * replaced one after another, together with their disks. The next old machine is stopped as soon as the new node is ready, and by then it must not
- * hold the last copy of any data.
+ * Keeps a new node from reporting that it is ready until the coordinator has reported once that no partition lacks copies. This protects against data
+ * loss when machines are replaced one after another, together with their disks. In such a rolling replacement, the next old machine is stopped as
+ * soon as the new node is ready. By then, that machine must not hold the last copy of any data.
  */
 export class Newcomer {
   readonly #cluster: Cluster

@@ -5,7 +5,7 @@ const ASK_EVERY_MS = 300
 /** The most questions of one kind that may wait on this node. Operators ask one at a time. */
 const WAITING_MAX = 64
 
-/** Tries once to get an answer to a question, which is then given to `OpenQuestions.settle`. A question that is overdue has to be settled now. */
+/** Tries once to get a question answered. The answer must be passed to `OpenQuestions.settle`. If `isOverdue`, this call must settle the question. */
 export type Attempt<Question> = (id: number, question: Question, isOverdue: boolean, nowMs: number) => void
 
 interface Asked<Question, Answer> {
@@ -18,7 +18,7 @@ interface Asked<Question, Answer> {
 export class OpenQuestions<Question, Answer> {
   readonly #attempt: Attempt<Question>
   readonly #asked = new Map<number, Asked<Question, Answer>>()
-  /** Starts at a random number. Otherwise a late answer to a request of an earlier process could match a new request. */
+  /** Starts at a random number. Otherwise a late answer to a question asked before a restart could match the id of a new question. */
   #nextId: number
   #askAtMs = Infinity
 

@@ -13,11 +13,11 @@ export interface PlanSource {
 /** The coordinator's answer, or undefined if none arrived in time. */
 export type PlanAnswer = {
   readonly plan: PlanView
-  /** The map whose member numbers the plan uses. */
+  /** The cluster map in which to look up the plan's member ids. */
   readonly map: ClusterMap
   /** How many partitions lack copies (`missingCopies`). */
   readonly missing: number
-  /** How many nodes may fail (`failureTolerance`). Undefined if the coordinator runs a version that does not report this. */
+  /** How many node failures the cluster can tolerate (`failureTolerance`). Undefined if the coordinator runs a version that does not report this. */
   readonly tolerance: number | undefined
 } | undefined
 

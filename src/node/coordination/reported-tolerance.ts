@@ -1,19 +1,20 @@
 import type { PlanQuestions } from './plan-questions.js'
 
 /**
- * The minimum time in ms between two requests, however often the tolerance is read. With a longer interval, this node shows changes later; with a
- * shorter one, the coordinator of hundreds of nodes has more work.
+ * The minimum time between two requests to the coordinator, in ms, however often the failure tolerance is read. With a longer interval, this node
+ * shows changes later; with a shorter one, the coordinator has more work in a cluster of hundreds of nodes.
  */
 const ASK_EVERY_MS = 10_000
 /** Milliseconds to wait for the coordinator's answer. */
 const ANSWER_MS = 5000
-/** Milliseconds for which an answer is valid: long enough for a monitor that reads the value once a minute. */
+/** How long an answer stays valid, in ms: long enough for a monitor that reads the value once a minute. */
 const TRUSTED_MS = 70_000
 
 /**
- * How many nodes may fail while all data stays available, as reported by the coordinator, the master of the system partition. A node can compute this
- * itself if all masters report to it, but in large clusters they report to a few members only. The other members ask the coordinator. They ask only
- * when the value is read, because each request may keep a connection open that is used for nothing else.
+ * The failure tolerance: how many nodes can fail while all data stays available. It is reported by the coordinator, the node that leads the Raft
+ * group of the cluster's metadata (the system partition). A node can compute the tolerance itself if the masters (Raft leaders) of all partitions
+ * report to it, but in large clusters they report to only a few members. The other members ask the coordinator. They ask only when the value is read,
+ * because each request can keep an otherwise unused connection open.
  */
 export class ReportedTolerance {
   readonly #questions: Pick<PlanQuestions, 'ask'>

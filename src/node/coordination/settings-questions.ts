@@ -5,7 +5,7 @@ import type { ClusterView } from '../cluster/cluster-view.js'
 import type { MessageRelay } from './message-relay.js'
 import { OpenQuestions } from './open-questions.js'
 
-/** What the coordinator says about the cluster's settings. */
+/** What the coordinator (the node that manages the cluster map) says about the cluster's settings: its number of partitions and their placement. */
 export type SettingsAnswer = Omit<SettingsReply, 'kind' | 'id'>
 
 /** Answers questions about settings, if this node is the coordinator. `SettingsService` implements it. */
@@ -24,7 +24,10 @@ export interface SettingsQuestionsParts {
   readonly source: SettingsSource
 }
 
-/** Passes edits of this node's file, and questions about the cluster's settings, on to the coordinator. Only its record of requests is complete. */
+/**
+ * Sends the coordinator the edits made to this node's configuration file, and questions about the cluster's settings. Only the coordinator has the
+ * complete record of the setting changes that were requested.
+ */
 export class SettingsQuestions {
   readonly #parts: SettingsQuestionsParts
   readonly #self: NodeName

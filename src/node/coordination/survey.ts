@@ -4,17 +4,20 @@ import type { ClusterView } from '../cluster/cluster-view.js'
 import type { MemberHealth } from '../presence/member-health.js'
 import type { MessageRelay } from './message-relay.js'
 
-/** ms for which a survey waits for silent members. This is enough for a dial across the world, and short enough for a person at a terminal. */
+/**
+ * How long a survey (a round of questions to the other members) waits for replies, in ms. This is long enough to connect across the world, and short
+ * enough for a person at a terminal.
+ */
 export const SURVEY_MS_MAX = 1000
-/** Milliseconds after which silent members are asked again. A request is lost if it overtakes a handshake, or if a helper cannot pass it on. */
+/** How often silent members are asked again, in ms. A request is lost if it overtakes a handshake, or if a relaying member cannot pass it on. */
 const ASK_EVERY_MS = 250
 /**
- * The most clients that wait for one survey. They are all answered in one turn, and a report on 1024 partitions takes some ms. Further clients are
- * answered at once, with what this node knows by itself.
+ * The most clients that can wait for one survey. They are all answered in one pass of the main loop, and each report on 1024 partitions takes
+ * several ms. Further clients are answered at once, with what this node knows by itself.
  */
 export const SURVEY_CLIENTS_MAX = 16
 /**
- * The most connections that one survey opens in a cluster without a full mesh. Each takes 10 to 40 ms of processor time from requests. The members
+ * The most connections that one survey opens in a cluster without a full mesh. Each costs 10 to 40 ms of CPU time, which delays requests. Members
  * beyond this limit are not asked. The connections stay open for at least a minute, so the next survey reaches further.
  */
 export const SURVEY_DIALS_MAX = 16
@@ -38,7 +41,7 @@ export interface MasterClaim {
   readonly confirmed?: MasteredPartition
 }
 
-/** What the members have answered. It takes one entry for each member and one for each partition, however much they send. */
+/** What the members have answered. Its size is bounded: one entry per member and one per partition, however much the members send. */
 export class Findings {
   /** The members that were asked and have not answered. */
   readonly silent = new Set<MemberId>()
@@ -78,7 +81,7 @@ export interface SurveysParts {
   readonly cluster: ClusterView
   readonly health: MemberHealth
   readonly relay: MessageRelay
-  /** Tells whether masters report to this node. `PlacementReports` implements it. */
+  /** Tells whether this node receives the reports that masters send about their partitions. `PlacementReports` implements it. */
   readonly reports: { readonly isListener: boolean }
   readonly source: SurveySource
 }
@@ -160,7 +163,7 @@ export class Surveys {
     }
   }
 
-  /** The voters of the system partition come first, because they know all masters and must not be left out for lack of connections. */
+  /** The voters of the system partition (the cluster map's Raft group) know all masters. They come first, to stay within `SURVEY_DIALS_MAX`. */
   #membersToAsk (subject: SurveySubject, map: ClusterMap): MemberId[] {
     const { cluster, health } = this.#parts
     const holders = new Set([...map.systemVoters, ...map.partitions.flatMap(({ replicas }) => replicas)])
@@ -170,7 +173,7 @@ export class Surveys {
       if (peer === undefined || member === cluster.selfMember) return false
       // A member whose disk hangs does not count as present, but it can still answer.
       if (!health.isPresent(member)) return health.isHanging(member) && cluster.isAccepted(peer)
-      // While copies move, the master may be a member that the map no longer names for the partition. So a full mesh asks all members.
+      // While replicas move, the master may be a member that the map no longer lists for the partition. So in a full mesh, all members are asked.
       const isFullMesh = health.isConnected(member) !== undefined
       if (isFullMesh) return true
       if (subject === 'partitions' && !holders.has(member)) return false

@@ -9,16 +9,16 @@ import type { Cluster } from '../cluster/cluster.js'
 /** Milliseconds between two attempts to dial configured and remembered addresses. */
 const DIAL_EVERY_MS = 1000
 /**
- * ms between two attempts in the first `START_MS` of a process. Nodes that are started together should not wait long for each other's next attempt.
+ * The dial interval during the first `START_MS` of a process, in ms. It is short so that nodes that start together find each other quickly.
  */
 const DIAL_AT_START_MS = 200
 const START_MS = 10_000
-/** After `START_MS`, an attempt may wait up to this many ms until the node wakes up anyway, so that an idle node is not woken only to dial. */
+/** Timer slack in ms: after `START_MS`, a dial can be this late. An idle node then dials when it wakes up anyway, instead of waking only to dial. */
 const PATIENCE_MS = 1000
 /**
- * For this many ms after its start, a node does not dial the nodes that the configuration lists after it, but waits for them to dial it. Otherwise
- * two nodes that are started together would open two connections to each other, and each takes 10–40 ms (`docs/measured.md`, "What a connection
- * costs").
+ * For this many ms after its start, a node does not dial the nodes that the configuration file lists after it, but waits for them to dial it.
+ * Otherwise two nodes that are started together would open two connections to each other, and each takes 10–40 ms (`docs/measured.md`, "What a
+ * connection costs").
  */
 const DIAL_WAIT_MS = 2000
 /** Milliseconds between two attempts to find members whose addresses are unknown, while other members are connected. */
@@ -37,8 +37,8 @@ export interface BootstrapParts {
 }
 
 /**
- * Finds the other nodes after a start. It dials the configured nodes until all are connected, and other known addresses until one peer of the cluster
- * is connected. `Membership` dials all other members.
+ * Finds the other nodes after a start. It dials the nodes in the configuration file until all are connected. It also dials other known addresses
+ * until one peer of the cluster is connected. `Membership` dials all other members.
  */
 export class Bootstrap {
   readonly #parts: BootstrapParts
@@ -54,7 +54,7 @@ export class Bootstrap {
   #dialAtMs: number
   /** The earliest time of the next attempt to find members whose addresses are unknown. */
   #dialForUnknownAtMs = -Infinity
-  /** The earliest time of the next call of `#dialJoinAddresses` that may dial. */
+  /** `#dialJoinAddresses` does nothing before this time. */
   #dialJoinAtMs = -Infinity
 
   constructor (parts: BootstrapParts, options: NodeOptions, remembered: readonly MemberRecord[], random: Prng, nowMs: number) {
@@ -84,15 +84,15 @@ export class Bootstrap {
     return atMs - this.#startedMs < START_MS
   }
 
-  /** Whether this process has just started. It then does not dial the nodes that the configuration lists after it, because they dial this node. */
+  /** Whether this process has just started. If so, it does not dial the nodes listed after it in the configuration file, because they dial it. */
   waitsForDials (nowMs: number): boolean {
     return this.#options.origin.kind === 'named' && nowMs - this.#startedMs < DIAL_WAIT_MS
   }
 
   /**
    * Dials configured nodes that are not connected. Also dials other known addresses while no peer of the cluster is connected, while half of the
-   * members are absent, or while the map lists a member that this node has never heard of: that member may have restarted without knowing any other
-   * node.
+   * members are absent, or while the cluster map lists a member that this node has never heard of: that member may have restarted without knowing any
+   * other node.
    */
   #dialMissing (nowMs: number): void {
     const { cluster, transport, membership } = this.#parts
@@ -119,7 +119,7 @@ export class Bootstrap {
   }
 
   /**
-   * While a member is absent, dials the addresses of the join option at which no member is known. An operator may have given the member's new
+   * While a member is absent, dials those addresses in `options.join` that belong to no known member. An operator may have given the member's new
    * address there. Large clusters skip this, because all their nodes would keep dialling the same few addresses.
    */
   #dialJoinAddresses (nowMs: number): void {
@@ -131,7 +131,7 @@ export class Bootstrap {
     for (const multiaddr of this.#options.join) if (!known.has(withoutPeer(multiaddr))) transport.dial(multiaddr)
   }
 
-  /** All addresses at which a missing node may run now, without peer ids, so that any peer may answer. */
+  /** All addresses where a missing node might be running now. The peer ids are stripped, so that a dial accepts whichever peer answers. */
   #addressesWithoutPeer (): Multiaddr[] {
     const { transport, membership } = this.#parts
     const ofAbsent = membership.members().flatMap((view) => isAliveOrSuspect(view) ? [] : view.record.multiaddrs)
@@ -158,21 +158,21 @@ export class Bootstrap {
     return cluster.clusterId === undefined || (!membership.usesOverlay && count <= this.#options.tuning.meshMembersMax)
   }
 
-  /** A few of the missing configured nodes, without those that membership considers running. */
+  /** Picks a few of the configured nodes that are not connected, skipping those that `Membership` considers alive or suspect. */
   #fewAbsent (missing: readonly NamedPeer[]): readonly NamedPeer[] {
     const present = new Set<string>()
     for (const view of this.#parts.membership.members()) if (isAliveOrSuspect(view)) present.add(view.record.name)
     return this.#few(missing.filter(({ name }) => !present.has(name)))
   }
 
-  /** A few items from a random position on, so that nodes that return together do not all dial the same nodes. */
+  /** Picks a few consecutive items, starting at a random position, so that nodes that return together do not all dial the same nodes. */
   #few<Item> (items: readonly Item[]): readonly Item[] {
     if (items.length <= DIALS_AT_ONCE_MAX) return items
     const from = this.#random.below(items.length)
     return [...items.slice(from), ...items.slice(0, from)].slice(0, DIALS_AT_ONCE_MAX)
   }
 
-  /** Dials the nodes that can admit this one. Only needed in large clusters: in a full mesh, probes open connections to all members. */
+  /** Dials the nodes that can admit this node to the cluster. Only large clusters need this: in a full mesh, probing already connects to everyone. */
   #dialAdmitters (): void {
     const { cluster, transport, membership } = this.#parts
     for (const peer of cluster.admitters()) {
@@ -183,6 +183,6 @@ export class Bootstrap {
   }
 }
 
-/** Whether membership considers a node alive, or at most suspect. */
+/** Whether the membership protocol considers a node alive or suspect. */
 export const isAliveOrSuspect = (view: MemberView | undefined): boolean =>
   view !== undefined && (view.record.health === 'alive' || view.record.health === 'suspect')

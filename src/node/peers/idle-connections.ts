@@ -2,15 +2,15 @@ import type { PeerId } from '../../base/index.js'
 import { NEIGHBOURS_MAX } from '../../membership/index.js'
 
 /**
- * ms between two checks for idle connections. Idle connections are only closed in large clusters, where not all nodes are connected to each other.
+ * How often to check for idle connections, in ms. They are only closed in large clusters, where not all nodes are connected to each other.
  */
 export const IDLE_CHECK_EVERY_MS = 10_000
-/** An unneeded connection is not closed until it has carried no frame for at least this many ms. */
+/** The minimum time without a frame before an unneeded connection is closed, in ms. */
 const IDLE_CONNECTION_MS_MIN = 60_000
 /**
- * In each round of probes, a node probes all its neighbours once. A connection is not closed until it has carried no frame for this many rounds. The
- * reason is that a peer may already be probing this node before this node counts the peer as a neighbour. If the connection were closed between two
- * of these probes, the peer would dial again.
+ * In each round of probes, a node's failure detector probes all its neighbours once. A connection must be silent for this many rounds before it is
+ * closed. The reason is that a peer may already be probing this node before this node counts the peer as a neighbour. If the connection were closed
+ * between two of these probes, the peer would dial again.
  */
 const IDLE_ROUNDS = 3
 /**
@@ -27,7 +27,7 @@ interface Use {
 export const idleConnectionMs = (probeIntervalMs: number): number =>
   Math.max(IDLE_CONNECTION_MS_MIN, IDLE_ROUNDS * NEIGHBOURS_MAX * probeIntervalMs)
 
-/** Finds idle connections. For each connection it counts the checks since the last frame, so that a frame only has to set a number to 0. */
+/** Finds idle connections. For each connection it counts the checks since the last frame, so each frame only costs a counter reset. */
 export class IdleConnections {
   readonly #quietChecksMax: number
   readonly #uses = new Map<PeerId, Use>()

@@ -21,21 +21,21 @@ import { UnreachedMembers } from './unreached-members.js'
  * sends heartbeats more often than that, so it never has to wake up just to probe.
  */
 const PROBE_DELAY_SHARE_MAX = 0.45
-/** Milliseconds from startup to the first DHT search if no peer has connected by then. Trying configured and remembered addresses first is faster. */
+/** The delay of the first DHT search if no peer has connected, in ms. Configured and remembered addresses are tried first, since that is faster. */
 const DISCOVER_SOON_MS = 1000
 /**
- * Minimum ms from startup to the first DHT search if a peer has connected. A search costs each queried node some 100 ms of processor time, and a new
- * node is busy enough.
+ * The minimum delay of the first DHT search if a peer has connected, in ms. A search costs each queried node some 100 ms of processor time, and a
+ * node that has just started is busy enough.
  */
 const DISCOVER_LATER_MS = 20_000
 /**
- * If no member is missing, the first DHT search takes place after this many times the usual delay. Its only purpose is to store this node's record in
- * the DHT, so that nodes without any connection can find this node.
+ * If no member is missing, the delay of the first DHT search (see `DISCOVER_LATER_MS`) is multiplied by this factor. That search only serves to store
+ * this node's record in the DHT, so that nodes without any connection can find this node.
  */
 const PROVIDE_DELAY_FACTOR = 15
 /** Milliseconds between two searches in the DHT while this node is alone or some members are missing. */
 const DISCOVER_EVERY_MS = 10_000
-/** Milliseconds without an answer to a frame after which a member counts as silent. Most answers take a few ms. */
+/** A member counts as silent if it has not answered a frame for this many ms. Most answers take a few ms. */
 const SILENT_MS = 200
 /** The maximum number of members that are looked up in the DHT at one time. */
 const FIND_MAX = 4
@@ -45,7 +45,7 @@ const FIND_MAX = 4
  */
 const FOUND_ADDRESSES_MAX = 2
 
-/** Milliseconds between two checks of this node's own addresses, and of peers that do not answer it. */
+/** How often this node checks for changes of its own addresses and for peers that do not answer, in ms. */
 const CHECK_EVERY_MS = 500
 
 /** The connection to a member is closed this many probe intervals after the member was declared dead. Until then, the member can refute its death. */
@@ -165,7 +165,7 @@ export class PeerManager implements PeerHealth {
     return view?.sinceMs ?? -Infinity
   }
 
-  /** Whether a member in the cluster map has a known peer and is not gone. */
+  /** Whether the cluster map has a peer id for this member, and that peer is alive or only suspected. */
   isPresent (member: MemberId): boolean {
     const peer = this.#parts.cluster.peerOf(member)
     return peer !== undefined && this.goneSinceMs(peer) === undefined
@@ -195,7 +195,7 @@ export class PeerManager implements PeerHealth {
     return peer !== undefined && this.#silences.isUnanswered(peer, SILENT_MS, nowMs)
   }
 
-  /** Whether this node has long tried in vain to connect to a peer that is not known to be gone (`UnreachedMembers`). */
+  /** Whether dials to a peer have been failing for a long time, although the peer is not known to have died or left (`UnreachedMembers`). */
   isUnreached (peer: PeerId, nowMs: number): boolean {
     const record = this.#membership.get(peer)?.record
     return record !== undefined && this.#unreached.has(peer, record.generation, nowMs)
@@ -247,7 +247,7 @@ export class PeerManager implements PeerHealth {
     this.#carryOut()
   }
 
-  /** Stores this node's own record if its addresses have changed. Two nodes that swap addresses can only find each other at their own old ones. */
+  /** Stores this node's own record if its addresses have changed. If two nodes swap addresses, each finds the other only at its own old address. */
   #storeOwnAddresses (): void {
     const record = this.#membership.get(this.#options.peer)?.record
     if (record === undefined || record.multiaddrs.join() === this.#bootstrap.ownAddresses.join()) return
@@ -340,7 +340,7 @@ export class PeerManager implements PeerHealth {
 
   /**
    * Closes connections that have carried no frame for a long time, and that neither membership nor an election needs. A connection in use is never
-   * idle: requests and snapshots are frames too, waiting requests are sent again every second, and a master sends to its slaves all the time.
+   * idle: requests and snapshots are frames too, waiting requests are sent again every second, and a Raft leader sends to its followers all the time.
    */
   #hangUpIdle (): void {
     const { cluster, transport, log } = this.#parts
@@ -401,7 +401,7 @@ export class PeerManager implements PeerHealth {
     this.#parts.cluster.forget(peer)
   }
 
-  /** The map has changed: forgets its former members. Those that are still connected or listed by membership are forgotten later. */
+  /** Called when the cluster map has changed. Forgets removed members; those still connected or listed by `Membership` are forgotten later. */
   mapChanged (): void {
     const { cluster, transport } = this.#parts
     for (const peer of cluster.knownDisks) {
@@ -409,7 +409,7 @@ export class PeerManager implements PeerHealth {
     }
   }
 
-  /** Stores a peer's record again after a change that membership does not track. Does nothing if membership does not list the peer. */
+  /** Stores a peer's record again, after a change in what is known about its disk. Does nothing if `Membership` does not list the peer. */
   remember (peer: PeerId): void {
     const view = this.#membership.get(peer)
     if (view !== undefined) this.#store(view.record)
@@ -421,7 +421,7 @@ export class PeerManager implements PeerHealth {
     commit.put(peerKey(peer), encodeKnownPeer(peer, { ...record, left: health === 'left', heardBatch: cluster.heardBatch(peer), mark: cluster.markOf(peer), rolledBack: cluster.rolledBackOf(peer) }))
   }
 
-  /** Carries out the effects of membership's last inputs. */
+  /** Carries out the actions that `Membership` has requested since the last call, such as sending messages and storing records. */
   #carryOut (): void {
     const { outbox, transport, commit, cluster, log } = this.#parts
     const effects = this.#membership.takeEffects()
@@ -452,15 +452,15 @@ export class PeerManager implements PeerHealth {
       transport.hangUp(peer)
     }
     for (const { peer, epoch, durableBatch } of effects.peerReports) {
-      // A stranger may have disconnected since it sent its probe. It is forgotten already, and nothing would delete a new record of it.
+      // Skip an unknown peer that has disconnected since its probe. It is forgotten already, so a new record of it would never be deleted.
       if (cluster.isAccepted(peer) || this.#membership.knows(peer) || cluster.isMember(peer)) cluster.heard(peer, epoch, durableBatch)
     }
     if (effects.conflict !== undefined) {
       const { kind, record, from } = effects.conflict
       const [elsewhere] = record.multiaddrs
-      // Another process has announced a newer generation of this node. If it did so from one of this node's own addresses, it was an earlier process
-      // of this node, on a disk that is gone. At any other address, it runs on a copy of the disk. Members know which of the two processes belongs to
-      // the cluster, and say so in their handshakes.
+      // Another process has announced a newer generation (start count) of this node. If it used one of this node's own addresses, it was an earlier
+      // process of this node, on a disk that is gone. If it used another address, it runs on a copy of this node's disk. Members know which of the
+      // two processes belongs to the cluster, and say so in their handshakes.
       if (elsewhere === undefined || transport.multiaddrs().map(withoutPeer).some((own) => record.multiaddrs.includes(own))) {
         this.#parts.turn.fatal(`this node lost its newest generation (${kind}: it announced generation ${record.generation}, but its disk has no record of that); a node that has lost its disk must not return under its old identity`)
       } else {

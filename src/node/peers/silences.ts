@@ -3,9 +3,9 @@ import type { PeerId } from '../../base/index.js'
 /** If a connected peer has sent nothing for this many ms after a frame was sent to it, the peer is probed. */
 const PROBE_AFTER_MS = 1000
 /**
- * A connection is closed as dead after this many checks (half a second apart) without an answer. This happens even if no other node has reached the
- * peer, because a network outage or a firewall restart kills their connections too. Checks are counted instead of time, because this node may have
- * been too busy to read an answer.
+ * A connection is closed as dead after this many checks (half a second apart) without an answer. It is closed even if no other node has heard from
+ * the peer, because a network outage or a firewall restart kills the other nodes' connections too. The limit is a number of checks, not a timeout,
+ * because this node may have been too busy to read an answer.
  */
 const CHECKS_MAX = 2
 /**
@@ -16,8 +16,8 @@ const HANG_UP_INTERVAL_MS = 10_000
 
 /**
  * Finds dead connections: this node sends to the peer, but receives nothing. The peer may still be running, for example if a firewall has dropped the
- * connection's state or an address has moved to another machine. TCP takes a quarter of an hour to notice this. The membership protocol never does,
- * because other nodes still reach the peer.
+ * connection's state or an address has moved to another machine. TCP takes a quarter of an hour to notice this. The membership protocol never
+ * notices, because other nodes still reach the peer.
  */
 export class Silences {
   /** For each peer that has not answered, the time at which this node sent the first of the unanswered frames. */
@@ -57,7 +57,7 @@ export class Silences {
     return [...this.#sinceMs].flatMap(([peer, sinceMs]) => nowMs - sinceMs >= PROBE_AFTER_MS ? [peer] : [])
   }
 
-  /** Whether a peer has sent nothing for this many ms after a frame was sent to it. */
+  /** Whether a peer has sent nothing for at least `forMs` after a frame was sent to it. */
   isUnanswered (peer: PeerId, forMs: number, nowMs: number): boolean {
     const sinceMs = this.#sinceMs.get(peer)
     return sinceMs !== undefined && nowMs - sinceMs >= forMs

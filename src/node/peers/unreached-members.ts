@@ -3,13 +3,13 @@ import type { Generation, PeerId } from '../../base/index.js'
 /** A member counts as unreached once attempts to connect to it have failed for this many ms. A start or a short outage takes less. */
 export const UNREACHED_AFTER_MS = 10_000
 /**
- * In a large cluster, failures are forgotten this many ms after the last one. A node only dials members that it needs, so it may never notice a
- * repair.
+ * In a large cluster, a member's failed connection attempts are forgotten this many ms after the last one. There, a node dials members only on
+ * demand, so it might never notice that the member is reachable again.
  */
 const ON_DEMAND_FORGET_MS = 60_000
 
 interface Failures {
-  /** The member's process that was not reached. The failures say nothing about a later one. */
+  /** Which start of the member's process was not reached. After the member restarts, these failures no longer count. */
   readonly generation: Generation
   readonly firstMs: number
   lastMs: number
@@ -43,7 +43,7 @@ export class UnreachedMembers {
 
   /**
    * To be called when a member that is not connected has answered a probe through another node.
-   * @returns true once, when this has gone on for `UNREACHED_AFTER_MS`: the member has certainly been running, and was not reached
+   * @returns true only once, after `UNREACHED_AFTER_MS` of such indirect answers: the member is certainly running, but this node cannot reach it
    */
   reachedByOthers (peer: PeerId, generation: Generation, nowMs: number): boolean {
     this.failed(peer, generation, nowMs)
@@ -59,7 +59,7 @@ export class UnreachedMembers {
     this.#failures.delete(peer)
   }
 
-  /** Whether attempts to connect to this process of a member have failed for `UNREACHED_AFTER_MS`. The process may have ended unnoticed. */
+  /** Whether attempts to connect to this generation of a member have failed for `UNREACHED_AFTER_MS`. Its process might have exited unnoticed. */
   has (peer: PeerId, generation: Generation, nowMs: number): boolean {
     const known = this.#current(peer, nowMs)
     return known?.generation === generation && known.lastMs - known.firstMs >= UNREACHED_AFTER_MS

@@ -59,8 +59,8 @@ export interface BootState {
   /** `ReplicaSet` empties this map when it starts the replicas. Otherwise their old logs would stay in memory as long as the process runs. */
   readonly partitions: Map<PartitionId, PartitionBoot>
   /**
-   * For each bucket, which of its two places (sides) in the database has its data. The other side is for a snapshot that is to replace the data
-   * (`BucketSides`).
+   * Each bucket has two storage areas (sides) in the database. This says which side holds the bucket's data. An incoming snapshot is written to the
+   * other side before it replaces the data (`BucketSides`).
    */
   readonly sides: Sides
   /** The partitions whose data an earlier process was replacing with a snapshot, each with the buckets whose other side has to be emptied. */
@@ -123,15 +123,15 @@ class PartitionLoader {
     const isOld = !isRetired && this.installing?.index === 0 && this.slice !== undefined
     const slice = range === undefined || isOld ? this.slice : emptySlice(range)
     if (isRetired) {
-      // If the record of the term is damaged, a term is derived from the vote floor (the log index that a replica must reach before it votes). That
-      // term is at least the term of the group's last recovery. With a lower one, the recovery would be carried out here a second time
-      // (`RecoveredGroups`).
+      // If the hard state is damaged, a term is derived from the vote floor (the log index that a replica must reach before it votes). That term is
+      // at least the term of the group's last recovery from a lost quorum. With a lower term, this node would take that recovery for a new one and
+      // repeat it (`RecoveredGroups`).
       const known = this.hardState === noHardState ? { ...noHardState, term: recoveredTermAt(group.voteFloor) } : this.hardState
       return { ...emptyPartition, group: { ...emptyPartition.group, hardState: { ...known, commitIndex: toLogIndex(0) }, voteFloor: group.voteFloor }, slice, isRetired }
     }
     const failure = this.failure ?? findBootProblem(group)
     // A replica whose records are damaged or contradict each other never runs. Only its term and vote are kept, because its group must not rely on
-    // its other records. If the record of the term is damaged, the term at the start of the log is used, for the same reason as above.
+    // its other records. If the hard state is damaged, the term at the start of the log is used, again so that no recovery is repeated.
     const hardState = term > this.hardState.term ? { ...noHardState, term } : { ...this.hardState, commitIndex: toLogIndex(0) }
     if (failure !== undefined) return { ...emptyPartition, group: { ...emptyPartition.group, hardState }, slice, map, failure }
     return { group, records, revision: this.revision, slice, sessions: this.sessions, map, isRetired, failure }
@@ -229,8 +229,8 @@ export function claimDisk (
     ...self, ...withEdits(before, self.configuration), generation: boot.generation, clusterId: before?.clusterId, memberId: before?.memberId,
     // Lease promises of the previous process may still be valid. `OwnRecord` lowers `promiseMs` once they have expired.
     promiseMs: Math.max(before?.promiseMs ?? 0, promiseMsOf(tuning)),
-    // The lineage, a list of random marks, distinguishes a disk from its copies. It gets a new mark only if a member has accepted a process on this
-    // disk since the last mark was added.
+    // The lineage, a list of random marks, distinguishes a disk from its copies. It gets a new mark only if, since the last mark was added, a
+    // cluster member has accepted a process that ran on this disk.
     lineage: before?.unrecognisedSince === undefined ? extendLineage(before?.lineage ?? noLineage, mark) : before.lineage,
     unrecognisedSince: before?.unrecognisedSince ?? boot.durableBatch,
     isNewcomer: before?.isNewcomer === true

@@ -17,13 +17,13 @@ export interface BucketSidesParts {
 /**
  * Tracks where the data of each hash bucket is on this disk. A bucket has two storage areas, called sides. The active side holds its data, and the
  * other side is usually empty. A snapshot that will replace the data is first written to the other side, as a **draft**. Meanwhile, the old data
- * remains usable. Once the draft is complete, a single disk batch makes its side the active one, and then the old data is deleted. After a crash, the
- * next process empties the inactive side.
+ * remains usable. Once the draft is complete, one atomic disk batch makes its side the active one, and then the old data is deleted. After a crash,
+ * the next process empties the inactive side.
  */
 export class BucketSides {
   readonly #parts: BucketSidesParts
   readonly #now: boolean[]
-  /** The buckets that may have data on both sides, keyed by the partition whose snapshot replaces them. */
+  /** For each partition with a draft, the buckets that the draft covers. These buckets may have data on both sides. */
   readonly #drafts: Map<PartitionId, BucketRange>
   /** Called when a draft has been deleted. */
   #waiting: Array<() => void> = []

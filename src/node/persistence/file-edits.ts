@@ -4,7 +4,7 @@ import type { NodeRecord } from '../../disk-format/index.js'
 import { SETTING_NAME_COUNT_MAX } from '../../../protocols/cluster/index.js'
 import type { SettingEdit } from '../../../protocols/cluster/index.js'
 
-/** The earlier value of a setting on a node that had no file until now. */
+/** Stands in for a setting's previous value if the node had no configuration file until now. */
 const NO_FILE = 'no file'
 
 /** The keys of `NodeOrigin.configuration` that can change while a cluster exists. */
@@ -14,7 +14,7 @@ interface Section {
   readonly master_slaves: ReadonlyArray<{ readonly master: string, readonly slaves: readonly string[] }> | null
 }
 
-/** The settings in a stored configuration, or undefined if it stands for a start without a file. */
+/** The settings in a stored configuration, or undefined if the node was started without a configuration file. */
 function valuesIn (configuration: string): SettingValues | undefined {
   if (!configuration.startsWith('{')) return undefined
   const { nodes, replicas, master_slaves: groups } = JSON.parse(configuration) as Section
@@ -22,8 +22,9 @@ function valuesIn (configuration: string): SettingValues | undefined {
 }
 
 /**
- * Compares the configuration of this start with that of the last one, and returns what the node's record has to contain. A node that belongs to no
- * cluster yet has nothing to propose. A start without a file leaves the last file and its open edits as they are.
+ * Compares the configuration of this start with that of the previous start, and returns the fields to store in the node's record. Each changed
+ * setting becomes an edit, which the node proposes to the coordinator (the node that manages the cluster map). A node that belongs to no cluster yet
+ * has nothing to propose. A start without a file keeps the stored configuration and its pending edits.
  */
 export function withEdits (before: NodeRecord | undefined, configuration: string): Pick<NodeRecord, 'configuration' | 'edits'> {
   if (before?.clusterId === undefined) return { configuration }

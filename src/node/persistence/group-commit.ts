@@ -60,7 +60,7 @@ export class GroupCommit {
   readonly #flushed: (error: DiskError | undefined) => void
   readonly #lazyFlushMs: number
   #gathering: Batch
-  /** Batches that are too large for further records, in the order in which they will be flushed. */
+  /** Full batches, which take no more records, in the order in which they will be flushed. */
   readonly #closed: Batch[] = []
   #flushing: Batch | undefined
   #durable: BatchNumber
@@ -71,10 +71,10 @@ export class GroupCommit {
 
   /**
    * @param durable the newest batch on the disk
-   * @param flushed called outside any turn when a flush has ended; has to request a turn that calls `complete`
+   * @param flushed called outside any turn when a flush has ended; it must request a turn that calls `complete`
    * @param lazyFlushMs after this many ms, records are flushed even if nothing waits for them. Such records hold the state machine's changes, which
-   * the log would restore after a crash. Usually they are written earlier, with the next urgent batch. Deferring them halves the number of fsyncs. It
-   * also keeps clients' writes from queueing behind flushes that contain nothing urgent.
+   * can be replayed from the Raft log after a crash. Usually they are written earlier, with the next urgent batch. Deferring them halves the number
+   * of fsyncs. It also keeps clients' writes from queueing behind flushes that contain nothing urgent.
    */
   constructor (
     disk: Disk, durable: BatchNumber, stamp: (number: BatchNumber) => DiskOperation, flushed: (error: DiskError | undefined) => void, lazyFlushMs: number
@@ -213,7 +213,7 @@ export class GroupCommit {
 
   /**
    * Returns a test write, which only stores the number of the newest durable batch again. Other nodes compare batch numbers to detect a disk that
-   * has lost writes. With a new number, the loss of a mere test write in a power failure would make them distrust a disk that has all its data.
+   * has lost writes. If a test write had a new number and were lost in a power failure, they would distrust a disk that has all its data.
    */
   #proof (): Batch {
     const batch = new Batch(this.#durable)

@@ -10,8 +10,8 @@ import type { GroupCommit } from './group-commit.js'
 const NO_ENTRIES = Buffer.alloc(0)
 
 /**
- * This many bytes are added to each record's size, because a record also costs memory and takes time to read at startup. Without this, a thousand
- * partitions with occasional small writes would keep half a million records.
+ * Each record counts this many extra bytes towards the log's size limit, because it also costs memory and takes time to read at startup. Otherwise, a
+ * thousand partitions with occasional small writes would keep half a million records.
  */
 const RECORD_OVERHEAD_BYTES = 512
 
@@ -140,7 +140,7 @@ export class LogRecords {
     this.#spans = this.#spans.slice(drop)
   }
 
-  /** Adds the record that was just stored. If the last record has the same first index, it had the same key, so the new record has replaced it. */
+  /** Adds the record that was just stored. If the previous record has the same first index, and so the same key, the new one has overwritten it. */
   #add (span: LogRecordSpan): void {
     const before = this.#spans.at(-1)
     if (before?.first === span.first) {

@@ -4,8 +4,8 @@ import { START_AS_NEW_NODE } from '../../ports/index.js'
 export const TRY_COPIES = 'To use a copy, keep it from reaching the nodes of this cluster (a network of its own, or another cluster.secret), together with copies of the others that were made while all of them were stopped'
 
 /**
- * The error message of a node that stops because its disk lacks data that it has announced to other nodes.
- * @param evidence what the node announced, and which other node has heard it
+ * The error message of a node that stops because its disk lacks data that it has told other nodes is durable.
+ * @param evidence what the node announced as durable, and which other node heard that announcement
  */
 export const describeStaleDisk = (evidence: string): string =>
   `the newest data of this node are not on its disk: ${evidence}. The disk was rolled back or is damaged, or this is a copy of the directory of a node that runs elsewhere. ${START_AS_NEW_NODE}. ${TRY_COPIES}`

@@ -7,7 +7,7 @@ import type { KeyRange } from '../../ports/index.js'
 /**
  * Returns the ranges of storage keys that contain a partition's state.
  * @param buckets the partition's hash buckets, or undefined if they are unknown or the partition has none
- * @param sides for each bucket, which of its two storage areas (sides) holds its data
+ * @param sides each bucket has two storage areas (sides); this tells which of them holds the bucket's data
  */
 export function stateRanges (partition: PartitionId, buckets: BucketRange | undefined, sides: Sides): readonly KeyRange[] {
   if (partition === SYSTEM_PARTITION) return [systemMapRange()]

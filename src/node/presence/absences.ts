@@ -1,10 +1,10 @@
 import type { Generation, MemberId } from '../../base/index.js'
 
-/** ms of presence that make up for one ms of absence. So a member that is absent for more than a third of the time is eventually replaced. */
+/** How many ms of presence make up for one ms of absence. So a member that is absent for more than a third of the time is eventually replaced. */
 const PRESENCE_PER_ABSENCE = 2
 /**
- * A member's absences are ignored until there have been this many. The count starts again at 0 once the member has made up for all its absences by
- * presence. A machine that is being repaired may well be absent twice.
+ * A member's absences are ignored until there have been this many. The threshold is above two, because a machine that is being repaired may well
+ * be absent twice. The count starts again at 0 once the member has been present for long enough to make up for all its absences.
  */
 const FLAPPING_COUNT = 3
 /**
@@ -15,7 +15,7 @@ const FLAPPING_COUNT = 3
 const STEADY_MS = 10_000
 
 interface Known {
-  /** The generation (start count) of the member's newest process that was seen. */
+  /** The newest generation (start count) that this node has seen for the member. */
   readonly generation: Generation | undefined
   readonly isAbsent: boolean
   /** The time from which the newest process has run for long enough to count as present. */
@@ -65,7 +65,7 @@ export class Absences {
     return { generation: generation ?? known?.generation, isAbsent, steadyAtMs, owedMs, count }
   }
 
-  /** Ignores the time until `update` is called again, because this node cannot tell which members are absent. */
+  /** Called when this node cannot tell which members are absent. The time until the next `update` counts as neither presence nor absence. */
   pause (): void {
     this.#updatedMs = undefined
   }

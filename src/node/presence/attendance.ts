@@ -11,7 +11,7 @@ import type { MemberHealth } from './member-health.js'
  * - It was asked to leave the cluster, and is absent.
  * - It keeps coming and going. This is the only case in which a present member is not awaited.
  *
- * Such a member may still be running, so its data and votes are moved in steps that are safe even then.
+ * A member that is not awaited may still be running, so its data and votes are moved to other members in steps that are safe even then.
  */
 export class Attendance {
   readonly #health: Pick<MemberHealth, 'goneSinceMs' | 'generationOf' | 'isSuspect'>
@@ -20,7 +20,7 @@ export class Attendance {
   /** When this node began to watch the members. Undefined while it is cut off or its disk hangs. */
   #watchingSinceMs: number | undefined
 
-  /** @param replaceAfterMs ms of absence after which a member is no longer awaited */
+  /** @param replaceAfterMs how long a member can be absent before it is no longer awaited, in ms */
   constructor (health: Pick<MemberHealth, 'goneSinceMs' | 'generationOf' | 'isSuspect'>, replaceAfterMs: number) {
     this.#health = health
     this.#replaceAfterMs = replaceAfterMs
@@ -32,7 +32,7 @@ export class Attendance {
     this.#watchingSinceMs ??= nowMs
     const present = members.filter(this.isPresent)
     const answering = present.filter((member) => !this.#health.isSuspect(member))
-    // A member that SWIM suspects counts as absent. But if most members are suspected, the fault is probably here, so suspicions are ignored.
+    // A member that SWIM suspects counts as absent. But if most members are suspected, this node is probably at fault, so suspicions are ignored.
     const counted = new Set(2 * answering.length > present.length ? answering : present)
     this.#absences.update(members, (member) => counted.has(member), (member) => this.#health.generationOf(member), nowMs)
   }
@@ -56,8 +56,8 @@ export class Attendance {
   }
 
   /**
-   * ms for which a member has been gone, as far as this node knows. If it is absent again and again, its earlier absences count too. Returns 0 if it
-   * is present and still awaited.
+   * How long a member has been gone, in ms, as far as this node knows. If the member is absent again and again, its earlier absences count too.
+   * Returns 0 if it is present and still awaited.
    */
   goneMs (member: MemberId, nowMs: number): number {
     const owedMs = this.#absences.owedMs(member)

@@ -1,18 +1,18 @@
 import type { MemberId } from '../../base/index.js'
 
 /**
- * ms by which a flush has to be late before this node reports to the other members that its disk hangs. Most disks work again before that, and
- * elections move the masterships to other nodes within seconds.
+ * How overdue a flush has to be before this node tells the other members that its disk hangs, in ms. There is no hurry: most disks recover sooner,
+ * and elections replace this node as master within seconds anyway.
  */
 const REPORT_AFTER_MS = 10_000
 /** Milliseconds between two reports of a node whose disk hangs. */
 const REPORT_EVERY_MS = 1000
-/** Milliseconds without a report after which a disk counts as working again. */
+/** How long after the last report a disk counts as working again, in ms. */
 const FORGET_MS = 5000
 
 /**
- * Members that report that their own disks hang. Such members answer probes, but their replicas and votes cannot be relied on. So the coordinator,
- * which decides on placement, counts them as gone from the moment when their disks began to hang.
+ * Members that report that their own disks hang. Such members answer the failure detector's probes, but their replicas and votes cannot be relied
+ * on. So the coordinator, which decides on placement, counts them as gone from the moment when their disks began to hang.
  */
 export class HangingDisks {
   readonly #known = new Map<MemberId, { readonly sinceMs: number, readonly heardMs: number }>()
@@ -28,7 +28,7 @@ export class HangingDisks {
   /**
    * Called whenever the node handles an event, at least once a second.
    * @param lateMs how late this node's current disk flush is
-   * @returns whether to report to the other members now that this node's disk hangs
+   * @returns whether it is time to tell the other members that this node's disk hangs
    */
   tick (lateMs: number, nowMs: number): boolean {
     this.#nowMs = nowMs

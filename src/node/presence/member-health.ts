@@ -19,7 +19,7 @@ export class MemberHealth {
     this.#disks = disks
   }
 
-  /** The time (ms) at which a member was lost or its disk began to hang. Undefined if it is present, and -Infinity if it never was. */
+  /** When a member died or left, or its disk began to hang, in ms. Undefined if the member is present, and -Infinity if it was never present. */
   goneSinceMs (member: MemberId): number | undefined {
     const peer = this.#cluster.peerOf(member)
     if (peer === this.#self) return undefined
@@ -35,7 +35,7 @@ export class MemberHealth {
     return this.#peers.isRunning(member)
   }
 
-  /** Whether this node is connected to a member. Undefined in a large cluster (`PeerHealth.isConnected`). */
+  /** Whether this node is connected to a member. Undefined in a large cluster, where nodes connect on demand (`PeerHealth.isConnected`). */
   isConnected (member: MemberId): boolean | undefined {
     return this.#peers.isConnected(member)
   }
@@ -52,7 +52,7 @@ export class MemberHealth {
 
   /**
    * Whether this node's own disk hangs. Other members' disks may hang for the same reason, in which case `goneSinceMs` reports those members as gone.
-   * So while this node's disk hangs, the time does not count towards any member's absence.
+   * So the time during which this node's disk hangs is not counted as part of any member's absence.
    */
   get isOwnDiskHanging (): boolean {
     return this.#disks.isOwn

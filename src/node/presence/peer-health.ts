@@ -4,7 +4,7 @@ import type { Generation, MemberId, PeerId } from '../../base/index.js'
 export interface PeerHealth {
   /** The time (ms) at which a peer died or left. Undefined if it is present, and -Infinity if this node has never heard of it. */
   goneSinceMs (peer: PeerId): number | undefined
-  /** Whether a member of the map has a known peer and is not gone. */
+  /** Whether this node knows the peer id of a member (a node in the cluster map), and that peer has not died or left. */
   isPresent (member: MemberId): boolean
   /** Whether a member's process is certainly running. If the process is killed, this becomes false seconds before the member counts as gone. */
   isRunning (member: MemberId): boolean

@@ -4,12 +4,13 @@ import { Setbacks } from './setbacks.js'
 type Link = readonly [MemberId, MemberId]
 
 /**
- * Pairs of running members that cannot reach each other. A link is reported by a group's master that does not hear from another member of the group.
+ * Pairs of running members that cannot reach each other. The master of a Raft group reports a broken link when it stops hearing from another member
+ * of the group.
  */
 export class BrokenLinks {
   readonly #links: Setbacks<Link>
 
-  /** @param silenceMs ms without an answer after which a master reports a member */
+  /** @param silenceMs how long a member has to be silent before a master reports it, in ms */
   constructor (silenceMs: number) {
     this.#links = new Setbacks<Link>((one, other) => one.every((member) => other.includes(member)), silenceMs)
   }

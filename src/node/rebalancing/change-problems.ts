@@ -17,7 +17,7 @@ export class ChangeProblems {
   readonly #unusable: RecentCopies
   readonly #fullDisks: Pick<FullDisks, 'isFull' | 'staysFull'>
 
-  /** @param unusable copies that were recently of no use, although their members were running */
+  /** @param unusable copies of partitions that were recently reported as unusable (for example, unreadable) although their members were running */
   constructor (reports: Pick<MasterReports, 'votersOf' | 'hasCopy' | 'hasData' | 'of'>, attendance: Pick<Attendance, 'isPresent' | 'isAwaited'>, unusable: RecentCopies, fullDisks: Pick<FullDisks, 'isFull' | 'staysFull'>) {
     this.#fullDisks = fullDisks
     this.#unusable = unusable
@@ -57,7 +57,7 @@ export class ChangeProblems {
   }
 
   /**
-   * Finds a partition whose copy on `member` cannot move because too few of `others` can use a copy of it. Returns undefined if there is none.
+   * Finds a partition that cannot move off `member` because too few of `others` can hold a usable copy of it. Returns undefined if there is none.
    * @param isFull whether a member's disk has no room for a new copy
    */
   #withoutSuccessor (map: ClusterMap, member: MemberId, others: readonly MapMember[], isFull: (member: MemberId) => boolean): MapPartition | undefined {
@@ -74,9 +74,9 @@ export class ChangeProblems {
   /**
    * Whether a leaving member has to stay because its replicas cannot move. This is the case if:
    * - too few other members are present or expected back,
-   * - too few of them can use a copy of one of its partitions,
+   * - too few of those members can hold a usable copy of one of its partitions,
    * - one of its partitions has lost its quorum permanently, or
-   * - the configuration places replicas on it. The configuration can change after the member began to leave: a node may be started with a new file,
+   * - the configuration file places replicas on it. That placement can change after the member began to leave: a node may be started with a new file,
    *   or a plan (a change of the number of partitions) may be cancelled.
    */
   isNeeded (map: ClusterMap, member: MemberId, nowMs: number): boolean {
@@ -92,8 +92,8 @@ export class ChangeProblems {
   }
 
   /**
-   * Why a member may not leave now or, if it is absent, may not be declared lost. Returns undefined if there is no objection. The map's own rules are
-   * checked elsewhere (`applyMapCommand`).
+   * Why a present member is not allowed to leave now, or why an absent member cannot be declared lost. Returns undefined if there is no objection.
+   * The cluster map's own rules are checked elsewhere (`applyMapCommand`).
    */
   ofLeave (map: ClusterMap, member: MemberId): string | undefined {
     const { isPresent } = this.#attendance

@@ -24,14 +24,14 @@ export interface CoordinatorServiceParts {
 }
 
 /**
- * The answers of the coordinator (the master of the system partition) to clients and other nodes: whether a change may be made, which nodes are
- * admitted, and what a plan (a change of the number of partitions) would do.
+ * Answers the questions that clients and other nodes ask the coordinator: whether a change to the cluster map is allowed, which nodes are admitted,
+ * and what a plan (a change of the number of partitions) would do. The coordinator is the leader of the Raft group that replicates the cluster map.
  */
 export class CoordinatorService implements ChangeReview, PlanSource {
   readonly #parts: CoordinatorServiceParts
   readonly #replaceAfterMs: number
 
-  /** @param replaceAfterMs ms of absence after which a member is no longer waited for */
+  /** @param replaceAfterMs how long the coordinator waits for an absent member, in ms */
   constructor (parts: CoordinatorServiceParts, replaceAfterMs: number) {
     this.#parts = parts
     this.#replaceAfterMs = replaceAfterMs
@@ -69,7 +69,7 @@ export class CoordinatorService implements ChangeReview, PlanSource {
     return command.kind === 'leave' || command.kind === 'lose' ? coordinator.problems.ofLeave(map, command.member) : undefined
   }
 
-  /** Adds details that only the coordinator knows to a command, or refuses the command. */
+  /** Completes a command with details that only the coordinator knows, or refuses the command. */
   complete (map: ClusterMap, command: MapCommand, nowMs: number): MapCommand | Refused {
     const { coordinator, recovery, health } = this.#parts
     switch (command.kind) {
@@ -118,7 +118,7 @@ export class CoordinatorService implements ChangeReview, PlanSource {
     return map === undefined || plan === undefined ? undefined : { plan, map, missing: coordinator.missingCopies(map, nowMs), tolerance: this.#toleranceOf(map, nowMs) ?? 0 }
   }
 
-  /** How many nodes may fail while all data stays available, according to the masters' reports to the coordinator. */
+  /** How many nodes may fail while all data stays available, according to the reports that the partitions' leaders send to the coordinator. */
   #toleranceOf (map: ClusterMap, nowMs: number): number | undefined {
     const { replicas, reports, health } = this.#parts
     return failureTolerance({

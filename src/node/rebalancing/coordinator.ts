@@ -22,9 +22,12 @@ import { Setbacks } from './setbacks.js'
 
 /** Milliseconds between two checks of the placement. */
 const CHECK_EVERY_MS = 500
-/** ms between two checks while there is nothing to do and no master sends reports. These checks find members that have been gone for too long. */
+/**
+ * Milliseconds between two checks while there is nothing to do and no partition's master (Raft leader) sends reports. These checks find members that
+ * have been gone for too long.
+ */
 const CHECK_AT_REST_EVERY_MS = 2000
-/** Milliseconds until the next check if this node's log has a change of the map that is not applied yet. */
+/** Milliseconds until the next check if this node's log has a change of the cluster map that is not applied yet. */
 const RECHECK_MS = 20
 
 /**
@@ -37,11 +40,11 @@ const CLEANUP_MEMBER_COUNT = MAP_MEMBER_COUNT_MAX * 3 / 4
 const REMOVALS_MAX = 16
 
 /**
- * No replicas move for this many ms after a member was asked to leave. Otherwise the first member's replicas could move to a second one that is asked
+ * No replicas move for this many ms after a member was asked to leave. Otherwise its replicas could move to another member that is asked
  * to leave right afterwards.
  */
 const LEAVING_PAUSE_MS = 1000
-/** A running member needs at most this many ms to become the master of a partition that has a quorum, and to report that partition. */
+/** A running member needs at most this many ms to become the master of a partition that has a quorum, and to send a report on it. */
 const REPORT_WAIT_MS = 5000
 
 /** The parts of the node that the coordinator works with. */
@@ -54,13 +57,16 @@ export interface CoordinatorParts {
 /**
  * Decides which members should hold each partition's replicas: the desired placement in the cluster map (`../DESIGN.md`, "How copies move"). It
  * replaces members that have been gone for a long time, moves all replicas off members that leave, and keeps up to five voters in the system
- * partition. It moves no data itself: each partition's master carries out the placement in safe steps, and reports each step. The failure detector
- * can cause data to be moved, but it never decides an election. Every node has a `Coordinator`; only the one on the system partition's master
- * proposes changes.
+ * partition (the Raft group that replicates the map). It moves no data itself: each partition's master carries out the placement in safe steps, and
+ * reports each step. The failure detector can cause data to be moved, but it never decides an election. Every node has a `Coordinator`; only the one
+ * on the system partition's master proposes changes.
  *
- * Terms used here: a member is *awaited* if it is present or expected back (`Attendance`); a *bucket* is one of 1,024 parts of the key space; a
- * partition is *settled* if its master has reported that it has its desired replicas and buckets; its *weight* is the work of copying it, or 0 if it is
- * too small for clients to notice a move; a *plan* is a change of the number of partitions.
+ * Vocabulary of this folder:
+ * - A member is *awaited* if it is present or expected back (`Attendance`).
+ * - A *bucket* is one of 1,024 parts of the key space.
+ * - A partition is *settled* if, according to its master's report, the partition has its desired replicas and buckets.
+ * - A partition's *weight* is the cost of copying it, or 0 if it is too small for clients to notice a move.
+ * - A *plan* is a change of the number of partitions.
  */
 export class Coordinator {
   /** Tells which changes of the cluster are impossible now. */
@@ -89,7 +95,7 @@ export class Coordinator {
   readonly #unusable: Setbacks<UnusableCopy>
   /** The last result of `missingCopies`, when it was computed, and for which map. */
   #missing: { readonly map: ClusterMap, readonly atMs: number, readonly count: number } | undefined
-  /** The time since which this node has seen each present member. Masters may not have heard yet from a member that has just appeared. */
+  /** When this node began to see each member as present. Masters may not have heard yet from a member that has just appeared. */
   readonly #presentSinceMs = new Map<MemberId, number>()
 
   constructor (parts: CoordinatorParts, { replaceAfterMs, planPatienceMs, smallPartitionBytes }: Pick<NodeTuning, 'replaceAfterMs' | 'planPatienceMs' | 'smallPartitionBytes'>) {
@@ -115,9 +121,9 @@ export class Coordinator {
   /** Takes a master's report on where its groups' replicas are. All voters of the system partition get it, since each may be the next coordinator. */
   report (placements: readonly GroupPlacement[], master: MemberId): void {
     for (const placement of placements) {
-      // The report of a deposed master may arrive after the first one of its successor, and says nothing about the present.
+      // The report of a deposed master may arrive after its successor's first report, and is then stale.
       if (!this.#reports.take(placement, master, this.#nowMs)) continue
-      if (placement.slice?.seal !== undefined) this.#checkAtMs = 0 // a sealed partition serves no requests until its merge is decided
+      if (placement.slice?.seal !== undefined) this.#checkAtMs = 0 // a partition sealed for a merge serves no requests until the merge is decided
       this.#fullDisks.report(placement, this.#nowMs)
       if (this.#isCoordinating) {
         for (const member of placement.silent ?? []) {
@@ -163,7 +169,7 @@ export class Coordinator {
     const map = this.#parts.system.coordinatorMap
     this.#isCoordinating = map !== undefined
     if (map === undefined) {
-      if (this.#undesiredSince.size > 0) this.#undesiredSince.clear() // `clear` allocates a table each time, and this runs in every turn
+      if (this.#undesiredSince.size > 0) this.#undesiredSince.clear() // `clear` allocates a table each time, and this runs in every main-loop pass
       this.#trackAbsences(nowMs)
       return
     }
@@ -253,8 +259,8 @@ export class Coordinator {
   }
 
   /**
-   * Whether a group's master has not heard from a member for `replaceAfterMs`, although this node has seen the member present for as long: a firewall
-   * may separate the master and the member.
+   * Whether a group's master has not heard from a member for `replaceAfterMs`, although this node has seen the member as present for at least
+   * that long. A firewall may separate the master and the member.
    */
   #isOutOfReach ({ silent = [] }: GroupPlacement, member: MemberId): boolean {
     return silent.includes(member) && this.#checkedMs - (this.#presentSinceMs.get(member) ?? Infinity) >= this.#replaceAfterMs
@@ -316,12 +322,12 @@ export class Coordinator {
   }
 
   /**
-   * Whether a member that is in no desired placement has no replica left, according to the masters. A report counts only if its master already knew a
-   * map that places no replica on the member. An older report may be from before the member got its replica.
+   * Whether a member that is in no desired placement has no replica left, according to the masters. A report counts only if the master sent it after
+   * learning of a map that places no replica on the member. An older report may be from before the member got its replica.
    *
    * The exception is a partition that has lost its quorum permanently. It has no master, so its last report counts, however old it is. If there is no
-   * report from such a partition, an absent member may hold the vote that the partition needs. It stays a member until the partition has a master
-   * again, because members return or an operator runs `gokeydb recover`.
+   * report from such a partition, an absent member may hold the vote that the partition needs. That member stays in the map until the partition
+   * has a master again, which happens when members return or an operator runs `gokeydb recover`.
    */
   #isEmpty (map: ClusterMap, member: MemberId, nowMs: number): boolean {
     const since = this.#undesiredSince.get(member) ?? map.epoch

@@ -14,7 +14,7 @@ import { groupAt } from './plan-steps.js'
 import type { CopyPlacement } from './scaling.js'
 import type { Setbacks } from './setbacks.js'
 
-/** The most partitions whose placement may change in one check without getting a new copy. Small partitions are not counted. */
+/** Limit per `placeCopies` call on placement changes that create no new copy, such as a new preferred master. Small partitions are not counted. */
 const LARGE_CHANGES_MAX = 8
 
 const NO_ROLES: GroupRoles = { voters: [], learners: [] }
@@ -25,7 +25,7 @@ export interface UnusableCopy {
   readonly member: MemberId
 }
 
-/** Present members on which a new copy of any partition might never be complete. */
+/** Members that are present (not known to be down), but might never finish receiving a new copy (replica) of any partition. */
 interface UnfitMembers {
   readonly all: readonly MemberId[]
   /** The members in `all` whose disks are full now, or that keep coming and going. */
@@ -59,7 +59,7 @@ export class CopyPlacer implements CopyPlacement {
     this.#attendance = parts.attendance
   }
 
-  /** Members that may hold replicas: those that are not leaving and are present or expected back. Others are added only if these are too few. */
+  /** Members eligible for replicas: those that are not leaving and are present or expected back. Others are added only if these are too few. */
   candidates (map: ClusterMap, nowMs: number): readonly MemberId[] {
     const staying = stayingMembers(map).map(({ id }) => id)
     const candidates = staying.filter((member) => this.#attendance.isAwaited(map, member, nowMs))
@@ -67,9 +67,9 @@ export class CopyPlacer implements CopyPlacement {
     // to stay (`ChangeProblems.isNeeded`).
     const lackingCount = Math.min(map.replicaCount, staying.length) - staying.filter(this.#attendance.isPresent).length
     if (lackingCount > 0) candidates.push(...map.members.filter(({ id, leaving }) => leaving && this.#attendance.isPresent(id)).slice(0, lackingCount).map(({ id }) => id))
-    // Of an even number of replicas, the last one does not vote (`rolesOf`). If there are too few candidates and their number is even, an absent
-    // member is therefore added, so that all replicas vote. The partition still tolerates the same number of failures, and each write is on more
-    // disks.
+    // With an even number of replicas, the last one does not vote (`rolesOf`). So if there are too few candidates and their number is even, add an
+    // absent member: the number becomes odd, and all replicas vote. The partition still tolerates the same number of failures, and each write is on
+    // more disks.
     const [absent] = this.#attendance.missing(map, nowMs).filter((member) => !candidates.includes(member))
     if (absent !== undefined && candidates.length < map.replicaCount && candidates.length % 2 === 0) candidates.push(absent)
     return candidates.sort((a, b) => a - b)
@@ -88,11 +88,11 @@ export class CopyPlacer implements CopyPlacement {
     const unfit = this.#unfit(present)
     const avoided = partitions.map((partition) => this.#avoided(map, partition, present, unfit))
     const attainable = partitions.map((partition, index) => this.#attainable(map, partition, avoided[index] ?? [], nowMs))
-    // To get them replaced, leave out voters that the master cannot reach and copies for which a disk has no room. If there is no replacement, the
-    // partition keeps them.
+    // `current` omits voters that the master cannot reach and copies for which a disk has no room, so that `nextMoves` replaces them. If there is no
+    // replacement, the partition keeps them.
     const surplus = this.#surplus(map, present)
     const current = partitions.map((partition, index) => (attainable[index] ?? []).filter((member) => !this.#isToBeReplaced(partition, member, avoided[index] ?? [], surplus)))
-    // `busy`: partitions that are still moving to an attainable placement. `arriving`: for each member, the busy partitions that it will get.
+    // `busy`: partitions that are still moving to an attainable placement. `arriving`: for each member, the busy partitions moving to it.
     const busy = new Set<number>()
     const arriving = new Map<MemberId, number[]>()
     partitions.forEach((partition, index) => {
@@ -104,7 +104,7 @@ export class CopyPlacer implements CopyPlacement {
     })
     const stalled = new Set(partitions.flatMap((partition, index) => busy.has(index) && this.#isStalled(partition) ? [index] : []))
     const sizesBytes = partitions.map(({ id }) => this.#reports.weightOf(id))
-    // In a cluster of two members, one has all votes (`#inOrderOfRoles`), so preferred masters are not balanced.
+    // In a cluster of two members, the same member is the only voter of every partition (`#inOrderOfRoles`), so preferred masters are not balanced.
     const isPair = members.length === 2 && map.replicaCount > 1
     const avoids = (index: number, member: MemberId): boolean => avoided[index]?.includes(member) === true
     const movesOf = (repairsOnly: boolean): ReturnType<typeof nextMoves<MemberId>> =>
@@ -135,7 +135,7 @@ export class CopyPlacer implements CopyPlacement {
   }
 
   /**
-   * Returns the `chosen` placement. If that is smaller than the old one, it is filled up with the partition's current voters. Of two desired replicas
+   * Returns the `chosen` placement, padded with the partition's current voters if it is smaller than the old placement. Of two desired replicas
    * only one votes, so dropping a third member without a replacement would leave every write on a single disk. A voter that is not expected back is
    * kept only to make the number odd. The partition then tolerates as many failures as it would without that voter.
    */
@@ -151,8 +151,8 @@ export class CopyPlacer implements CopyPlacement {
   }
 
   /**
-   * Returns a function that checks a placement before it is proposed. The function finds a member whose new copy would probably never be complete,
-   * and would therefore be withdrawn immediately.
+   * Returns a function that checks a placement before it is proposed. The function finds a member whose new copy would probably never be complete.
+   * If the placement were proposed anyway, that copy would be withdrawn immediately.
    */
   takeBackCheck (map: ClusterMap, nowMs: number): (partition: MapPartition, to: readonly MemberId[]) => MemberId | undefined {
     if (map.replicaCount === PLACED_BY_FILE) return () => undefined
@@ -228,8 +228,9 @@ export class CopyPlacer implements CopyPlacement {
    * Orders an even number of replicas, of which the last one does not vote (`rolesOf`). The last place goes to a member that is not expected back.
    * Failing that, it goes to a member whose disk is nearly full, but only if all replicas are present and complete, so that another one can take over
    * the vote.
-   * @param soleVoter in a cluster of two members, the only voter of the system partition. It also gets the only vote in every partition, so that the
-   * cluster survives the loss of the other member. If each had some of the votes, the loss of either member would stop the cluster.
+   * @param soleVoter in a cluster of two members, the only voter of the system partition (which replicates the cluster map). It also gets the only
+   * vote in every partition, so that the cluster survives the loss of the other member. If each had some of the votes, the loss of either member
+   * would stop the cluster.
    */
   #inOrderOfRoles (map: ClusterMap, id: PartitionId, replicas: readonly MemberId[], soleVoter: MemberId | undefined, nowMs: number): readonly MemberId[] {
     const mayYield = replicas.every((member) => this.#attendance.isPresent(member) && this.#reports.hasData(id, member))
@@ -256,9 +257,9 @@ export class CopyPlacer implements CopyPlacement {
   }
 
   /**
-   * The next moves if the configuration determines where replicas are. Members that were absent when the last plan (a change of the number of
-   * partitions) ended did not get their copies then, and get them once they are present. If a partition's copies are on other members because none of
-   * the configured ones was present, they stay there until enough configured members are present to take over all of them.
+   * The next moves if the configuration file determines where replicas are. A member that was absent at the end of the last plan (a change of the
+   * number of partitions) gets its copies once it is present. If none of a partition's configured members was present, its copies are on other
+   * members. The copies stay there until enough configured members are present to take them all over.
    */
   completeGroups (map: ClusterMap): MapCommand[] {
     const goal = map.plan === undefined ? undefined : goalOf(map.plan)
@@ -289,7 +290,7 @@ export class CopyPlacer implements CopyPlacement {
 
   /**
    * Whether a member should be replaced although the group already has its desired voters and learners: the partition's master does not reach the
-   * member, its copy is of no use, or its disk is full. False if there are too few other members (`avoided`).
+   * member, its copy is of no use, or its disk is full. False if there are too few other members to replace it (see `#avoided`).
    */
   #isToBeReplaced ({ id, replicas }: MapPartition, member: MemberId, avoided: readonly MemberId[], surplus: ReadonlyMap<MemberId, ReadonlySet<PartitionId>>): boolean {
     const placement = this.#reports.of(id)
@@ -314,7 +315,7 @@ export class CopyPlacer implements CopyPlacement {
     return this.#lacksAbleVoters(id) || lacking.every((member) => !this.#attendance.isPresent(member) || [...full, ...silent, ...unusable].includes(member))
   }
 
-  /** Whether too few of a partition's voters are present and store what they are sent. It may then be unable to commit the steps of a move. */
+  /** Whether a partition lacks a majority of voters that are present and can store entries. It might then be unable to commit the steps of a move. */
   #lacksAbleVoters (id: PartitionId): boolean {
     const placement = this.#reports.of(id)
     if (placement === undefined) return false

@@ -7,14 +7,14 @@ import type { Coordinator } from './coordinator.js'
 /** Milliseconds between two checks. */
 const CHECK_EVERY_MS = 500
 /**
- * ms for which a new coordinator (the node that decides on placement) does not count leaving members as gone. If the coordinator's process has just
- * started, it may not have heard from them yet.
+ * How long a new coordinator (the node that decides on placement) waits before it counts an absent leaving member as gone, in ms. If the
+ * coordinator's process has just started, it might not have heard from that member yet.
  */
 const SETTLE_MS = 2000
 
 /**
  * Cancels requests to leave the cluster, so that the member stays. This happens in two cases:
- * - A process asked to leave because it was shutting down, but exited before its member had left.
+ * - A member's process asked to leave because it was shutting down, but exited before the member had been removed from the cluster.
  * - The leaving member's replicas cannot be moved: too many other members were lost, or the configuration file assigns the replicas to this member.
  */
 export class Departures {

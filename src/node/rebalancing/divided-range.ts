@@ -15,9 +15,9 @@ export interface Piece<Copy> {
 
 /**
  * Divides the buckets of a lost partition, so that each piece can be restored from the copies on a single member. Several pieces are needed if the
- * partition resulted from a merge, the remaining copies are from before that merge, and the copies of the two halves are on different members. The
- * pieces are halves, quarters and so on.
- * @param copies all copies that the partition's keys may be taken from
+ * only surviving copies predate a merge that formed the partition, and no single member has copies of both halves. The pieces are halves, quarters
+ * and so on.
+ * @param copies all copies from which the partition's keys can be restored
  * @param sourceOf returns the best of these copies for a given range of buckets
  */
 export function dividedRange<Copy extends HeldCopy> (range: BucketRange, copies: readonly Copy[], sourceOf: (range: BucketRange) => Copy | undefined): ReadonlyArray<Piece<Copy>> {

@@ -1,20 +1,23 @@
 import type { MemberId, PartitionId } from '../../base/index.js'
 import type { GroupPlacement } from '../../../protocols/cluster/index.js'
 
-/** ms for which a master's report of a nearly full disk is valid. Masters repeat it every 30 s, so it only expires if the group has no master. */
+/**
+ * How long a report of a nearly full disk is valid, in ms. The master (Raft leader) of a group repeats its report every 30 s, so the report only
+ * expires if the group has no master.
+ */
 const REPORT_VALID_MS = 90_000
 /**
- * ms for which a member gets no new copies after the last report that its disk is nearly full. After that, it may get copies again. Waiting for a
+ * How long a member gets no new copies (replicas) after the last report that its disk is nearly full, in ms. A timeout is needed: waiting for a
  * report that the disk has room could take forever, because no master reports on a member without copies.
  */
 const AVOIDED_MS = 60_000
-/** The limit of `avoidedMs`, which doubles each time a disk fills up again after getting new copies. Each such attempt moves data there and back. */
+/** The cap on the backoff `avoidedMs`. The backoff doubles whenever new copies fill a disk up again, since that moves data there and back. */
 const AVOIDED_MS_MAX = 3_600_000
-/** ms for which a disk is remembered after its member becomes eligible for new copies again. The disk may take that long to fill up again. */
+/** How long a disk is remembered after its member becomes eligible for new copies again, in ms. The disk might take that long to fill up again. */
 const REMEMBERED_MS = 3_600_000
 /**
- * ms between two rounds of moving copies off a disk that stays full. The space of the moved copies should be free before the next round. With a lower
- * value, more copies are moved than necessary; with a higher one, the disk stays full for longer, and its other copies fall behind.
+ * The time between two rounds of moving copies off a disk that stays full, in ms. It should be long enough for one round's space to be freed. With a
+ * lower value, more copies are moved than necessary; with a higher one, the disk stays full for longer, and its other copies fall behind.
  */
 const ROUND_MS = 60_000
 
@@ -30,7 +33,7 @@ interface FullDisk {
   avoidedMs: number
   /** The number of copies that the disk probably has room for, or Infinity if none has been moved off it yet. */
   keptCount: number
-  /** The number of copies that the member held or was assigned at the last check. */
+  /** The number of copies that the member held or was assigned at the last call of `plan`. */
   count: number
   /** How many copies the next round moves off the disk. Doubles each time, so that all copies soon leave a disk that other programs have filled. */
   roundCount: number
@@ -46,7 +49,7 @@ export class FullDisks {
   readonly #disks = new Map<MemberId, FullDisk>()
   #nowMs = -Infinity
 
-  /** @param replaceAfterMs ms for which a disk has to be full before copies are moved off it */
+  /** @param replaceAfterMs how long a disk has to be full before copies are moved off it, in ms */
   constructor (replaceAfterMs: number) {
     this.#replaceAfterMs = replaceAfterMs
   }
@@ -60,7 +63,7 @@ export class FullDisks {
     }
     for (const member of full) {
       const disk = this.#disks.get(member) ?? { reportedMs: new Map<PartitionId, number>(), sinceMs: nowMs, lastMs: nowMs, hasRoom: false, avoidedMs: AVOIDED_MS, keptCount: Infinity, count: 0, roundCount: 1, nextRoundMs: 0 }
-      if (nowMs - disk.lastMs >= disk.avoidedMs) { // new copies were possible again, and the disk is full again
+      if (nowMs - disk.lastMs >= disk.avoidedMs) { // the backoff had ended, and the disk has filled up again
         disk.avoidedMs = Math.min(AVOIDED_MS_MAX, 2 * disk.avoidedMs)
         disk.sinceMs = nowMs
         disk.roundCount = 1
@@ -90,7 +93,7 @@ export class FullDisks {
       const isFull = disk.reportedMs.size > 0
       if (isFull ? count > disk.keptCount : count <= disk.keptCount) disk.nextRoundMs = nowMs + ROUND_MS // copies are still moving, or none were added
       else if (nowMs < disk.nextRoundMs) continue
-      else if (!isFull) disk.keptCount = count // the copies that were added since have had room for a while
+      else if (!isFull) disk.keptCount = count // the newly added copies have fitted on the disk for a whole round
       else if (count > 0 && nowMs - disk.sinceMs >= this.#replaceAfterMs) {
         disk.keptCount = Math.max(0, count - disk.roundCount)
         disk.roundCount *= 2
@@ -100,8 +103,8 @@ export class FullDisks {
   }
 
   /**
-   * Whether a member's disk is nearly full. Unless a master reports that the disk has room again, it counts as full for `avoidedMs`. Otherwise a copy
-   * could move back and forth between two full disks forever.
+   * Whether a member's disk is nearly full. Unless a master reports that the disk has room again, it counts as full for `avoidedMs` after the last
+   * report. Without this delay, a copy could move back and forth between two full disks forever.
    */
   isFull (member: MemberId): boolean {
     const disk = this.#disks.get(member)
@@ -125,7 +128,7 @@ export class FullDisks {
     return disk !== undefined && (disk.reportedMs.size > 0 || this.#nowMs - disk.lastMs < disk.avoidedMs || disk.count >= mostCopies(disk))
   }
 
-  /** How many copies a member may get in one check, at least 1. */
+  /** The most new copies that a member can be assigned in one pass over the placement, at least 1. */
   newCopiesMax (member: MemberId): number {
     const disk = this.#disks.get(member)
     return disk === undefined ? Infinity : Math.max(1, mostCopies(disk) - disk.count)
@@ -137,5 +140,5 @@ export class FullDisks {
   }
 }
 
-/** The number of copies that a disk may have for now: at least one, and twice as many as it has had room for so far. */
+/** The current limit on the number of copies on a disk: twice as many as it has had room for so far, but at least one. */
 const mostCopies = ({ keptCount }: FullDisk): number => Math.max(1, 2 * keptCount)

@@ -4,13 +4,14 @@ import type { ClusterMap, MapPartition } from '../../../protocols/cluster/index.
 import type { MasterReports } from './master-reports.js'
 
 /**
- * Members that are present, but might fail to store what the masters send them: their disks are nearly full, or a master does not hear from them. A
- * plan (a change of the number of partitions) has to know these members before it begins a merge. A partition that is being merged is sealed by a log
- * entry, after which it serves no requests. The merge then has to wait until the partition's replicas have stored this seal.
+ * Tracks members that are present but might fail to store what the masters (Raft leaders) send them: their disks are nearly full, or a master does
+ * not hear from them. A plan (a change of the number of partitions) has to know these members before it begins a merge. A partition that is being
+ * merged is sealed by a log entry, after which it serves no requests. The merge then has to wait until the partition's replicas have stored this
+ * seal.
  */
 export class Laggards {
   readonly #reports: Pick<MasterReports, 'of'>
-  /** The time since which each of these members has been lagging. */
+  /** When each lagging member began to lag. */
   readonly #sinceMs = new Map<MemberId, number>()
   /**
    * Members whose disks are nearly full, according to any master. All reports are combined, because a master knows nothing about the disk of a member
@@ -52,7 +53,7 @@ export class Laggards {
     for (const member of replicas) if (!unconfirmed.includes(member)) this.#missed.delete(member)
   }
 
-  /** Milliseconds for which a member has been lagging, or 0 if it is not lagging. */
+  /** How long a member has been lagging, in ms, or 0 if it is not lagging. */
   laggingMs (member: MemberId, nowMs: number): number {
     return nowMs - (this.#sinceMs.get(member) ?? nowMs)
   }
@@ -72,8 +73,8 @@ export class Laggards {
   }
 
   /**
-   * Why a member would not store a partition's seal, as text for operators. Returns undefined if the member would probably store it. A nearly full
-   * disk may still have enough room for the seal, so it only counts after the member has failed to store a seal in time.
+   * Why a member is not expected to store a partition's seal, as text for operators. Returns undefined if the member is likely to store it. A nearly
+   * full disk may still have enough room for the seal, so it only counts as a problem after the member has failed to store a seal in time.
    */
   sealProblemOf (map: ClusterMap, partition: Pick<MapPartition, 'id'>, member: MemberId): string | undefined {
     const { silent = [], unavailable = [], unusable = [] } = this.#reports.of(partition.id) ?? {}

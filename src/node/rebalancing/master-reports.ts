@@ -3,7 +3,7 @@ import type { MemberId, PartitionId } from '../../base/index.js'
 import { hasSameRoles, isMergedAway, rolesOf } from '../../cluster-map/index.js'
 import type { ClusterMap, GroupPlacement, MapPartition } from '../../../protocols/cluster/index.js'
 
-/** Copying a key takes work even if its value is tiny. In the limits on moves, that work counts as this many bytes. */
+/** Copying a key takes work even if its value is tiny. Against the limits on moving replicas, that work counts as this many bytes per key. */
 const BYTES_PER_KEY = 1024
 
 /** A partition's last report, and the master that sent it. */
@@ -13,10 +13,10 @@ export interface ReportedPlacement extends GroupPlacement {
   readonly receivedMs: number
 }
 
-/** The last report of each group's master: which members have the group's replicas, and what data these hold. */
+/** The last report from the master (leader) of each partition's Raft group: which members have its replicas, and what data the replicas hold. */
 export class MasterReports {
   readonly #placements = new Map<PartitionId, ReportedPlacement>()
-  /** As `NodeTuning.smallPartitionBytes`. */
+  /** A partition of at most this many bytes counts as small (`NodeTuning.smallPartitionBytes`). */
   readonly smallPartitionBytes: number
 
   constructor (smallPartitionBytes: number) {
@@ -52,14 +52,14 @@ export class MasterReports {
     return placement !== undefined && (placement.voters.includes(member) || placement.learners.includes(member))
   }
 
-  /** Whether a member has a replica of a partition that is not still being filled, according to its master's last report. */
+  /** Like `hasCopy`, but false if the member's replica is still being filled with data. */
   hasData (partition: PartitionId, member: MemberId): boolean {
     return this.hasCopy(partition, member) && this.#placements.get(partition)?.incomplete?.includes(member) !== true
   }
 
   /**
-   * What a partition counts towards the limits on moves: its bytes, plus `BYTES_PER_KEY` for each key. The result is 0 if the partition is small, and
-   * Infinity if its size has not been reported yet.
+   * How much a partition counts against the limits on moving replicas: its bytes, plus `BYTES_PER_KEY` for each key. The result is 0 if the partition
+   * is small, and Infinity if its size has not been reported yet.
    */
   weightOf (partition: PartitionId): number {
     const { sizeBytes, keyCount } = this.#placements.get(partition)?.slice ?? { sizeBytes: Infinity, keyCount: 0 }

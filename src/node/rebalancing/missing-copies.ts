@@ -5,20 +5,20 @@ import type { ClusterMap, GroupPlacement } from '../../../protocols/cluster/inde
 
 export interface MissingCopiesView {
   readonly map: ClusterMap
-  /** Partitions that lack copies, for which the coordinator (the node that decides on placement) is about to choose new members. */
+  /** Partitions that lack copies. The coordinator (the node that decides on placement) is about to choose new members for them. */
   readonly toRepair: ReadonlySet<PartitionId>
-  /** The last report of a partition's master, or undefined if none has arrived yet. */
+  /** The last report from a partition's master (Raft leader), or undefined if none has arrived yet. */
   reportOf (partition: PartitionId): Pick<GroupPlacement, 'voters' | 'learners' | 'incomplete'> | undefined
   /** Whether a member is present or expected back. */
   isAwaited (member: MemberId): boolean
 }
 
 /**
- * The number of partitions, including the system partition (which holds the cluster map), that have fewer copies than they could have. Until these
- * copies are complete, the loss of another member may destroy data. The following do not count as missing:
+ * The number of partitions, including the system partition (which holds the cluster map), that have fewer copies than they could have. Until the
+ * missing copies are complete, the loss of another member may destroy data. The following do not count as missing:
  * - A copy that is only moving to another member. The old copy stays until the new one is complete.
  * - A copy on an absent member that is expected back, unless the copy was incomplete when the member went away.
- * - A copy for a configured node that has never joined. That node may be started later.
+ * - A copy for a node that is listed in the configuration file but has never joined. That node may be started later.
  */
 export function missingCopies ({ map, toRepair, reportOf, isAwaited }: MissingCopiesView): number {
   const groups = [{ id: SYSTEM_PARTITION, replicas: map.systemVoters }, ...map.partitions]
@@ -29,11 +29,11 @@ export function missingCopies ({ map, toRepair, reportOf, isAwaited }: MissingCo
     if (report === undefined) return true
     const desired = replicas.filter(isAwaited)
     const voters = report.voters.filter(isAwaited)
-    // A learner that is not desired keeps its copy until the new one is complete.
+    // A learner counts even if the map no longer places the partition on it, because it keeps its copy until the new copy is complete.
     const learners = report.learners.filter((member) => isAwaited(member) && !(hasJoined(member) && report.incomplete?.includes(member) === true))
     // `voterCount` is the number of voters that the group can have without the members that are not expected back. Four replicas are three voters and
     // a learner (`rolesOf`), so three voters are enough if one of five desired members is gone. If one of four desired members is gone and it was a
-    // voter, two voters are enough, because the learner does not inherit the vote when the configuration places the copies.
+    // voter, two voters are enough, because the learner is not promoted in its place when the configuration file fixes the placement.
     const voterCount = Math.min(rolesOf(desired).voters.length, rolesOf(replicas).voters.filter(isAwaited).length)
     return voters.length < voterCount || voters.length + learners.length < desired.length
   }).length

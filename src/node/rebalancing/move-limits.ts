@@ -2,27 +2,27 @@ import type { MoveLimits } from '../../placement/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 
 /**
- * The most partitions that may move at once: in the whole cluster, and to one member. Each move costs an entry and an epoch (version) of the cluster
- * map, and some entries in the partition's own log. A higher value makes more clients wait at once; with a lower value, moving a thousand nearly
- * empty partitions takes minutes.
+ * The most partitions that may move at once: in the whole cluster, and to one member. Each move costs one entry in the cluster map's log, one new
+ * version (epoch) of the map, and some entries in the partition's own log. A higher value makes more clients wait at once; with a lower value, moving
+ * a thousand nearly empty partitions takes minutes.
  */
 export const MOVES_MAX = 64
 const MOVES_PER_MEMBER_MAX = 16
 /**
- * The most bytes that may move to one member at once, as a multiple of `NodeTuning.smallPartitionBytes`: 32 MiB. This is enough to keep a receiver
- * working until the coordinator's next check. The limit does not set the speed of moves: the transport slows snapshots down while their nodes are
- * busy. Small partitions do not count towards the limit (`MasterReports.weightOf`). A partition that is larger than the limit may still move to a
- * member if only small partitions are moving there.
+ * The most bytes that may move to one member at once, as a multiple of `NodeTuning.smallPartitionBytes`: 32 MiB. This keeps the receiving member
+ * working until the coordinator (the node that starts moves) next checks the placement. The limit does not set the speed of moves: the transport
+ * throttles snapshots while the sender or receiver is busy. Small partitions do not count towards the limit (`MasterReports.weightOf`). A partition
+ * that is larger than the limit may still move to a member if only small partitions are moving there.
  */
 const BYTES_PER_MEMBER_FACTOR = 512
 /**
- * The byte limit of the whole cluster is the byte limit of one member times a factor. The factor is the number of members divided by 8, rounded up,
- * and at most 8. This way, most members are not slowed down by moves.
+ * The byte limit of the whole cluster is one member's byte limit for every 8 members (rounded up), and at most 8 times one member's limit.
+ * This way, most members are not slowed down by moves.
  */
 const MEMBERS_PER_RECEIVER = 8
 const RECEIVERS_MAX = 8
 
-/** Used to find all missing copies, regardless of how many may be created at once. */
+/** Used to find all missing replicas, including those that the limits would not allow to be created yet. */
 export const NO_LIMITS: MoveLimits = { movesMax: Infinity, perMemberMax: Infinity }
 
 /** The limits on moves in progress, for a cluster of this size. */

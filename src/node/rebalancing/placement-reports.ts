@@ -5,12 +5,13 @@ import type { MessageRelay } from '../coordination/message-relay.js'
 import type { Coordinator } from './coordinator.js'
 import type { ReportedPlacement } from './master-reports.js'
 
-/** In clusters of up to this many members, masters report to all of them. */
+/** In clusters of up to this many members, each partition's master (Raft leader) sends its placement reports to every member. */
 const REPORT_TO_ALL_MAX = 32
 
 /**
- * The listeners: the members that masters report to. The voters of the system partition always listen, because each of them may become the
- * coordinator, which decides on placement. In small clusters, all other members listen too, and use the reports for their `/status`.
+ * The listeners: the members that masters report to. The voters of the system partition (the cluster map's Raft group) always listen, because any of
+ * them can become its leader: the coordinator, which decides on placement. In small clusters, all other members listen too, and use the reports for
+ * their `/status`.
  */
 export const listenersOf = ({ members, systemVoters }: ClusterMap): readonly MemberId[] =>
   members.filter(({ id, peer }) => peer !== undefined && (members.length <= REPORT_TO_ALL_MAX || systemVoters.includes(id))).map(({ id }) => id)
@@ -20,7 +21,7 @@ export class PlacementReports {
   readonly #cluster: ClusterView
   readonly #relay: MessageRelay
   readonly #coordinator: Coordinator
-  /** Whether masters report to this node, and the map by which this was decided. */
+  /** Whether masters report to this node, cached with the cluster map from which it was computed. */
   #listening: { readonly map: ClusterMap | undefined, readonly isListener: boolean } = { map: undefined, isListener: false }
 
   constructor (cluster: ClusterView, relay: MessageRelay, coordinator: Coordinator) {
@@ -32,7 +33,7 @@ export class PlacementReports {
   /**
    * Sends reports to all listeners, not only to the coordinator: the next coordinator needs them, and each node's `/status` shows how many more
    * nodes the cluster can lose.
-   * @param diskHangsMs how late this node's flush is, or undefined if its disk does not hang
+   * @param diskHangsMs how long this node's current disk write has been overdue, or undefined if its disk does not hang
    */
   send (placements: readonly GroupPlacement[], diskHangsMs?: number): void {
     const { map, selfMember: self } = this.#cluster

@@ -9,15 +9,15 @@ import type { ClusterShape, PlanStep } from '../../../protocols/cluster/index.js
 export interface PlannedPartition {
   readonly firstBucket: number
   readonly bucketCount: number
-  /** The members that have its replicas, the preferred master first. */
+  /** The members that hold its replicas. The first is the preferred master (Raft leader). */
   readonly replicas: readonly MemberId[]
   /** Approximate bytes of keys and values. */
   readonly sizeBytes: number
 }
 
 /**
- * Finds the partition whose range of hash buckets begins at this bucket, and returns its configured members. Returns undefined if the
- * coordinator chooses the members.
+ * The members that the configuration file assigns to the partition that begins at hash bucket `firstBucket`. Returns undefined if replicas are
+ * placed automatically, by the coordinator (the node that directs rebalancing).
  */
 export function groupAt ({ partitionCount, groups }: ClusterShape, firstBucket: number): readonly MemberId[] | undefined {
   return groups[Math.floor(firstBucket / (BUCKET_COUNT / partitionCount)) % Math.max(1, groups.length)]
@@ -25,7 +25,7 @@ export function groupAt ({ partitionCount, groups }: ClusterShape, firstBucket: 
 
 /**
  * All steps from the current partitions to the desired number and placement, in the order of execution. First, partitions with too many buckets are
- * split in place. Then those with too few buckets are merged in pairs, after both neighbours have moved to the same members. All other
+ * split in place. Then those with too few buckets are merged in pairs of neighbours, after each pair has been moved to the same members. All other
  * moves come last.
  * @param members the members that may hold replicas, if the coordinator places them
  */

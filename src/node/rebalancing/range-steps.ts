@@ -4,18 +4,21 @@ import { partitionAt, partitionById } from '../../cluster-map/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import type { SliceCommand } from '../../../protocols/kv/index.js'
 
-/** The input of `nextSliceCommand`: the buckets (parts of the key space) that a master's partition has, and the map, which assigns buckets to it. */
+/**
+ * What a partition's master (Raft leader) passes to `nextSliceCommand`: the buckets (parts of the key space) that the partition has now, and the
+ * cluster map, which says which buckets it should have.
+ */
 export interface RangeView {
   readonly self: MemberId
   readonly partition: PartitionId
-  /** The partition's buckets as of the last entry that is applied here. */
+  /** The partition's buckets as of the last log entry that this node has applied. */
   readonly slice: Slice
   readonly map: ClusterMap
 }
 
 /**
  * The next log entry that brings a partition closer to the buckets that the map assigns to it. Returns undefined if there is nothing to do, or if
- * another master has to act first.
+ * the master of another partition has to act first.
  *
  * A master does nothing while its map is older than the map that caused the partition's last change (`slice.mapEpoch`). Otherwise it could repeat
  * changes that were made long ago.

@@ -41,8 +41,9 @@ export interface RebalancerParts {
 }
 
 /**
- * Moves replicas to where they should be, and lets members leave. Connects the coordinator's desired placement (`Coordinator`), the masters' steps
- * towards it (`Reconciler`), and the requests of operators (`CoordinatorClient`). Every node has a `Rebalancer`, whatever its role.
+ * Moves replicas to where they should be, and lets members leave. `Coordinator` decides on the desired placement, `Reconciler` moves the replicas of
+ * the partitions that this node leads towards that placement, and `CoordinatorClient` passes on operators' requests.
+ * Every node has a `Rebalancer`, whatever its role.
  */
 export class Rebalancer {
   /** Passes requests of this node's clients on to the coordinator, the master of the system partition. */
@@ -69,8 +70,8 @@ export class Rebalancer {
   readonly #relay: MessageRelay
   readonly #hanging = new HangingDisks()
   /**
-   * Whether this node was in the map at the last tick, or may have been added since. While this is false, the reconciler does not run, and its
-   * deadline is ignored because it would stay in the past.
+   * Whether this node was in the cluster map at the last tick, or might have been added since. While this is false, the reconciler does not run and
+   * so never advances its deadline, which is therefore ignored.
    */
   #isPlaced = false
   #map: ClusterMap | undefined
@@ -113,7 +114,7 @@ export class Rebalancer {
     return this.#newcomer.missing
   }
 
-  /** Why the cluster does not follow the configuration that this node started with. Undefined if the cluster follows it, or has not answered yet. */
+  /** Why the cluster does not follow the configuration file that this node started with. Undefined if it does, or has not answered yet. */
   get fileRefusal (): string | undefined {
     return this.#file.refusal
   }
@@ -132,7 +133,7 @@ export class Rebalancer {
     if (self !== undefined) this.#coordinator.memberConnected(member, self)
   }
 
-  /** Clients' changes and questions that wait for the coordinator or for other members. */
+  /** How many client requests of each kind are waiting for the coordinator or for other members. */
   get underWay (): Readonly<Record<string, number>> {
     return { clusterChanges: this.#changes.count, planQuestions: this.#questions.count, surveyClients: this.surveys.count, settingsQuestions: this.settings.count }
   }
@@ -161,7 +162,7 @@ export class Rebalancer {
     this.surveys.tick(nowMs)
   }
 
-  /** Handles a message from an accepted peer. */
+  /** Handles a message from a connected peer that belongs to this cluster. */
   step (from: PeerId, message: RebalancingMessage, nowMs: number): void {
     const member = this.#parts.cluster.memberOf(from)
     switch (message.kind) {

@@ -22,8 +22,8 @@ import type { UselessCopies } from './useless-copies.js'
 /** Milliseconds between two checks while some group does not have its desired replicas or buckets (parts of the key space). */
 const STEP_EVERY_MS = 100
 /**
- * When all partitions split, they are divided into rows of `SPLITS_IN_TURN` neighbours. All rows begin at the same time. Within a row, one partition
- * splits after another, this many ms apart.
+ * When all partitions split, the splits are staggered: in each run of `SPLITS_IN_TURN` neighbouring partitions, one splits after another, this many
+ * ms apart. All runs begin at the same time.
  */
 const SPLIT_EVERY_MS = 100
 const SPLITS_IN_TURN = 8
@@ -33,14 +33,14 @@ const SPLITS_IN_TURN = 8
  */
 const SHORT_STEP_EVERY_MS = 10
 /**
- * ms between two checks while any replica on this node is active, because this node may have become the master of more partitions. A change of the
- * map causes a check at once.
+ * Milliseconds between two checks while any replica on this node is active. These checks notice when this node has become the master (Raft leader) of
+ * another partition. A change of the cluster map causes a check at once.
  */
 const CHECK_EVERY_MS = 1000
 /** Milliseconds between two checks while all replicas are idle. Regular reports still have to be sent. */
 const CHECK_AT_REST_EVERY_MS = 10_000
 /**
- * Milliseconds between two reports on a group in the following cases. Reports are repeated because earlier ones may have been missed.
+ * Milliseconds between two reports from a group's master in the following cases. Reports are repeated because earlier ones may have been missed.
  * - The group does not have its desired replicas and buckets yet.
  * - A plan (a change of the number of partitions) is running, or a member is leaving. Both wait until the coordinator, which decides on placement,
  *   has a report on every partition.
@@ -51,11 +51,11 @@ const REPORT_MOVING_EVERY_MS = 1000
 const REPORT_SETTLED_EVERY_MS = 30_000
 /**
  * Number of election timeouts without an answer after which a live member is reported as `unavailable`. By then, a process that was
- * restarted is running again, or membership no longer counts it as live. So a restart alone is not reported.
+ * restarted is running again, or the failure detector no longer counts it as live. So a restart alone is not reported.
  */
 const UNHEARD_TIMEOUTS = 2
 
-/** The share of an election timeout within which a running follower answers: even an idle follower is contacted 2.5 times per timeout. */
+/** A running follower answers within this fraction of an election timeout, because even an idle follower is contacted 2.5 times per timeout. */
 const JUST_ANSWERED_SHARE = 0.6
 
 /** The parts of the node that the reconciler works with. */
@@ -98,9 +98,9 @@ export class Reconciler {
   readonly #proposed = new Map<PartitionId, AppliedPosition>()
   /** The time at which each partition that has to split will be split. */
   readonly #splitAtMs = new Map<PartitionId, number>()
-  /** The time at which a replica that is not desired on this node next asks its group whether it was removed. */
+  /** For each replica that the map no longer places on this node, when it will next ask its group whether it was removed. */
   readonly #askAgainAtMs = new Map<PartitionId, number>()
-  /** For each group whose master is this node, how long the copies of its slaves have been of no use. */
+  /** For each group whose master is this node, how long each follower's copy has been useless (see `#unusable`). */
   readonly #useless = new Map<PartitionId, UselessCopies>()
   /** The members that masters report to. */
   #listeners: readonly MemberId[] = []
@@ -110,7 +110,7 @@ export class Reconciler {
   /** The value of `activity` at the last call of `tick`. */
   #activity = 0
   #checkedMs = 0
-  /** Whether a plan or a leaving member waits for reports from every master. */
+  /** Whether a running plan or a leaving member is waiting for reports from every master. */
   #areReportsAwaited = false
 
   constructor (parts: ReconcilerParts, { electionTimeoutMsMin, replaceAfterMs }: Pick<NodeTuning, 'electionTimeoutMsMin' | 'replaceAfterMs'>) {
@@ -129,7 +129,7 @@ export class Reconciler {
   }
 
   /**
-   * A member has connected. If it is one that masters report to, all reports are sent again, because its process may be new and have none of them.
+   * A member has connected. If masters report to that member, all reports are sent again, because it may have restarted and lost them.
    */
   memberConnected (member: MemberId): void {
     if (!this.#listeners.includes(member)) return
@@ -242,8 +242,8 @@ export class Reconciler {
   }
 
   /**
-   * Learners that do not have all data yet: their logs do not reach the last change of the group's replicas, or they have no state. An absent learner
-   * only counts if its node has never joined, or if it lacked data when it went away. The coordinator has to know about these copies in advance: when
+   * Learners that do not have all data yet: their logs do not reach the group's latest Raft configuration, or they have no state. An absent learner
+   * only counts if its node has never joined, or if it lacked data when it went away. The coordinator must know about such a learner in advance: when
    * the node joins or returns, the coordinator may hear from it before this master reports again. While a live learner lacks data, the next check
    * follows soon.
    * @param known the members that this master has last reported as incomplete
@@ -258,7 +258,7 @@ export class Reconciler {
   }
 
   /**
-   * Slaves that this master reaches, but whose copies have been of no use for `replaceAfterMs`. Such a copy cannot be read, contradicts this master's
+   * Followers that this master reaches but whose copies have been useless for `replaceAfterMs`. Such a copy cannot be read, contradicts this master's
    * log, does not fit on the disk, or cannot be created because another partition's replica on that node still holds the same buckets.
    */
   #unusable ({ partition, group: { followers, fullMembers } }: Replica, nowMs: number): readonly MemberId[] {
@@ -281,7 +281,7 @@ export class Reconciler {
     return this.#parts.health.isConnected(member) === true && this.#isAlive(member)
   }
 
-  /** Whether a member is alive, according to membership. */
+  /** Whether a member is alive, according to the failure detector. */
   #isAlive (member: MemberId): boolean {
     const { health } = this.#parts
     return health.isPresent(member) && !health.isSuspect(member)
@@ -315,7 +315,7 @@ export class Reconciler {
     replica.askIfRemoved([...new Set([...desired, ...configuration.voters])], nowMs)
   }
 
-  /** The group's current roles, for comparison with the desired roles. Learners that only keep spare copies are left out. */
+  /** The group's current voters and learners, for comparison with the desired ones. Learners that only keep spare copies are left out. */
   #currentRoles ({ partition, group: { configuration, followers } }: Replica, map: ClusterMap, desired: readonly MemberId[], nowMs: number): GroupRoles {
     const lostCount = followers.filter(({ member, hasState, answeredMs }) => !hasState && nowMs - answeredMs > this.#silenceMsMax && desired.includes(member)).length
     return withoutSpares(configuration, desired, spareCopiesOf(map, partition), lostCount)
@@ -389,8 +389,9 @@ export class Reconciler {
   }
 
   /**
-   * Reports how durable a group's seal is: a log position after the seal, and the replicas that have not stored the log up to that position. Returns
-   * undefined until this node and a majority of the voters have the partition's state and have stored the log that far.
+   * Reports how durable a group's seal is (the log entry that stops the partition for a merge). The report has a log position at or after the seal,
+   * and the replicas that have not stored the log up to that position. Returns undefined until this node and a majority of the voters have the
+   * partition's state and have stored the log that far.
    */
   #sealed ({ group, voterCount }: Replica, epoch: Epoch, nowMs: number): SealReport | undefined {
     const { appliedIndex: index, followers, durableIndex } = group

@@ -9,21 +9,22 @@ import type { MemberHealth } from '../presence/member-health.js'
 import type { ReplicaSet } from '../replicas/replica-set.js'
 import { RemainingCopies } from './remaining-copies.js'
 
-/** Milliseconds between two requests to members that have not reported their copies yet. */
+/** How often to ask again the members that have not yet reported their copies (the replicas that they hold), in ms. */
 const ASK_EVERY_MS = 300
-/** Milliseconds for which an answer is valid. A group without a quorum does not change, but the member that answered may restart or lose its disk. */
+/** How long an answer stays valid, in ms. A group without a quorum does not change, but the member that answered may restart or lose its disk. */
 const ANSWER_MS = 5000
 /**
- * The longest time in ms that a requested recovery waits if it seems impossible, or if a group may still elect a master. Membership needs this time
- * to tell lost members from running ones.
+ * How long a decision is put off at most, in ms, while the requested recovery seems impossible or a group might still elect a master (Raft leader).
+ * The failure detector needs this time to tell lost members from running ones.
  */
 const SETTLE_MS = 5000
 /**
- * ms after which a member that the operator has declared lost counts as gone, unless it is certainly running. Membership alone may take longer to
- * decide. In a large cluster, a node that has lost all other members suspects each of them for half a minute, because nobody confirms their death.
+ * How long after the request, in ms, a member that the operator has declared lost counts as gone, unless it is certainly running. The failure
+ * detector alone can take longer: in a large cluster, a node that has lost all other members suspects each of them for half a minute, because nobody
+ * confirms their death.
  */
 const SUSPECT_MS_MAX = 10_000
-/** Milliseconds for which an answer is valid while a group without a master may be electing one. */
+/** How long an answer stays valid, in ms, while a group without a master might be electing one. */
 const ELECTING_ANSWER_MS = 1000
 
 type Recover = Extract<MapCommand, { readonly kind: 'recover' }>
@@ -45,14 +46,14 @@ interface Answer {
 
 /**
  * Recovers quorums that are lost permanently. The operator names the members that will never return, and every group that has no quorum without them
- * continues from the newest remaining copy. Nothing is decided before all members that are present have reported their copies. The map then names the
- * one member on which each group continues (`../DESIGN.md`, "When quorums are lost for good"). Every node has a `Recovery`, whether it coordinates or
- * not.
+ * continues from the newest remaining copy. Nothing is decided before all members that are present (not known to be down) have reported their copies.
+ * The cluster map then names the one member on which each group continues (`../DESIGN.md`, "When quorums are lost for good"). Every node has a
+ * `Recovery`, not only the coordinator (the node that manages the map).
  */
 export class Recovery {
   readonly #parts: RecoveryParts
   readonly #answers = new Map<MemberId, Answer>()
-  /** Identifies the requests of this process. Answers to an earlier process are ignored. */
+  /** Identifies the requests of this process. Answers to requests from before a restart are ignored. */
   readonly #id: number
   #askAtMs = -Infinity
   /**
@@ -156,10 +157,10 @@ export class Recovery {
   }
 
   /**
-   * Restores the system partition, which replicates the cluster map, if too few members are left to elect its master, the coordinator. Called on a
-   * node that is asked for a recovery and does not coordinate. The member with the newest copy of the system partition's log continues from that
-   * copy. If no copy is left, the first remaining member continues from its own cluster map, as soon as no other member has a newer map. All nodes
-   * choose the same member, so that there are never two coordinators.
+   * Restores the system partition (the Raft group that replicates the cluster map) if too few members are left to elect its master, which is the
+   * coordinator. Called when a node other than the coordinator is asked for a recovery. The member with the newest copy of the system partition's log
+   * continues from that copy. If no copy is left, the first remaining member continues from its own cluster map, as soon as no other member has a
+   * newer map. All nodes choose the same member, so that there are never two coordinators.
    * @returns why a recovery is impossible, or undefined if it has begun here, is up to another member, or is not decided yet
    */
   recoverMap (command: Recover, nowMs: number): string | undefined {
@@ -181,8 +182,8 @@ export class Recovery {
 }
 
 /**
- * Whether a master has a voter that needs a snapshot and whose disk is full. That voter keeps the master in office, but stores no entries. So if
- * the group needs it for a quorum, the group commits nothing, as if it had no master.
+ * Whether a master has a voter that needs a snapshot and whose disk is full. That voter still replies, so the master does not step down, but it
+ * stores no entries. If the group needs that voter for a quorum, it commits nothing, as if it had no master.
  */
 function hasStuckVoter ({ followers, fullMembers }: GroupView): boolean {
   return followers.some(({ member, isLearner, mode }) => !isLearner && mode === 'snapshot' && fullMembers.includes(member))

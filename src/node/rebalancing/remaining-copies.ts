@@ -7,12 +7,12 @@ import { dividedRange } from './divided-range.js'
 
 type RecoveredGroup = Extract<MapCommand, { readonly kind: 'recover' }>['groups'][number]
 
-/** A copy, and the member that has it. */
+/** A copy (replica) of a partition, and the member that has it. */
 interface Found extends GroupCopy {
   readonly member: MemberId
 }
 
-/** The copies that the remaining members have after others were lost, and how each group can continue from them. */
+/** The copies that survive after some members were lost for good. Works out how each partition's Raft group can continue from these copies. */
 export class RemainingCopies {
   readonly #byPartition = new Map<PartitionId, readonly Found[]>()
   readonly #newest = new Map<PartitionId, Found>()
@@ -51,9 +51,9 @@ export class RemainingCopies {
   }
 
   /**
-   * The term in which the system partition continues after a recovery. It has to be above the terms of earlier recoveries even if no copy is left, or
-   * the new master's reports would be taken for outdated ones. The map does not record these terms, but its epoch (version) can stand in for them:
-   * each recovery raises the epoch as much as the term.
+   * The term in which the system partition (which replicates the cluster map) continues after a recovery. This term has to be above the terms of
+   * earlier recoveries even if no copy is left, or the new master's reports would be taken for outdated ones. The map does not record these terms,
+   * but its epoch (version) can stand in for them: each recovery raises the epoch as much as the term.
    */
   nextSystemTerm ({ epoch }: ClusterMap): Term {
     return recoveryTerm(this.#byPartition.get(SYSTEM_PARTITION) ?? [], toTerm(epoch))
@@ -64,11 +64,11 @@ export class RemainingCopies {
    * partition is left, its keys may be in copies of other partitions, from before a split or a merge. If these copies are on several members, the
    * partition is divided: it keeps its first buckets (parts of the key space), and new partitions get the others. The new partitions have the next
    * free ids, and follow the divided one in the result.
-   * @param remaining the members that can be given a partition of which nothing is left
+   * @param remaining the members that can take over a partition that has no surviving copy
    */
   recoveries ({ partitions, partitionIdMax }: ClusterMap, remaining: readonly MapMember[]): RecoveredGroup[] {
     const continuing = new Set(partitions.flatMap(({ id }) => this.canContinue(id) ? [id] : []))
-    // No keys are taken from a group that continues. The exception is a copy from before a split, which has more buckets than the group has now.
+    // Copies of a group that needs no recovery are not used as sources, unless they predate a split and so have more buckets than the group has now.
     const isOlder = ({ partition, range }: Found): boolean => (range?.last ?? 0) > (this.#newest.get(partition)?.range?.last ?? 0)
     const sources = [...this.#byPartition.values()].flatMap((copies) => copies.filter((copy) => copy.hasState && (!continuing.has(copy.partition) || isOlder(copy))))
     let idMax = partitionIdMax
@@ -92,7 +92,7 @@ export class RemainingCopies {
     })
   }
 
-  /** Whether the newest copy of a partition has absorbed its right neighbour, which the map still lists. */
+  /** Whether the newest copy of a partition has absorbed its right neighbour in a merge, although the map still lists that neighbour. */
   #hasAbsorbed ({ id }: MapPartition, { range, merge }: MapPartition): boolean {
     const newest = this.#newest.get(id)
     return merge?.sealedAt !== undefined && newest?.range !== undefined && newest.range.last >= range.last && newest.mapEpoch >= merge.epoch
@@ -109,9 +109,9 @@ export class RemainingCopies {
 
   /**
    * Whether a group's remaining voters can elect a master without the lost ones. A voter that reports no copy does not count: it has lost its log, or
-   * the group has removed it by a log entry that only lost members have. A voter without the partition's state cannot become master, but votes for a
-   * candidate whose log is not older than its own. The same applies to a voter that has only old keys and no log (`SplitAndMerge.keepSplitOff`). A
-   * voter that was removed and added again cannot vote yet (`isBarred`).
+   * it was removed from the group by a log entry that only the lost members have. A voter without the partition's state cannot become master, but
+   * votes for a candidate whose log is not older than its own. The same applies to a voter that has only old keys and no log
+   * (`SplitAndMerge.keepSplitOff`). A voter that was removed and added again cannot vote yet (`isBarred`).
    */
   #hasQuorum ({ partition, voters }: GroupCopy): boolean {
     const remaining = this.#votersOf(partition, voters)
@@ -127,7 +127,7 @@ export class RemainingCopies {
 }
 
 /**
- * The copy that has most of these buckets. If several copies have equally many of them, the one with the fewest buckets in all is chosen. Splits make
+ * The copy that covers the most buckets of `range`. A tie goes to the copy with the fewest buckets in total. Splits make
  * partitions smaller, so the smallest copy is the newest unless there has been a merge.
  */
 function bestSource (copies: readonly Found[], range: BucketRange): Found | undefined {

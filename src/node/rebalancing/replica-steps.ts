@@ -4,29 +4,29 @@ import { PARTITION_REPLICA_COUNT_MAX } from '../../../protocols/cluster/index.js
 import type { Configuration } from '../../../protocols/replication/index.js'
 import type { SpareCopies } from './spare-copies.js'
 
-/** A master's knowledge about another member of its group. */
+/** What a master (the Raft leader of a partition) knows about another member of its group. */
 export interface StepFollower {
   readonly member: MemberId
   /** The member has the entries that were committed a moment ago. */
   readonly isCaughtUp: boolean
   /** The member answered within the last election timeout. */
   readonly isPresent: boolean
-  /** The member has not answered for two election timeouts. A new master counts from the beginning of its mastership. */
+  /** The member has not answered for two election timeouts. A new master measures the silence from when it became master. */
   readonly isSilent: boolean
   /** The member answered a moment ago, so that it can be counted on for the quorum when another member is removed. */
   readonly hasJustAnswered: boolean
-  /** The member's node does not keep up, its disk is nearly full, or its process is stopping. */
+  /** The member's node is too slow, its disk is nearly full, or its process is stopping. */
   readonly isUnfit: boolean
-  /** The member's log or its votes are damaged. */
+  /** The member's log or its stored votes are damaged. */
   readonly hasLostLog: boolean
-  /** The member has some state of the partition, maybe an old one. If it has not answered this master yet, this is assumed. */
+  /** The member has a copy of the partition, maybe an outdated one. Assumed to be true until the member first answers this master. */
   readonly hasState: boolean
 }
 
 /** A group's replicas, and where they should be according to the cluster map. */
 export interface StepView {
   readonly self: MemberId
-  /** The current configuration, which is committed. */
+  /** The group's current Raft configuration, which is committed. */
   readonly configuration: Configuration
   readonly followers: readonly StepFollower[]
   /** The desired voters and learners, the preferred master first. */
@@ -37,32 +37,32 @@ export interface StepView {
 /** A master's next step towards the desired placement. */
 export type Step =
   | { readonly kind: 'add-learner' | 'promote' | 'demote' | 'remove', readonly member: MemberId }
-  /** This master is not in the desired placement. A desired member becomes master, and then removes this one. */
+  /** This master is not in the desired placement. A desired member becomes master, and then removes the old master. */
   | { readonly kind: 'hand-over', readonly to: MemberId }
 
 /**
  * The next safe step from a group's replicas to the desired ones (`../DESIGN.md`, "How copies move"). New members first become learners, then voters.
- * The other members are removed when all desired ones have their roles (as voter or learner), and a quorum of the remaining voters answers. Returns
- * undefined if there is nothing to do, or if the group has to wait for a member.
+ * Members that are not desired are removed once all desired ones have their roles (as voter or learner) and a quorum of the remaining voters answers.
+ * Returns undefined if there is nothing to do, or if the group has to wait for a member.
  *
  * - A member that has lost its log is removed first, desired or not, as soon as a quorum of the other voters answers. It can then return as a new
  *   member.
- * - A member that is not desired keeps its copy until the partition has enough other copies. It loses its vote, but stays as a learner, which no
- *   write waits for. Even if it does not answer now, it may return, and its copy is needed if the others are lost. A member that is leaving the
- *   cluster keeps its copy only until it falls silent, or until the desired copies are complete.
+ * - A member that is not desired keeps its copy until the partition has enough other copies. It loses its vote, but stays as a learner, so no write
+ *   waits for it. Even if it does not answer now, it might come back, and its copy is needed if the other copies are lost. A member that is leaving
+ *   the cluster keeps its copy only until it falls silent, or until the desired copies are complete.
  * - A learner that is neither desired nor needed for its copy is removed at once if it does not answer or has not caught up. If the group has reached
  *   its limit of learners and a new member has to be added, a learner that is not desired is removed in any case.
  * - A voter that has to be removed and does not answer is removed before a new member votes. Otherwise a group of three would have four voters, one
  *   of them unreachable, and could not tolerate another failure. If the group tolerates more failures without the unreachable voter, that voter is
  *   removed without waiting for the new member, which may never catch up.
- * - A voter is removed only if a quorum of the others answered a moment ago. Otherwise this master might restart while only its own log contains the
- *   removal. The group could then never elect a master: this member would no longer count the vote of the removed voter, and would refuse to vote for
- *   that voter because its log is shorter.
- * - The quorum that answered must also have caught up. A member with a full disk answers, but may need a snapshot that does not fit. The group could
- *   then commit nothing more, not even the removal.
- * - An odd number of voters becomes even only if the next step can follow at once. Between the two steps the group may tolerate one failure fewer,
- *   and with two voters it tolerates none. So if the group has a single voter, the member that replaces that voter gets its vote last, when all
- *   desired copies are complete.
+ * - A voter is removed only if a quorum of the others answered a moment ago. Otherwise the removal might reach only this master's own log. If
+ *   this master then restarted, the group could never elect a master: the restarted member would no longer count the removed voter's vote, and would
+ *   refuse to vote for the removed voter, whose log is shorter.
+ * - The quorum that answered must also have caught up. A member with a full disk answers, but may need a snapshot that does not fit on that disk. The
+ *   group could then commit nothing more, not even the removal.
+ * - A step that makes the number of voters even is taken only if the next step can follow at once. Between the two steps the group might tolerate one
+ *   failure fewer, and with two voters it tolerates none. So if the group has a single voter, the member that replaces that voter gets its vote last,
+ *   when all desired copies are complete.
  */
 export function nextStep (view: StepView): Step | undefined {
   const { self, configuration: { voters, learners }, followers, desired, spares: { copyCount, mayKeep } } = view

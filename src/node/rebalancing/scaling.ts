@@ -13,24 +13,24 @@ import type { PlannedPartition } from './plan-steps.js'
 
 /** Milliseconds that a partition may stay sealed (closed to all requests, in preparation for a merge) before the attempt to merge it is abandoned. */
 const SEALED_MS_MAX = 2000
-/** ms until the second attempt to merge a partition. The delay doubles with each further attempt, because clients have to wait during an attempt. */
+/** The backoff after the first failed attempt to merge a partition, in ms. It doubles with each failure, because every attempt blocks clients. */
 const MERGE_RETRY_MS = 3000
 const MERGE_RETRY_MS_MAX = 300_000
 /** The most partitions that may be sealed at once. */
 const SEALS_MAX = 4
 
-/** ms without progress after which operators are shown what the plan (a change of the number of partitions) waits for. Shorter waits are normal. */
+/** If a plan (a change of the number of partitions) stalls for this many ms, operators are shown what it waits for. Shorter stalls are normal. */
 const REPORT_AFTER_MS = 3000
-/** Milliseconds between two counts of the remaining steps. */
+/** How often the plan's remaining steps are counted, in ms. */
 const COUNT_EVERY_MS = 500
 
-/** The placement of replicas by the coordinator, the master of the system partition. `CopyPlacer` implements it. */
+/** How the coordinator (the leader of the Raft group that replicates the cluster map) places replicas. `CopyPlacer` implements this interface. */
 export interface CopyPlacement {
   /** Members that may be given replicas. */
   candidates (map: ClusterMap, nowMs: number): readonly MemberId[]
-  /** Changes of the desired placement that put replicas on some of these members: only to replace missing copies, or also to balance. */
+  /** Returns commands that assign replicas to some of `members`. `repair` only replaces missing copies; `balance` also evens out their spread. */
   placeCopies (map: ClusterMap, members: readonly MemberId[], how: 'repair' | 'balance', nowMs: number): readonly MapCommand[]
-  /** Returns the `chosen` placement. If that is smaller than the old one, it is filled up with the partition's current voters. */
+  /** Returns the `chosen` placement. If it has fewer members than the old placement, it is padded with the partition's current voters. */
   keepingVotes (map: ClusterMap, partition: MapPartition, chosen: readonly MemberId[], nowMs: number): readonly MemberId[]
   /**
    * Returns a function that finds a member among `to` on which a new copy of the partition would probably never be complete. The coordinator would
@@ -38,8 +38,8 @@ export interface CopyPlacement {
    */
   takeBackCheck (map: ClusterMap, nowMs: number): (partition: MapPartition, to: readonly MemberId[]) => MemberId | undefined
   /**
-   * Returns a function that says whether all of the given partitions may begin to move to the given members now. It counts the moves under way
-   * and those that it has allowed before.
+   * Returns a function that says whether all of the given partitions may begin to move to the given members now. The function counts the moves
+   * under way, and those that it has allowed in earlier calls.
    */
   throttle (map: ClusterMap, underWay: readonly MapPartition[]): (partitions: readonly MapPartition[], to: readonly MemberId[]) => boolean
 }
@@ -52,7 +52,7 @@ export interface ScalingParts {
   readonly problems: Pick<ChangeProblems, 'isWithoutQuorum' | 'ofQuorum'>
 }
 
-/** An attempt to merge two neighbours. */
+/** An attempt to merge two adjacent partitions. */
 interface Merging {
   readonly right: PlacedPartition
   readonly left: MapPartition
@@ -75,8 +75,9 @@ interface PlanProgress {
 }
 
 /**
- * The coordinator's part in a plan: splits partitions that are too large, moves neighbours that are too small to the same members and merges them,
- * then moves replicas to where they belong. Every decision is in the map, so that the next coordinator continues from there.
+ * The coordinator's part in a plan. It splits partitions that have too many buckets (fixed parts of the key space). If adjacent partitions have too
+ * few, it moves both to the same members and merges them. Finally it moves replicas to where they belong. Every decision is recorded in the cluster
+ * map, so that the next coordinator can resume the plan. Cancelling a plan takes steps too: they restore the old number of partitions.
  */
 export class Scaling {
   readonly #parts: ScalingParts
@@ -84,11 +85,11 @@ export class Scaling {
   #progress: PlanProgress | undefined
   /** The time at which the coordinator began to wait for a partition to be sealed for its merge. The key is the epoch (map version) of the merge. */
   readonly #sealedMs = new Map<Epoch, number>()
-  /** For each partition whose merge was abandoned, the time from which it may be sealed again, and the ms that it waits until then. */
+  /** For each partition whose merge was abandoned, the earliest time at which it may be sealed again, and the current backoff in ms. */
   readonly #retries = new Map<PartitionId, { readonly atMs: number, readonly afterMs: number }>()
   readonly #laggards: Laggards
 
-  /** @param patienceMs ms without any progress after which a plan is cancelled */
+  /** @param patienceMs how long a plan may go without progress before it is cancelled, in ms */
   constructor (parts: ScalingParts, patienceMs: number) {
     this.#parts = parts
     this.#laggards = new Laggards(parts.reports)
@@ -132,8 +133,8 @@ export class Scaling {
   }
 
   /**
-   * The coordinator's usual changes of the placement. While the plan is being cancelled, changes that need a member that the plan no longer waits for
-   * are left out. The plan would only undo them immediately.
+   * The coordinator's usual changes of the placement. While the plan is being cancelled, it may give up on a member (see `#isAwaited`). Changes that
+   * need such a member are left out, because the plan would undo them immediately.
    */
   #placeCopies (map: ClusterMap, plan: ScalePlan, how: 'repair' | 'balance', nowMs: number): readonly MapCommand[] {
     const { placement } = this.#parts
@@ -211,16 +212,16 @@ export class Scaling {
       const leftOutOf = (to: readonly MemberId[]): MemberId | undefined => to.find((member) => !this.#reachable(map, plan, to, [left, right], nowMs).includes(member))
       const placed = goal.replicaCount !== PLACED_BY_FILE ? this.#common([left, right], candidates, (to) => refusedBy(to) ?? leftOutOf(to)) : groupAt(goal, left.range.first) ?? left.replicas
       const target = this.#reachable(map, plan, placed, [left, right], nowMs)
-      // With too few members for three voters, the merge waits, but only if a missing member may return. A cancellation never waits here: it has to
-      // finish, even if that leaves one voter.
+      // If `target` has too few members for three voters, the merge waits, but only if a missing member is expected back. A plan that is being
+      // cancelled never waits here: it has to finish, even if that leaves one voter.
       const isThirdAwaited = candidates.some((member) => !target.includes(member) && this.#isAwaited(map, plan, member, nowMs))
       if (plan.state === 'running' && isThirdAwaited && target.length < Math.min(placed.length, SAFE_VOTER_COUNT)) {
         progress.waitingFor = `${placed.filter((member) => !target.includes(member)).map((member) => nameOf(map, member)).join(', ')} cannot be reached, and no other member can take over`
         continue
       }
       const misplaced = [left, right].filter(({ replicas }) => !hasSameRoles(rolesOf(replicas), rolesOf(target)))
-      // Do not place a copy that the repair above would withdraw again. Otherwise the map would change hundreds of times a second (simulator,
-      // --scaling 4).
+      // Do not place a copy that the repair at the top of this method would withdraw again. Otherwise the map would change hundreds of times a second
+      // (simulator, --scaling 4).
       const refusing = refusedBy(target)
       if (refusing !== undefined) {
         progress.waitingFor = `${nameOf(map, refusing)} can take no copy: its disk is nearly full or cannot be read, or a master does not hear from it`
@@ -268,8 +269,8 @@ export class Scaling {
     if (merge === undefined) return undefined
     const { epoch } = merge
     if (merge.sealedAt !== undefined) {
-      // The report must be based on a map that contains this merge. An older report may be from before the left partition was split into these two,
-      // and would show the same buckets.
+      // The report must be based on a map that contains this merge. An older report might date from before the two partitions were split apart.
+      // The left one had the buckets of both then, so the merge would wrongly seem complete.
       const report = this.#parts.reports.of(left.id)
       const taken = report !== undefined && report.mapEpoch > epoch ? report.slice?.range.last : undefined
       return taken !== undefined && taken >= range.last ? { kind: 'merged', partition, epoch } : undefined
@@ -279,8 +280,8 @@ export class Scaling {
     this.#sealedMs.set(epoch, sinceMs)
     const reported = this.#parts.reports.of(partition)?.slice?.seal
     const seal = reported?.epoch === epoch ? reported : undefined
-    // A present member that the plan does not wait for any more may have recovered. So it also gets some time to store the seal, unless it has the
-    // same problem as before.
+    // A member that the plan has given up on might have recovered. So if it is present, it also gets some time to store the seal (the log entry that
+    // seals the partition), unless it is known to still have a problem.
     const mayConfirm = (member: MemberId): boolean => right.replicas.includes(member) && this.#parts.attendance.isPresent(member) && this.#laggards.sealProblemOf(map, right, member) === undefined && nowMs - sinceMs < SEALED_MS_MAX / 2
     if (seal?.unconfirmed.every((member) => !this.#isAwaited(map, plan, member, nowMs) && !mayConfirm(member)) === true) {
       this.#laggards.storedSeal(right.replicas, seal.unconfirmed)
@@ -304,8 +305,8 @@ export class Scaling {
   }
 
   /**
-   * Why one of the members that the plan waits for would not store the seal of a partition that is to be merged, as text for operators. Returns
-   * undefined if all of them would probably store it.
+   * Checks, before a partition is sealed, whether every member that the plan waits for is likely to store the seal. Returns undefined if so, and
+   * otherwise the obstacle, as text for operators.
    */
   #findObstacle (map: ClusterMap, plan: ScalePlan, partition: MapPartition, members: readonly MemberId[], nowMs: number): string | undefined {
     for (const member of members) {
@@ -321,8 +322,8 @@ export class Scaling {
 
   /**
    * Filters `target`: keeps members that are present or expected back, and members whose part in moving these partitions is already done. If none are
-   * left, returns the current members of the first partition. If the configuration places the copies, a running plan leaves no member out: it waits
-   * for all of them until it is cancelled.
+   * left, returns the current members of the first partition. If the configuration file dictates the placement, a running plan leaves no member out:
+   * it waits for all of them until it is cancelled.
    */
   #reachable (map: ClusterMap, plan: ScalePlan, target: readonly MemberId[], partitions: readonly MapPartition[], nowMs: number): readonly MemberId[] {
     if (plan.state === 'running' && goalOf(plan).replicaCount === PLACED_BY_FILE) return target
@@ -348,8 +349,8 @@ export class Scaling {
 
   /**
    * Whether a plan that is being cancelled may end although a partition is not settled. It may if the partition has the right buckets, and the plan
-   * no longer waits for one of the partition's desired members. The coordinator continues the move afterwards, unless the configuration places the
-   * copies.
+   * has given up on one of the partition's desired members. The coordinator then continues the move after the plan has ended. If the configuration
+   * file dictates the placement, the coordinator would not do that, so the result is false.
    */
   #mayStayUnsettled (map: ClusterMap, plan: ScalePlan, { id, range, replicas }: MapPartition, nowMs: number): boolean {
     const slice = this.#parts.reports.of(id)?.slice
@@ -421,13 +422,13 @@ export class Scaling {
     return planSteps(current, goal, this.#parts.placement.candidates(map, nowMs))
   }
 
-  /** Number of steps, and bytes to move, of a plan for this many partitions: the `scale` command that proposes the plan contains them. */
+  /** Estimates how many steps it takes to reach `partitionCount`, and how many bytes must move. Both go into the plan's `scale` command. */
   estimate (map: ClusterMap, partitionCount: number, nowMs: number): { readonly stepCount: number, readonly sizeBytes: number } {
     const steps = this.#steps(map, { ...desiredShapeOf(map), partitionCount }, nowMs)
     return { stepCount: steps.length, sizeBytes: bytesOf(steps) }
   }
 
-  /** A plan for this many partitions as it would begin now, for operators. */
+  /** A dry run for operators: the plan that would reach `partitionCount` if it were started now. */
   preview (map: ClusterMap, partitionCount: number, nowMs: number): PlanView {
     const now = map.partitions.length
     const steps = this.#steps(map, { ...desiredShapeOf(map), partitionCount }, nowMs)

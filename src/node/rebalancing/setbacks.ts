@@ -4,8 +4,8 @@
  */
 const COUNTS_MS = 60_000
 /**
- * Each time a problem is found again, it counts for twice as long, up to this maximum. Retries are costly: each starts a copy that cannot be
- * completed.
+ * Each time a problem is found again, it counts for twice as long, up to this maximum. Retries are costly: while the problem lasts, each one
+ * starts copying a replica and cannot finish.
  */
 const COUNTS_MS_MAX = 3_600_000
 
@@ -16,14 +16,14 @@ interface Setback<Subject> {
   readonly forMs: number
 }
 
-/** Problems that masters report, and that may end without anyone noticing. */
+/** Tracks problems that masters (Raft leaders) report, such as a broken link between two nodes. Such a problem can end without anyone noticing. */
 export class Setbacks<Subject> {
   readonly #isSame: (one: Subject, other: Subject) => boolean
   readonly #noticedAfterMs: number
   #known: ReadonlyArray<Setback<Subject>> = []
   #nowMs = -Infinity
 
-  /** @param noticedAfterMs ms that a problem has to last before a master reports it */
+  /** @param noticedAfterMs how long a problem has to last before a master reports it, in ms */
   constructor (isSame: (one: Subject, other: Subject) => boolean, noticedAfterMs: number) {
     this.#isSame = isSame
     this.#noticedAfterMs = noticedAfterMs

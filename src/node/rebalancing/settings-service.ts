@@ -6,10 +6,13 @@ import type { SettingsAnswer, SettingsSource } from '../coordination/settings-qu
 import type { SystemPartition } from '../replicas/system-partition.js'
 import type { Coordinator } from './coordinator.js'
 
-/** Milliseconds between two checks of whether a decision is committed. */
+/** How often to check whether a proposed decision is committed, in ms. */
 const RECHECK_MS = 20
 
-/** The command of a log entry that only records requests. Every version applies it without any effect, because no plan begins in epoch 1. */
+/**
+ * A no-op command, for a log entry that only records requests to change settings. It asks to finish a plan (resharding) begun in epoch 1 of the
+ * cluster map. No plan begins in that epoch, so the command has no effect in any version of this software.
+ */
 const NO_CHANGE: MapCommand = { kind: 'finish', epoch: toEpoch(1) }
 
 /** The parts of the node that decisions about settings need. */
@@ -20,12 +23,13 @@ export interface SettingsServiceParts {
 }
 
 /**
- * The coordinator's part in edits of configuration files (`../../cluster-map/DESIGN.md`, "Files and commands"). It decides on one file at a time, and
- * only while its log has no unapplied entry, because each decision replaces the whole record of requests.
+ * Runs on the coordinator (the leader of the Raft group that holds the cluster map), and decides whether an edit of a node's configuration file
+ * changes the cluster's settings (`../../cluster-map/DESIGN.md`, "Files and commands"). The map lists such edits as requests, and each decision
+ * replaces that whole list. So the service decides on one file at a time, and only while the group's log has no unapplied entry.
  */
 export class SettingsService implements SettingsSource {
   readonly #parts: SettingsServiceParts
-  /** The decision that is answered once it is committed. */
+  /** The decision that is proposed but not yet committed. The node that asked gets its answer after the commit. */
   #proposed: { readonly refusal: string, readonly answer: (answer: SettingsAnswer) => void } | undefined
   #nowMs = 0
 
@@ -64,7 +68,7 @@ export class SettingsService implements SettingsSource {
 
 const answerOf = (map: ClusterMap, refusal: string): SettingsAnswer => ({ epoch: map.epoch, requests: requestsOf(map), refusal })
 
-/** Names the newer and the older request for each setting that gets another value with these requests. */
+/** For each setting whose value `requests` changes, logs the new request and the request that it replaces. */
 export function logReplaced (log: Logger, map: ClusterMap, requests: readonly SettingRequest[]): void {
   const before = requestsOf(map)
   for (const setting of SETTING_NAMES) {

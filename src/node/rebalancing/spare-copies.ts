@@ -6,17 +6,20 @@ import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import { groupAt } from './plan-steps.js'
 
-/** Which copies a partition's master keeps although the desired placement does not contain them. */
+/**
+ * A partition's desired placement lists the members that should hold its copies (replicas). If it lists too few, the partition's master (Raft leader)
+ * keeps existing copies on other members as spares. This interface says how many copies are needed, and which members can keep a spare.
+ */
 export interface SpareCopies {
   /** How many copies the partition should have. The desired placement has fewer if too few members are present or expected back. */
   readonly copyCount: number
-  /** Whether a member may keep a copy: it is in the map, and is not leaving. */
+  /** Whether a member is allowed to keep a copy: the member is in the cluster map, and is not leaving. */
   mayKeep (member: MemberId): boolean
 }
 
 /**
- * The spare copies of a partition, according to the map. The system partition needs none: its only content is the map, and a recovery can take that
- * from any member.
+ * The rules for a partition's spare copies, according to the cluster map. The system partition needs no spares: it holds only the map, which can be
+ * recovered from any member.
  */
 export function spareCopiesOf (map: ClusterMap, partition: PartitionId): SpareCopies {
   const placed = partition === SYSTEM_PARTITION ? undefined : partitionById(map, partition)
@@ -28,8 +31,8 @@ export function spareCopiesOf (map: ClusterMap, partition: PartitionId): SpareCo
 }
 
 /**
- * A group's roles for comparison with the desired roles. Learners that only keep spare copies are left out. They stay for as long as the desired
- * placement has too few copies, and must not keep the group from counting as complete.
+ * A Raft group's voters and learners, for comparison with the desired ones. Learners that only hold spare copies are left out: they stay for as long
+ * as the desired placement has too few copies, and the group must still count as matching that placement.
  * @param lostCount the number of desired members that are absent and had no copy when they last answered
  */
 export function withoutSpares ({ voters, learners }: GroupRoles, desired: readonly MemberId[], { copyCount, mayKeep }: SpareCopies, lostCount: number): GroupRoles {

@@ -6,9 +6,9 @@ import type { ClusterMap, GroupPlacement } from '../../../protocols/cluster/inde
 import type { Replica } from '../replicas/replica.js'
 import type { ReportedPlacement } from './master-reports.js'
 
-/** Milliseconds without contact to a master after which a partition tolerates no failure. Elections and hand-overs take less time. */
+/** After this many ms without a master (Raft leader), a partition's failure tolerance counts as 0. Elections and hand-overs take less time. */
 const ELECTION_MS_MAX = 5000
-/** ms for which a report proves that its sender is still the master. A master that does not reach all members of the group reports once a second. */
+/** How long a master's report proves that it is still the master, in ms. A master that cannot reach all group members reports once a second. */
 const REPORT_PROVES_MS = 4000
 
 export interface ToleranceView {
@@ -20,8 +20,8 @@ export interface ToleranceView {
   /** Whether a member's process is certainly running, and its disk does not hang. */
   isRunning (member: MemberId): boolean
   /**
-   * Whether membership considers a member present. It notices a lost member seconds later than `isRunning`, but also covers members that this node is
-   * not connected to.
+   * Whether the failure detector considers a member present. The detector notices a lost member seconds later than `isRunning` does, but also covers
+   * members that this node is not connected to.
    */
   isPresent (member: MemberId): boolean
   /**
@@ -32,13 +32,13 @@ export interface ToleranceView {
 }
 
 /**
- * The failure tolerance: how many arbitrary nodes may fail while everything can still be read and written. This is the lowest number that any
- * partition tolerates, including the system partition, which holds the cluster map. Returns undefined if it is not known yet.
+ * The failure tolerance: how many nodes, whichever they are, can fail with all data still readable and writable. This is the minimum over all
+ * partitions, including the system partition, which holds the cluster map. Returns undefined if it is not known yet.
  *
- * - If this node has a usable replica of a partition, the tolerance is computed for its committed and its current configuration, and the lower
- *   number is used. So an uncommitted change cannot raise the tolerance. Without such a replica, the voters are taken from the master's last report.
+ * - If this node has a usable replica of a partition, the tolerance is computed for both the committed and the latest Raft configuration, and the
+ *   lower number is used. So an uncommitted change cannot raise the tolerance. Without such a replica, the voters come from the master's last report.
  * - A voter does not count if the partition's master does not hear from it, or if its replica has lost its log.
- * - A voter whose disk is nearly full accepts no `set`. It counts for the system partition only.
+ * - A voter whose disk is nearly full accepts no `set` requests, so it counts as a voter only in the system partition.
  * - A partition that has had no master for some seconds has a tolerance of 0, even if all its voters are up.
  */
 export function failureTolerance ({ nowMs, map, replicas, reportOf, isRunning, isPresent, reported }: ToleranceView): number | undefined {
@@ -87,7 +87,7 @@ export interface MastersView extends Pick<ToleranceView, 'nowMs' | 'map' | 'repl
  */
 export function masterlessCount (view: MastersView): number {
   const { map, replicas, reportOf, isPresent } = view
-  // `local` includes replicas that have lost their log. A master would remove such a replica, so if one is still here, it probably has no master.
+  // `local` includes replicas that have lost their log. A master removes those, so if one is still here, its partition probably has no master.
   const local = new Map(replicas.filter(({ failure, isDamaged }) => failure === undefined || isDamaged).map((replica) => [replica.partition, replica]))
   return map === undefined ? 0 : map.partitions.filter(({ id, replicas: desired }) => {
     const replica = local.get(id)
@@ -105,7 +105,7 @@ function isLedElsewhere ({ nowMs, self, reportOf, isRunning }: MastersView, { pa
   const { voters, learners, unavailable = [], receivedMs } = report
   if (spareOf(voters, (member) => isRunning(member) && !unavailable.includes(member)) < 0) return false
   if (!voters.includes(self) && !learners.includes(self)) return true
-  // A recent report proves that its sender is still the master. An old one is accepted too if this replica has heard from a master recently, because
-  // a master only starts to report frequently some seconds after it has lost contact with a member.
+  // A recent report proves that its sender is still the master. An old report is accepted too if this replica has heard from a master recently:
+  // after a master loses contact with a member, it takes some seconds to start reporting frequently.
   return nowMs - receivedMs < REPORT_PROVES_MS || nowMs - lastLeaderContactMs < ELECTION_MS_MAX
 }

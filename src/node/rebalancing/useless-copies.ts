@@ -1,15 +1,15 @@
 import type { MemberId } from '../../base/index.js'
 
-/** For how long the copies of a partition's slaves have been of no use, as of `atMs`. */
+/** How long each follower's copy of a partition has been useless (for example, unreadable or too large for the disk), as of `atMs`. */
 export interface UselessCopies {
   readonly atMs: number
   readonly msOf: ReadonlyMap<MemberId, number>
 }
 
 /**
- * For each copy that is useless now, adds the time that has passed since the last call. For each other copy, subtracts this time. The time is not
- * simply reset, so that a copy that fails again soon after each repair is noticed too.
- * @param msMax the most ms that are counted for a copy
+ * For each copy that is useless now, adds the time that has passed since the last call. For every other copy, subtracts the same amount. A copy's
+ * total is not simply reset, so that a copy that fails again soon after each repair is noticed too.
+ * @param msMax the cap on each copy's total, in ms
  */
 export function addUseless (known: UselessCopies | undefined, useless: readonly MemberId[], { nowMs, msMax }: { readonly nowMs: number, readonly msMax: number }): UselessCopies {
   const msOf = new Map<MemberId, number>(useless.map((member) => [member, 0]))

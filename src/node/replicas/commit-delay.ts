@@ -11,16 +11,16 @@ const WRITES_MIN = 3
 /** The next batch begins when this share of the expected writes has arrived. The rest may never come, because some clients pause or have finished. */
 const EXPECTED_SHARE = 0.9
 /**
- * Writes wait for a flush in progress to end, but only until this many ms after the flush began. A higher value gives fewer and larger log entries on
- * slow disks. With a lower value, writes reach the slaves earlier while the master's disk hangs.
+ * Writes wait for a disk flush in progress to end, but only until this many ms after the flush began. A higher value gives fewer and larger log
+ * entries on slow disks. With a lower value, writes reach the slaves (Raft followers) earlier when the master's disk hangs.
  */
 const FLUSH_WAIT_MS_MAX = 100
 
 /**
- * Decides when the writes in this node's queues go into the logs.
+ * Decides when the client writes queued on this node are appended to their partitions' Raft logs.
  *
  * A batch of writes costs all replicas a few wake-ups, frames and fsyncs, whether it holds one write or hundreds. This fixed cost is 1.6 ms of
- * processor time (measured), which is as much as twenty or more additional writes in a batch would cost. Clients that are answered together tend to
+ * processor time (measured), the same as the cost of adding twenty or more writes to a batch. Clients that are answered together tend to
  * send their next writes together. So if there are many concurrent writes, the next batch begins when the previous one is committed and most of its
  * clients have written again. The first write of a batch is delayed by at most `delayMsMax` (like `commit_delay` and `commit_siblings` in Postgres),
  * or until the flush in progress ends, if that is later.
@@ -57,7 +57,7 @@ export class CommitDelay {
    * notices immediately when a batch is committed.
    * @param waiting the number of waiting writes
    * @param flushingSinceMs the time at which the flush in progress began, or Infinity if there is none. Writes wait for that flush to end, because
-   * they cannot become durable here before the next one anyway. They stop waiting if the flush is slow (`FLUSH_WAIT_MS_MAX`), because the slaves'
+   * they cannot become durable on this node before the next flush anyway. They stop waiting after `FLUSH_WAIT_MS_MAX`, because the slaves'
    * disks may form a quorum without this disk.
    */
   holds (waiting: number, flushingSinceMs: number, nowMs: number): boolean {

@@ -17,16 +17,16 @@ export interface GroupRestart {
   readonly self: MemberId
   readonly term: Term
   /**
-   * What is kept of an earlier replica on this node, or undefined if there was none: its term, its vote, and its vote floor (the log index that a
-   * replica must reach before it votes).
+   * What is kept of an earlier replica on this node: its term, its vote, and its vote floor (the log index that a replica must reach before it
+   * votes). Undefined if there was no earlier replica.
    */
   readonly before: PartitionBoot | undefined
 }
 
 /**
- * Stores the first records of a partition that has lost all its copies.
- * @param state the keys with which the partition starts again. They come from replicas of other partitions that predate a split or merge. If there
- * are no such replicas, the state is empty
+ * Writes the initial disk records of a partition that has lost all its copies.
+ * @param state the keys with which the partition starts again. They come from other partitions' replicas that still hold them from before a split or
+ * merge. If there are no such replicas, the state is empty
  * @returns the replica's boot state
  */
 export function restartedKeys (commit: GroupCommit, id: PartitionId, state: KvState, restart: GroupRestart): KeysBoot {
@@ -34,7 +34,10 @@ export function restartedKeys (commit: GroupCommit, id: PartitionId, state: KvSt
   return { ...boot, ...storedKeys(commit, id, state, boot.group.logStart) }
 }
 
-/** Stores the records of a state that a partition takes over from another one. @returns the part of the replica's boot state that describes it */
+/**
+ * Stores the sessions and metadata of a key-value state that a partition takes over from another partition.
+ * @returns the corresponding fields of the replica's boot state
+ */
 export function storedKeys (commit: GroupCommit, id: PartitionId, state: KvState, { index, term }: AppliedPosition): Pick<KeysBoot, 'revision' | 'slice' | 'sessions'> {
   const { revision, keyCount, slice } = state
   const sessions = [...state.sessions()]
@@ -44,8 +47,8 @@ export function storedKeys (commit: GroupCommit, id: PartitionId, state: KvState
 }
 
 /**
- * Stores the first records of the system partition when it starts again with this member's copy of the cluster map. The map itself is not stored
- * here: the caller has to call `store` of the state machine.
+ * Writes the initial disk records of the system partition (the Raft group that replicates the cluster map) when it starts again from this member's
+ * copy of the map. The map itself is not stored here: the caller has to call the state machine's `store`.
  * @returns the replica's boot state
  */
 export const restartedMap = (commit: GroupCommit, map: ClusterMap, restart: GroupRestart): PartitionBoot => ({ ...restarted(commit, SYSTEM_PARTITION, restart), map })

@@ -3,14 +3,15 @@ import type { MemoryGauge } from '../../ports/index.js'
 /** Values of up to this many bytes are never refused for lack of memory. */
 const SMALL_BYTES = 16 * 1024
 /**
- * While memory is short, larger values are taken at this rate. It is not 0, because a log is only shortened after a write to its partition, and
- * because a node may be short of memory for reasons that have nothing to do with writes.
+ * While memory is short, larger values are admitted at this rate. The rate is not 0, because a Raft log is only compacted after a write to its
+ * partition, and because a node may be short of memory for reasons that have nothing to do with writes.
  */
 const SHORT_BYTES_PER_MS = 1024
 
 /**
- * Slows large writes down while a node is short of memory. Budgets alone do not bound what a master holds: its logs may outgrow theirs while slaves
- * catch up, and all other nodes may pass writes on to it. With fewer writes, the slaves catch up sooner, and the logs shrink again.
+ * Throttles large writes while a node is short of memory. Memory budgets alone do not bound what a master (Raft leader) holds: its logs can exceed
+ * their budget while slaves (followers) catch up, and all other nodes can forward writes to it. With fewer writes, the slaves catch up sooner, and
+ * the logs shrink again.
  */
 export class LargeWrites {
   readonly #memory: MemoryGauge | undefined
@@ -21,7 +22,7 @@ export class LargeWrites {
     this.#memory = memory
   }
 
-  /** Whether a value may go into a log now. If so, it is counted. */
+  /** Whether a value may go into a log now. If so, a throttled value counts against the rate limit. */
   admits (valueBytes: number, nowMs: number): boolean {
     if (valueBytes <= SMALL_BYTES || this.#memory?.isShort !== true) return true
     if (nowMs < this.#nextAtMs) return false

@@ -24,15 +24,15 @@ export class LogBudget {
   }
 
   /**
-   * Bytes that a replica keeps although no slave needs them: its share, but all replicas together at most half of the space. Otherwise, after enough
-   * writes, idle partitions would fill the whole space, and leave nothing for a busy one.
+   * How many bytes of log a replica keeps even if no slave needs them. This is its share, capped so that all replicas together keep at most half of
+   * the space. Without the cap, the old entries of idle partitions would eventually fill the whole space, and leave nothing for a busy partition.
    */
   get spareBytes (): number {
     const { shareBytes } = this
     return Math.min(shareBytes, Math.max(shareBytes, this.#tuning.logRetainBytes / Math.max(1, this.#replicas.all.length)) / 2)
   }
 
-  /** Bytes by which all logs together may still grow. A busy partition may use space that idle partitions do not need. */
+  /** How much all logs together can still grow, in bytes. A busy partition may use space that idle partitions do not need. */
   get roomBytes (): number {
     return this.#tuning.logRetainBytes - this.#replicas.logBytes
   }

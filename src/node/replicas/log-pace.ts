@@ -11,8 +11,8 @@ const TURN_MS_MAX = 30_000
 const WAIT_MS_MAX = 1000
 /**
  * Writes are held back once the log exceeds a share of its maximum size. This share is `SHARE_BEFORE` when a snapshot for a slave begins, and rises
- * with the bytes sent. It is `SHARE_AFTER` when the whole snapshot has been sent, or if no slave needs one. The rest of the log's space is for writes
- * that have waited for `WAIT_MS_MAX`.
+ * with the bytes sent. The share is `SHARE_AFTER` when the whole snapshot has been sent, or if no slave needs one. The rest of the log's space is for
+ * writes that have waited for `WAIT_MS_MAX`.
  */
 const SHARE_BEFORE = 0.25
 const SHARE_AFTER = 0.9
@@ -27,7 +27,7 @@ export interface SnapshotProgress {
 /** The size of the entries that slaves still need, and its limit. */
 export interface NeededLog {
   readonly bytes: number
-  /** If they reach this size, entries may be dropped even if slaves still need them. */
+  /** Once `bytes` reaches this limit, entries may be dropped even if slaves still need them. */
   readonly bytesMax: number
   /** Slaves still need the log entries after this index. */
   readonly neededIndex: LogIndex

@@ -6,11 +6,11 @@ import type { LogBudget } from './log-budget.js'
 import { LogPace } from './log-pace.js'
 import type { SnapshotProgress } from './log-pace.js'
 
-/** While a slave receives a snapshot, the master's log may grow to this many times its share of the log space, even if other logs leave no space. */
+/** While a slave receives a snapshot, the master's log may grow to this many times its share of the node's log budget, even if that is used up. */
 const SNAPSHOT_LOG_FACTOR = 8
-/** If the log is larger than this many times its share, snapshots for slaves are urgent. */
+/** Sending snapshots to slaves becomes urgent once the log exceeds this many times its share. */
 const URGENT_LOG_FACTOR = 2
-/** Entries whose changes are not yet in the stored state may fill this fraction of a log's share. Beyond that, the state has to be stored. */
+/** The state machine has to be written to disk once applied entries that it has not stored yet take up more than this fraction of a log's share. */
 const UNSTORED_LOG_SHARE = 0.5
 
 /**

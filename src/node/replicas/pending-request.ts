@@ -8,7 +8,7 @@ export type WorkResult =
   | { readonly kind: 'missing', readonly revision: Revision, readonly ageMsMax: number }
   | { readonly kind: 'failed', readonly code: KvFailureCode, readonly master: MemberId | 0, readonly reason: string }
 
-/** One write for the master of its partition, from a client of this node or of another one. `settle` is called exactly once, with the answer. */
+/** A client's write, to be run by the partition's master. The client can be on any node. `settle` is called exactly once, with the answer. */
 export interface WriteWork {
   /** The hash bucket of the key. */
   readonly bucket: Bucket

@@ -9,8 +9,8 @@ const LATE = failed('mastership_lost', 'the deadline passed before a quorum had 
 
 /**
  * Write requests whose commands are in one partition's log, and which are waiting for their results. At most one request waits for each command. A
- * write stays here until it is settled (answered). This happens when its result arrives, the same command is sent again, its deadline passes, or the
- * mastership ends.
+ * write stays here until it is settled (answered). This happens when its result arrives, the same command is sent again, its deadline passes, or this
+ * replica stops being the partition's master (Raft leader).
  */
 export class ProposedWrites {
   readonly #byPeer = new Map<PeerId, Map<number, WriteWork>>()
@@ -45,7 +45,7 @@ export class ProposedWrites {
 
   /**
    * A command was applied: the write that waits for it gets the result.
-   * @param misrouted the reason to give if the partition does not have the key
+   * @param misrouted the reason to give if the key does not belong to this partition
    */
   applied ({ peer, generation, sequence, result }: AppliedCommand, misrouted: string): void {
     const work = this.#byPeer.get(peer)?.get(sequence)

@@ -17,11 +17,12 @@ export interface RecoveredGroupsParts extends SplitAndMergeParts {
 }
 
 /**
- * Revives Raft groups on this node after they have permanently lost their quorums (`GroupRecovery`). A partition continues from its own replica here,
- * or from replicas of other partitions that predate a split or merge. If there are neither, it starts without keys.
+ * Revives Raft groups on this node after they have permanently lost their quorums (`GroupRecovery`). A partition is a range of hash buckets. It
+ * continues from its own replica on this node, or from replicas of other partitions that still hold its buckets because they predate a split or
+ * merge. If there are neither, it starts without keys.
  *
- * Each recovery is carried out only once, because it raises the group's term to at least the term of the recovery. If a partition cannot continue
- * yet, it is tried again after a replica's data has been deleted, or after a split has created a replica (`ReplicaSet.start`).
+ * Each recovery is carried out only once: it raises the group's term to at least `GroupRecovery.term`, and that term marks it as done. If a partition
+ * cannot continue yet, it is tried again after a replica's data has been deleted, or after a split has created a replica (`ReplicaSet.start`).
  */
 export class RecoveredGroups {
   readonly #parts: RecoveredGroupsParts
@@ -44,8 +45,8 @@ export class RecoveredGroups {
     for (const replica of this.#outdated) if (this.#parts.replicas.get(replica.partition) !== replica) this.#outdated.delete(replica)
     const pending = map.partitions.filter((placed) => this.isPending(placed, self))
     if (pending.some((placed) => this.#isForgetting(placed))) return // `replicasMayStart` will call this method again
-    // First, the remaining entries of all logs are applied, from left to right. This has to come first: a merge in a log needs the right-hand
-    // partition to be still sealed (closed for the merge), and `#recover` removes seals.
+    // First, the remaining entries of all logs are applied, from left to right (lowest buckets first). This has to come first: a merge entry needs
+    // the right-hand partition to be still sealed (closed for the merge), and `#recover` removes seals.
     for (const { id } of pending) {
       const replica = this.#parts.replicas.get(id)
       if (replica?.isReadable === true) this.#settle(replica)
@@ -59,9 +60,10 @@ export class RecoveredGroups {
   }
 
   /**
-   * Whether the log and the sessions of an earlier replica are still being deleted, although its buckets are free. This happens briefly after each
-   * start of the process. If a new replica were created now, the deletion would take away its sessions and buckets. The recoveries of other
-   * partitions wait too, because they would delete keys that this partition can still take from them.
+   * Whether the log and the client sessions of an earlier replica of this partition are still being deleted, although its buckets are free. This
+   * happens briefly after each start of the process. If a new replica were created now, the deletion would take away the new replica's sessions and
+   * buckets. The recoveries of other partitions wait too, because they would delete keys that this partition can still take from those partitions'
+   * replicas.
    */
   #isForgetting ({ id, range }: MapPartition): boolean {
     const { replicas, retired, buckets } = this.#parts
@@ -69,9 +71,9 @@ export class RecoveredGroups {
   }
 
   /**
-   * Whether this node still has to continue a partition after a recovery. If a merge of the partition into its left neighbour is decided
-   * (`sealedAt`), the recovery was completed before the merge began. This node may no longer have a record of that, because the merge deletes the
-   * replica.
+   * Whether this node still has to carry out the recovery of a partition. If a merge of the partition into its left neighbour is decided
+   * (`sealedAt`), the recovery was completed before the merge began. This node might no longer have a record of the recovery, because the merge
+   * deletes the replica.
    */
   isPending ({ id, recovery, merge }: MapPartition, self: MemberId): boolean {
     const { replicas, retired } = this.#parts
@@ -92,8 +94,8 @@ export class RecoveredGroups {
   }
 
   /**
-   * Returns the reason to refuse a snapshot with these buckets, or undefined if there is none. A snapshot is refused if the replica has additional
-   * buckets, and may hold the last copy of their keys.
+   * Returns the reason to refuse a snapshot with these buckets, or undefined if there is none. A snapshot is refused if the replica has buckets that
+   * the snapshot lacks, and might hold the last copy of their keys.
    */
   bucketConflict (replica: Replica, { last }: BucketRange): string | undefined {
     this.#outdated.delete(replica)

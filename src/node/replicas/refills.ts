@@ -1,11 +1,11 @@
 import type { ReplicationGroup } from '../../replication/index.js'
 
 /**
- * If a replica cannot read its state, it gets a new state from its master: a refill. These are the delays before the first, second, third and every
- * later refill, in ms. A single failed read is thus repaired immediately, but a disk that keeps failing is not refilled constantly.
+ * If a replica cannot read its state (its applied data), it gets a snapshot from its master: a refill. These are the delays before the first, second,
+ * third and every later refill, in ms. A single failed read is thus repaired immediately, but a disk that keeps failing is not refilled constantly.
  */
 const DELAYS_MS = [0, 5000, 30_000, 300_000]
-/** Milliseconds between two attempts to read a damaged state again while no other node sends an intact state. */
+/** How often a replica retries reading its damaged state while no other node sends an intact one, in ms. */
 export const REREAD_EVERY_MS = 1000
 /**
  * If a replica hears from no master, it retries reading its own state at most this many ms after the failure, even if its refill is due later. The
@@ -45,7 +45,7 @@ export class Refills {
   accepts (nowMs: number, isLogFull: boolean): boolean {
     if (isLogFull && !this.isDue(nowMs)) {
       this.#fromMs = nowMs
-      this.#count-- // the delay was cut short, so a further failure does not show that it was too short
+      this.#count-- // the delay was cut short, so do not back off further: the next failure gets the same delay
     }
     return this.isDue(nowMs)
   }

@@ -4,9 +4,9 @@ export interface ReplicaListener {
   readReady (id: number): void
   /** The reads that were requested with `id` were not confirmed, and have to be requested again. */
   readRefused (id: number): void
-  /** This replica is no longer the master. Writes that this replica proposed and that are not applied yet may or may not take effect. */
+  /** This replica is no longer the master (Raft leader). Any of its proposed writes that are not yet applied may or may not take effect. */
   mastershipLost (): void
-  /** The replica has stopped until the process starts again. */
+  /** The replica has stopped, and stays stopped until the process restarts. */
   stopped (reason: string): void
   /** This replica is permanently gone, because its group removed it or its partition was merged. Requests have to go to other members. */
   retired (): void

@@ -9,7 +9,7 @@ import type { ReplicaSetOwner } from './replica-set-owner.js'
 export interface ReplicaOwner {
   /** The replica was given an input: its effects have to be carried out in this turn of the main loop, and its deadline may have changed. */
   touched (replica: ScheduledReplica): void
-  /** Calls `ReplicaSet.start` again in the next turn: a recovery that had to wait for a replica may be possible now. */
+  /** Calls `ReplicaSet.start` again in the next turn, to retry any recovery (of a group that lost its quorum) that had to wait for a replica. */
   startAgain (): void
 }
 
@@ -27,10 +27,10 @@ export interface ReplicaParts {
 
 /** What a new `Replica` has to know about its group, besides the records on disk. */
 export interface GroupStart {
-  /** The preferred master: mastership returns to this voter once it has kept up for long enough. */
+  /** The preferred master (Raft leader). Leadership is handed back to this voter once the voter has kept up with the log for long enough. */
   readonly preferred: MemberId | undefined
-  /** The group's first voters, used if the disk has no configuration of the group. */
+  /** The group's first voters, used if no Raft configuration of the group is stored on disk. */
   readonly initialVoters: readonly MemberId[] | undefined
-  /** The first master of a group that was created by a split. It leads without an election. */
+  /** If the group was created by splitting a partition: its first master, which leads without an election. */
   readonly initialLeader: MemberId | undefined
 }

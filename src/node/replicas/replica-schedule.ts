@@ -10,7 +10,7 @@ import type { ReplicaSetOwner } from './replica-set-owner.js'
 export interface ScheduledReplica {
   readonly nextDeadlineMs: number
   tick (nowMs: number): void
-  /** Called when another node's heartbeat wakes a quiescent (unused) group. */
+  /** Called when another node's heartbeat wakes this replica's quiescent Raft group (one that is idle and sends no heartbeats of its own). */
   woken (wakeUp: WakeUp, nowMs: number): void
   /** Stores records and sends messages. @returns whether committed entries have to be applied */
   carryOut (): boolean
@@ -42,7 +42,7 @@ export class ReplicaSchedule {
     this.activity++
   }
 
-  /** Handles a heartbeat from another node. It counts for all quiescent (unused) groups that have replicas on both nodes. */
+  /** Handles a heartbeat from another node. It stands in for the heartbeats of all quiescent groups that have replicas on both nodes. */
   heartbeat (from: MemberId, heartbeat: NodeHeartbeat, nowMs: number): void {
     this.liveness.step(from, heartbeat, nowMs)
     this.#applyLiveness(nowMs)

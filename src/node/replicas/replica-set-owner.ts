@@ -5,17 +5,20 @@ import type { MapListener } from '../state-machines/map-machine.js'
 
 /** The node that owns a `ReplicaSet`: it sends the replicas' messages, and reacts to their changes. `NodeParts` implements this interface. */
 export interface ReplicaSetOwner extends ResultListener, MapListener {
-  /** Sends a message to another member, in one frame with this turn's other messages. @param isUrgent see `AddressedMessage.isUrgent` */
+  /**
+   * Sends a message to another member, in one frame with the other messages from this pass of the main loop.
+   * @param isUrgent see `AddressedMessage.isUrgent`
+   */
   sendToMember (to: MemberId, message: ReplicationMessage | NodeHeartbeat, isUrgent?: boolean): void
-  /** Whether most of these members are present, according to membership (the failure detector). This node counts as present. */
+  /** Whether a majority of these members are alive or only suspect, according to the failure detector. This node counts as alive. */
   isMajorityPresent (members: readonly MemberId[]): boolean
   /** The slave `to` needs the applied state of a partition as a snapshot stream. */
   snapshotWanted (partition: PartitionId, to: MemberId): void
   /** A local replica's hash buckets have changed, or its partition was sealed (closed to requests before a merge) or unsealed. */
   resliced (): void
   /**
-   * Buckets on this node's disk are free again, or a replica was removed: `ReplicaSet.start` may now be able to create replicas that had to wait for
-   * this.
+   * A replica was removed, or its data was deleted from this node's disk, which frees its hash buckets. `ReplicaSet.start` may now be able to create
+   * the replicas that were waiting for that.
    */
   replicasMayStart (): void
 }

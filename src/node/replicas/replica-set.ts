@@ -41,7 +41,7 @@ import type { SystemPartition } from './system-partition.js'
 
 /** The epoch (version number) of a cluster's first map. */
 const FOUNDING_EPOCH = 1
-/** A replica of a merged partition is kept while it may still be needed. This is checked again after this many ms. */
+/** How often to check whether the replica of a partition that was merged into another is still needed, in ms. */
 const SWEEP_AGAIN_MS = 1000
 
 export interface ReplicaSetParts {
@@ -56,7 +56,7 @@ export interface ReplicaSetParts {
 
 export interface ReplicaSetOptions {
   readonly tuning: NodeTuning
-  /** Earlier processes on this disk may have promised not to elect another master (leases). The promises end at most this many ms after startup. */
+  /** How long after startup, in ms, a promise not to elect another master (a lease) can still hold, if an earlier process on this disk made one. */
   readonly promisedMs: number
 }
 
@@ -78,7 +78,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   #replicas: Replica[] = []
   readonly #byPartition = new Map<PartitionId, Replica>()
   #system: { readonly replica: Replica, readonly machine: MapMachine } | undefined
-  /** The records of each partition that were on the disk when the process started. Entries are removed when their replicas run. */
+  /** Each partition's boot state: its records as found on the disk when the process started. An entry is removed once its replica has started. */
   #boots: Map<PartitionId, PartitionBoot> | undefined
   #self: MemberId | undefined
   /** The cluster map with which `start` was last called, or undefined before the first call. */
@@ -90,7 +90,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   #sweepAtMs = Infinity // the time of the next check of replicas that `#sweep` has kept
   /** Merged partitions whose replicas stay on this node until the replica that absorbs them has received a snapshot. */
   readonly #oldHalves = new Set<PartitionId>()
-  /** Whether this node is no longer a member. Its remaining replicas were abandoned by a recovery, and get no requests even if they have a quorum. */
+  /** Whether this node is no longer a member. Any replicas still here were left behind by a recovery, and get no requests even with a quorum. */
   hasLeft = false
   #nowMs = 0
   /** Whether this node's disk and event loop are fast enough for it to be a master, as last reported to the groups. */
@@ -152,8 +152,8 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   }
 
   /**
-   * Starts every replica that is on the disk. Also creates the replicas that the map places on this member, if their buckets are free here. A replica
-   * on the disk that the map places elsewhere may still belong to its group. It runs until the group reports that it was removed (`retire`).
+   * Starts every replica that is on the disk. Also creates those that the map places on this member, unless another replica here has their hash
+   * buckets. A replica that the map places elsewhere might still be in its Raft group, so it runs until the group reports its removal (`retire`).
    */
   start (map: ClusterMap, self: MemberId, boots: Map<PartitionId, PartitionBoot>, nowMs: number): void {
     this.#self = self
@@ -173,7 +173,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     this.#sweep(map)
   }
 
-  /** Revives the system partition after a permanent loss of quorum, from its replica here or, if that has no state, from this node's map. */
+  /** Revives the system partition after a permanent loss of quorum. Uses the local replica's state if there is any, or else this node's map. */
   recoverMap (term: Term, nowMs: number): void {
     const found = this.#system?.replica
     if (found?.hasState === true) {
@@ -182,7 +182,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
       if (this.map !== undefined) this.#system?.machine.continueFrom(this.map)
       return
     }
-    if (found?.isReceiving === true) return // the request is repeated, and if the snapshot becomes complete, the replica continues from it
+    if (found?.isReceiving === true) return // the request will be repeated; if the snapshot is complete by then, the recovery uses it
     this.#mapRestartTerm = term
     if (found !== undefined) this.retire(found, found.group.lastIndex) // once it is deleted, `replicasMayStart` triggers `#startSystem`
     if (this.map !== undefined && this.#self !== undefined) this.#startSystem(this.map, this.#self, nowMs)
@@ -221,8 +221,8 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   }
 
   /**
-   * Returns the boot state of a replica that is new on this node. If the cluster has never split a partition, and this partition has never absorbed
-   * another, the replica begins with the same empty state as its group did. Otherwise it waits for a snapshot: the group may have begun with keys
+   * Returns the boot state of a replica that is new on this node. If the cluster has never split a partition, and nothing was ever merged into this
+   * one, the replica begins with the same empty state as its group did. Otherwise it waits for a snapshot: the group may have begun with keys
    * from a split, or its log may contain splits and merges that must not be carried out again.
    */
   #newcomer (map: ClusterMap, { id, range }: MapPartition): KeysBoot {
@@ -259,11 +259,11 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
         if (!absorbing.serves) this.#oldHalves.add(partition)
         continue
       }
-      // If the map has split the merged partition again, the left neighbour may still have the merge in its log (simulator, `--edits 7100044`).
+      // Even if the map shows a later split, the left neighbour may still have to apply the merge from its log (simulator, `--edits 7100044`).
       const { first } = machine.slice.range
       const mayBeAbsorbed = !replica.isDamaged && this.#replicas.some(({ machine: { slice }, group, failure: stopped }) =>
         slice?.range.last === first - 1 && stopped === undefined && !group.isInstalling && group.appliedIndex < group.lastIndex)
-      // If the newer copies are permanently lost, this one may be the last (`RecoveredGroups`).
+      // If the replicas that now have these buckets are permanently lost, this one may be the last copy of its keys (`RecoveredGroups`).
       if (mayBeAbsorbed || !this.#owner.isMajorityPresent(placed.replicas) || (this.#self !== undefined && this.recoveredGroups.isPending(placed, this.#self))) {
         this.#sweepAtMs = this.#nowMs + SWEEP_AGAIN_MS
         continue
@@ -359,7 +359,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     const self = this.#self
     assert(self !== undefined, 'replicas run on members')
     const options: GroupOptions = { ...groupTuningOf(tuning), partition, self, preferred }
-    // If the partition was merged into another one and this replica's records are damaged, the voters are unknown. So this replica must not be one.
+    // The voters are unknown if the partition was merged away and these records are damaged. A dummy voter then keeps this replica a non-voter.
     const configuration = boot.group.configuration ?? { index: toLogIndex(0), voters: initialVoters ?? [toMemberId(self + 1)], learners: [] }
     this.#retired.returned(partition)
     if (boot.group.configuration === undefined && boot.failure === undefined) commit.put(logStartKey(partition), encodeLogStart(partition, { ...boot.group.logStart, configuration }))
@@ -438,7 +438,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     for (const replica of this.#replicas) replica.transfer(undefined, nowMs)
   }
 
-  /** Tells all replicas whether this node can do a master's work. While it cannot, this is repeated, as another node may become able to take over. */
+  /** Tells all replicas whether this node is fast enough to be a master. 'unfit' is resent on each call, as another node might now take over. */
   setFitness (fitness: Fitness, nowMs: number): void {
     if (fitness === this.#fitness && fitness !== 'unfit') return
     this.#fitness = fitness
@@ -468,7 +468,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     return this.#schedule.activity
   }
 
-  /** The numbers of waiting requests, of request queues that are handled each turn, and of waiting read indexes. */
+  /** Counts of work in progress: waiting requests, request queues that the main loop handles on each pass, and waiting read indexes. */
   get underWay (): Readonly<Record<string, number>> {
     let reads = 0
     for (const { group } of this.#replicas) reads += group.readCount

@@ -33,7 +33,7 @@ export class Replica {
   readonly #records: LogRecords
   /** The disk batch that contains the newest records of the group. */
   #recordsBatch: BatchNumber
-  /** The last log entry that the state on the disk contains. */
+  /** The index of the last applied entry whose changes are durable in the stored state. */
   #durableApplied: LogIndex
   #failure: string | undefined
   /** Answers other members in place of `#group` if the replica's records are damaged. */
@@ -41,13 +41,13 @@ export class Replica {
   readonly #refills = new Refills()
   readonly #retention: LogRetention
   readonly #silenceMsMax: number
-  /** The time at which the damaged state on this disk is read again. Infinity if the state is intact, or if only a snapshot can replace it. */
+  /** When to retry reading the damaged state from this disk. Infinity if the state is intact, or if only a snapshot can replace it. */
   #rereadAtMs = Infinity
   /** If this replica is stuck before a split or merge that it cannot carry out, the index of the last applied entry. Otherwise undefined. */
   #heldIndex: LogIndex | undefined
   #warnAtMs = -Infinity
   #anomalyAtMs = -Infinity
-  /** Effects that are persisted and sent, but whose committed entries are not applied yet. */
+  /** Effects that have been through `#persistAndSend`, but whose committed entries are not applied yet. */
   #unapplied: GroupEffects | undefined
   readonly #unstored: UnstoredState
   /** The disk batch that contains the newest stored state. */
@@ -68,7 +68,7 @@ export class Replica {
     this.#recordsBatch = parts.commit.durable
     this.#stateBatch = parts.commit.durable
     this.#durableApplied = boot.appliedIndex
-    if (boot.installing && machine.keyCount > 0) this.#heldIndex = boot.appliedIndex // an old state without a log (`SplitAndMerge.keepSplitOff`)
+    if (boot.installing && machine.keyCount > 0) this.#heldIndex = boot.appliedIndex // split-off keys without a log (`SplitAndMerge.keepSplitOff`)
     this.#group = new ReplicationGroup(options, boot, parts.random, nowMs, parts.liveness, parts.windows)
     parts.replicas.touched(this)
   }
@@ -111,7 +111,7 @@ export class Replica {
     return this.#failure === undefined && !this.#group.isInstalling && !this.#group.isContradicted
   }
 
-  /** Whether a group without a quorum could continue from this replica. True even if its state is unreadable for now or contradicts a master. */
+  /** Whether a group that lost its quorum could recover from this replica. True even if the state is unreadable for now or contradicts a master. */
   get hasState (): boolean {
     return this.isReadable || (this.#failure === undefined && this.#rereadAtMs < Infinity)
   }
@@ -141,7 +141,7 @@ export class Replica {
     if (nowMs >= this.#rereadAtMs) this.#reread()
   }
 
-  /** Another member woke this quiescent (unused) group, or fell silent. The group stops relying on node-to-node heartbeats. */
+  /** Called when another member wakes this quiescent (idle) group or falls silent. The group then stops relying on node-level heartbeats. */
   woken (wakeUp: WakeUp, nowMs: number): void {
     if (this.#failure === undefined) this.#touch().woken(wakeUp, nowMs)
   }
@@ -159,7 +159,7 @@ export class Replica {
 
   /** Commits, applies and stores the whole log, even entries that may never have had a quorum. Used when a recovery continues from this copy. */
   settle (): void {
-    if (this.#heldIndex !== undefined) this.#touch().restoreState(this.#heldIndex, this.#nowMs) // now the merge may be skipped (`KvMachine.isLastCopy`)
+    if (this.#heldIndex !== undefined) this.#touch().restoreState(this.#heldIndex, this.#nowMs) // retry or skip the merge (`KvMachine.isLastCopy`)
     this.#heldIndex = undefined
     const { lastIndex } = this.#group
     if (this.#learnCommitted(lastIndex, this.#group.termAt(lastIndex) ?? toTerm(0)) && this.#failure === undefined && !this.#group.isInstalling) this.storeAll()
@@ -173,7 +173,7 @@ export class Replica {
     this.storeAll()
   }
 
-  /** Sets the voter to which mastership returns. */
+  /** Sets the preferred master: the voter to which mastership returns once it is reachable and has caught up. */
   prefer (member: MemberId | undefined): void {
     this.#touch().setPreferred(member)
   }
@@ -217,7 +217,7 @@ export class Replica {
     return this.isMaster && this.#retention.holdsWrites(this.#group, nowMs)
   }
 
-  /** Begins a snapshot for a slave. @returns an object in which the caller counts the bytes sent, or undefined if one is already being sent */
+  /** Begins a snapshot for a slave. @returns a counter for the caller to record the bytes sent, or undefined if a snapshot is already under way */
   beginSnapshot (to: MemberId): SnapshotProgress | undefined {
     return this.#retention.beginSnapshot(to, this.machine.storedBytes)
   }
@@ -251,7 +251,7 @@ export class Replica {
     this.#storeState({ index: header.lastIndex, term: header.lastTerm })
   }
 
-  /** A snapshot for this replica has failed. Schedules the replica, because the node can now delete it if its group has removed it. */
+  /** A snapshot for this replica has failed. Schedules the replica: if its group has removed it, the node can now delete it. */
   snapshotFailed (): void {
     if (this.#failure === undefined) this.#parts.replicas.touched(this)
   }
@@ -308,8 +308,8 @@ export class Replica {
   }
 
   /**
-   * Persists and sends what the group requests after this turn's inputs. Committed entries are left to `apply`, which runs after the disk write has
-   * started. They can wait, because no other node depends on them being applied.
+   * Persists and sends what the group requested in this pass of the main loop. Committed entries are left to `apply`, which runs after the disk write
+   * has started. They can wait, because no other node depends on them being applied.
    * @returns whether `apply` has something to do
    */
   carryOut (): boolean {
@@ -388,7 +388,7 @@ export class Replica {
         return
       }
       this.#unstored.applied(entry)
-      // A split, seal or merge is stored immediately: other replicas on this node depend on it, and applying a later entry may fail.
+      // A split, merge or seal (which prepares a merge) is stored at once: other replicas here depend on it, and applying a later entry may fail.
       if (entry.kind === 'slice') this.store()
     }
     if (this.#unstored.isEmpty) return
@@ -421,7 +421,7 @@ export class Replica {
     })
   }
 
-  /** A value cannot be read. If another replica can be the master, this replica gets a new state. If not, requests for the value fail. */
+  /** Called when a value is unreadable. If another replica can be the master, this one waits for a snapshot. If not, requests for the value fail. */
   readFailed (reason: string): void {
     if (canBeRefilled(this.#group)) this.#failState(reason)
     else if (this.#nowMs >= this.#warnAtMs) {
@@ -432,7 +432,7 @@ export class Replica {
 
   /**
    * Called if the state on this disk cannot be read. This replica keeps its log and votes, which are intact in memory, and gets a new state from its
-   * master. Until the new state arrives, the old one stays on the disk, and is read again if no master sends a new one.
+   * master. Until then, the old state stays on the disk, and the replica retries reading it if no master is heard from.
    */
   #failState (reason: string): void {
     if (this.#failure !== undefined || this.#group.isInstalling) return
@@ -465,18 +465,18 @@ export class Replica {
   }
 
   /**
-   * Called if a split or merge cannot be carried out, usually because the other half has no usable state here. This replica waits for a snapshot.
-   * Meanwhile it keeps its state, which may be one of the last copies. After a restart, it stops at the same entry again.
+   * Called if a split or merge cannot be carried out, usually because the other partition involved has no usable state here. This replica waits for a
+   * snapshot. Meanwhile it keeps its state, which may be one of the last copies. After a restart, it stops at the same entry again.
    */
   #holdBefore ({ index }: LogEntry): void {
     this.#parts.log.warn('a replica cannot carry out a split or merge, and waits for a snapshot', { partition: this.partition, index })
     this.store()
     this.#heldIndex = toLogIndex(index - 1)
     this.#touch().discardState(this.#nowMs)
-    this.#parts.replicas.startAgain() // if this node has an old replica of the other half, it must get no more requests
+    this.#parts.replicas.startAgain() // a stale replica of the other partition on this node must get no more requests
   }
 
-  /** Applies all entries up to a committed one. @returns false if this replica does not have that entry, or has no usable state */
+  /** Applies all entries up to the given one, which must be committed. @returns false if this replica lacks that entry, or has no usable state */
   catchUpWith ({ index, term }: AppliedPosition): boolean {
     return this.#learnCommitted(index, term) && this.serves && this.#group.appliedIndex >= index
   }

@@ -24,7 +24,8 @@ const MOVED = 'the key has moved to another partition, or is about to move'
 const NO_STATE = 'this replica is being installed or has stopped'
 
 /**
- * A linearizable read waits at most this many ms for this replica to catch up. Then the read is sent to the master, if the master is another node.
+ * A linearizable read waits at most this many ms for this replica to catch up. Then it is sent to the master (the Raft leader), if that is
+ * another node.
  */
 const READ_WAIT_MS_MAX = 1000
 /**
@@ -41,7 +42,7 @@ interface PendingReads {
   reads: readonly ReadWork[]
 }
 
-/** A read that could be answered, but waits for a later turn because this turn's answers are too large already. */
+/** A read that is ready, but waits for a later turn (pass of the main loop) because this turn's byte budget for reads is used up. */
 interface PostponedRead {
   readonly work: ReadWork
   /** For a linearizable read, an applied index that covers its read index. Undefined for a local read. */
@@ -52,10 +53,10 @@ interface PostponedRead {
 export interface RequestQueueOwner {
   /** Whether this node cannot do a master's work at the moment, usually because its disk hangs. */
   readonly isUnfit: boolean
-  /** Bytes of values with which reads may still be answered in this turn (`NodeTuning.turnReadBytesMax`). The queues subtract what they answer. */
+  /** What is left of this turn's byte budget for reads (`NodeTuning.turnReadBytesMax`). The queues subtract the size of each value they return. */
   readRoomBytes: number
   readonly largeWrites: Pick<LargeWrites, 'admits'>
-  /** Requests wait in this queue. The queue has to be handled in every turn of the main loop until `isBusy` is false. */
+  /** Reports that `queue` has waiting requests. The owner must then handle it in every turn of the main loop until `isBusy` is false. */
   busy (queue: RequestQueue): void
 }
 
@@ -72,8 +73,8 @@ export class RequestQueue implements ReplicaListener {
   readonly #postponed: PostponedRead[] = []
   readonly #proposed = new ProposedWrites()
   /**
-   * Oldest first, which is also the order of their answers. This is not a Map, because V8 links a Map's outdated tables to their successors, and so
-   * keeps answered requests in memory until the next full garbage collection.
+   * Oldest first, which is also the order of their answers. This is not a Map: when V8 rehashes a Map, it links the old hash table to the new one,
+   * and that chain keeps answered requests in memory until the next full garbage collection.
    */
   #pendingReads: PendingReads[] = []
   #nextReadId = 1
@@ -139,8 +140,8 @@ export class RequestQueue implements ReplicaListener {
 
   /**
    * Whether this replica may be far behind, and does not know yet how old its state is. This applies to a new learner. It also applies to a replica
-   * that was removed from this node and added again: until it has caught up, it must not vote, although the group's first configuration may list it
-   * as a voter. A learner that has restarted does not count as new while there is no master, because it may be the last copy.
+   * that was removed from this node and added again: until it has caught up, it must not vote, even if the group's initial Raft configuration
+   * lists it as a voter. A learner that has restarted does not count as new while there is no master, because it may hold the last copy of the data.
    */
   isNew (nowMs: number): boolean {
     const { isVoter, mayVote, lastIndex, lastLeaderContactMs } = this.replica.group
@@ -148,7 +149,7 @@ export class RequestQueue implements ReplicaListener {
     return lastIndex === 0 || nowMs - lastLeaderContactMs < READ_AGE_MS_MAX
   }
 
-  /** Answers a read from the state that is applied here: immediately, unless this turn's answers are too large already. */
+  /** Answers a read from this replica's applied state: immediately, unless this turn's byte budget for reads is used up. */
   readLocal (work: ReadWork, nowMs: number): void {
     if (!this.replica.serves || this.isNew(nowMs)) work.settle(failed('misrouted', NO_STATE))
     else if (this.#owner.readRoomBytes > 0) this.#answer(work, this.ageMsMax(nowMs))
@@ -173,8 +174,8 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /**
-   * How old this replica's applied state may be, in ms, or `Number.MAX_SAFE_INTEGER` if that is unknown. The age is computed once per turn, and again
-   * if the role changes. Later in the turn, the state may be newer than this, but never older.
+   * An upper bound on the age of this replica's applied state, in ms, or `Number.MAX_SAFE_INTEGER` if that is unknown. The age is computed once per
+   * turn, and again if the role changes. Later in the turn, the state may be newer than this, but never older.
    */
   ageMsMax (nowMs: number): number {
     const { role } = this.replica.group
@@ -187,7 +188,7 @@ export class RequestQueue implements ReplicaListener {
     return Math.min(Number.MAX_SAFE_INTEGER, Math.max(0, Math.ceil(nowMs - asOfMs)))
   }
 
-  /** Whether writes are held back here while slaves catch up. */
+  /** Whether writes are held back here while slaves (followers) catch up. */
   holdsWrites (nowMs: number): boolean {
     return this.#writes.length > 0 && this.replica.holdsWrites(nowMs)
   }
@@ -257,8 +258,8 @@ export class RequestQueue implements ReplicaListener {
 
   /**
    * Handles a write that needs no log entry, or cannot have one. If the same command is already in the log, the write waits for its result. The write
-   * is answered immediately if its result is still known, its key is in another partition, a disk or a slave's log is full, or the old value cannot
-   * be read.
+   * is answered immediately if it is a retry whose result is still stored, its key is in another partition, a disk or a slave's log is full, or the
+   * key's old value cannot be read.
    * @returns false if the write needs a log entry
    */
   #settledEarly (work: WriteWork, hasRoom: boolean, needsFullLog: boolean): boolean {
@@ -301,7 +302,7 @@ export class RequestQueue implements ReplicaListener {
 
   /**
    * Reads the old value before a write is proposed, and fails the write if the disk cannot read it. Called only if this replica is the only voter. No
-   * other replica could then send it a new state, so a logged write that cannot be applied would stop the whole partition.
+   * other replica could then repair it with a snapshot, so a logged write that cannot be applied would stop the whole partition.
    */
   #failedUnread (work: WriteWork): boolean {
     try {

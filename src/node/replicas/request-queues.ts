@@ -28,7 +28,7 @@ export class RequestQueues implements RequestQueueOwner {
   /** When to check again on writes that are held back while slaves catch up. Infinity if no writes are held back. */
   #holdEndsMs = Infinity
   #expireProposedAtMs = 0
-  /** Whether the last turn used up its room for reads, so that some may have been postponed. */
+  /** Whether the last turn (pass of the main loop) used up its byte budget for reads, so that some reads may have been postponed. */
   #wasFull = false
 
   constructor (commit: GroupCommit, memory: MemoryGauge | undefined, { commitDelayMsMax, turnReadBytesMax }: Pick<NodeTuning, 'commitDelayMsMax' | 'turnReadBytesMax'>) {
@@ -71,7 +71,7 @@ export class RequestQueues implements RequestQueueOwner {
 
   /**
    * Passes waiting requests to the groups. While the disk flushes a batch, writes wait here, because they could not become durable before the next
-   * flush. All of them together then need one log entry, one network frame and one fsync instead of several.
+   * flush. Batched together, they then need only one log entry, one network frame and one fsync instead of several.
    */
   submit (nowMs: number): void {
     let writesWaiting = 0
@@ -95,8 +95,8 @@ export class RequestQueues implements RequestQueueOwner {
   }
 
   /**
-   * Called at the start of each turn: answers postponed reads before newer ones can take the room. A queue that uses up the room moves to the end of
-   * the line, so that one partition cannot keep the others waiting.
+   * Called at the start of each turn: answers postponed reads before newer ones can use the turn's byte budget. A queue that exhausts the budget
+   * moves to the end of the line, so that one partition cannot keep the others waiting.
    */
   beginTurn (nowMs: number): void {
     if (!this.#wasFull) return

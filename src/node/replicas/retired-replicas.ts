@@ -89,13 +89,13 @@ export class RetiredReplicas {
 
   #clear (partition: PartitionId, buckets: BucketRange | undefined): void {
     if (buckets !== undefined) this.#parts.buckets.claim(partition, buckets)
-    // The log's range is cleared too, because deleting a replica's log leaves damaged records behind.
+    // The log's key range is cleared too: the log was already deleted record by record, but that misses any damaged records.
     this.#clearRanges(partition, [logRange(partition), ...stateRanges(partition, buckets, this.#parts.sides.now)], 0)
   }
 
   /**
-   * Called when a deletion of the partition's data has ended. Once no deletion is running, its buckets can be given to another partition. So
-   * they are removed from the retirement record; otherwise a restart would clear them again.
+   * Called when a deletion of the partition's data has ended. Once no deletion is running, its buckets can be given to another partition. They
+   * are therefore removed from the retirement record; otherwise a restart would clear them again and delete the new owner's data.
    */
   #cleared (partition: PartitionId): void {
     const runningCount = this.#clearing.get(partition) as number - 1

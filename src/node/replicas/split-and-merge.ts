@@ -22,7 +22,7 @@ const FIRST_TERM = toTerm(2)
 
 /** The set of the node's replicas, which splits and merges change. `ReplicaSet` implements this interface. */
 export interface ReplicaRegistry {
-  /** The map as of the last `ReplicaSet.start`. */
+  /** The cluster map as of the last `ReplicaSet.start`. */
   readonly map: ClusterMap | undefined
   get (partition: PartitionId): Replica | undefined
   queue (partition: PartitionId): RequestQueue | undefined
@@ -53,8 +53,8 @@ export interface SplitAndMergeParts {
 }
 
 /**
- * Changes the node's other replicas when one partition is split, merged or replaced by a snapshot. Buckets move to another partition in the same disk
- * batch that records the split, merge or snapshot.
+ * Changes the node's other replicas when one partition is split, merged or replaced by a snapshot. Hash buckets (the fixed parts of the key space)
+ * move to another partition in the same disk batch that records the split, merge or snapshot.
  */
 export class SplitAndMerge implements Neighbours {
   readonly #parts: SplitAndMergeParts
@@ -78,7 +78,9 @@ export class SplitAndMerge implements Neighbours {
     return replicas.get(right) === undefined && (this.#isObsolete(right) || (retired.isClear(right) && !buckets.others(ALL_BUCKETS).has(right)))
   }
 
-  /** Whether this split is too old to start a replica from: the partition has already had a replica here, or has since been merged into another. */
+  /**
+   * Whether it is too late to start a replica of the split-off partition `right`: it has already had one on this node, or has since been merged away.
+   */
   #isObsolete (right: PartitionId): boolean {
     const { retired, replicas: { map } } = this.#parts
     return retired.get(right) !== undefined || (map !== undefined && isMergedAway(map, right))
@@ -88,8 +90,8 @@ export class SplitAndMerge implements Neighbours {
    * Creates the replica of a partition that is split off. The replica starts only once its first records are durable. Otherwise, after a crash, the
    * group's first master could lead the same term again with other entries.
    *
-   * If this node had an earlier replica of the partition, that replica may have cast votes and acknowledged entries that are not in these records. In
-   * that case no replica is started from the records, and a new replica gets a snapshot later.
+   * If this node had an earlier replica of the partition, that replica may have cast votes and acknowledged entries that the state from the split
+   * does not reflect. In that case no replica is started from that state, and a new replica gets a snapshot later.
    */
   splitOff (left: PartitionId, { index }: AppliedPosition, { right, master }: SplitCommand, state: KvState): void {
     const { commit, log, buckets, replicas } = this.#parts
@@ -163,8 +165,8 @@ export class SplitAndMerge implements Neighbours {
     for (const partition of this.#parts.buckets.others(range, receiver)) {
       const hasEnded = map !== undefined && (isMergedAway(map, partition) || partitionById(map, partition)?.merge?.sealedAt !== undefined)
       const replica = this.#parts.replicas.get(partition)
-      // An empty replica gives up its buckets. Its partition is about to be split off from `receiver`. But the group of `receiver` may be unable to
-      // commit that split until this snapshot is installed (simulator, `--losses 910023`).
+      // An empty replica gives up its buckets, to avoid a deadlock. Its partition is about to be split off from `receiver`, but the group of
+      // `receiver` may be unable to commit that split until this snapshot is installed (simulator, `--losses 910023`).
       const isBlank = replica?.group.isInstalling === true && replica.group.lastIndex === 0
       if (replica === undefined || replica.group.isContradicted || !(hasEnded || isBlank)) return `buckets that a snapshot of partition ${receiver} brings belong to partition ${partition} here`
     }
@@ -185,8 +187,8 @@ export class SplitAndMerge implements Neighbours {
 
   /**
    * Called when a snapshot replaces a state that is older than a split. The keys after the bucket `last` belong to partitions that were split off. If
-   * the map places such a partition here, its keys are kept as an old copy. A recovery can continue from that copy until the partition gets a
-   * snapshot of its own.
+   * the map places such a partition on this node, its keys are kept as a stale copy. Until that partition gets a snapshot of its own, a recovery from
+   * the loss of its quorum can fall back on the copy.
    * @returns the buckets of these copies
    */
   keepSplitOff (left: PartitionId, last: Bucket, self: MemberId): readonly BucketRange[] {

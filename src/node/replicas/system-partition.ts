@@ -2,8 +2,8 @@ import type { Term } from '../../base/index.js'
 import type { ClusterMap, MapCommand, SettingRequest } from '../../../protocols/cluster/index.js'
 
 /**
- * This node's access to the system partition. The log of that partition orders all changes of the cluster map, and its master is the coordinator of
- * the cluster. `ReplicaSet` implements this interface.
+ * This node's access to the system partition: the Raft group that replicates the cluster map (the list of members and partitions). The leader of that
+ * group is the cluster's coordinator. `ReplicaSet` implements this interface.
  */
 export interface SystemPartition {
   /** The cluster map as of the last log entry applied here, or undefined if this node is not the coordinator. */
@@ -14,12 +14,12 @@ export interface SystemPartition {
   readonly isMapOutdated: boolean
   /**
    * Proposes a change of the map. Returns false if this node is not the coordinator.
-   * @param requests the new record of requests for settings; only to be given while `isMapChanging` is false
+   * @param requests replaces the map's history of operators' requests to change cluster settings; pass it only while `isMapChanging` is false
    */
   proposeMap (command: MapCommand, requests?: readonly SettingRequest[]): boolean
   /**
-   * Revives the system partition on this node after it has permanently lost its quorum. It continues from this node's replica or, if the replica has
-   * no state, from this node's copy of the cluster map.
+   * Revives the system partition on this node after the partition has permanently lost its quorum. It continues from this node's replica or, if the
+   * replica has no state, from this node's copy of the cluster map.
    */
   recoverMap (term: Term, nowMs: number): void
 }

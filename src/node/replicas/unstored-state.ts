@@ -1,7 +1,7 @@
 import type { PartitionId } from '../../base/index.js'
 import type { AppliedPosition } from '../state-machines/machine.js'
 
-/** Once a state is smaller than this share of its largest size, it is offered again to slaves whose disks had no room for it. */
+/** Once a replica's state shrinks below this share of its peak size, a snapshot is offered again to slaves (followers) that had no room for it. */
 const SHRUNK_SHARE = 3 / 4
 /** The fractional parts of the first n multiples of this number are spread evenly between 0 and 1, for any n. */
 const GOLDEN_RATIO = 0.618034
@@ -19,7 +19,7 @@ export class UnstoredState {
   /** The largest size of the state on the disk since it last shrank. */
   #largestBytes = 0
 
-  /** @param delayMs how many ms changes may wait to be stored together with later ones */
+  /** @param delayMs how long a change may wait, in ms, so that it is stored in one batch with later ones */
   constructor (partition: PartitionId, delayMs: number) {
     this.#partition = partition
     this.#delayMs = delayMs
@@ -39,8 +39,8 @@ export class UnstoredState {
   }
 
   /**
-   * Sets the time at which the changes have to be stored, if it is not set yet. Changes that are applied before that time are stored together with
-   * them.
+   * Sets the time at which the changes have to be stored, if it is not set yet. Any further changes that are applied before then join the same
+   * batch.
    */
   defer (nowMs: number): void {
     if (this.#dueMs === Infinity) this.#dueMs = this.#nextMs(nowMs)
@@ -67,8 +67,8 @@ export class UnstoredState {
   }
 
   /**
-   * Each partition stores its changes at its own time within every period of `delayMs`. If all partitions did so at the same time, the node would be
-   * blocked for tens of ms.
+   * Staggers the writes: each partition has its own offset within every period of `delayMs`. If all partitions stored their changes at once, the
+   * node would be blocked for tens of ms.
    */
   #nextMs (nowMs: number): number {
     const delayMs = this.#delayMs

@@ -4,14 +4,14 @@ import type { CommandResult, Consistency, KvResponseMessage, WriteOperation } fr
 import type { AnswerCallback, KvAnswer } from '../../ports/index.js'
 import type { ReadWork, WorkResult, WriteWork } from '../replicas/pending-request.js'
 
-/** If no master is found for this many ms, a request is sent through another node. Elections take less time than this. */
+/** How long a request waits for a master to be found before it is sent through another node, in ms. Longer than an election takes. */
 const DETOUR_AFTER_MS = 1000
 
 /** What a request needs from the gateway, which routes it. */
 export interface RequestOwner {
   readonly self: PeerId
   readonly generation: Generation
-  /** The lowest sequence number of a write that is not answered yet. */
+  /** The lowest sequence number among the gateway's unanswered writes. */
   readonly floor: number
   /** A replica on this or another node has answered. */
   settled (request: ClientRequest, result: WorkResult): void
@@ -41,7 +41,7 @@ export class ClientRequest implements ReadWork, WriteWork {
   /** For a forwarded read that has had no answer for a while, the receiver's `Transport.arrivedValueBytes` at the first and the latest check. */
   arrived: { readonly firstBytes: number, readonly lastBytes: number } | undefined
   retryAtMs = 0
-  /** See `Unrouted.isHeldBack`. */
+  /** Whether the request is only waiting for other large values to be sent. See `Unrouted.isHeldBack`. */
   isHeldBack = false
   attempts = 0
   redirects = 0
@@ -61,7 +61,7 @@ export class ClientRequest implements ReadWork, WriteWork {
   via: PeerId | undefined
   /** The time at which the request is sent through another node if no master has been found by then. */
   detourAtMs: number
-  /** As in `Timed`. */
+  /** The request's neighbours in a linked list of `Deadlines`. See `Timed`. */
   earlier: ClientRequest | undefined
   later: ClientRequest | undefined
 

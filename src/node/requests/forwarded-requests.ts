@@ -16,9 +16,9 @@ const AHEAD_BYTES_MAX = channelLimits.values.queueBytesMax + channelLimits.value
  */
 const RESEND_BYTES_PER_MS = 64
 /**
- * Large values wait at this node while this many bytes of values are already in flight to their master. Up to 256 KiB are on the wire, and the rest
- * waits in the transport's queue. A higher value gives more throughput if masters are slow to commit. With a lower one, more of the writes that
- * time out were never sent, so they are known to have had no effect.
+ * Back-pressure: a large write waits at this node while this many bytes of values are already in flight to its master (Raft leader). Of those bytes,
+ * up to 256 KiB are on the wire, and the rest is in the transport's queue. A higher limit gives more throughput if masters are slow to commit. With a
+ * lower limit, a write that times out is more likely to be still unsent, and thus known to have had no effect.
  */
 const BYTES_MAX = 2 * 1024 * 1024
 

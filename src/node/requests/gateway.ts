@@ -16,7 +16,7 @@ import { SequenceWindow } from './sequence-window.js'
 import { UnroutedRequests } from './unrouted-requests.js'
 import type { WorkResult } from '../replicas/pending-request.js'
 
-/** After a refusal that named no better node, a request waits this many ms before it is routed again. */
+/** How long a refused request waits before it is routed again, in ms, if the refusal named no other node to try. */
 const RETRY_DELAY_MS = 20
 /**
  * After a refusal by an overloaded node, or by one whose disk is full, a request waits this many ms. With a higher value, the client waits longer
@@ -24,8 +24,8 @@ const RETRY_DELAY_MS = 20
  */
 const OVERLOAD_RETRY_DELAY_MS = 100
 /**
- * A replica that is not the master may name another node as the master. The request is then sent to that node immediately. But two replicas may keep
- * naming each other. So whenever the number of redirects reaches a multiple of this value, the request first waits for `RETRY_DELAY_MS`.
+ * A replica that is not the master (Raft leader) can redirect a request to another node, which is then tried immediately. But two replicas might keep
+ * redirecting to each other. So each time a request has been redirected this many more times, it first waits for `RETRY_DELAY_MS`.
  */
 const REDIRECTS_AT_ONCE_MAX = 4
 /** Milliseconds between two attempts to reach a master through another node. */
@@ -89,7 +89,7 @@ export class Gateway implements RequestOwner {
   readonly #detours = new Map<PartitionId, PeerId>()
   /** Peers that could not be reached when a request was last sent to them, and that have not connected since that attempt. */
   readonly #unreached = new Set<PeerId>()
-  /** Requests that have to be routed in the next turn. */
+  /** Requests that have to be routed in the next turn (pass of the node's main loop). */
   #idle: ClientRequest[] = []
   readonly #unrouted: UnroutedRequests<ClientRequest>
   #nextId: number
@@ -223,8 +223,8 @@ export class Gateway implements RequestOwner {
     request.partition = this.#partitionAt(request.bucket) ?? request.partition
     request.isHeldBack = false
     const queue = this.#parts.replicas.queueAt(request.bucket)
-    // A replica that its group has not added yet knows nothing, not even the master. Local reads are sent to other nodes until this replica knows how
-    // old its state is.
+    // A replica that its Raft group has not added yet is skipped: it does not even know the master. Reads with consistency `local` go to other nodes
+    // until this replica knows how stale its state is.
     if (queue !== undefined && queue.replica.serves && queue.replica.group.isMember && !(request.consistency === 'local' && queue.isNew(nowMs))) {
       if (this.#detours.size > 0 && queue.replica.master !== 0) this.#detours.delete(request.partition)
       if (request.write === undefined) {
@@ -393,7 +393,7 @@ export class Gateway implements RequestOwner {
           this.#again(request, reason, ++request.redirects % REDIRECTS_AT_ONCE_MAX === 0 ? this.#nowMs + RETRY_DELAY_MS : 0)
         } else {
           this.#hints.delete(request.partition)
-          // This longer delay only applies to detours. If the replica here hears of a new master, the request is sent there without it.
+          // This longer delay only holds back the next detour. If the replica here hears of a new master, the request goes there without that delay.
           if (request.isDetour) request.detourAtMs = this.#nowMs + DETOUR_EVERY_MS
           this.#again(request, reason, this.#nowMs + RETRY_DELAY_MS)
         }
@@ -441,7 +441,7 @@ export class Gateway implements RequestOwner {
     }
   }
 
-  /** A peer has connected, so the requests that waited for this connection have been sent. */
+  /** A peer has connected. The requests that the transport had queued for it now count as sent. */
   connected (peer: PeerId): void {
     this.#unreached.delete(peer)
     for (const request of this.#forwarded.all()) if (request.target === peer) request.wasSent = true
@@ -487,7 +487,7 @@ export class Gateway implements RequestOwner {
   }
 }
 
-/** Remembers a peer for a partition. Entries of merged partitions are never removed, so the map is cleared when it grows too large. */
+/** Remembers a peer for a partition. Entries of merged partitions are never removed, so `peers` is cleared when it grows too large. */
 function remember (peers: Map<PartitionId, PeerId>, partition: PartitionId, peer: PeerId): void {
   if (peers.size >= 2 * PARTITION_COUNT_MAX && !peers.has(partition)) peers.clear()
   peers.set(partition, peer)

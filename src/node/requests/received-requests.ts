@@ -19,7 +19,10 @@ export interface ReceivedRequestsParts {
   readonly gateway: Pick<Gateway, 'nextId'>
   readonly outbox: Outbox
   readonly turn: Turn
-  /** Limits how often misrouted requests make this node send its map. They are counted apart, so that they do not displace other requests. */
+  /**
+   * Limits how often misrouted requests make this node send its cluster map. This rate limiter is separate, so that misrouted requests do not use up
+   * a peer's allowance for other requests.
+   */
   readonly mapComparisons: RequestLimits
 }
 
@@ -37,7 +40,7 @@ export class ReceivedRequests {
     this.#relayed = new RelayedWrites(parts.outbox, parts.gateway)
   }
 
-  /** Handles a response if it is for a write that this node has passed on to a master. @returns false if it is not */
+  /** Handles the response to a write that this node relayed to a partition's master (Raft leader). @returns false for any other response */
   answered (from: PeerId, response: KvResponseMessage): boolean {
     return this.#relayed.answered(from, response)
   }

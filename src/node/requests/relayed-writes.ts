@@ -44,8 +44,8 @@ export class RelayedWrites {
   }
 
   /**
-   * Settles writes that the master has not answered in time, and all writes that were sent to a master which can no longer be reached. All these
-   * writes may still be applied.
+   * Settles writes that the master has not answered in time, and all writes that were sent to a master which can no longer be reached. Any of these
+   * writes might still be applied later.
    * @param master the peer that can no longer be reached. If it is omitted, only late writes are settled
    */
   giveUp (nowMs: number, master?: PeerId): void {

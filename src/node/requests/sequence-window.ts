@@ -7,8 +7,8 @@ import { assert } from '../../base/index.js'
 const INITIAL_SIZE = 256
 
 /**
- * Numbers items 1, 2, 3 …, and keeps track of the lowest number whose item is still open. A ring buffer holds the items from this number on, so that
- * opening, finding and closing an item take a few operations each.
+ * Gives items the sequence numbers 1, 2, 3 …, and keeps track of the oldest item that is still open. A ring buffer holds that item and all later
+ * ones, so that opening, finding and closing an item take a few operations each.
  */
 export class SequenceWindow<Item extends { readonly sequence: number }> {
   #ring: Array<Item | undefined> = new Array<Item | undefined>(INITIAL_SIZE)

@@ -1,9 +1,9 @@
 import type { PartitionId } from '../../base/index.js'
 
 /**
- * How many waiting requests are checked per ms. The more requests wait, the less often they are checked, so that this never takes more than a few
- * percent of the processor time. If fewer than this are waiting, all of them are checked in every turn of the main loop. A higher value finds a new
- * master sooner; a lower one takes less time.
+ * How many waiting requests are checked per ms. The more requests wait, the less often they are checked, so that checking never takes more than a few
+ * percent of the CPU time. If fewer than this many are waiting, all of them are checked in every turn of the main loop. A higher value finds a new
+ * master (Raft leader) sooner; a lower one uses less CPU.
  */
 const CHECKS_PER_MS = 64
 
@@ -33,7 +33,7 @@ export class UnroutedRequests<Request extends Unrouted> {
   #bytes = 0
   #partitions = new Set<PartitionId>()
   #checkAtMs = -Infinity
-  /** The earliest time from which one of the requests can be routed differently than before, or Infinity if no such time is known. */
+  /** The earliest `retryAtMs` or `detourAtMs` that a request is waiting for, or Infinity if there is none. */
   #dueMs = Infinity
 
   /** @param bytesMax `NodeTuning.unroutedBytesMax` */

@@ -12,14 +12,14 @@ import type { ReplicaSet } from '../replicas/replica-set.js'
 import { stateRanges } from '../persistence/state-ranges.js'
 
 /**
- * The disk may run out of space while a snapshot is being written beside the old state. The replica's next snapshot is then only written beside the
- * old state if the free space has grown by this factor.
+ * A snapshot is normally written beside the replica's old state. If the disk fills up during such an attempt, the next attempt deletes the old state
+ * first, unless the free space has grown by this factor since the failed attempt began.
  */
 const MORE_ROOM = 5 / 4
 
 /**
- * If there is no room for both the old and the new state, the old one is deleted first. Only this share of its space then counts as free, so that the
- * disk has some room left afterwards.
+ * If there is no room for both the old and the new state, the old one is deleted first. The check whether the new state fits then counts
+ * only this share of the old state's space as free, so that the disk has some room left afterwards.
  */
 const REPLACED_SHARE = 3 / 4
 
@@ -50,8 +50,8 @@ interface Install {
   readonly stream: number
   readonly peer: PeerId
   /**
-   * 'abandoned' means that the stream ended while space was being cleared for it. No other stream for the replica may begin before the space is
-   * cleared.
+   * 'abandoned' means that the stream ended while old data was being deleted to make way for it. Until that deletion is done, other streams for the
+   * replica are refused.
    */
   phase: 'header' | 'clearing' | 'abandoned' | 'records' | 'finishing'
   header: SnapshotHeader | undefined
@@ -223,8 +223,8 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Requests the next records. If this node's disk has no free space, the stream is ended instead of paused, because an open stream keeps the
-   * sender's disk from freeing deleted data. The check uses `freeBytes`, because `GroupCommit.room` may stay `short` for a while after a shortage. If
+   * Requests the next records. If this node's disk has no free space, the stream is ended instead of paused, because an open stream prevents the
+   * sender from reclaiming disk space. The check uses `freeBytes`, because `GroupCommit.room` can still report `short` after space has been freed. If
    * the ended stream was writing a draft, the next attempt deletes the old state first, unless more space is free by then (`MORE_ROOM`).
    */
   #next (install: Install): void {
@@ -244,7 +244,7 @@ export class SnapshotReceiver {
     this.#parts.turn.input({ kind: 'work-done', work, partition: header.partition, proceed })
   }
 
-  /** Returns the reason if these buckets cannot be replaced now, because another snapshot is being written to some of them. */
+  /** Returns an error message if another snapshot is being written to some of these buckets, otherwise undefined. */
   #writerOf ({ first, last }: BucketRange): string | undefined {
     for (const { replica } of this.#installs.values()) {
       const range = replica?.machine.slice?.range
@@ -283,7 +283,7 @@ export class SnapshotReceiver {
     for (const { key, value } of frame.records) {
       install.replica?.machine.installRecord(key, value)
       if (isDataKey(key)) commit.put(sides.keyOf(key, install.draft !== undefined), value)
-      else if (install.replica?.partition === SYSTEM_PARTITION) commit.put(key, value) // sessions are stored with the complete state
+      else if (install.replica?.partition === SYSTEM_PARTITION) commit.put(key, value) // client sessions are stored later, once the state is complete
       bytes += key.length + value.length
     }
     install.recordCount += frame.records.length
@@ -351,7 +351,7 @@ export class SnapshotReceiver {
     const crowded = both.last > draft.last ? `partition ${replica.partition} has got other buckets meanwhile` : replicas.bucketConflict(replica, range)
     if (crowded !== undefined) throw new DecodeError(crowded)
     const { isReadable } = replica
-    if (isReadable) replica.store() // `keepSplitOff` keeps some of the replica's keys, which must be complete on the disk
+    if (isReadable) replica.store() // `keepSplitOff` below keeps some of the old keys, so their latest values must be on the disk
     if (!replica.giveUpState(header, nowMs)) throw new DecodeError(`partition ${replica.partition} does not need the snapshot as of ${header.lastIndex} any more`)
     replicas.freeBuckets(replica, range)
     sides.replace(replica.partition, both, isReadable ? replicas.keepSplitOff(replica, range.last) : [])
@@ -365,7 +365,7 @@ export class SnapshotReceiver {
 
   #end ({ stream }: Install): void {
     this.#installs.delete(stream)
-    for (const next of this.#waiting.splice(0)) this.opened(next.stream, next.peer) // those that find no free place wait again, in the same order
+    for (const next of this.#waiting.splice(0)) this.opened(next.stream, next.peer) // streams that find no free slot wait again, in the same order
   }
 
   #forget (install: Install, reason: string): void {

@@ -15,8 +15,8 @@ import type { SnapshotProgress } from '../replicas/log-pace.js'
 import { stateRanges } from '../persistence/state-ranges.js'
 
 /**
- * Approximate limits of one frame. A single record with a 1 MiB value may exceed them. With a higher limit, each byte takes less work, as long as a
- * frame fits into one message of the transport. With a lower limit, other work on both nodes waits less for the event loop.
+ * Approximate limits of one frame. A single record with a 1 MiB value may exceed them. Larger frames cost less per byte, as long as a frame fits
+ * into one message of the transport. Smaller frames block the event loops of both nodes for a shorter time.
  */
 const FRAME_BYTES_TARGET = 48 * 1024
 const FRAME_RECORDS_MAX = 256
@@ -96,7 +96,7 @@ export async function * counted (frames: AsyncIterable<Uint8Array>, progress: Sn
 }
 
 /**
- * Only a few snapshots are sent to a member at a time. One of these slots is reserved for states of at most this size, so that small partitions do
+ * Each member has a few slots for concurrent snapshots. One slot is reserved for partitions of at most this size, so that small partitions do
  * not have to wait behind large ones.
  */
 const SMALL_BYTES = 1024 * 1024
@@ -175,7 +175,8 @@ export class SnapshotSender {
   }
 
   /**
-   * Called when a snapshot for a member has ended. The smallest of the waiting snapshots become due immediately, as if the member had just connected.
+   * Called when a snapshot for a member has ended. Retries the smallest waiting snapshots at once, by telling their replicas that the member has
+   * just connected.
    */
   #sendNext (to: MemberId, nowMs: number): void {
     const replicas = [...this.#waiting.get(to) ?? []].map((partition) => this.#parts.replicas.get(partition))
@@ -187,9 +188,9 @@ export class SnapshotSender {
   }
 
   /**
-   * Whether the snapshot for a member has to wait, because another member is receiving one. It has to wait if the member has an old copy, and no
-   * other follower has caught up. A member without disk space for two states deletes its old copy before it receives the new one. If all members did
-   * so at the same time, and this node were then lost, no copy would be left.
+   * Whether the snapshot for `to` has to wait while another member is receiving one. It waits if `to` has an outdated copy of the
+   * partition and no other follower has caught up. A member without disk space for two copies deletes the old one before it receives the new one. If
+   * all members did so at the same time, and this node were then lost, no copy would be left.
    */
   #isLastOldCopy ({ partition, group: { followers } }: Replica, to: MemberId): boolean {
     const receivers = this.#receivers.get(partition)

@@ -16,9 +16,9 @@ import type { AppliedPosition, Machine } from './machine.js'
 import type { Disk } from '../../ports/index.js'
 
 /**
- * Applied changes are stored once they affect this many keys. With a higher value, fewer disk batches contain changed keys, and keys that are written
- * often are stored less often. With a lower value, encoding the changed keys (2 µs each) blocks a turn of the main loop for less time, and fewer
- * changes are applied again after a crash.
+ * Applied changes are kept in memory, and are written to the disk once they affect this many keys. With a higher value, fewer disk batches contain
+ * changed keys, and keys that are written often are stored less often. With a lower value, the main loop is blocked for less time while the changed
+ * keys are encoded (2 µs each), and fewer changes are replayed after a crash.
  */
 const UNSTORED_KEYS_MAX = 4096
 
@@ -35,7 +35,7 @@ export interface ResultListener {
 
 /** The other partitions on this node, which have to change when this one is split or merged. `SplitAndMerge` implements it. */
 export interface Neighbours {
-  /** A partition's buckets have changed, or it was sealed (closed to requests before a merge) or unsealed. */
+  /** Called when a partition's buckets (hash slots) have changed, or when it was sealed (closed to requests before a merge) or unsealed. */
   resliced (machine: KvMachine): void
   /** Creates, in the next disk batch, a replica of the partition that the log entry at `position` has split off from `left`. */
   splitOff (left: PartitionId, position: AppliedPosition, command: SplitCommand, state: KvState): void
@@ -43,12 +43,12 @@ export interface Neighbours {
    * Deletes buckets that a machine has given up, because their partitions continue on other nodes. The deletion is recorded in the next disk batch.
    */
   dropBuckets (range: BucketRange): void
-  /** Whether a split may create this partition here. False if it already has a replica here. A correct master never proposes such a split. */
+  /** Whether a split may create this partition here. False if it already has a replica here. A correct leader never proposes such a split. */
   maySplitOff (right: PartitionId): boolean
   /**
-   * Ends the replica of the right neighbour, and returns its state machine as of its seal. Returns undefined if this node does not have that state,
-   * or if the partition is not the neighbour.
-   * @param last the last bucket of the partition that absorbs it
+   * Ends this node's replica of the right neighbour (the partition with the next higher buckets), and returns its state machine as it was when
+   * sealed. Returns undefined if this node does not have that state, or if `command` names a partition that is not the neighbour.
+   * @param last the last bucket of the absorbing partition
    */
   takeOver (command: AbsorbCommand, last: Bucket): KvMachine | undefined
   /** Deletes the records of an absorbed partition in the next disk batch. */
@@ -91,19 +91,23 @@ export class KvMachine implements Machine {
   }
 
   /**
-   * Set while a recovery applies the rest of this copy's log. A split or merge that cannot be carried out on this node is then skipped. Otherwise
-   * this replica would give up its state and wait for a snapshot, which no other node could send.
+   * Set while the rest of this replica's log is applied in a recovery, which restores a lost partition from a surviving copy. A split or merge that
+   * cannot be carried out on this node is then skipped. Otherwise this replica would give up its state and wait for a snapshot, which no other node
+   * could send.
    */
   isLastCopy = false
   #state: KvState
   /**
-   * Writes since the last `store`. They are put into a disk batch only by `store`, together with the applied position. So if a read fails in the
-   * middle of a turn, the state on the disk is still consistent.
+   * Writes since the last `store`. They are put into a disk batch only by `store`, together with the applied position. So if a read fails while
+   * entries are being applied, the state on the disk is still consistent.
    */
   #unstored: UnflushedWrite[] = []
   /** Bytes of all writes since the last `store`, including overwritten ones. */
   #unstoredBytes = 0
-  /** Whether a split, seal or merge is not stored yet. It has to be stored immediately, because other replicas on this node depend on it. */
+  /**
+   * True while a split, seal or merge is applied but not yet stored. Such a change has to be stored immediately, because other replicas on this node
+   * depend on it.
+   */
   #isReslicedUnstored = false
   /** Functions that `store` calls. Each creates the first records of a partition that was split off, or deletes buckets that were given up. */
   #splitOffs: Array<() => void> = []
@@ -145,7 +149,7 @@ export class KvMachine implements Machine {
     return this.#state.slice
   }
 
-  /** The epoch of the cluster map with which the partition was sealed, or 0 if it is not sealed. */
+  /** If the partition is sealed, the epoch (version) of the cluster map with which the merge began. Otherwise 0. */
   get sealed (): Epoch | 0 {
     return this.#state.sealed
   }
@@ -231,9 +235,9 @@ export class KvMachine implements Machine {
 
   /**
    * Carries out a split, seal, unseal or merge. A command that does not match the partition's current buckets changes nothing, because two successive
-   * masters may have proposed the same change.
-   * @returns false if the command cannot be carried out on this node: the state of the neighbour that has to be absorbed is not here, or the
-   * partition that has to be split off exists already
+   * leaders might have proposed the same change.
+   * @returns false if the command cannot be carried out on this node: a merge lacks the neighbour's state, or a split would create a partition that
+   * exists already
    */
   #reslice (command: SliceCommand, { index, term }: AppliedPosition): boolean {
     const state = this.#state
@@ -354,7 +358,7 @@ export class KvMachine implements Machine {
     this.#changedSessions.clear()
   }
 
-  /** The records of absorbed partitions are deleted in the batch that stores their state here. */
+  /** Deletes the records of absorbed partitions, in the same disk batch that stores the merged state. */
   #forgetAbsorbed (): void {
     for (const right of this.#absorbed) this.#parts.neighbours.forget(right)
     this.#absorbed = []

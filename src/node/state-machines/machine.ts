@@ -9,8 +9,9 @@ export interface AppliedPosition {
 }
 
 /**
- * The state machine of a partition. It holds the keys of an ordinary partition, or the cluster map of the system partition. Changes may be stored
- * some turns (passes of the main loop) after they were applied, all at once and together with the applied position. Until then they are in the log.
+ * The state machine of a partition. It holds the keys of an ordinary partition, or the cluster map of the system partition. Applied changes can wait
+ * in memory for several turns (passes of the main loop). They are then stored all at once, together with the applied position. Until then, only the
+ * log has them on disk.
  */
 export interface Machine {
   readonly partition: PartitionId
@@ -23,7 +24,7 @@ export interface Machine {
   readonly slice: Slice | undefined
   /** Approximate bytes of the state on the disk, plus the part of a snapshot that has arrived. It is 0 if the size is negligible. */
   readonly storedBytes: number
-  /** Changes whenever the partition's buckets change, or it is sealed (closed to requests before a merge) or unsealed. */
+  /** Changes whenever the partition's buckets change, or the partition is sealed (closed to requests before a merge) or unsealed. */
   readonly sliceVersion: number
   /**
    * Applies one committed entry. Every replica must come to the same result, even for a malformed entry.
@@ -33,8 +34,8 @@ export interface Machine {
   apply (entry: LogEntry): boolean
   /**
    * Whether changes that are applied but not stored have to be stored in this turn.
-   * @param bytesMax how many bytes of keys and values may wait. Overwritten values count too, because the log keeps them until the changes are
-   * stored.
+   * @param bytesMax how many bytes of keys and values may remain unstored. Overwritten values count too, because the log keeps them until the changes
+   * are stored.
    */
   isStoreUrgent (bytesMax: number): boolean
   /** Puts all changes since the last call into the next disk batch, with the log position that they reached. */

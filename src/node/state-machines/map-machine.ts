@@ -10,14 +10,14 @@ import type { AppliedPosition, Machine } from './machine.js'
 
 export interface MapListener {
   /**
-   * A new map is applied here.
-   * @param command the change that led from the previous map to this one, or undefined if the map came in a snapshot. In that case, it may be several
-   * epochs (versions) newer
+   * Called when this node has applied a new cluster map.
+   * @param command the change that led from the previous map to this one, or undefined if the map came in a snapshot. A map from a snapshot can be
+   * several epochs (versions) newer than the previous one
    */
   mapApplied (map: ClusterMap, command: MapCommand | undefined): void
 }
 
-/** The state machine of the system partition: the cluster map, changed by one command after another. */
+/** The state machine of the system partition, the Raft group that replicates the cluster map (the list of all members and partitions). */
 export class MapMachine implements Machine {
   readonly partition: PartitionId = SYSTEM_PARTITION
   readonly slice = undefined
@@ -28,7 +28,7 @@ export class MapMachine implements Machine {
   readonly #log: Logger
   readonly #listener: MapListener
   #map: ClusterMap
-  /** The last log entry that `#map` contains. */
+  /** The index of the last log entry that has been applied to `#map`. */
   #appliedIndex: LogIndex
   #installed: ClusterMap | undefined
   #isStoreDue = false
@@ -51,9 +51,9 @@ export class MapMachine implements Machine {
   }
 
   /**
-   * Called after a recovery, which restarts the system partition without its lost replicas. Adopts `map` if it is newer than the map that the
-   * surviving log leads to. This is safe, because a map contains only committed changes. The disk batch that stores the recovered state stores this
-   * map, too.
+   * Called after a recovery, which restarts the system partition without its lost replicas. Adopts `map` if it is newer than the map built from the
+   * surviving log. This is safe, because a map contains only committed changes. The adopted map is written in the same disk batch as the recovered
+   * state.
    */
   continueFrom (map: ClusterMap): void {
     if (map.epoch > this.#map.epoch) this.#map = map

@@ -3,16 +3,22 @@ import type { Replica } from '../replicas/replica.js'
 import { masterless } from './reports.js'
 import type { NodeView } from './reports.js'
 
-/** Milliseconds between two checks. A check has no deadline of its own, because a node runs a turn at least once a second anyway. */
+/** Milliseconds between two checks. The check needs no timer of its own, because a node's main loop runs at least once a second anyway. */
 const CHECK_EVERY_MS = 1000
 
-/** Measures for how long no partition has had a master that this node can reach. The result must not depend on how often clients ask for it. */
+/**
+ * Measures how long this node has been unable to reach the master (Raft leader) of any partition at all. It checks periodically, because the result
+ * must not depend on how often clients ask for it.
+ */
 export class MasterlessTime {
   /** Undefined while this node can reach a master, and -Infinity if it never could. */
   #sinceMs: number | undefined = -Infinity
   #checkAtMs = 0
 
-  /** @param view is only called if no replica of a key partition knows a master, since the full check visits all partitions */
+  /**
+   * @param view supplies the state for the full check, which visits all partitions. It is only called if no local replica of a data partition knows a
+   * master
+   */
   tick (replicas: readonly Replica[], view: () => NodeView, nowMs: number): void {
     if (nowMs < this.#checkAtMs) return
     this.#checkAtMs = nowMs + CHECK_EVERY_MS
@@ -20,7 +26,7 @@ export class MasterlessTime {
     else this.measure(view())
   }
 
-  /** @returns ms since the last partition lost its master, Infinity if none has had one since the start, or 0 if one has a master now */
+  /** @returns how long all partitions have been without a master, in ms: Infinity if that has been so since the start, 0 if any has a master now */
   measure (view: NodeView): number {
     const { cluster: { map }, nowMs } = view
     if (map === undefined) return 0

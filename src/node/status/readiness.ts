@@ -12,9 +12,9 @@ const ELECTION_MS_MAX = 5000
 const ROLLED_BACK = `The disks of other members that had these writes were rolled back. The copies here are kept, but not read. ${START_AS_NEW_NODE}`
 
 /**
- * A node is ready if it has a cluster map and is a member, a member has accepted its identity, its storage works, it is not stopping, and some
- * partition has a master. A new node also waits until no partition lacks copies. If only some partitions have no master, the report says so, but the
- * node is ready.
+ * A node is ready if it has a cluster map and is a member, the cluster accepts this process as that member (not as a clone on a copy of its disk),
+ * its storage works, it is not stopping, and some partition has a master (Raft leader). A new node also waits until no partition lacks copies. If
+ * only some partitions have no master, the report says so, but the node is ready.
  */
 export function readinessReport (view: NodeView): ReadinessReport {
   const { cluster, replicas, commit } = view
@@ -40,8 +40,8 @@ export function readinessReport (view: NodeView): ReadinessReport {
   const withoutMaster = reports.filter((report) => report.role !== 'none' && report.master === undefined).map((report) => report.partition)
   const missed = map === undefined ? [] : absentNames(map, [...new Set(withoutMaster.flatMap((index) => map.partitions[index]?.replicas ?? []))], (member) => view.peerManager.isPresent(member))
   const isMasterless = view.masterlessTime.measure(view) > ELECTION_MS_MAX
-  // A contradicted replica has acknowledged writes that its master lacks. It is kept even if its partition is merged into another one, so it is
-  // reported under the partition that now has its first bucket (part of the key space).
+  // A replica is "contradicted" if it holds committed writes that its master lacks. Such a replica is kept even if its partition is merged into
+  // another one, so it is reported under the partition that now owns the replica's first bucket (part of the key space).
   const contradicted = map === undefined ? [] : [...new Set(replicas.all.flatMap(({ group, machine: { slice } }) => group.isContradicted && slice !== undefined ? partitionAt(map, slice.range.first).position : []))]
   const informative = [
     ...cluster.isNewcomer && cluster.selfMember !== undefined ? [{ name: 'copies', ok: false, detail: isPlacedOnlyByOwnFile(view) ? olderFileText(view) : newcomerText(view.rebalancer.missingCopies) }] : [],
@@ -70,7 +70,10 @@ const newcomerText = (missing: number | undefined): string => missing === undefi
   ? 'this node is new, and waits until the coordinator reports that no copies are missing'
   : `this node is new, and the cluster is still making missing copies (of ${missing} ${missing === 1 ? 'partition' : 'partitions'}; the cluster map counts as one): if another node was replaced now, data could be lost with it`
 
-/** The first start of a node proposes nothing, because its file may be old. So this names a running member that can propose the file. */
+/**
+ * On its first start, a node does not ask the cluster to adopt its configuration file, because the file may be out of date. So this text tells the
+ * operator to restart a running member with the file.
+ */
 function olderFileText ({ cluster: { map, selfMember }, peerManager }: NodeView): string {
   const name = map?.members.find(({ id, leaving }) => id !== selfMember && !leaving && peerManager.isPresent(id))?.name ?? 'NAME'
   return `the file places copies on this node, and the cluster follows an older one; the copies move here once you restart a member with this file: copy it to ${name}, stop that node, and start it with: gokeydb -config=FILE -node=${name}`
@@ -86,7 +89,7 @@ function fileNotes (view: NodeView): readonly string[] {
   return [`the file says ${origin.partitions} partitions and the cluster has ${map.partitions.length}: cluster.nodes is only proposed to the cluster after it has been edited; "gokeydb scale ${origin.partitions}" changes the number now`]
 }
 
-/** Whether this node's file places copies on it, while the cluster follows a file that does not, and is not changing that. */
+/** Whether this node's configuration file places copies here, but the file that the cluster follows does not, and no change is running. */
 function isPlacedOnlyByOwnFile ({ options: { origin, name }, cluster: { map, selfMember } }: NodeView): boolean {
   if (origin.kind !== 'named' || map?.replicaCount !== PLACED_BY_FILE || selfMember === undefined || runningPlan(map) !== undefined) return false
   const isPlacedHere = origin.groups?.some(({ master, slaves }) => master === name || slaves.includes(name)) === true

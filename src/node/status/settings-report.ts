@@ -5,8 +5,9 @@ import { configuredSettings } from '../cluster/founding-setup.js'
 import type { SettingsAnswer } from '../coordination/settings-questions.js'
 
 /**
- * The cluster's settings and their origins, as `GET /v1/cluster/config` returns them.
- * @param answer the coordinator's answer. Without it, the values are those of this node's map, and their origins are unknown
+ * The cluster's settings (number of partitions, placement) and who requested each value, as `GET /v1/cluster/config` returns them.
+ * @param answer the requests for these settings, as reported by the coordinator (the leader of the Raft group that replicates the cluster map).
+ * If undefined, the values come from this node's copy of the map, and their origins are unknown
  */
 export function settingsReport (map: ClusterMap, { name, origin }: Pick<NodeOptions, 'name' | 'origin'>, answer: SettingsAnswer | undefined): SettingsReport {
   const requests = answer?.requests ?? []
@@ -20,7 +21,7 @@ export function settingsReport (map: ClusterMap, { name, origin }: Pick<NodeOpti
     changing: runningPlan(map) !== undefined,
     settings: SETTING_NAMES.map((setting) => {
       const followed = followedRequest(requests, setting)
-      // The coordinator's text may be shortened, and this node's map may be outdated.
+      // The coordinator shortens long values, so take the full text from this node's map, unless that map disagrees (it may be outdated).
       const value = followed === undefined || followed.value === valuesOf(shape)[setting] ? fullValuesOf(shape)[setting] : followed.value
       return { setting, value, origin: followed && requestReport(requests, followed), file: file?.[setting] }
     }),

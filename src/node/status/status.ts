@@ -8,8 +8,8 @@ import { masterless, toleranceView } from './reports.js'
 import type { NodeView } from './reports.js'
 
 /**
- * The state of this node, as `GET /status` returns it. To add a counter, add a field to `StatusReport` (`src/ports/node-api.ts`), and count in the
- * part of the node where the event happens, as `Gateway.counts` does.
+ * The state of this node, as `GET /status` returns it. To add a counter, add a field to `StatusReport` (`src/ports/node-api.ts`), and keep the count
+ * in the component where the event happens, as `Gateway.counts` does.
  */
 export function statusReport (view: NodeView): StatusReport {
   const { options, cluster, replicas } = view
