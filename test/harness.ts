@@ -3,8 +3,8 @@
  * reports success even if a `before` or an `after.each` throws, `.run()` is forgotten, a suite is empty, a thrown value cannot be printed, or a late
  * suite hides an earlier failure.
  *
- * Here, hooks run inside ordinary cases, `.run()` is called automatically, and an empty suite fails. Every case has a time limit, and so has the end
- * of the process after the last case. One failure makes the exit code 1, whatever happens later.
+ * Here, hooks run inside ordinary cases, `.run()` is called automatically, and an empty suite fails. Every case has a time limit, and the process
+ * must exit in time after the last case. One failure makes the exit code 1, whatever happens later.
  */
 import { suite as uvuSuite } from 'uvu'
 
@@ -28,8 +28,8 @@ export interface Suite {
 const CASE_LIMIT_MS = 120_000
 const HOOK_LIMIT_MS = 120_000
 /**
- * After one case has hung, all later time limits are multiplied by this, because the same mistake often makes other cases hang too. So the file still
- * ends within its own limit.
+ * After one case has hung, all later time limits are multiplied by this, because the same mistake often makes other cases hang too. That way the test
+ * file still ends within the time limit that `run.ts` sets for it.
  */
 const PART_AFTER_HANG = 0.1
 /** The process must end within this time after its last case. `TEST_EXIT_LIMIT_MS` replaces the limit in the harness's own tests. */
@@ -78,7 +78,7 @@ export function suite (name: string, define: (suite: Suite) => void): void {
   run.run()
 }
 
-/** Says why a case checks nothing on this machine. `run.ts` shows this even if the file passes. */
+/** Prints why a case is skipped on this machine. `run.ts` shows this even if the file passes. */
 export function skipped (why: string): void {
   process.stdout.write(`\nskipped: ${why}\n`)
 }

@@ -3,8 +3,8 @@
  * Usage: `node dist/test/run.js [part of a path …]`.
  *
  * Two files run at the same time. Files in a directory named `process` start whole nodes, so each of them runs alone, after all others.
- * A file passes only if it exits with 0 in time and prints totals with at least one case, all of them passed. uvu's `test.skip` makes the file fail.
- * A case that can check nothing on this machine calls the harness's `skipped` with the reason, and passes.
+ * A file passes only if it exits with 0 in time and its summary shows that at least one case ran and all cases passed. Using `test.skip` from uvu
+ * (the test library) makes the file fail. A case that cannot run on this machine calls the harness's `skipped` with the reason instead, and passes.
  */
 import { spawn } from 'node:child_process'
 import { existsSync, readdirSync } from 'node:fs'
@@ -15,7 +15,7 @@ const COMPILED_DIRECTORY = fileURLToPath(new URL('.', import.meta.url))
 const SOURCE_DIRECTORY = 'test'
 /** If no filter is given and fewer files are found, the directory is wrong or the checkout is empty. */
 const FILES_MIN = 10
-/** `TEST_LIMIT_MS` replaces both limits, for the runner's own tests and for slow machines. */
+/** `TEST_LIMIT_MS` overrides both of the following timeouts, for the runner's own tests and for slow machines. */
 const FILE_LIMIT_MS = Number(process.env['TEST_LIMIT_MS'] ?? 600_000)
 const PROCESS_FILE_LIMIT_MS = Number(process.env['TEST_LIMIT_MS'] ?? 900_000)
 const CONCURRENCY = 2

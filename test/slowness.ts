@@ -1,6 +1,6 @@
 const ROUNDS = 5
 const STEPS = 4_000_000
-/** ms that the work below takes on the machine for which the limits of tests were set. */
+/** How long one round of the loop below takes on the machine for which the tests' time limits were set, in ms. */
 const USUAL_MS = 10
 
 /**

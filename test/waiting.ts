@@ -1,4 +1,4 @@
-/** Functions with which tests wait for real events, with limits that suffice on any machine. */
+/** Helpers for tests that wait in real time. The timeouts are long enough for any machine. */
 
 const CHECK_EVERY_MS = 5
 

@@ -9,7 +9,7 @@ import { expect, suite } from '../harness.js'
 const COMPILED = fileURLToPath(new URL('../../src/', import.meta.url))
 const BUNDLE = "(function (require, module, moduleUrl) { module.exports = { run: (main) => { console.log('bundle', require('node:path').basename(main), moduleUrl.endsWith('/src/bundle.js')) } } })"
 
-/** Runs the compiled `main.js` in an imitation of `dist`. `files` contains the text of further files, by path. Returns the output. */
+/** Runs the compiled `main.js` in an imitation of `dist`. `files` maps the paths of extra files to their contents. Returns the output. */
 function runAmong (files: Readonly<Record<string, string>>, ...options: string[]): string {
   const root = mkdtempSync(join(tmpdir(), 'gokeydb-bundle-'))
   try {

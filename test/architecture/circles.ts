@@ -4,10 +4,10 @@ import { posix } from 'node:path'
 export const targetOf = (path: string, specifier: string): string => posix.join(posix.dirname(path), specifier.replace(/\.js$/, '.ts'))
 
 /**
- * Finds circles of imports. Removes the files that import no remaining file, and those that no remaining file imports, until only circles are left,
- * with the files between them.
- * @param imports for each file, the files that it imports, also those of which it needs only types
- * @returns for each remaining file, what it imports of the others
+ * Finds import cycles. Repeatedly removes each file that imports no remaining file, or that no remaining file imports. What is left are the cycles,
+ * and the files on a path from one cycle to another.
+ * @param imports for each file, the files that it imports, including type-only imports
+ * @returns for each remaining file, the remaining files that it imports
  */
 export function findCircles (imports: ReadonlyMap<string, readonly string[]>): Map<string, readonly string[]> {
   let left = new Map(imports)

@@ -4,8 +4,8 @@ import { posix } from 'node:path'
 const CITATION = /(?<![\w./-])([\w./-]+\.md)`?((?:,? (?:and )?"[^"]+")*)/g
 
 /**
- * All wrong citations in the texts, one line for each. A citation is wrong if the document is neither in the directory of the text nor at that path
- * from the root, or if it does not have the quoted heading. Web addresses are ignored.
+ * All wrong citations in the texts, one line for each. A citation is wrong if its path leads to no document, either from the citing text's
+ * directory or from the root, or if the document lacks the quoted heading. Web addresses are ignored.
  * @param texts all texts, including the documents, by path from the root
  */
 export function wrongCitations (texts: ReadonlyMap<string, string>): string[] {

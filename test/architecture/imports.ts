@@ -70,7 +70,7 @@ function checkSpecifier (path: string, { text, line }: Specifier, rules: RoomRul
   }
 }
 
-/** Files in src/node may import from their own room there and from lower ones (`NODE_ROOMS`), but not from higher ones. */
+/** The subdirectories (rooms) of src/node are layered as in `NODE_ROOMS`. A file may import only from its own room and from lower ones. */
 function checkFloor (path: string, target: string, line: number, report: Report): void {
   const from = floorOf(path)
   const to = floorOf(target)

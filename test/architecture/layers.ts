@@ -4,7 +4,7 @@ export interface RoomRules {
   readonly rooms: readonly string[]
   /** Packages by name; `node:` stands for all modules of the runtime, `node:x` for one of them. */
   readonly packages: readonly string[]
-  /** Single files of rooms that are otherwise not allowed. */
+  /** Individual files that it may import, although their rooms are not in `rooms`. */
   readonly files?: readonly string[]
   /** No clock, randomness, timers, promises or process, so that a run can be repeated exactly. */
   readonly pure: boolean
@@ -40,7 +40,7 @@ export const RULES: Readonly<Record<string, RoomRules>> = {
   cli: { rooms: ['base', 'protocols', 'config'], packages: ['node:'], pure: false },
   // the files directly in src: the program and the entry point for embedding. Only they create adapters.
   program: { rooms: ROOMS, packages: ['node:'], pure: false },
-  // the simulator runs the same driver in a virtual world, without real adapters or a command line
+  // the simulator runs the real main loop of a node in a virtual world, without real adapters or a command line
   sim: { rooms: ['base', 'protocols', 'ports', ...CORES, 'node'], packages: ['node:', 'yaml'], pure: false },
   build: { rooms: [], packages: ['node:', 'esbuild'], files: ['src/bundle.ts'], pure: false }
 }
@@ -57,8 +57,8 @@ export const IMPURE_EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
 }
 
 /**
- * The files that may read the time of day: to show it to people, and to detect that the machine was suspended. It jumps when the
- * clock is set, so no decision may depend on it.
+ * The files that may read the time of day: to show it to people, and to detect that the machine was suspended. The time of day jumps
+ * when the clock is set, so no decision may depend on it.
  */
 export const WALL_CLOCK_FILES: ReadonlySet<string> = new Set(['src/runtime/clock.ts', 'src/runtime/logger.ts', 'src/http/fast/answer-text.ts'])
 

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-/** The result of a small test file. */
+/** The exit code and output of a test file that `runPlanted` ran. */
 export interface PlantedRun {
   readonly code: number | null
   readonly output: string
@@ -11,7 +11,7 @@ export interface PlantedRun {
 
 const HARNESS = new URL('../harness.js', import.meta.url).href
 
-/** Runs JavaScript that uses `suite` and `expect` as a separate test file. */
+/** Writes `body` to a temporary test file and runs it in a child process. `body` is JavaScript that can use `suite` and `expect`. */
 export function runPlanted (body: string): PlantedRun {
   const directory = mkdtempSync(join(tmpdir(), 'gokeydb-planted-'))
   try {
@@ -24,7 +24,7 @@ export function runPlanted (body: string): PlantedRun {
   }
 }
 
-/** The totals that uvu prints at the end, e.g. `1/2`; undefined if it prints none. */
+/** The counts that the test runner uvu prints at the end, as passed/total, e.g. `1/2`; undefined if it prints none. */
 export function totalsOf (output: string): string | undefined {
   const match = /\n {2}Total: {5}(\d+)\n {2}Passed: {4}(\d+)\n/.exec(output)
   return match === null ? undefined : `${match[2]}/${match[1]}`

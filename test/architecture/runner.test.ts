@@ -14,7 +14,7 @@ const LIMIT_MS = 60_000
 const LEAK = "import { spawn } from 'node:child_process'\nconst c = spawn('sleep', ['60'], { stdio: 'inherit' }); c.unref()\n"
 const PASSING = "suite('p', (s) => { s.test('a', () => {}); s.test('b', () => {}) })"
 
-/** Creates a checkout with a compiled test for each entry; null leaves the compiled file out. */
+/** Creates a fake checkout with a test file for each entry of `files`. If the entry is null, the test has a source but no compiled file. */
 function plant (files: Readonly<Record<string, string | null>>, fill = 10): string {
   const root = mkdtempSync(join(tmpdir(), 'gokeydb-runner-'))
   const fillers = Object.fromEntries(Array.from({ length: fill }, (_, index) => [`fill/f${index}`, PASSING]))
@@ -36,7 +36,7 @@ function plant (files: Readonly<Record<string, string | null>>, fill = 10): stri
   return root
 }
 
-/** The path of `node_modules`. It is beside `dist`; if this file runs in a copy of `dist` with another name, the copy contains a link to it. */
+/** The path of `node_modules`. It is beside `dist`. If this file runs in a renamed copy of `dist`, that copy has a link to `node_modules`. */
 function nearestModules (): string {
   return MODULES.replace(/\/dist\/node_modules$/, '/node_modules')
 }

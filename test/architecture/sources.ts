@@ -2,10 +2,10 @@ import { readdirSync, readFileSync } from 'node:fs'
 
 const TOPS = ['src', 'protocols', 'sim', 'test', 'build']
 
-/** All TypeScript files of the project, by their path from the working directory. */
+/** All TypeScript files of the project, keyed by their path relative to the working directory. */
 export const readSources = (): ReadonlyMap<string, string> => readFiles(TOPS, ['.ts'])
 
-/** All TypeScript files, protobuf schemas and documents, by their path from the working directory. */
+/** All TypeScript files, protobuf schemas and documents, keyed by their path relative to the working directory. */
 export function readTexts (): ReadonlyMap<string, string> {
   return new Map([...readFiles([...TOPS, 'docs'], ['.ts', '.proto', '.md']), ['README.md', readFileSync('README.md', 'utf8')]])
 }

@@ -1,9 +1,9 @@
-/** One token of TypeScript source, as far as the import rules need it. Comments are not tokens. */
+/** One token of TypeScript source, with just enough detail to check the project's import rules. Comments are not tokens. */
 export interface Token {
   readonly kind: 'word' | 'string' | 'template' | 'number' | 'regex' | 'punctuation'
   /** The value of a string without quotes; otherwise the text itself. */
   readonly text: string
-  /** From 1. */
+  /** The line number, starting at 1. */
   readonly line: number
 }
 

@@ -4,7 +4,7 @@ import { readSources } from './sources.js'
 
 const PAGE = 'docs/a-write-hop-by-hop.md'
 
-/** Whether a source defines `Class.member`, or a function. */
+/** Whether the source text defines `name`, which is either `Class.member` or the name of a function. */
 function isDefined (source: string, name: string): boolean {
   const [holder = '', member] = name.split('.')
   if (member === undefined) return new RegExp(`^export (?:function|const) ${holder}\\b`, 'm').test(source)

@@ -7,9 +7,9 @@ import type { Request } from './requests.js'
 import { ResponseReader } from './response-reader.js'
 import { nameOf } from './steady-load.js'
 
-/** The maximum number of repeated requests that are in flight at the same time. */
+/** The maximum number of retries in flight. A request is retried if its first, pipelined attempt did not succeed. */
 const WIDTH = 64
-/** The number of attempts for each repeated request, after which the run fails. */
+/** How often one request is retried before the run fails. */
 const TRIES_MAX = 10
 /** Connections to each node for pipelined requests, and the maximum number of requests in flight on each connection. */
 const CONNECTIONS = 2
@@ -91,7 +91,7 @@ async function askThrough (base: string, { take, requestOf, answered }: KeyReque
 }
 
 /**
- * Repeats a request, through another node each time, until it is answered. It does not belong to the measured load, so a refusal or a closed
+ * Retries a request, through another node each time, until it is answered. The request is not part of the measured load, so a refusal or a closed
  * connection does not count as a failure.
  */
 async function answerOf (urls: readonly string[], key: number, send: (base: string) => Promise<HttpAnswer>): Promise<HttpAnswer> {

@@ -5,7 +5,7 @@ import { plotsOf, rowsOf } from './report.js'
 
 suite('a comparison', ({ test }) => {
   const runs: string[] = []
-  /** A fake system that handles `perSecond` requests a second, and one more in each later run. */
+  /** A fake system that handles `perSecond` requests a second in its first run. The rate rises by one with each run. */
   function contender (name: string, perSecond: number, refusal?: string): Contender {
     let run = 0
     return {

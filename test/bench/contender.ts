@@ -13,7 +13,7 @@ export interface Load {
   readonly workload: string
   readonly connections: number
   /**
-   * For an open loop: the requests that are sent each second, however slow the answers are. Undefined for a closed loop, in which each connection
+   * For an open loop: how many requests are sent each second, however slow the answers are. Undefined for a closed loop, in which each connection
    * sends the next request after an answer.
    */
   readonly perSecond?: number | undefined
@@ -24,7 +24,7 @@ export interface Contender {
   readonly name: string
   /** All of its server processes. */
   readonly pids: readonly number[]
-  /** Why the system cannot run a load; undefined: it can. */
+  /** Why the system cannot run this load, or undefined if it can. */
   refusal (load: Load): string | undefined
   /** Writes every key once, so that a get finds it. */
   preload (): Promise<void>
@@ -32,7 +32,7 @@ export interface Contender {
   stop (): Promise<void>
 }
 
-/** A system with an HTTP interface, and its requests. */
+/** A system with an HTTP interface, and a description of how to send it each kind of request. */
 export interface System extends Readonly<Record<Kind, Work>> {
   readonly name: string
   readonly pids: readonly number[]
@@ -41,7 +41,7 @@ export interface System extends Readonly<Record<Kind, Work>> {
 
 const PRELOAD_WIDTH = 64
 
-/** Runs loads with values of one size on a system. `directory` is for files of the load generator. */
+/** Wraps an HTTP system as a contender. All values have `valueBytes` bytes. The load generator keeps its files in `directory`. */
 export function httpContender (system: System, valueBytes: number, directory: string): Contender {
   const keyCount = keyCountOf(valueBytes)
   const prepared = new Map<string, { readonly requests: Requests, readonly closed: ClosedLoop }>()

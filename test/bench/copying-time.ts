@@ -6,9 +6,9 @@ interface Line {
 }
 
 /**
- * The seconds since `fromMs` in which at least one node was installing a snapshot. Snapshots that failed are not counted.
+ * For how many seconds after `fromMs` at least one node was installing a snapshot. Snapshots that failed are not counted.
  * @param logs the JSON logs of the nodes, at level `info`
- * @param fromMs ms since 1970
+ * @param fromMs a Unix time, in ms
  */
 export function copyingSeconds (logs: readonly string[], fromMs: number): number {
   let totalMs = 0

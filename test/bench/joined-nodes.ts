@@ -2,7 +2,7 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { eventually, json, NodeProcess, Stop, temporaryDirectory } from '../process/processes.js'
 
-/** ms between two checks of the nodes. More frequent checks would take CPU time from the measured load on this machine. */
+/** How long to wait between two checks of the nodes, in ms. More frequent checks would take CPU time from the measured load on this machine. */
 export const CHECK_EVERY_MS = 1000
 
 interface JoinedNode {
@@ -11,7 +11,7 @@ interface JoinedNode {
   readonly multiaddr: string
 }
 
-/** The number of members whose addresses a new node gets for joining. */
+/** The maximum number of `--join` addresses that a new node gets. */
 const DOORS_MAX = 2
 
 /** Real nodes without a configuration file: the first founds a cluster, the others join it by its multiaddr, and the cluster places all copies. */
@@ -22,7 +22,7 @@ export class JoinedNodes {
   readonly #environment: Readonly<Record<string, string>>
   readonly #logLevel: 'warn' | 'info'
 
-  /** @param partitions of the cluster that the first node founds */
+  /** @param partitions the number of partitions with which the first node founds the cluster */
   constructor (partitions: number, environment: Readonly<Record<string, string>> = {}, logLevel: 'warn' | 'info' = 'warn') {
     this.#partitions = partitions
     this.#environment = environment

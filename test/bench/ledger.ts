@@ -1,6 +1,6 @@
 import { VALUE_BYTES } from './load.js'
 
-/** The possible values of every key as its clients know them: its last acknowledged write, and writes with an unknown result. */
+/** Tracks which values each key can have, as far as the clients know: that of its last acknowledged write, or of any write with an unknown result. */
 export class Ledger {
   /** The number of the last acknowledged write of each key; 0: never written. */
   readonly #acknowledged: Uint32Array
@@ -23,7 +23,7 @@ export class Ledger {
     return `${write} of ${key} `.padEnd(this.#valueBytes, 'v')
   }
 
-  /** A number for the next write of a key. Undefined while another write of the key is in flight, since their order would be unknown. */
+  /** Begins a write and returns its number. Returns undefined if the key already has a write in flight, as concurrent writes have no known order. */
   begin (key: number): number | undefined {
     if (this.#writing.has(key)) return undefined
     this.#writing.add(key)

@@ -27,7 +27,7 @@ export interface ClosedLoopOptions {
 
 export const hasWrk = (): boolean => spawnSync('wrk', ['--version']).error === undefined
 
-/** A load generator in which every connection sends the next request after an answer. So a slow server gets fewer requests. */
+/** A load generator in which every connection waits for an answer before it sends the next request. So a slow server gets fewer requests. */
 export interface ClosedLoop {
   run (options: ClosedLoopOptions): Promise<Result>
 }

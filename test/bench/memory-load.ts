@@ -6,7 +6,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { anonymousMib, MemoryGroup } from '../process/memory-groups.js'
 import { eventually, freePorts, json, NodeProcess, Stop, temporaryDirectory } from '../process/processes.js'
 
-/** One row of the table of memory. */
+/** The parameters of one row in the table that `npm run bench -- memory` prints. */
 export interface MemoryCase {
   /** Undefined for no limit. */
   readonly limitMib: number | undefined
@@ -16,7 +16,7 @@ export interface MemoryCase {
   readonly partitions: number
   readonly valueBytes: number
   readonly connections: number
-  /** The duration of the sets, of the gets, and with several nodes also of the sets while one node catches up. */
+  /** How long each phase lasts: the sets, the gets, and with three or more nodes also the sets while one node is down and while it catches up. */
   readonly seconds: number
 }
 
@@ -27,7 +27,7 @@ export interface Rate {
 }
 
 export interface MemoryResult {
-  /** The most that any node had (`anonymousMib`). */
+  /** The peak resident memory of any one node, not counting mapped files (`anonymousMib`). */
   readonly peakMib: number
   readonly sets: Rate
   readonly gets: Rate
@@ -38,7 +38,7 @@ export interface MemoryResult {
 const SAMPLE_EVERY_MS = 10
 /** A client waits this many ms after a refusal. That is far less than `Retry-After` asks for, so the nodes get no rest. */
 const RETRY_AFTER_MS = 100
-/** Keys are overwritten once their values have this many bytes, which is more than the lower limits. */
+/** Once the values written add up to this many bytes, keys are reused. That is more data than fits in the smaller memory limits. */
 const DATA_BYTES_MAX = 400_000_000
 const NO_RATE: Rate = { perSecond: 0, refusedShare: 0 }
 
@@ -156,7 +156,7 @@ class Clients {
     return { perSecond: 1000 * answered / (performance.now() - begunMs), refusedShare: refused / (answered + refused) }
   }
 
-  /** A get, or a set if `formStart` is given, which the value follows. The status is 0 if no answer came. */
+  /** Sends a get, or a set if `formStart` is given: the body is then `formStart` followed by the value. The status is 0 if no answer came. */
   #ask (url: string, formStart?: string): Promise<{ readonly status: number, readonly sizeBytes: number }> {
     const headers = formStart === undefined ? {} : { 'content-type': 'application/x-www-form-urlencoded', 'content-length': formStart.length + this.#value.length }
     return new Promise((resolve) => {
@@ -173,8 +173,8 @@ class Clients {
 }
 
 /**
- * Loads the nodes with sets, and then with gets, through all of them. If there are three or more, the last one is killed after the sets, misses as
- * many again, and catches up while the sets continue.
+ * Sends sets, and then gets, through all nodes. With three or more nodes, the last node is killed after the sets and misses a second round of sets.
+ * It is then restarted, and catches up during a third round.
  */
 export async function measureLimited (measured: MemoryCase): Promise<MemoryResult> {
   const nodes = new WatchedNodes(measured)

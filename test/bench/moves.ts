@@ -11,14 +11,14 @@ import type { Phase } from './steady-load.js'
 const NODES = ['n1', 'n2', 'n3', 'n4']
 /** The number of requests in flight while the cluster's maximum rate is measured. */
 const WIDTH = 64
-/** s for which the maximum rate is measured. An equally long run comes first, in which the nodes compile their code. */
+/** How long the maximum rate is measured, in seconds. An equally long warm-up run comes first, for the nodes' JIT compilers. */
 const PEAK_SECONDS = 20
-/** s of load before the first change: long enough to include the compactions that this load causes by itself. */
+/** How long the load runs before the first cluster change, in seconds: long enough to include the compactions that the load alone causes. */
 const BEFORE_SECONDS = 60
 const LIMIT_MS = 1_800_000
 /**
- * Under load, a change may take this many times as long as without load, plus one check interval. During the change, the p99 latency of sets may be
- * this many times the p99 before all changes.
+ * The limit for two targets. Under load, a change must take at most this many times as long as without load, plus `CHECK_EVERY_MS`. During the
+ * change, the p99 latency of sets must be at most this many times the p99 before the first change.
  */
 const RATIO_MAX = 2
 
@@ -31,7 +31,7 @@ interface Timed {
 }
 
 /**
- * `npm run bench -- moves [--partitions N] [--keys N] [--value-bytes N] [--rate N]`: measures changes of a cluster of four nodes with much data. One
+ * `npm run bench -- moves [--partitions N] [--keys N] [--value-bytes N] [--rate N]`: measures changes to a four-node cluster with a lot of data. One
  * node is lost, one joins, the number of partitions doubles and halves, and one node leaves. All this happens twice: first without load, which shows
  * the time for copying, and then with half of the cluster's maximum load.
  * @returns whether all targets were reached
@@ -102,7 +102,7 @@ async function moveAll (nodes: JoinedNodes, partitions: number, lost: string, ne
   return timed
 }
 
-/** Collects a node's log, because `NodeProcess.err` keeps only its end. Returns a function that stops collecting and returns the text. */
+/** Collects a node's log, because `NodeProcess.err` keeps only the tail. Returns a function that stops collecting and returns the text. */
 function followLog ({ child, err }: NodeProcess): () => string {
   let log = err
   const add = (text: string): void => { log += text }
@@ -137,7 +137,7 @@ export async function scaleTo (nodes: JoinedNodes, partitions: number, limitMs =
   return bytes
 }
 
-/** Measures the maximum rate: the sets and gets that the cluster answers each second if each answer is followed by the next request. */
+/** Measures the maximum rate: sets and gets answered per second in a closed loop, where each answer triggers the next request. */
 async function peak (nodes: JoinedNodes, ledger: Ledger): Promise<number> {
   const { urls } = nodes
   const endMs = performance.now() + PEAK_SECONDS * 1000
@@ -174,7 +174,7 @@ function compare (quiet: readonly Timed[], loaded: readonly Timed[], phases: rea
     row(phase.name, ...figures.map((figure = NaN) => Number.isNaN(figure) ? '' : figure.toFixed(1)), String(phase.failedTwice))
     for (const [reason, count] of phase.reasons) say(`  ${count} × ${reason}`)
     if (phase.failedTwice + phase.wrong > 0) problems.push(`${phase.name}: ${phase.failedTwice} requests failed after one retry, ${phase.wrong} reads were wrong`)
-    if (Number.isNaN(seconds)) continue // the start of a node has no targets: it takes one of the processors from the other nodes
+    if (Number.isNaN(seconds)) continue // no latency or time target applies while a node starts, because it takes a CPU core from the other nodes
     if (seconds > RATIO_MAX * quietSeconds + CHECK_EVERY_MS / 1000) problems.push(`${phase.name}: ${(seconds / quietSeconds).toFixed(1)} × the time that it takes without requests`)
     if (ratio > RATIO_MAX) problems.push(`${phase.name}: p99 is ${ratio.toFixed(1)} × what it was before`)
   }

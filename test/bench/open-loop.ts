@@ -10,16 +10,16 @@ export interface OpenLoopOptions {
   readonly base: string
   readonly requests: Requests
   readonly perSecond: number
-  /** The maximum number of requests in flight. Others wait, which counts as part of their latency. */
+  /** The maximum number of requests in flight. Further requests wait for a free connection, and the wait counts as part of their latency. */
   readonly connections: number
   readonly seconds: number
   /** Seconds to wait for the last answers. */
   readonly patienceSeconds?: number
 }
 
-/** ms between two checks for due requests. A request may be sent late by up to this time, which counts as part of its latency. */
+/** How often to check for requests that are due, in ms. A request can be sent up to this much late, and the delay counts as part of its latency. */
 const TICK_MS = 1
-/** ms before a broken connection is replaced. */
+/** How long to wait before replacing a broken connection, in ms. */
 const RECONNECT_AFTER_MS = 100
 
 /**
@@ -132,7 +132,7 @@ class OpenLoop {
     })
   }
 
-  /** The result of the run. A request without an answer counts as a failure, and its latency is the time until now. */
+  /** The result of the run. A request without an answer counts as a failure, and its latency runs from when it was due until now. */
   #result (): Result {
     const now = performance.now()
     const count = this.#latenciesMs.length

@@ -35,7 +35,7 @@ export class Options {
     return this.text(name)?.split(',').map((text) => checkNumber(name, text, range)) ?? fallback
   }
 
-  /** One of a few words; the first one by default. */
+  /** The value of `--name`, which must be one of `words`. The default is `words[0]`. */
   choice <Word extends string>(name: string, words: readonly [Word, ...Word[]]): Word {
     const text = this.text(name) ?? words[0]
     const found = words.find((word) => word === text)
@@ -43,7 +43,7 @@ export class Options {
     return found
   }
 
-  /** The arguments without a name. To be called last, since it refuses all options that were not read before. */
+  /** The positional arguments. Call this last, because it throws if any option has not been read yet. */
   words (): readonly string[] {
     const unknown = this.#args.find((arg) => arg.startsWith('-'))
     if (unknown !== undefined) throw new UsageError(`there is no option ${unknown} here`)

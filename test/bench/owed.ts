@@ -17,7 +17,7 @@ interface Row {
   readonly isReached: boolean
 }
 
-/** Targets in comparison with etcd: multiples of its rate. */
+/** Targets in comparison with etcd. `owed` is the rate that we must reach, as a multiple of etcd's rate. */
 const AGAINST_ETCD = [
   { workload: 'set', connections: 64, owed: 2 },
   { workload: 'set', connections: 256, owed: 2 },
@@ -26,7 +26,7 @@ const AGAINST_ETCD = [
   { workload: 'get-local', connections: 64, owed: 1.5 }
 ] as const
 const OWED_AGAINST_KAD_DHT = 20
-/** Connections for an open loop: enough for any rate up to half of the maximum. */
+/** The number of connections for an open loop (requests at a fixed rate): enough for any rate up to half of our peak throughput. */
 const CONNECTIONS_OPEN = 256
 
 const IDLE = { partitions: 64, seconds: 30, percentMax: 2 } as const

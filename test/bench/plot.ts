@@ -16,7 +16,7 @@ const HEIGHT = 440
 /** The area with the points. Around it are title, legend, ticks and labels. */
 const FRAME = { left: 76, right: WIDTH - 24, top: 72, bottom: HEIGHT - 56 } as const
 const LEGEND_Y = 52
-/** Average width at 12 px, since text cannot be measured here. */
+/** The average width of a character in a 12 px font. It is an estimate, because text cannot be measured here. */
 const CHARACTER_WIDTH = 6.6
 /** The maximum number of ticks on an axis. */
 const TICKS_MAX = 8
@@ -74,7 +74,7 @@ function scaleOf ({ log = false }: Axis, values: readonly number[], from: number
   return { ticks, at: (value) => from + (place(value) - first) / (last - first) * (to - from) }
 }
 
-/** Ticks from at most `min` to at least `max`. Their distance is 1, 2 or 5 times a power of ten. */
+/** Ticks that cover the range from `min` to `max`. Their spacing is 1, 2 or 5 times a power of ten. */
 export function linearTicks (min: number, max: number): number[] {
   if (min === max) return linearTicks(min, min + 1)
   const span = max - min
@@ -84,7 +84,7 @@ export function linearTicks (min: number, max: number): number[] {
   return Array.from({ length: Math.ceil(max / step) - first + 1 }, (_, i) => Number(((first + i) * step).toPrecision(12)))
 }
 
-/** Powers of ten, from at most `min` to at least `max`. If there are few, 2 and 5 times the powers are added; if there are many, some are omitted. */
+/** Ticks at powers of ten that cover `min` to `max`. A narrow range also gets ticks at 2 and 5 times each power; a wide one skips some powers. */
 export function logTicks (min: number, max: number): number[] {
   if (!(min <= max && min > 0 && Number.isFinite(max))) return [1, 10] // no value can be shown
   const first = Math.floor(Math.log10(min))

@@ -16,7 +16,7 @@ export const LEGEND = [
   'of all server processes (written: to connections and files); "gokeydb" is its rate as a multiple of that system\'s'
 ]
 
-/** One line for each system under one load. The first system is compared with each of the others. */
+/** Formats the measurements of one load as table rows, one per system. The first system (GoKeyDB) is compared with each of the others. */
 export function rowsOf (measurements: readonly Measurement[]): string[] {
   const [own] = measurements
   return measurements.map((measurement) => {
@@ -34,7 +34,7 @@ function row (cells: readonly string[]): string {
   return cells.map((cell, at) => at < TEXT_COLUMNS ? cell.padEnd(COLUMNS[at]?.[1] ?? 0) : cell.padStart(COLUMNS[at]?.[1] ?? 0)).join('').trimEnd()
 }
 
-/** Throughput and latency, one plot for each workload: a line for each system, with a point for each number of connections, or each rate. */
+/** Plots p99 latency against throughput for each workload. Each system is a line, with one point per connection count (open loop: per rate). */
 export function plotsOf (measurements: readonly Measurement[]): Record<string, string> {
   const plots: Record<string, string> = {}
   for (const workload of new Set(measurements.map((measurement) => measurement.workload))) {

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import type { Kind, Step } from './workloads.js'
 
-/** One kind of request to one system. `{key}` and `{value}` are replaced in each request. */
+/** A template for one kind of request to one benchmarked system. The placeholders `{key}` and `{value}` are filled in for each request. */
 export interface Work {
   readonly base: string
   readonly method: 'GET' | 'POST' | 'PUT'
@@ -16,21 +16,21 @@ export interface Request {
   readonly body: string | undefined
 }
 
-/** Requests that are prepared in advance, so that this takes no CPU time during a measurement. */
+/** Requests that are prepared in advance, so that building them takes no CPU time during a measurement. */
 export interface Requests {
   readonly distinct: readonly Request[]
   /** Indexes of `distinct`, in the order of sending. */
   readonly order: Uint32Array
 }
 
-/** The maximum size of all values together, which are prepared in memory for each system. */
+/** The maximum total size of the values that are prepared in memory for each system. */
 const DATA_BYTES_MAX = 32 * 1024 ** 2
 const KEY_COUNT_MAX = 10_000
 
 /** The number of keys for values of this size. */
 export const keyCountOf = (valueBytes: number): number => Math.min(KEY_COUNT_MAX, Math.floor(DATA_BYTES_MAX / valueBytes))
 
-/** One request. The value is random, so that no system can compress it, and needs no escapes in a form. */
+/** Builds one request. The value is random, so that no system can compress it, and in base64url, so that it needs no escaping in a form. */
 export function requestOf ({ method, path, body }: Work, key: number, valueBytes: number): Request {
   const fill = (text: string): string => text.replace('{key}', `key-${key}`).replace('{value}', () => randomBytes(valueBytes).toString('base64url').slice(0, valueBytes))
   return { method, path: fill(path), body: body === undefined ? undefined : fill(body) }

@@ -2,11 +2,11 @@
 const HEAD_BYTES_MAX = 64 * 1024
 const NOTHING: Buffer = Buffer.alloc(0)
 
-/** Finds the answers in the received bytes of one HTTP/1.1 connection, however they are divided. Only the status is kept. */
+/** Parses the answers on one HTTP/1.1 connection incrementally, so the bytes can arrive in pieces of any size. Only the status is kept. */
 export class ResponseReader {
   readonly #onAnswer: (status: number) => void
   readonly #onBody: (part: Buffer) => void
-  /** The next part after `#skip` bytes: a head, the end of a body, a chunk's size, or a trailer (RFC 9112 section 7.1). */
+  /** What comes next, once `#skip` more bytes have been skipped: a head, the end of a body, a chunk's size, or a trailer (RFC 9112 section 7.1). */
   #next: 'head' | 'end' | 'size' | 'trailer' = 'head'
   #skip = 0
   #status = 0
@@ -15,14 +15,14 @@ export class ResponseReader {
 
   /**
    * @param onAnswer called with the status when the last byte of an answer has arrived
-   * @param onBody called before that with each part of a body whose length is in the head
+   * @param onBody called with each piece of the body, before `onAnswer`; only for answers with a Content-Length header
    */
   constructor (onAnswer: (status: number) => void, onBody: (part: Buffer) => void = () => {}) {
     this.#onAnswer = onAnswer
     this.#onBody = onBody
   }
 
-  /** Reads the next received bytes. Throws an error if an answer does not contain its length. */
+  /** Reads the next received bytes. Throws an error if an answer's body has no Content-Length and is not chunked. */
   push (received: Buffer): void {
     const bytes = this.#rest.length === 0 ? received : Buffer.concat([this.#rest, received])
     this.#rest = NOTHING
@@ -49,7 +49,7 @@ export class ResponseReader {
     }
   }
 
-  /** A complete head or line, without its end. */
+  /** Handles a complete head or line, given without its terminator. */
   #read (text: string): void {
     if (this.#next === 'head') this.#readHead(text)
     else if (this.#next === 'trailer') {

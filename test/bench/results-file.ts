@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url'
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 const RESULTS = join('test', 'bench', 'results')
 
-/** Data in a results file besides the results: enough to judge and repeat them. */
+/** The metadata in a results file: enough to judge the results and to repeat the run. */
 export interface Provenance {
   readonly name: string
   readonly date: string
@@ -20,7 +20,7 @@ export interface Provenance {
 }
 
 /**
- * Writes `NAME.json` and, for each plot, `NAME-PLOT.svg` beside it, and replaces older ones.
+ * Writes `NAME.json` and, beside it, one `NAME-PLOT.svg` for each plot. Existing files are overwritten.
  * @param plots SVGs by name
  * @param directory by default the project's `test/bench/results`, whatever the working directory is
  * @returns path of the JSON file

@@ -10,14 +10,14 @@ import type { Phase } from './steady-load.js'
 
 /** The parameters of `measureScaling`. */
 export interface ScalingOptions {
-  /** Nodes at the beginning, and also partitions: a power of two, at least 4. The same number of nodes joins later. */
+  /** The initial number of nodes, and also of partitions: a power of two, at least 4. The same number of nodes joins later. */
   readonly nodes: number
   readonly keys: number
   /** Requests per second in total, far below the limit of the machine. */
   readonly perSecond: number
-  /** Length in s of the measurement before any change. Another one of this length follows when the new nodes have joined. */
+  /** How long to measure the baseline before any change, in seconds. An equally long measurement follows once the new nodes have joined. */
   readonly secondsBefore: number
-  /** The maximum ratio between a latency and its value before any change. */
+  /** The highest acceptable latency, as a multiple of the baseline. */
   readonly ratioMax: number
   /** The time limit for one change in s. */
   readonly patienceSeconds: number
@@ -25,11 +25,11 @@ export interface ScalingOptions {
 
 export const scalingOptionsDefault: ScalingOptions = { nodes: 4, keys: 200_000, perSecond: 100, secondsBefore: 20, ratioMax: 5, patienceSeconds: 600 }
 
-/** The name of the phase whose latencies are not judged, because each starting process takes one of the processors from the running nodes. */
+/** The name of the phase whose latencies are not judged, because each process takes a CPU core away from the running nodes while it starts. */
 const STARTING = 'new nodes start'
 /**
- * ms for which the phase `STARTING` continues after the last new node is admitted. In this time the node connects to the others, and compiles code
- * that runs for the first time.
+ * How long the phase `STARTING` continues after the last new node is admitted, in ms. In this time the node connects to the others, and its JIT
+ * compiler warms up.
  */
 const WARM_UP_MS = 2000
 /** The maximum number of lost keys that are listed. */

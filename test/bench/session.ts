@@ -53,7 +53,7 @@ export async function measureWith (contenders: readonly Contender[], effort: Eff
 const DHT_NODES = 4
 const DHT_IN_FLIGHT = [1, 32]
 
-/** Four nodes of GoKeyDB and of kad-dht, with one and with 32 requests in flight. */
+/** Compares GoKeyDB with kad-dht, on four nodes each, first with one request in flight and then with 32. */
 export async function compareWithKadDht (works: ReadonlyArray<'set' | 'get'>, valueBytes: number, effort: Effort, say: Say): Promise<Measurement[]> {
   say(`four nodes each, in processes of their own; @libp2p/kad-dht is called inside one of them, keeps values in memory, and promises no order`)
   const contenders = [await gokeydbContender({ nodes: DHT_NODES, partitions: 4, via: 'master' }, valueBytes), await startKadDht(DHT_NODES, valueBytes)]
@@ -62,7 +62,7 @@ export async function compareWithKadDht (works: ReadonlyArray<'set' | 'get'>, va
   })
 }
 
-/** Writes the results file with plots of the measurements, and a copy of it to the path after `--json`. */
+/** Writes the results file and plots of the measurements. Also copies the results file to `copy`, the path given with `--json`. */
 export function keep (name: string, results: Readonly<Record<string, unknown>>, measurements: readonly Measurement[], copy: string | undefined, say: Say): void {
   const path = writeResults(name, { ...results, measurements }, plotsOf(measurements))
   if (copy !== undefined) copyFileSync(path, copy)

@@ -17,7 +17,7 @@ export function median (numbers: readonly number[]): number {
   return ((sorted[Math.ceil(middle) - 1] ?? NaN) + (sorted[Math.floor(middle)] ?? NaN)) / 2
 }
 
-/** The smallest number for which at least this share of all numbers are less than or equal to it. `sorted` is in ascending order. */
+/** The nearest-rank quantile: a `share` of 0.99 gives the 99th percentile. `sorted` is in ascending order. */
 export function quantile (sorted: ArrayLike<number>, share: number): number {
   return sorted[Math.max(0, Math.ceil(sorted.length * share) - 1)] ?? NaN
 }

@@ -10,13 +10,13 @@ export class Phase {
   readonly name: string
   readonly begunMs = performance.now()
   endMs = Infinity
-  /** ms of each request, from the time when it was due to its last answer. */
+  /** The latency of each request, in ms: from its scheduled send time until its last answer. */
   readonly latenciesMs: number[] = []
   /** The same, for sets only. */
   readonly setLatenciesMs: number[] = []
   failedFirst = 0
   failedTwice = 0
-  /** Reads that found no value, or one older than a write that was acknowledged before. */
+  /** How many reads found no value, or a stale value (older than a write that was acknowledged before the read began). */
   wrong = 0
   /** The reasons of failures, and how often each occurred. */
   readonly reasons = new Map<string, number>()
@@ -29,7 +29,7 @@ export class Phase {
     return (this.endMs - this.begunMs) / 1000
   }
 
-  /** The latency that this share of the requests, or of the sets, did not exceed. */
+  /** A latency quantile of all requests, or of the sets only. A `share` of 0.99 gives p99. */
   quantile (share: number, of: 'requests' | 'sets' = 'requests'): number {
     const sorted = Float64Array.from(of === 'sets' ? this.setLatenciesMs : this.latenciesMs).sort()
     return sorted[Math.max(0, Math.ceil(sorted.length * share) - 1)] ?? NaN
@@ -44,7 +44,7 @@ export class Phase {
 export interface SteadyLoadOptions {
   readonly ledger: Ledger
   readonly perSecond: number
-  /** HTTP addresses, used in turn. One that refuses a connection is not used again, as with a load balancer. */
+  /** HTTP addresses, used round-robin. Like a load balancer, the load drops an address from the rotation once it refuses a connection. */
   targets (): readonly string[]
   /** HTTP addresses to which failed requests are sent again: those of the running nodes, at least two. */
   refuges (): readonly string[]
@@ -52,8 +52,8 @@ export interface SteadyLoadOptions {
 
 /**
  * An open loop of sets and gets of random keys. Requests are due at a fixed rate, whether or not earlier ones were answered. Each latency is measured
- * from the time when the request was due. A closed loop would send fewer requests while the cluster is slow, and so measure its slowest moments the
- * least ("coordinated omission").
+ * from the time when the request was due. A closed loop would send fewer requests while the cluster is slow, and so undersample its slowest
+ * moments ("coordinated omission").
  */
 export class SteadyLoad {
   readonly phases: Phase[] = []
@@ -125,7 +125,7 @@ export class SteadyLoad {
     phase.note(`${nameOf(key)} was written by ${since}, and read as ${answer.status} ${answer.body.trimEnd().slice(0, 80)}`)
   }
 
-  /** The answer, from another node if the first one failed; undefined if both failed. A missing key is a valid answer. */
+  /** Sends a request, and retries once on another node if it fails. Returns undefined if both attempts fail. A 404 (no such key) is not a failure. */
   async #twice (number: number, phase: Phase, send: (base: string) => Promise<HttpAnswer>, doubt: () => void): Promise<HttpAnswer | undefined> {
     const { refuges, targets } = this.#options
     const open = targets().filter((base) => !this.#refused.has(base))

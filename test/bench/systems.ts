@@ -6,12 +6,12 @@ import { residentMib } from './usage.js'
 
 /** GoKeyDB as one of the measured systems. */
 export interface GoKeyDb extends System {
-  /** The largest resident memory of a process in MiB. */
+  /** The resident memory of the largest node process, in MiB. */
   memoryMib (): number
 }
 
 export interface Layout {
-  /** The number of nodes. Each holds all partitions, and the first is their preferred master. */
+  /** The number of nodes. Each holds all partitions, and the first is the preferred master (Raft leader) of every partition. */
   readonly nodes: number
   readonly partitions: number
   /** The node that gets the requests: the master of all partitions, or another one that forwards them. */

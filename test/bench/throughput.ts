@@ -12,7 +12,7 @@ import type { Say } from './session.js'
 import { workloads } from './workloads.js'
 
 const CONNECTIONS_DEFAULT = [1, 16, 64, 256]
-/** For an open loop, whose rate does not depend on the number of connections as long as there are enough. */
+/** The default for an open loop (`--rate`). One count suffices: the rate does not depend on it, as long as there are enough connections. */
 const CONNECTIONS_OPEN = [256]
 
 /** `npm run bench -- [WORKLOAD…] [options]`: each workload at each number of connections, or at each rate. */

@@ -1,15 +1,15 @@
 import { readFileSync } from 'node:fs'
 
-/** `/proc/PID/stat` counts CPU time in these ticks, on every current Linux. */
+/** `/proc/PID/stat` counts CPU time in clock ticks. Their rate is the same on every current Linux. */
 const TICKS_PER_SECOND = 100
 
-/** The resources that several processes have used since their start, together (proc(5)). */
+/** The total resources that several processes have used since they started. See proc(5). */
 export interface Usage {
   /** On any core, in user and system mode. */
   readonly cpuSeconds: number
-  /** Bytes that they wrote to files and connections. */
+  /** Bytes that the processes wrote to files and connections. */
   readonly writtenBytes: number
-  /** Bytes that were written to a disk because of them. A page counts once, however often it changes before it is written. */
+  /** Bytes of disk writes that the processes caused. A cached page counts once, however often it changes before it is written back. */
   readonly diskBytes: number
 }
 

@@ -4,7 +4,7 @@ import type { Random } from './zipfian.js'
 /** The kind of a request; `getLocal` may return an older value. */
 export type Kind = 'set' | 'get' | 'getLocal'
 
-/** One request, for any system. */
+/** One request, independent of the system that is benchmarked. */
 export interface Step {
   readonly kind: Kind
   readonly key: number
@@ -13,12 +13,12 @@ export interface Step {
 /** Creates a function that generates the next steps of a workload. All `keyCount` keys exist before the workload begins. */
 type Draw = (keyCount: number, random: Random) => () => readonly Step[]
 
-/** Steps that are generated in advance. A load repeats them, beginning at another place each time. */
+/** How many steps are generated in advance. The load generator cycles through them, and starts at a different offset in each run. */
 const STEP_COUNT = 65_536
 
 /**
  * All workloads, by their names for `npm run bench`. `mixed-…` are YCSB's core workloads (Cooper et al., "Benchmarking
- * cloud serving systems with YCSB", 2010), with linearizable reads. E needs scans, which do not exist yet.
+ * cloud serving systems with YCSB", 2010), with linearizable reads. YCSB's workload E needs scans, which do not exist yet.
  */
 export const workloads: Readonly<Record<string, Draw>> = {
   'set': uniform('set'),

@@ -1,7 +1,7 @@
-/** A number from 0 to less than 1. */
+/** Returns a random number in [0, 1). */
 export type Random = () => number
 
-/** The skew of YCSB's keys: the hottest of 10,000 gets a tenth of all requests. */
+/** The skew that the YCSB benchmark uses: with 10,000 keys, the hottest key gets a tenth of all requests. */
 export const YCSB_THETA = 0.99
 
 /**

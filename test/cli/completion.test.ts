@@ -21,10 +21,10 @@ const CASES: ReadonlyArray<readonly [string, readonly string[]]> = [
   ['--port sc', []],
   ['--name scale --dr', ['--drain']]
 ]
-/** The helper functions of fish know neither flags with one dash, nor that a word may be the value of a flag. */
+/** Cases skipped in fish: its helper functions do not recognize long flags with one dash, and can mistake a flag's value for a command. */
 const NOT_IN_FISH = ['-log-level w', '--name scale --dr']
 
-/** Commands that print the offers for a line. Zsh completes only in a terminal, so its functions for offering words and files are replaced. */
+/** Shell commands that print the completions of a line. Zsh completes only in a terminal, so its completion functions are stubbed. */
 const ASK: Readonly<Record<Shell, (line: string) => string>> = {
   bash: (line) => `COMP_WORDS=(gokeydb ${line}); COMP_CWORD=$((\${#COMP_WORDS[@]} - 1)); _gokeydb; printf '%s\\n' "\${COMPREPLY[@]}"`,
   zsh: (line) => `words=(gokeydb ${line}); CURRENT=$#words; compset () { false }; compadd () { shift; print -l -- \${(M)@:#$words[-1]*} }; _files () { compadd -- * }; _gokeydb`,

@@ -7,7 +7,7 @@ const recovery = { member: 'a', term: 9, empty: false }
 /** A map with four partitions, the last of which was recovered long ago. */
 const mapWith = (epoch: number, recoveries: readonly unknown[]): unknown => ({ epoch, partitions: [...recoveries, { ...recovery, term: 5 }].map((each, id) => ({ id, recovery: each })) })
 
-/** The output of the command, and its requests. */
+/** Runs `gokeydb recover` against a fake node. Returns the lines that it printed and the HTTP requests that it sent. */
 async function run (refusal?: Answer, masterless: readonly number[] = [0]): Promise<{ lines: string[], asked: string[] }> {
   const lines: string[] = []
   const asked: string[] = []

@@ -40,7 +40,7 @@ const wrong = (line: string, env: Environment = {}): string[] => {
 
 const NAMES = 'node1, node2, node3, node4, node5, node6'
 
-/** flag > environment > file > default, one row for each key. */
+/** One row for each configuration key. The order of precedence is flag > environment > file > default. */
 const PRECEDENCE: ReadonlyArray<{ key: string, variable: string, env: string, flag: string, read: (settings: StartSettings) => unknown, fromFlag: unknown, fromEnv: unknown, fromFile: unknown, byDefault: unknown }> = [
   { key: 'storage.path', variable: 'GOKEYDB_STORAGE_PATH', env: 'E', flag: '--data=F', read: (settings) => settings.dataDirectory, fromFlag: [resolve('F/node2'), resolve('F')], fromEnv: [resolve('E/node2'), resolve('E')], fromFile: '/data/gokeydb/node2', byDefault: resolve('data') },
   { key: 'network.port', variable: 'GOKEYDB_NETWORK_PORT', env: '7000', flag: '--port=6000', read: (settings) => settings.httpPort, fromFlag: [6000, 6000], fromEnv: [7001, 7000], fromFile: 8081, byDefault: 8080 },
@@ -54,7 +54,7 @@ const PRECEDENCE: ReadonlyArray<{ key: string, variable: string, env: string, fl
   { key: 'cluster.secret_file', variable: 'GOKEYDB_CLUSTER_SECRET', env: 'whisper', flag: '--secret-file=key', read: (settings) => settings.secret, fromFlag: ['hush', 'hush'], fromEnv: ['whisper', 'whisper'], fromFile: undefined, byDefault: undefined }
 ]
 
-/** Variables without a flag. */
+/** Environment variables that have no matching flag. */
 const VARIABLES: ReadonlyArray<[variable: string, value: string, read: (settings: StartSettings) => unknown, expected: unknown]> = [
   ['GOKEYDB_CLUSTER_REPLICAS', '5', (settings) => settings.replicas, 5],
   ['GOKEYDB_CLUSTER_NAME', 'mine', (settings) => settings.clusterName, 'mine'],

@@ -23,7 +23,7 @@ const DONE: Plan = { ...RUNNING, state: 'done', steps: { done: 3, total: 3 }, by
 const CANCELLING: Plan = { ...RUNNING, state: 'cancelling', reason: 'an operator cancelled it' }
 const CANCELLED: Plan = { ...CANCELLING, state: 'cancelled', partitions: { from: 4, to: 8, now: 4 } }
 
-/** A cluster that returns the given plans one after the other, and then repeats the last one. Records the requests and the output. */
+/** A fake cluster that returns the given scaling plans in turn, and then repeats the last one. Records the command's requests and output. */
 class Told {
   readonly asked: string[] = []
   readonly lines: string[] = []

@@ -7,7 +7,7 @@ import { describeEvent, rulesOf, type Event, type Faults, type NodeWorld, type W
  */
 export interface Exploration {
   readonly worldCount: number
-  /** For each world, the ids of the clusters that have been founded, as text. */
+  /** The combinations of founded clusters that occur in any world, each as cluster ids joined by spaces. */
   readonly foundedSets: ReadonlySet<string>
   /** The events that lead to a world in which two nodes belong to different clusters; undefined if there is no such world. */
   readonly split: readonly string[] | undefined
@@ -15,7 +15,7 @@ export interface Exploration {
   readonly deadEndCount: number
   /** The events that lead to one of the dead ends; undefined if there are none. */
   readonly deadEnd: readonly string[] | undefined
-  /** The possible numbers of members with a peer id in the first map. */
+  /** How many members have a peer id in a new cluster's first map (its list of members and partitions): every count that occurs. */
   readonly boundCounts: ReadonlySet<number>
 }
 
@@ -68,7 +68,7 @@ export function explore (faults: Faults): Exploration {
   }
 }
 
-/** Identifies a world by one character for each node and message. Founded clusters need none, since the messages contain their maps. */
+/** Identifies a world by one character for each node and message. Founded clusters are left out, since the messages contain their maps. */
 const keyOf = ({ nodes, messages }: World): string => nodes.reduce((key, { id }) => key + String.fromCharCode(id), messages)
 
 const isComplete = ({ nodes: [first, ...others] }: World): boolean =>
@@ -85,7 +85,7 @@ function wayTo (world: number, edges: ReadonlyArray<Edge | undefined>): string[]
   return actions
 }
 
-/** The worlds that can no longer become complete, found by going back along the edges from the complete ones. */
+/** The worlds from which no complete world (all nodes in one cluster) can be reached. Found by searching backwards from the complete worlds. */
 function deadEndsOf (worlds: readonly World[], predecessors: ReadonlyArray<readonly number[]>): number[] {
   const reached = new Set<number>()
   const waiting = worlds.flatMap((world, at) => isComplete(world) ? [at] : [])

@@ -2,7 +2,10 @@ import { expect, suite } from '../harness.js'
 import { explore, wander, type Exploration } from './explorer.js'
 import { clusterIdOf } from './harness.js'
 
-/** Expects one cluster and no dead end, and enough explored worlds. */
+/**
+ * Expects that the nodes never form two clusters, and never reach a dead end: a state from which they can no longer all join one cluster. At least
+ * `worldCountMin` worlds (combined states of all nodes) must have been explored.
+ */
 function expectOneCluster ({ split, deadEnd, worldCount }: Exploration, worldCountMin: number): void {
   expect.is(split, undefined, `two clusters: ${split?.join(', ')}`)
   expect.is(deadEnd, undefined, `never complete after ${deadEnd?.join(', ')}`)

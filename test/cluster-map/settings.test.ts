@@ -9,7 +9,7 @@ const founded = foundMap({ clusterId: clusterIdOf(1), clusterName: 'test', names
 const scale = (partitionCount: number) => ({ kind: 'scale', partitionCount, placement: undefined, stepCount: 0, sizeBytes: 0 }) as const
 const edit = (from: number, to: number): FileSettings => ({ partitionCount: to, placement: placementOf(1, []), edits: [{ setting: 'partitions', before: [`nodes: ${from}`] }] })
 
-/** The map with the requests that the coordinator records for an edit that has to wait. */
+/** Returns the cluster map after the coordinator has recorded an edit of the configuration file as a request that has to wait. */
 const withWaiting = (map: ClusterMap, file: FileSettings): ClusterMap => ({ ...map, requests: decideOnFile(map, NODE, file, 'not now').requests ?? [] })
 
 suite('the record of requests for settings', ({ test }) => {

@@ -5,10 +5,13 @@ import {
 import type { ClusterMap } from '../../protocols/cluster/index.js'
 import { NO_PROMISES, nodeName, peerOf, setupOf } from './harness.js'
 
-/** The number of nodes, and their possible faults. Crashes, and lost, repeated or late messages are always possible. */
+/**
+ * The number of nodes and their possible faults, for a model check of founding: how the nodes listed in a configuration file agree on a new cluster.
+ * Crashes are always possible, and so are lost, repeated or late messages.
+ */
 export interface Faults {
   readonly nodeCount: number
-  /** How often the first-listed node may lose its disk. */
+  /** How many times the founder, which is the first node in that file, may lose its disk. */
   readonly founderWipesMax: number
   /** How many disks the other nodes may lose in total. */
   readonly otherWipesMax: number
@@ -16,7 +19,7 @@ export interface Faults {
   readonly ghosts?: boolean
 }
 
-/** The state of one node's disk and process. Equal states are the same object; so are equal messages. */
+/** The state of one node's disk and process. States and messages are interned: equal ones are the same object. */
 export interface NodeWorld {
   readonly id: number
   readonly position: number
@@ -34,7 +37,7 @@ export interface Message {
   readonly input: FoundingInput
 }
 
-/** A node's reaction to one event. It is always the same, so it is computed only once. */
+/** A node's reaction to one event. It is deterministic, so it is computed only once. */
 interface Reaction {
   readonly node: NodeWorld
   readonly sent: readonly Message[]
@@ -47,7 +50,7 @@ interface Reaction {
  */
 export interface World {
   readonly nodes: readonly NodeWorld[]
-  /** The ids of the messages as characters, in ascending order. */
+  /** The ids of all messages sent so far, in ascending order. Each id is stored as the code of one character. */
   readonly messages: string
   readonly founded: readonly ClusterMap[]
 }
@@ -61,7 +64,7 @@ export interface Rules {
   successors (world: World, visit: (next: World, node: NodeWorld, event: Event) => void): void
 }
 
-/** Creates the rules of the exploration. `begin` returns the first world, and `successors` visits all worlds to which one event can lead. */
+/** Creates the rules of the exploration. `begin` returns the initial world, and `successors` visits every world that is one event away. */
 export function rulesOf (faults: Faults): Rules {
   const nodes = new Interned<NodeWorld>()
   const messages = new Interned<Message>()
@@ -165,7 +168,7 @@ export function rulesOf (faults: Faults): Rules {
   return { begin, successors }
 }
 
-/** The text of an event for people. */
+/** A human-readable description of an event. */
 export function describeEvent (event: Event): string {
   if (typeof event === 'string') return event
   const { input } = event

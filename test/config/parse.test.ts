@@ -5,7 +5,7 @@ import { parseRight, problemsOf, SAMPLE } from './sample.js'
 
 const place = (text: string): unknown[] => parseRight(text).nodes.map(({ name, host, httpPort, multiaddr, listen }) => [name, host, httpPort, multiaddr, listen.join(' ')])
 
-/** `cluster.nodes: 2` with two groups and the given `network`. */
+/** A configuration file with `cluster.nodes: 2`, two master/slave groups, and `lines` as its `network` section. */
 const network = (lines: string): string => `cluster:\n  nodes: 2\n  master_slaves:\n    - master: a\n      slaves: [b]\n    - master: c\nnetwork:\n${lines}\n`
 
 suite('a configuration file', ({ test }) => {

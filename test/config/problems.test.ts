@@ -4,7 +4,7 @@ import { problemsOf, SAMPLE } from './sample.js'
 
 const MULTIADDR = '/ip4/10.0.0.4/tcp/9080'
 
-/** One invalid file for each row: the change in the sample, and all reported problems. */
+/** Each row makes the sample file invalid by replacing `from` with `to`, and lists all the problems that must be reported. */
 const WRONG: ReadonlyArray<{ name: string, from: string | RegExp, to: string, problems: string[] }> = [
   { name: 'a count that is not a power of two', from: 'nodes: 4', to: 'nodes: 3', problems: ['2:10 cluster.nodes must be a power of two from 1 to 1024 (the nearest are 2 and 4), found 3'] },
   { name: 'a count of zero', from: 'nodes: 4', to: 'nodes: 0', problems: ['2:10 cluster.nodes must be a power of two from 1 to 1024, found 0'] },

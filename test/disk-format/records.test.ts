@@ -73,7 +73,7 @@ suite('records with a checksum', ({ test }) => {
       fc.pre(Buffer.compare(key, other) !== 0)
       expect.throws(() => verifiedPayload(other, withChecksum(key, payload)), isDecodeError(/wrong key/))
     }))
-    for (let bit = 1; bit < KEY.length * 8; bit++) { // bit 0 is the side of the bucket, which the checksum ignores
+    for (let bit = 1; bit < KEY.length * 8; bit++) { // the checksum ignores bit 0, which selects one of the bucket's two storage areas
       const other = Buffer.from(KEY)
       other[bit >>> 3]! ^= 1 << (bit & 7)
       expect.throws(() => verifiedPayload(other, withChecksum(KEY, Buffer.from('v'))), isDecodeError(/wrong key/), `bit ${bit}`)

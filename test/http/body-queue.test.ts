@@ -3,7 +3,7 @@ import { expect, suite } from '../harness.js'
 
 const MIB = 1024 * 1024
 
-/** A queue for 2 MiB, whose time passes only on request. */
+/** A queue with a capacity of 2 MiB and fake timers, which the test fires by hand. */
 class Rig {
   readonly paused = new Set<string>()
   readonly refused: string[] = []

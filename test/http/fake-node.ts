@@ -2,7 +2,7 @@ import { type KvErrorDetail, toPartitionId, toRevision } from '../../src/base/in
 import type { AnswerCallback, ChangeCallback, KvAnswer, MapAnswer, MapCallback, MapReport, MemberReport, NodeApi, PartitionReport, PlanCallback, PlanReport, ReadinessReport, SettingsCallback, StatusReport, SurveyedMember, SurveyedPartition } from '../../src/ports/index.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 
-/** How the fake node answers: at once during the call, in a later turn, never, twice, with an error, or by throwing. */
+/** How the fake node answers: at once during the call, in a later event-loop iteration, never, twice, with an error, or by throwing. */
 export type FakeMode =
   | { readonly kind: 'at-once' | 'later' | 'never' | 'twice' }
   | { readonly kind: 'fails', readonly detail: KvErrorDetail }
@@ -28,7 +28,7 @@ export class FakeNode implements NodeApi {
   readonly calls: FakeCall[] = []
   /** In `never` mode: functions that answer each call. */
   readonly unanswered: Array<() => void> = []
-  /** The number of further calls of `status` that report no failure tolerance, like a node that does not know it yet. */
+  /** How many more calls of `status` leave `failureTolerance` undefined, as a real node does until it knows the value. */
   looksUntilKnown = 0
   readiness_: ReadinessReport = { ready: true, checks: [{ name: 'admitted', ok: true, detail: 'member 1' }] }
   readonly #values = new Map<string, { value: Buffer, revision: number }>()

@@ -16,8 +16,8 @@ const setHeaders = fc.constantFrom<Array<Record<string, string>>>({}, {}, { Acce
 const sets = fc.tuple(keys, values, setHeaders).map(([key, value, headers]) => post('/set', `key=${key === '' ? '' : `set-${key}`}&value=${value}`, headers))
 const plainGets = keys.map((key) => get(key, 'Accept: */*'))
 /**
- * Requests that offer to upgrade to HTTP/2, as Java's client does. After such a request node:http loses data that arrived in the same segment; the
- * fast path does not.
+ * Requests that offer to upgrade to HTTP/2, as Java's client does. After such a request node:http loses data that arrived in the same TCP segment.
+ * The fast path (the server's own HTTP parser for common requests) does not.
  */
 const offers = fc.oneof(plainGets, sets).map((bytes) => withHeader(withHeader(bytes, 'HTTP2-Settings: AAEA\r\nUpgrade: h2c'), 'Connection: Upgrade, HTTP2-Settings'))
 /** Requests with a header that asks the server to close the connection after the answer. */
@@ -51,7 +51,7 @@ interface Talk {
   readonly last: Buffer
 }
 
-/** Returns everything that was received, without the dates. */
+/** Sends the requests, and returns everything that was received, without the values of the `Date` headers. */
 async function talk (client: RawClient, { requests, borders, last }: Talk): Promise<string> {
   await sendPieces(client, Buffer.concat(requests), borders)
   await until('all are answered', () => client.rest.toString('latin1').split('HTTP/1.1 ').length > requests.length || client.socket.destroyed)

@@ -86,7 +86,7 @@ export class RawClient {
     return this.#received
   }
 
-  /** The next answer. `head`: it has no body, because the request was a HEAD. */
+  /** Waits for the next answer. Set `head` if the request was a HEAD, whose answer has no body. */
   async answer (options: { readonly head?: boolean } = {}): Promise<RawAnswer> {
     for (;;) {
       const answer = this.#parse(options.head ?? false)

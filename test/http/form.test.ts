@@ -6,7 +6,7 @@ import { expect, suite } from '../harness.js'
 const fields = formFields('key', 'value', 'ttl')
 const SEED = 20261101
 
-/** Encodes bytes as a form value. `choose` decides for each byte whether it is escaped without need. */
+/** Encodes bytes as a form value. `choose` decides for each byte whether to escape it even if that is not required. */
 function encode (bytes: Uint8Array, choose: (at: number) => number): Buffer {
   const parts: number[] = []
   bytes.forEach((byte, at) => {

@@ -47,7 +47,7 @@ suite('the memory of request bodies', ({ test }) => {
   test('is not kept from large writes by clients that announce a large body, and send next to nothing', () => withFixture({ queuedBodiesBytesMax: 150_000 }, async (fixture) => {
     const request = setOf(100_000)
     const silent = Array.from({ length: 10 }, () => new RawClient(fixture.port).send(request.subarray(0, 500)))
-    expect.is(await trySet(fixture, 100), 200) // by now the server has read the ten heads
+    expect.is(await trySet(fixture, 100), 200) // by now the server has read the headers of all ten requests
     expect.is(await trySet(fixture, 100_000), 200)
     expect.is((await silent[0]?.send(request.subarray(500)).answer())?.status, 200)
     for (const client of silent) client.close()
@@ -144,7 +144,7 @@ suite('the memory of large answers', ({ test }) => {
     expect.is((await other.answer()).status, 429)
     client.socket.resetAndDestroy()
     await client.closed
-    // Node.js does not read from a connection with so much data to send. So it notices that the client has disconnected only when it writes.
+    // Node.js stops reading from a connection that has this much unsent data (back-pressure). So it notices the disconnect only at its next write.
     node.answerAll()
     node.mode = { kind: 'never' }
     const readers = [other, new RawClient(port)]

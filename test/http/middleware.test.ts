@@ -7,7 +7,7 @@ import { FakeNode } from './fake-node.js'
 import { RawClient, post } from './fixture.js'
 import { until } from '../waiting.js'
 
-/** An example of future middlewares for access tokens, quotas and metrics: it refuses, counts and measures requests. */
+/** A stand-in for future middlewares (access tokens, quotas, metrics). It refuses requests without the right token, and records all answers. */
 class Planted implements Middleware {
   readonly answered: string[] = []
   readonly durationsMs: number[] = []
@@ -53,9 +53,9 @@ const chunked = 'POST /set HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n
 suite('a middleware', ({ test }) => {
   test('can refuse, count and measure the requests of both paths', () => withPlanted(async ({ planted, node, port }) => {
     const asked = [
-      // the fast path
+      // served by the fast path, which bypasses node:http
       get('GET /get?key=a'), post('/set', 'key=a&value=b'),
-      // node:http
+      // served by node:http
       chunked, get('HEAD /get?key=a'), get('DELETE /delete?key=a'), post('/v1/cluster/leave', ''), get('GET /status'), get('GET /nowhere'), get('PUT /set')
     ]
     for (const request of asked) {

@@ -26,7 +26,7 @@ suite('content types', ({ test }) => {
       ['application/x-www-form-urlencoded', 'form'],
       ['Application/X-WWW-Form-Urlencoded; charset=UTF-8', 'form'],
       ['application/x-www-form-urlencoded;charset="utf-8"', 'form'],
-      ['application/x-www-form-urlencoded; charset=ISO-8859-1', 'form'], // REST-assured
+      ['application/x-www-form-urlencoded; charset=ISO-8859-1', 'form'], // as sent by the REST-assured library
       ['application/json', 'json'],
       ['application/JSON ; charset=utf-8', 'json'],
       ['application/json; profile=x', 'json']

@@ -13,7 +13,7 @@ interface Pipeline {
   keyReads (): number
 }
 
-/** Starts pipelined requests, one for each character: `a` reads key a, `A` writes it, and `!` is a change that concerns no single key. */
+/** Starts pipelined requests, one for each character: `a` reads key a, `A` writes it, and `!` is a change without a key (to the cluster). */
 function begin (requests: string): Pipeline {
   const order = new RequestOrder()
   const begun: string[] = []
@@ -80,7 +80,7 @@ suite('pipelined requests on one connection', ({ test }) => {
     const { begun, settle, keyReads } = begin(keys + 'Z'.repeat(100))
     for (let place = 0; place < 25; place++) settle(place)
     expect.is(begun.length, 26)
-    expect.ok(keyReads() < 25_000, `${keyReads()} reads`) // a full comparison after each answer takes more than 100,000
+    expect.ok(keyReads() < 25_000, `${keyReads()} reads`) // comparing all pairs after each answer would take over 100,000 reads
     for (let place = 25; place < 125; place++) settle(place)
     expect.equal(begun.slice(-2), ['Z124', 'Z125'])
   })

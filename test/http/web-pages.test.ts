@@ -7,8 +7,8 @@ import { RawClient, errorOf } from './fixture.js'
 const SHOP = 'https://shop.example'
 
 /**
- * Sends a request with these headers on a new connection, and returns the status. If a connection were reused, one request that the fast path does
- * not support would be enough for node:http to handle all later ones.
+ * Sends a request with these headers on a new connection, and returns the status. Connections are not reused: after one request that the server's
+ * own fast parser does not support, node:http handles all later requests on that connection.
  */
 type Ask = (headers: Readonly<Record<string, string>>, line?: string) => Promise<number>
 
@@ -30,7 +30,7 @@ async function withPages (origins: readonly string[], body: (ask: Ask, client: R
   }
 }
 
-const FOUND = 404 // the key does not exist
+const FOUND = 404 // the request was allowed; the key just does not exist
 
 suite('web pages', ({ test }) => {
   test('of other sites can neither read nor write', () => withPages([], async (ask) => {

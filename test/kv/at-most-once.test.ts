@@ -12,7 +12,7 @@ interface Sent { readonly peer: number, readonly generation: number, readonly fl
 
 /**
  * Random log entries with the commands of four gateways. Groups of commands occur in any order, some of them late, and some two or three times. Each
- * group keeps the floor that it was sent with, so a late command may be below the floor of a group that was logged earlier.
+ * group keeps its original floor, so the sequence number of a late command can be below the floor of a group that is earlier in the log.
  */
 function makeLog (random: Prng): OriginCommands[][] {
   const sent: Array<{ readonly at: number, readonly group: Sent }> = []

@@ -10,7 +10,7 @@ export const del = (sequence: number, name: string): Command => ({ sequence, wri
 /** Keys that begin with `x` are in bucket 1, all others in bucket 0. */
 export const bucketOf = (bytes: Uint8Array): Bucket => (bytes[0] === 0x78 ? 1 : 0) as Bucket
 
-/** Puts a write into the overlay, and marks it as stored with the given batch at once. */
+/** Puts a write into the overlay (applied values that are not in the database yet), and at once marks it as stored by disk batch `batch`. */
 export function putStored (overlay: Overlay, name: Uint8Array, value: StoredValue | undefined, batch: number): void {
   const write = overlay.put({ bucket: toBucket(0), key: name, text: Buffer.from(name).toString('latin1'), value })
   if (write !== undefined) overlay.store([write], toBatchNumber(batch))
@@ -20,7 +20,7 @@ export function from (commands: readonly Command[], origin: { peer?: PeerId, gen
   return { peer: origin.peer ?? peerId(0), generation: toGeneration(origin.generation ?? 1), floor: origin.floor ?? 0, commands }
 }
 
-/** @param last the last bucket of the partition, which begins at 0 */
+/** @param last the partition covers the buckets from 0 to `last` */
 export const stateOf = (limits?: SessionLimits, last = 0): KvState =>
   new KvState({ revision: toRevision(0), slice: emptySlice({ first: toBucket(0), last: toBucket(last) }), sessions: [], bucketOf, ...(limits === undefined ? {} : { limits }) })
 

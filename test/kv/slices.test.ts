@@ -10,7 +10,7 @@ const bucketOf = (key: Uint8Array): Bucket => toBucket((key[0] as number) - 0x30
 
 const whole = (): TestPartition => new TestPartition(new KvState({ revision: toRevision(0), slice: emptySlice({ first: toBucket(0), last: toBucket(BUCKETS - 1) }), sessions: [], bucketOf }))
 
-/** Splits a partition at a bucket, and returns the right part with its data. On a node's disk the data would stay where they are. */
+/** Splits a partition at a bucket (a fixed part of the key space), and returns the right part with its data. A real node moves no data on disk. */
 function splitOff (left: TestPartition, at: number): TestPartition {
   const right = new TestPartition(new KvState({ ...left.state.split(toBucket(at)), bucketOf }))
   for (const [key, value] of left.data) {
@@ -155,7 +155,7 @@ suite('partitions that split and merge at random', ({ test }) => {
   })
 })
 
-/** Splits a random partition or merges it with the next one. Then restarts this partition from its records. */
+/** Splits a random partition or merges it with the next one. Then rebuilds that partition's state from what a node would store, as in a restart. */
 function reshape (parts: TestPartition[], random: Prng): void {
   const place = random.below(parts.length)
   const part = parts[place]!

@@ -11,8 +11,8 @@ const version = (number: number, statement: string): MemberVersion => {
 }
 
 /**
- * Lets the core handle a digest from member 9 with these versions, and returns its answer: the records that it sends (`told`), and the versions above
- * which it requests records (`wants`).
+ * Sends the node under test a digest (a list of versions of member records) from member 9, and returns the answer: the records that the node sends
+ * (`told`), and those that it requests (`wants`). Each request names a member, and the version that the record must be newer than.
  */
 function answer (solo: Solo, digest: { readonly listed?: readonly MemberVersion[], readonly remembered?: readonly MemberVersion[], readonly reply?: boolean }): { told: string[], wants: string[] | undefined } {
   solo.run(solo.nowMs)
@@ -26,7 +26,10 @@ function answer (solo: Solo, digest: { readonly listed?: readonly MemberVersion[
   }
 }
 
-/** A core that lists members 2 alive, 3 suspect, 4 dead and 5 left, and remembers 6 as dead, all at generation 1, incarnation 3. */
+/**
+ * A node that lists member 2 as alive, 3 as suspect, 4 as dead and 5 as left. It does not list 6, but remembers it as dead. All are at `@1.3`:
+ * generation 1 (the count of process starts), incarnation 3.
+ */
 function holder (): Solo {
   const solo = new Solo(1)
   for (const number of [2, 3, 4, 5]) solo.hear(number, record(number, 'alive@1.3'))

@@ -9,13 +9,16 @@ import { World } from '../../sim/world/world.js'
 import { suite, expect } from '../harness.js'
 import { addressOf, peerOf, probe, record, signaturesOf } from './records.js'
 
-/** A membership core on the real event loop. As with the real driver, each turn handles first the waiting inputs, and then the tick. */
+/** Runs a `Membership` state machine on the real event loop. As in a real node, each pass (turn) handles the waiting inputs before the timers. */
 class Live {
   readonly core: Membership
   readonly events: MembershipEvent[] = []
   readonly scheduler = createScheduler(() => { this.#turn() })
   pings = 0
-  /** The highest local health so far. The current value is not enough, since the next answered probe lowers it again at once. */
+  /**
+   * The highest local health score so far (Lifeguard: 0 is healthy, higher is worse). A test could miss the peak in the current score, since the
+   * next answered probe lowers it again at once.
+   */
   localHealthMax = 0
   /** Called for every ping. The ack follows as an input in a later turn. */
   onPing: () => void = () => {}
@@ -83,8 +86,8 @@ async function two (seed: string): Promise<World> {
 }
 
 /**
- * Lets node `a` ping node `b`. The ack arrives about 40 ms after the probe's interval has ended. If `pausesFrom` is given, `a` is paused from that
- * many ms after the ping until the ack has arrived. Returns the health of `b` according to `a`, and the local health of `a`.
+ * Lets node `a` ping node `b`. The ack arrives about 40 ms after the probe's interval has ended. If `pausesFrom` is given, `a` pauses that many
+ * ms after the ping, and resumes once the ack has arrived. Returns the health of `b` according to `a`, and the local health score of `a`.
  */
 async function answeredLate (seed: string, pausesFrom: number | undefined): Promise<{ health: string | undefined, localHealth: number | undefined }> {
   const world = await two(seed)

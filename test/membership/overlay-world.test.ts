@@ -6,7 +6,7 @@ import type { Node, World } from './world.js'
 
 const COUNT = 300
 
-/** The ms until all running nodes see the member as `health`, or Infinity. */
+/** Runs until all other running nodes see `subject` as `health`. Returns how long that took, in ms, or Infinity after `limitMs`. */
 const untilAllHold = (world: World, subject: Node, health: string, limitMs: number): number =>
   world.runUntil(() => world.running.every((node) => node === subject || node.stateOf(subject).startsWith(health)), limitMs)
 
@@ -55,7 +55,8 @@ suite('membership: 300 members in the overlay', ({ before, test }) => {
     expect.is(byPair.size, world.nodes.reduce((sum, { running }) => sum + running.neighbours().length, 0))
     const gapMs = Math.max(...[...byPair.values()].flatMap(gapsOf))
     expect.ok(gapMs <= (2 * NEIGHBOURS_MAX - 1) * 1000, `a gap of ${gapMs} ms`)
-    // [W5] the mean time from a random moment to the next probe of a member, which is 1.0 periods in a mesh
+    // [W5] (src/membership/DESIGN.md, "Figures") the mean time from a random moment to the next probe of a member. In a full mesh, where every
+    // node probes all members, it is 1.0 probe periods.
     const gaps = [...pingTimes(sent, ({ to }) => `${to.number}`).values()].flatMap(gapsOf)
     const meanWaitMs = gaps.reduce((sum, gap) => sum + gap * gap, 0) / 2 / gaps.reduce((sum, gap) => sum + gap, 0)
     expect.ok(meanWaitMs > 850 && meanWaitMs < 1100, `${meanWaitMs} ms until a probe begins`)

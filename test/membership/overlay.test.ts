@@ -19,7 +19,7 @@ function ringsOf (own: PeerId, others: Iterable<PeerId>): Rings {
 
 const sorted = (peers: Iterable<PeerId>): PeerId[] => [...peers].sort()
 
-/** An overlay, and the list of present members that its caller must keep up to date. */
+/** An `Overlay`, which chooses the neighbours that a node watches, together with the member list that the overlay's caller must keep up to date. */
 class Kept {
   readonly members: ProbeRing
   readonly overlay: Overlay
@@ -43,7 +43,7 @@ class Kept {
   }
 }
 
-/** One core that knows members 2 … count. */
+/** The membership state machine of member 1, run on its own, after it has heard of members 2 … count. */
 function soloAmong (count: number, meshMembersMax: number): Solo {
   const solo = new Solo(1, { options: { meshMembersMax } })
   for (let number = 2; number <= count; number++) solo.hear(2, record(number, 'alive@1.0'))

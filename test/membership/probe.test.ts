@@ -166,7 +166,8 @@ suite('membership: probing', ({ test }) => {
     expect.is(prober.stateOf(2), 'alive@1.1', 'the helper\'s answer carries the refutation')
   })
 
-  // The 900 ms case has longer delays than usual. With 1–5 ms, every ack would arrive within the probe's interval, and the test would check nothing.
+  // The 900 ms case uses a longer network delay (`delayMs`) than usual. With the usual 1–5 ms, every ack would still arrive within the probe
+  // interval, and the test would check nothing.
   for (const [inboundDelayMs, delayMs] of [[900, [55, 65]], [1100, [1, 5]]] as const) test(`[M14] given inbound messages ${inboundDelayMs} ms late for a minute at one node, when it probes, then its local health rises, it probes less often and declares no member dead`, () => {
     const world = new World({ seed: 'slow', delayMs })
     const [a] = world.cluster(8) as [Node]

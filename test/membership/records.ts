@@ -41,7 +41,7 @@ export function record (number: number, statement: string, change: Partial<Membe
 export const statementOf = (record: MemberRecord | undefined): string =>
   record === undefined ? 'unknown' : `${record.health}@${record.generation}.${record.incarnation}`
 
-/** A single membership core, driven step by step. Every peer that it pings answers at once, except `silentPeers`. */
+/** A single `Membership` state machine (the core), driven step by step. Every peer that it pings answers at once, except `silentPeers`. */
 export class Solo {
   readonly core: Membership
   readonly options: MembershipOptions
@@ -55,12 +55,12 @@ export class Solo {
     this.core = new Membership({ peer, name, generation, multiaddrs, http }, this.options, new Prng(settings.seed ?? 'solo'), this.nowMs, settings.signatures ?? signaturesOf(number))
   }
 
-  /** Passes gossip of a member to the core. */
+  /** Passes `updates` to the core, as gossip sent by member `from`. */
   hear (from: number, ...updates: MemberRecord[]): void {
     this.core.step(peerOf(from), probe('ack', 0, updates), this.nowMs)
   }
 
-  /** Passes reports of deaths to the core, and lets time pass until it accepts them. */
+  /** Tells the core that member `from` has declared some members dead, and advances time until the core considers them dead too. */
   declareDead (from: number, ...verdicts: MemberRecord[]): void {
     this.hear(from, ...verdicts)
     this.run(this.nowMs + suspicionMsMin(this.options, this.core.aliveCount))

@@ -6,7 +6,7 @@ import { suite, expect } from '../harness.js'
 import { Solo, addressOf, peerOf, record, resigned, signaturesOf, statementOf, updatesOf } from './records.js'
 import { World } from './world.js'
 
-/** Signatures of a member, with a count of the verifications. */
+/** The signing and verifying functions of member `number`. `verified` counts how often each statement was verified. */
 function counting (number: number): Signatures & { readonly verified: Map<string, number> } {
   const own = signaturesOf(number)
   const verified = new Map<string, number>()
@@ -24,7 +24,7 @@ function counting (number: number): Signatures & { readonly verified: Map<string
 /** A record about member `number`, signed by member 9 instead. */
 const forged = (number: number, statement: string, change: Partial<MemberRecord> = {}): MemberRecord => resigned(record(number, statement, change), 9)
 
-/** A core that knows members 2 to 4, and no longer gossips about them. */
+/** The membership state machine of member 1, after it has learned of members 2 to 4 and has finished gossiping about them. */
 function acquainted (signatures?: Signatures): Solo {
   const solo = new Solo(1, signatures === undefined ? {} : { signatures })
   for (const number of [2, 3, 4]) solo.hear(number, record(number, 'alive@1.3'))

@@ -15,7 +15,7 @@ suite('membership: healing and forgetting', ({ test }) => {
       world.restart(right[3]!, 7000)
       world.runFor(60_000)
       for (const a of left) {
-        // Members that restarted in the meantime know the others only from their disks.
+        // Skips the two members that restarted during the cut: they know the other side only from their disks.
         for (const b of right) if (a !== left[3] && b !== right[3]) expect.equal([a.stateOf(b), b.stateOf(a)], ['dead@1.0', 'dead@1.0'])
         expect.is(a.running.aliveCount, 8)
       }

@@ -9,7 +9,7 @@ import { addressOf, peerOf, probe, signaturesOf, statementOf } from './records.j
 export interface WorldSettings {
   readonly seed: string
   readonly options?: Partial<MembershipOptions>
-  /** One-way delay of a message in ms, from and to inclusive. */
+  /** The range of a message's one-way delay, in ms, including both bounds. */
   readonly delayMs?: readonly [from: number, to: number]
   /** Messages lost per thousand. */
   readonly lossPerMille?: number
@@ -28,7 +28,7 @@ export class Node {
   conflict: IdentityConflict | undefined
   /** Added to the delay of messages to this node. */
   inboundDelayMs = 0
-  /** Whether the host is running, even if the process is not. A running host refuses connections; a stopped one does not answer at all. */
+  /** Whether the host is running, even if the process is not. Without the process, a running host refuses connections; a stopped host is silent. */
   isHostUp = true
   paused: Array<() => void> | undefined
   wakeAtMs = Infinity
@@ -38,7 +38,7 @@ export class Node {
     this.peer = peerOf(number)
   }
 
-  /** The core of the running process. */
+  /** The `Membership` instance (the core) of the running process. */
   get running (): Membership {
     if (this.core === undefined) throw new Error(`node ${this.number} is not running`)
     return this.core
@@ -53,7 +53,7 @@ export class Node {
     return this.events.filter(({ record }) => record.peer === subject.peer).map(({ kind }) => kind)
   }
 
-  /** The present members, as one text that can be compared. */
+  /** The members that this node sees as alive or suspect, as one string for comparison with other nodes' views. */
   view (): string {
     return this.running.members().filter(({ record }) => record.health === 'alive' || record.health === 'suspect')
       .map(({ record }) => `${record.peer} ${statementOf(record)} ${record.multiaddrs.join(',')}`).sort().join('\n')
@@ -68,7 +68,7 @@ export class World {
   readonly #settings: WorldSettings
   readonly #time = new Timeline()
   readonly #connected = new Set<string>()
-  /** Cores whose process ended by itself: messages that they have sent still arrive. */
+  /** The cores of processes that exited by themselves. Messages that they have already sent still arrive. */
   readonly #exited = new Set<Membership>()
   readonly #arrivalMs = new Map<string, number>()
   /** Whether all messages from one node to another are lost. */
@@ -219,7 +219,7 @@ export class World {
     return this.nowMs - startMs
   }
 
-  /** Whether all running nodes see exactly the running nodes as present, with the same records. */
+  /** Whether all running nodes have the same view, in which exactly the running nodes are alive. */
   get isOneView (): boolean {
     const { running } = this
     const view = running[0]?.view()

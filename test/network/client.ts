@@ -21,7 +21,7 @@ export interface Status {
 
 const SET_EVERY_MS = 250
 const REPORT_EVERY_MS = 500
-/** ms after which the client gives up a set. It has sent later sets in the meantime. */
+/** The timeout of a set, in ms. The client keeps sending further sets while it waits. */
 const SET_LIMIT_MS = 2000
 
 const [,, base = '', ...keys] = process.argv

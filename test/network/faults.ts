@@ -3,18 +3,19 @@ import { NETWORKS, plugOf, TRANSLATED } from './lab.js'
 import type { Lab } from './lab.js'
 import { pause } from '../waiting.js'
 
-/** What a fault may affect, and the machines whose nodes are master and coordinator when it begins. */
+/** The network and the cluster that a fault acts on, and which machines hold the leading roles when the fault begins. */
 export interface Scene {
   readonly lab: Lab
   readonly cluster: Cluster
-  /** The machine whose node is the master of the most partitions. */
+  /** The machine whose node is the master (Raft leader) of the most partitions. */
   readonly master: number
+  /** The machine whose node is the coordinator, which decides where replicas should be. */
   readonly coordinator: number
 }
 
 export interface Fault {
   readonly name: string
-  /** @returns the machines that the fault cuts off from most others; writes through their nodes may fail */
+  /** @returns the machines that the fault cuts off from most others; writes sent to their nodes are allowed to fail */
   begin (scene: Scene): readonly number[] | Promise<readonly number[]>
 }
 
@@ -25,10 +26,10 @@ const plugs = (machines: readonly number[]): string => `{ ${machines.flatMap((ma
 const from = (...machines: readonly number[]): string => `iifname ${plugs(machines)}`
 const to = (...machines: readonly number[]): string => `oifname ${plugs(machines)}`
 
-/** Rules that drop all packets from and to these machines, without notice. */
+/** Rules that silently drop all packets from and to these machines. */
 const silenced = (...machines: readonly number[]): string[] => [`${from(...machines)} drop`, `${to(...machines)} drop`]
 
-/** Rules of a firewall that has lost its state. Among the matching packets, it drops those of connections whose beginning it has not seen. */
+/** Rules that imitate a firewall that has lost its state: a matching TCP packet is dropped unless the firewall has seen its connection's SYN. */
 const forgetful = (...matches: readonly string[]): string[] => matches.flatMap((match) => [
   `${match} tcp flags & (syn | ack) == syn add @known { ip saddr . tcp sport . ip daddr . tcp dport } accept`,
   `${match} ip saddr . tcp sport . ip daddr . tcp dport @known accept`,
@@ -41,7 +42,7 @@ function isolate (lab: Lab, ...machines: readonly number[]): readonly number[] {
   return machines
 }
 
-/** Adds rules with which each machine still reaches most others, so that none counts as cut off. */
+/** Adds firewall rules and reports no machine as cut off. Only for rules that still let each machine reach most others. */
 function filter (lab: Lab, rules: readonly string[]): readonly number[] {
   lab.filter(...rules)
   return NOBODY
@@ -51,7 +52,7 @@ const oneWay = (machine: number, next: number): string => `${from(machine)} ${to
 const bothWays = (machine: number, next: number): string[] => [oneWay(machine, next), oneWay(next, machine)]
 const lost = (...matches: readonly string[]): string[] => matches.map((match) => `${match} drop`)
 
-/** Another machine, which is not behind a router. */
+/** Picks a machine other than `machine`, but never the one behind NAT. */
 const other = (machine: number): number => machine % (TRANSLATED - 1) + 1
 
 const FLAPS = 3

@@ -15,7 +15,7 @@ const INNER_ADDRESS = '192.168.5.2'
 export const plugOf = (machine: number, network: Network): string => `${network}${machine}`
 export const addressOf = (machine: number, network: Network): string => `10.77.${network === 'red' ? 1 : 2}.${machine}`
 
-/** nftables rules for the router of the machine behind NAT. @param zone of connection tracking; a new zone makes the router forget all connections */
+/** nftables rules for the router of the machine behind NAT. @param zone the conntrack zone; a new zone makes the router forget all connections */
 const translation = (zone: number): string => `flush ruleset
 table ip router {
   chain first { type filter hook prerouting priority -300; ct zone set ${zone}; }
@@ -74,7 +74,7 @@ export class Lab {
     return of(this.#inner, machine).prefix
   }
 
-  /** Adds nftables rules for every packet between two machines; `@known` is a set of connections. */
+  /** Adds nftables rules for every packet between two machines; the rules can record connections in the nftables set `@known`. */
   filter (...rules: readonly string[]): void {
     run('nft', ['-f', '-'], `table bridge faults {
   set known { type ipv4_addr . inet_service . ipv4_addr . inet_service; size 65535; flags dynamic; }
@@ -127,7 +127,7 @@ ${rules.join('\n')}
     this.#mending.push(() => { replace(next, former) })
   }
 
-  /** Restarts the translating router, which then knows none of the existing connections. */
+  /** Simulates a restart of the NAT router: it forgets all existing connections. */
   restartRouter (): void {
     this.#zone++
     of(this.#outer, TRANSLATED).run('nft', ['-f', '-'], translation(this.#zone))

@@ -17,11 +17,11 @@ const USAGE = `npm run test:network -- [PART-OF-A-FAULT'S-NAME …] [--logs DIR]
   --logs DIR    keeps what all nodes logged until the end of a fault that failed
   needs Linux, nftables, iproute2 and the right to make network namespaces; says so and ends with 0 where something lacks`
 
-/** The maximum ms without a successful set through a node that is not cut off, on an otherwise idle machine. */
+/** A gap is a time in which no `set` succeeds through a node that is not cut off. This is the longest allowed on an idle machine, in ms. */
 const GAP_MS_MAX = 5000
-/** ms for which a fault lasts: long enough to notice a gap that is too long. */
+/** How long a fault lasts at least, in ms: long enough for a gap to exceed `GAP_MS_MAX`. */
 const FAULT_MS = 7000
-/** A shorter time is not a gap: it is normal between two successful sets. */
+/** A pause shorter than this is normal between two successful sets, so it does not count as an open (still continuing) gap. */
 const OPEN_MS_MIN = 1000
 const HEALED_MS_MAX = 60_000
 
@@ -41,7 +41,7 @@ async function suffer (fault: Fault, lab: Lab, cluster: Cluster, watch: Watch): 
   const connected = MACHINES.filter((machine) => !cut.includes(machine))
   const isOver = (): boolean => {
     const { ms, isOpen } = watch.gapThrough(connected)
-    // An open gap is observed until it has ended or is too long.
+    // If a gap is still open after `FAULT_MS`, the fault continues until the gap ends or exceeds the limit.
     return performance.now() - begunMs > FAULT_MS && (!isOpen || ms < OPEN_MS_MIN || ms > GAP_MS_MAX * waiting.factor)
   }
   await eventually('the fault is over', isOver)

@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs'
 
-/** The maximum factor. If the processes get even less CPU time, no result is meaningful. */
+/** The cap on `Waiting.factor`. If processes are slowed down more than this, no test result is meaningful. */
 const FACTOR_MAX = 4
 
 /**
- * Measures how much other programs have slowed down some processes since this object was created. A factor of 2 means that the processes spent half
- * of the time waiting for a processor. Tests multiply their time limits by the factor, so that they also pass on a busy machine.
+ * Measures how much other programs have slowed down the given processes since this object was created. A factor of 2 means that the processes spent
+ * half of the time waiting for a processor. Tests multiply their time limits by the factor, so that they also pass on a busy machine.
  */
 export class Waiting {
   readonly #before: ReadonlyMap<number, Times>
@@ -26,7 +26,7 @@ export class Waiting {
   }
 }
 
-/** How long a process's main thread ran and waited for a processor, in ns. */
+/** How long a process's main thread ran, and how long it waited for a processor, in ns. */
 interface Times {
   readonly ran: number
   readonly waited: number

@@ -36,7 +36,7 @@ class Line {
   }
 }
 
-/** The longest time during which no set to one partition succeeded through one node. */
+/** For one node and one partition: the longest time without a successful `set`. */
 export interface Gap {
   readonly machine: number
   readonly ms: number
@@ -83,7 +83,7 @@ export class Watch {
     return gaps.reduce((longest, gap) => gap.ms > longest.ms ? gap : longest)
   }
 
-  /** Why the cluster is not healthy yet; undefined: it is healthy. Only the clients' results since `begin` count. */
+  /** Why the cluster is not healthy yet, or undefined if it is healthy. Only the clients' results since `begin` count. */
   get trouble (): string | undefined {
     for (const machine of MACHINES) {
       const status = this.#statuses.get(machine)

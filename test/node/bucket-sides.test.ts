@@ -18,11 +18,14 @@ const RANGE = { first: toBucket(8), last: toBucket(31) }
 const BUCKETS = Array.from({ length: RANGE.last - RANGE.first + 1 }, (_, index) => toBucket(RANGE.first + index))
 const KEY = Buffer.from('key')
 
-/** A state: one value for each bucket. */
+/** A partition's state: one value for each hash bucket. */
 type Values = readonly Buffer[]
 const randomValues = (): Values => BUCKETS.map(() => randomBytes(MEBIBYTE))
 
-/** One process that stores a partition's values in LevelDB, without the rest of a node. */
+/**
+ * One process that stores a partition's values in LevelDB, without the rest of a node. Each hash bucket has two storage areas, its front and back
+ * side. One side holds the data; an incoming snapshot, called a draft, is written to the other.
+ */
 class Store {
   readonly disk: LevelDisk
   readonly sides: BucketSides
@@ -68,7 +71,7 @@ class Store {
     this.#isKilled = isKilled
   }
 
-  /** The process ends, whatever it was doing. */
+  /** Simulates killing the process, whatever it is doing. */
   async kill (): Promise<void> {
     this.#isKilled = true
     await this.disk.close()
@@ -78,7 +81,7 @@ class Store {
     return BUCKETS.every((bucket, index) => values[index]?.equals(this.disk.get(this.sides.dataKey(bucket, KEY)) ?? KEY) === true)
   }
 
-  /** Waits until each bucket has data only on the side that is read. @returns the number of values on the front and on the back sides */
+  /** Waits until each bucket has data only on its active side. @returns the number of values on the front and on the back sides */
   async settled (): Promise<readonly number[]> {
     if (!this.sides.isFree(RANGE)) await new Promise<void>((resolve) => { this.sides.afterNextDeletion(resolve) })
     await eventually('the draft has no record any more', () => this.disk.get(draftKey(PARTITION)) === undefined)

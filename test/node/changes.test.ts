@@ -15,7 +15,7 @@ const founded = (): ClusterMap => foundMap({
   partitionCount: 2, replicaSets: undefined, replicaCount: 3
 })
 
-/** Nodes 1 … 4, at most one of them the coordinator; messages arrive when `deliver` is called. */
+/** Nodes 1 … 4. At most one is the coordinator, which decides on changes of the cluster map. Messages arrive when `deliver` is called. */
 class Nodes {
   map = founded()
   coordinator: number | undefined = 1
@@ -147,7 +147,7 @@ suite('map changes that clients request', ({ test }) => {
   test('are not decided by a new coordinator before it has applied the last changes of its predecessor', () => {
     const nodes = new Nodes()
     const answers: ChangeAnswer[] = []
-    nodes.isMapOutdated = true // the predecessor has committed that member 2 leaves
+    nodes.isMapOutdated = true // the previous coordinator has committed a `leave` for member 2
     nodes.at(1).ask({ kind: 'stay', member: toMemberId(2) }, 5000, 0, (answer) => { answers.push(answer) })
     nodes.at(1).tick(0)
     expect.equal(answers, [])

@@ -8,10 +8,10 @@ import { clusterIdOf, nodeName, peerOf } from '../cluster-map/harness.js'
 import { expect } from '../harness.js'
 
 export const REPLACE_AFTER_MS = 10_000
-/** A coordinator that has proposed no move for this long has finished. */
+/** The coordinator counts as finished once it has proposed no replica move for this long. */
 const CALM_MS = 4000
 
-/** A coordinator for a cluster with the given numbers of members, partitions and copies. */
+/** A coordinator, which decides where replicas go, in a fake cluster with the given numbers of members, partitions and copies per partition. */
 export class CoordinatorFixture {
   map: ClusterMap
   isCoordinator = true
@@ -26,7 +26,7 @@ export class CoordinatorFixture {
   readonly goneSince = new Map<number, number>()
   /** Members that have not answered lately. */
   readonly suspect = new Set<number>()
-  /** Process generations of the members that were restarted. */
+  /** For each restarted member, its generation: how many times its process has started. */
   readonly generations = new Map<number, number>()
   /** Members whose disks are nearly full. */
   readonly full = new Set<number>()
@@ -87,7 +87,7 @@ export class CoordinatorFixture {
     return commands
   }
 
-  /** Reports that the replicas of all partitions are where the map places them. Partitions in `except` send no report. */
+  /** Tells the coordinator that all replicas are where the cluster map places them. Partitions in `except` send no report. */
   report (except: readonly number[] = [], master = 1): void {
     const groups = [
       ...this.map.partitions.map(({ id, range, replicas }) => ({ partition: id, ...rolesOf(replicas), slice: { range, keyCount: this.keyCount, sizeBytes: this.sizesBytes.get(id) ?? this.partitionBytes, seal: undefined } })),

@@ -47,7 +47,7 @@ suite('the coordinator', ({ test }) => {
   })
 
   test('moves many small partitions at a time beside large ones, and partitions of 100 KB or 1 MB nearly as fast', () => {
-    /** Counts the checks until a new member has its share of the small partitions, and of the large ones. */
+    /** Counts the coordinator's periodic checks until a new member has its share of the partitions: one count for the small, one for the large. */
     const checksUntilBalanced = (largeBytes: number, largeCount: number): [small: number, large: number] => {
       const fixture = new CoordinatorFixture(3, 128)
       fixture.partitionBytes = 1000
@@ -190,7 +190,7 @@ suite('the coordinator', ({ test }) => {
     expect.equal(votersAt(nowMs + REPLACE_AFTER_MS - 2000), [1, 2, 3])
     expect.equal(votersAt(nowMs + REPLACE_AFTER_MS), [1, 2, 4])
     fixture.goneSince.set(4, nowMs + REPLACE_AFTER_MS)
-    fixture.report([SYSTEM_PARTITION]) // the map's master could not change the voters yet, so its last report names the old ones
+    fixture.report([SYSTEM_PARTITION]) // the Raft group of the cluster map has not changed its voters yet, so its last report names the old ones
     expect.equal(seated.length, 3)
     expect.equal(votersAt(nowMs + REPLACE_AFTER_MS + 2000), [1, 2, 3])
     admit(5)
@@ -235,7 +235,7 @@ suite('the coordinator', ({ test }) => {
     fixture.map = applyMapCommand(fixture.map, { kind: 'place', partition, from: replicas, to: there }).map
     leave(fixture, leaver)
     for (let i = 0; i < 20; i++, nowMs += 500) {
-      fixture.report([partition]) // its master may have placed a copy on the leaver since its last report
+      fixture.report([partition]) // no report for this partition: since the last one, its master may have placed a copy on the leaver
       expect.not(fixture.commands(nowMs).some(({ kind }) => kind === 'remove'))
     }
     expect.not(fixture.map.partitions.some((placed) => placed.replicas.includes(leaver)))
@@ -318,7 +318,7 @@ suite('the coordinator', ({ test }) => {
     for (const isHeard of [true, false]) lacksQuorum(isHeard)
   })
 
-  /** @param isHeard whether the coordinator has reports from before the machines were lost, because it already was the coordinator then */
+  /** @param isHeard whether this node was already the coordinator before the machines were lost, and so has the masters' reports from then */
   function lacksQuorum (isHeard: boolean): void {
     const before = new CoordinatorFixture(6, 16)
     const nowMs = before.settle(0)

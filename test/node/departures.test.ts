@@ -68,7 +68,7 @@ suite('a process that leaves the cluster when it is stopped', ({ test }) => {
     const world = await grown('hangs', 'abcd', 4)
     const { disk } = world.node('d')
     disk.stall(true)
-    await world.run(25_000) // until the others know it
+    await world.run(25_000) // until the other nodes know that the disk hangs
     const answers = askToGo(world, 'd')
     expect.ok(await world.until(() => answers.length > 0, 10_000))
     expect.is(answers[0]?.code, 'change_refused')

@@ -11,10 +11,10 @@ import { leave } from './recovery-life.js'
 import { ask, ends, isReady, mapOn } from './scaling-world.js'
 
 const NAMES = ['n1', 'n2', 'n3', 'n4']
-/** Groups whose plan cannot end, because n5 is never started. */
+/** Replica groups that the cluster can never finish moving to, because n5 is never started. */
 const STUCK = [['n1', 'n2', 'n5']]
 
-/** Four nodes with one file, and what their logs say about edits. */
+/** Four simulated nodes that start with the same configuration file. Collects what they log about later edits of that file. */
 class Nodes {
   readonly world: World
   #lines: string[] = []
@@ -41,7 +41,7 @@ class Nodes {
     this.world.start(name)
   }
 
-  /** Restarts a node with this file, and returns the first outcome in its log. */
+  /** Restarts a node with this configuration file, and returns the first outcome that it logs for the edit (such as accepted or dropped). */
   async edit (name: string, file: NamedFile): Promise<string> {
     this.#lines = []
     this.restart(name, file)

@@ -7,7 +7,7 @@ import { grown, mapOn } from './scaling-world.js'
 
 const NAMES = 'abcd'
 
-/** A cluster whose coordinator and last member cannot connect to each other. */
+/** A cluster in which the coordinator (the leader of the cluster map's Raft group) and one other member cannot connect to each other. */
 async function separated (seed: string, forMs = 10_000): Promise<{ readonly world: Awaited<ReturnType<typeof grown>>, readonly coordinator: string, readonly other: string }> {
   const world = await grown(seed, NAMES, 4)
   const coordinator = world.node('a').driver?.status().coordinator as string
@@ -17,7 +17,7 @@ async function separated (seed: string, forMs = 10_000): Promise<{ readonly worl
   return { world, coordinator, other }
 }
 
-/** Five nodes that all vote on the map. The coordinator cannot connect to the last `count` others. */
+/** Five nodes that are all voters in the cluster map's Raft group. The coordinator cannot connect to the last `count` of the other nodes. */
 async function separatedVoters (seed: string, count: number): Promise<{ readonly world: Awaited<ReturnType<typeof grown>>, readonly coordinator: string, readonly voters: () => number }> {
   const world = await grown(seed, 'abcde', 1, { tuning: { replaceAfterMs: 10_000 } })
   const voters = (): number => mapOn(world, 'c').systemVoters.length

@@ -3,7 +3,7 @@ import { expect, suite } from '../harness.js'
 
 const HEARTBEAT_MS = 100
 const TIMEOUT_MS = 1000
-/** Late turns of the event loop do not count in the first five election timeouts after the start. */
+/** Event loop delays are ignored for the first five election timeouts after a node starts. */
 const STARTED_MS = 5 * TIMEOUT_MS
 
 /** A node whose event loop turns every 50 ms, unless `stop` suspends the process. The duration of its disk flushes can be set. */
@@ -11,7 +11,7 @@ class Loop {
   readonly fitnessMonitor = new FitnessMonitor({ heartbeatMs: HEARTBEAT_MS, electionTimeoutMsMin: TIMEOUT_MS }, 0)
   nowMs = 0
 
-  /** @param flushMs the duration of each flush, one after the other; 0: no flushes */
+  /** @param flushMs how long each flush takes, or 0 for no flushes. Flushes run back to back. */
   run (durationMs: number, flushMs = 0): this {
     const untilMs = this.nowMs + durationMs
     let begunMs = this.nowMs
@@ -31,7 +31,7 @@ class Loop {
     return this
   }
 
-  /** Runs without faults until the node is fit. @returns how long that took, in ms */
+  /** Runs without faults until the node is fit to lead. @returns how long that took, in ms */
   recover (): number {
     const fromMs = this.nowMs
     while (this.fitnessMonitor.fitness !== 'fit') this.run(50)

@@ -14,11 +14,11 @@ const OTHER = toPeerId('12D3KooWother'.padEnd(52, 'z'))
 const MASTER = toPeerId('12D3KooWmaster'.padEnd(52, 'z'))
 const masterId = toMemberId(3)
 
-/** One partition has all buckets. */
 const MIB = 1024 * 1024
+/** A cluster map with a single partition, which owns all hash buckets. */
 const MAP = { partitions: [{ id: toPartitionId(0), range: { first: 0, last: BUCKET_COUNT - 1 } }] } as unknown as ClusterMap
 
-/** A gateway of a node that forwards every request to one other node. */
+/** A node's gateway (the part that routes clients' requests), set up to forward every request to one other node. */
 class Asked {
   readonly gateway: Gateway
   readonly requests: KvRequestMessage[] = []
@@ -26,7 +26,7 @@ class Asked {
   arrivedBytes = 0
   readonly #outbox: Outbox
 
-  /** @param queue the requests that wait for the replica on this node; undefined: it has none */
+  /** @param queue the requests that wait for the replica on this node; undefined if this node has no replica */
   constructor (generation: number, queue?: RequestQueue) {
     const sent = (frame: Uint8Array): void => {
       for (const message of decodeKvFrame(frame)) if (message.kind === 'request') this.requests.push(message.request)

@@ -24,8 +24,8 @@ const decoders: Record<ChannelName, (payload: Uint8Array) => readonly unknown[]>
 }
 
 /**
- * Messages that may end a node or its membership by design: a member may report that a node runs on an old disk, and the coordinator may remove a
- * member. (`sendMap` sends maps with the same nodes.)
+ * Messages that `lie` never sends, because by design they can stop a node or end its membership: a member can report that a node runs on an old
+ * disk, and the coordinator can remove a member from the cluster map. (`sendMap` does send maps, but they keep the same nodes.)
  */
 const POWERFUL: ReadonlyArray<ClusterMessage['kind']> = ['hello', 'refuse', 'mark', 'map', 'map-changes']
 
@@ -35,7 +35,7 @@ class Liar {
   readonly #random: Prng
   readonly #name: string
   readonly #victim: string
-  /** The last values that messages contained, by the names of the fields. */
+  /** The most recent values seen in messages, by field name. */
   readonly #seen = new Map<string, unknown[]>()
   /** The last append that the victim received for each partition. */
   readonly #appends = new Map<PartitionId, Append>()
@@ -108,7 +108,7 @@ class Liar {
     return { ...last, term, prevIndex: prev.index, prevTerm: prev.term, entries, commitIndex: toLogIndex(prev.index + this.#random.below(entries.length + 1)), round: last.round + 1 }
   }
 
-  /** Sends one message. A few of the random ones are not well-formed, and are left out. */
+  /** Sends one message. A few of the randomly generated messages are malformed, and are not sent. */
   lie (): void {
     const channel = this.#pick<ChannelName | 'append'>(['append', 'append', 'cluster', 'kv', 'membership', 'replication', 'urgent'])
     this.#try(() => {

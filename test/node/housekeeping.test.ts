@@ -4,7 +4,7 @@ import { expect, suite } from '../harness.js'
 
 const FLUSHED: readonly NodeInput[] = [{ kind: 'flushed', error: undefined }]
 
-/** Runs one turn of data traffic at each of the given times. `ticks` are the times at which the part ran. */
+/** Runs one turn (pass of the node's main loop) with only data traffic at each given time. `ticks` are the times at which housekeeping ran. */
 function afterTurns (times: readonly number[]): { housekeeping: Housekeeping, ticks: number[] } {
   const ticks: number[] = []
   const housekeeping = new Housekeeping([{ tick: (nowMs) => { ticks.push(nowMs) }, nextDeadlineMs: 500 }])

@@ -8,7 +8,7 @@ import { ask, complete, crashInTurn, ends, filled, grown } from './scaling-world
 
 const KEY_COUNT = 24
 const ALL = { first: toBucket(0), last: toBucket(1023) }
-/** The logs keep only a few of the `MISSED` values. A member without these values needs a snapshot, which takes more than 20 s. */
+/** The logs retain only a few of the `MISSED` writes, so a member that missed them all needs a snapshot. At `BANDWIDTH`, that takes over 20 s. */
 const tuning = { replaceAfterMs: 20_000, logRetainBytes: 200_000, logBytesMin: 1000, lazyFlushMs: 10 }
 const MISSED = 50
 const VALUE = 'x'.repeat(50_000)
@@ -24,7 +24,7 @@ async function outdate (world: World, master: string, names: string): Promise<vo
   for (const name of names) world.network.setLink(world.node(master).address, world.node(name).address, { bandwidth: BANDWIDTH })
 }
 
-/** Two members, of which the second one has an old copy, and is being sent a new state. */
+/** A cluster of `a` and `b`, in which `b` has an outdated copy of the partition and is receiving a snapshot to replace it. */
 async function refilled (seed: string): Promise<World> {
   const world = await grown(seed, 'ab', 1, { replicas: 2, tuning })
   await filled(world, KEY_COUNT)
@@ -36,7 +36,7 @@ async function refilled (seed: string): Promise<World> {
   return world
 }
 
-/** The second member is down for so long that it needs a snapshot. */
+/** Keeps `b` down until it has missed so many writes that it needs a snapshot. Then restarts `b`, and waits for the installation to begin. */
 async function outdated (world: World, availableBytes = Infinity): Promise<void> {
   world.crash('b', 'nothing')
   await outdate(world, 'a', 'b')
@@ -131,7 +131,7 @@ suite('an old copy that a snapshot replaces', ({ test }) => {
     await world.run(1000)
   }
 
-  /** How many values are on one side of all buckets. */
+  /** How many values `b` has on one side of its disk. Each hash bucket has two storage areas, called sides, so that two copies can coexist. */
   const sizeOf = (world: World, isBack: boolean): number => world.node('b').disk.contents(dataRange(ALL, isBack)).length
 
   test('remains if the replacement of another member\'s old copy was interrupted before', async () => {
@@ -166,7 +166,7 @@ suite('old copies whose logs reach a merge', ({ test }) => {
   }, { limitMs: 60_000 })
 })
 
-/** `b` has all votes, and `a` and `c` have copies that missed its last writes. */
+/** A cluster in which `b` is the only voter. `a` and `c` are down, and their copies lack the last writes of `b`. */
 async function alone (seed: string, partitions: number, options: Partial<NodeTuning>): Promise<World> {
   const world = await grown(seed, 'abc', partitions, { tuning: options })
   await filled(world, KEY_COUNT)

@@ -38,7 +38,7 @@ suite('states that are written to disk with a delay', ({ test }) => {
     const { world, node } = await written('apart', 4)
     const storedAtMs = new Set<number>()
     for (let ms = 0, before = storedKeys(node); ms <= 2 * defaultTuning.lazyFlushMs; ms += 100) {
-      await world.set('a', 'another key', `value ${ms}`) // states are written with the batches that a request waits for
+      await world.set('a', 'another key', `value ${ms}`) // applied values go to disk with a request's flush
       await world.run(100)
       const stored = storedKeys(node)
       if (stored > before) storedAtMs.add(ms)

@@ -8,7 +8,10 @@ import { expect, suite } from '../harness.js'
 /** Each record counts as 1000 bytes, because the log adds an overhead of 512 bytes. */
 const RECORDS = Array.from({ length: 10 }, (_, at) => ({ first: toLogIndex(at + 1), last: toLogIndex(at + 1), bytes: 1000 - 512 }))
 
-/** The last entry that a node with four logs drops from a log of ten entries of 1000 bytes. Slaves need the entries after `neededIndex`. */
+/**
+ * Returns the index of the last entry that compaction drops from a log of ten 1000-byte entries. The node has four logs, so each log's share is a
+ * quarter of `allBytes`. Slaves need the entries after `neededIndex`.
+ */
 function dropped (neededIndex: number, { allBytes, otherBytes, isSendingSnapshot = false, isAnswering = false }: { readonly allBytes: number, readonly otherBytes: number, readonly isSendingSnapshot?: boolean, readonly isAnswering?: boolean }): number | undefined {
   const budget = new LogBudget({ logRetainBytes: allBytes, logBytesMin: 1, logBytesMax: Infinity }, { all: [1, 2, 3, 4], logBytes: 10_000 + otherBytes })
   const retention = new LogRetention(budget, new LogRecords(toPartitionId(0), undefined as unknown as GroupCommit, RECORDS))

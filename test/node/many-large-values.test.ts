@@ -9,15 +9,15 @@ import { mapOn } from './scaling-world.js'
 
 const NAMES = ['a', 'b', 'c']
 const VALUE = new Uint8Array(900_000).fill(65)
-/** With one value for each partition, a master would send more to each slave than fits in the queue of the transport (16 MiB). */
+/** So many that one value per partition, sent all at once from master (leader) to slave (follower), would overflow the transport's 16 MiB queue. */
 const PARTITIONS = 64
 const FOLLOWERS = 2
-/** How often each value may be sent to each slave, on average. It was 2.5 when the bytes in flight were limited per partition, not per slave. */
+/** Limit on how often a value is sent to a slave, on average. We measured 2.5 when bytes in flight were limited per partition, not per slave. */
 const COPIES_MAX = 1.5
 
 const nameAt = (at: number): string => NAMES[at % NAMES.length] ?? ''
 
-/** Starts a cluster with one partition for each of the groups, and waits until all partitions are quiescent. */
+/** Starts a cluster with one partition for each of the groups, and waits until all partitions are quiescent (idle, no heartbeats). */
 async function startCluster (groups: string[][]): Promise<World> {
   const world = new World({ seed: 'many large values' })
   for (const name of NAMES) world.add(name, namedOrigin(NAMES, { partitions: groups.length, groups }))
@@ -31,7 +31,7 @@ function keyIn (world: World, partition: number): string {
   for (let count = 0; ; count++) if (partitionAt(mapOn(world, 'a'), bucketOf(Buffer.from(`key ${count}`))).id === partition) return `key ${count}`
 }
 
-/** Starts a cluster, limits its links, and starts clients that write one large value after another. The counts that are returned keep changing. */
+/** Starts a cluster, limits its links, and starts clients that write one large value after another. The returned counts are updated live. */
 async function startWriting (bandwidth: number, writerCount: number): Promise<{ world: World, sentBytes: Record<'replication' | 'values', number>, answers: string[] }> {
   const world = await startCluster(Array.from({ length: PARTITIONS }, (_, at) => NAMES.map((_name, place) => nameAt(at + place))))
   world.network.setDefault({ ...calmLink, bandwidth })
@@ -58,8 +58,9 @@ suite('large values for many partitions', ({ test }) => {
     expect.ok(copies <= COPIES_MAX * FOLLOWERS, `${copies.toFixed(2)} bytes were sent for each of ${acknowledged} acknowledged values' bytes`)
   })
 
-  // These writers fill the links, so more of them would only wait longer. Most of them may happen to wait for the same master, whose entries share
-  // each link with the values that it forwards. With half of 1,250,000 bytes a second, 12 values take 17 s, and 24 would take longer than the timeout.
+  // These writers saturate the links, so more writers would only wait longer. By chance, most of them can be waiting for the same master. That node's
+  // log entries share each link with the client values that it forwards to other masters, so they may get only half the bandwidth. At half of
+  // 1,250,000 bytes a second, 12 values take 17 s, and 24 would take longer than the timeout.
   for (const [bandwidth, writerCount] of [[1_250_000, 12], [500_000, 6]] as const) {
     test(`over links of ${bandwidth} bytes a second: no master changes, no request fails, and each value is forwarded once`, async () => {
       const { world, sentBytes, answers } = await startWriting(bandwidth, writerCount)
@@ -108,7 +109,7 @@ suite('a quiescent partition beside a large value', ({ test }) => {
     const master = world.node('a')
     master.write({ op: 'set', key: Buffer.from(keyIn(world, 1)), value: VALUE }, { timeoutMs: 5000 }, () => {})
     await world.run(30)
-    await world.get('a', key, { timeoutMs: 30 }) // its round, which repeats the offer, waits behind the large value
+    await world.get('a', key, { timeoutMs: 30 }) // this read's heartbeats repeat the offer to stay quiescent, and queue behind the large value
     master.disk.failReads(new DiskError('read_failed', 'a simulated read error'))
     await world.get('a', key, { consistency: 'local', timeoutMs: 5 })
     expect.is(master.driver?.partitions()[0]?.role, 'installing')

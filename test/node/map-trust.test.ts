@@ -10,13 +10,13 @@ suite('a stranger that claims to have a newer map', ({ test }) => {
     let isAmongMembers = false
     const cluster = { map: undefined, memberOf: () => undefined, hasOthers: true, isAmongMembers: () => isAmongMembers }
     const trust = new MapTrust(cluster, { isMajorityPresent: () => false }, { coordinatorMap: undefined } as unknown as SystemPartition, 0)
-    /** Whether operators are told about a claim at this time. */
+    /** The stranger claims at `nowMs` to have a newer cluster map. Returns whether operators are told about it. */
     const isMentioned = (nowMs: number): boolean => {
       trust.tick(nowMs)
       expect.not(trust.believes(STRANGER, nowMs))
       return trust.isContradicted(nowMs)
     }
-    expect.not(isMentioned(0)) // just after the start, the stranger has connected first
+    expect.not(isMentioned(0)) // the node has just started, and the stranger has connected before any member
     isAmongMembers = true
     trust.tick(1000)
     isAmongMembers = false

@@ -10,7 +10,7 @@ const QUESTION: ForwardableMessage = { kind: 'plan-request', id: 1, partitionCou
 /** A map with only the peer ids of its members, because the relay reads nothing else. */
 const mapWith = (peers: readonly PeerId[]): ClusterMap => ({ members: peers.map((peer) => ({ peer })) }) as unknown as ClusterMap
 
-/** Members 1 … 4, some pairs of which are not connected. Records which member received a message from which. */
+/** Members 1 … 4, some pairs of which are not connected. `heard` records the receiver and the original sender of each message. */
 class Net {
   readonly heard: string[] = []
   readonly gone = new Set<number>()
@@ -75,7 +75,7 @@ suite('messages that a third member forwards', ({ test }) => {
     expect.is(net.passes(2, 3, 1, [2, 3, 4]), 0)
   })
 
-  /** The messages that one of 40 members sends to reach all others, if only one of them is connected. */
+  /** The messages that member 1 of 40 sends to reach all others, when it has completed a handshake only with member 2. */
   const sentToMany = (isConnected: boolean | undefined): unknown[] => {
     const sent: ClusterMessage[] = []
     const peers = Array.from({ length: 40 }, (_, index) => peerOf(index + 1))

@@ -14,7 +14,7 @@ const MAP = foundMap({
 /** The same map, but the node of the learner has never joined. */
 const MAP_WITHOUT_LEARNER = { ...MAP, members: MAP.members.map((member) => member.id === toMemberId(4) ? { ...member, peer: undefined } : member) }
 
-/** 1 if the partition lacks copies, otherwise 0. `report` is the last report of its master; undefined: there was none yet. */
+/** 1 if the partition lacks copies, otherwise 0. `report` is the last report of its master (Raft leader), or undefined if there is none yet. */
 function missing (report: { readonly voters: readonly MemberId[], readonly learners: readonly MemberId[], readonly incomplete?: readonly MemberId[] } | undefined, gone: readonly MemberId[] = [], map = MAP): number {
   return missingCopies({
     map, toRepair: new Set(), isAwaited: (member) => !gone.includes(member),

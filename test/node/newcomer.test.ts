@@ -62,7 +62,7 @@ suite('a new machine is ready when it has the copies that the cluster is missing
 
   test('even if the configuration places the copies, and the machine takes the name of a lost one', async () => {
     const world = new World({ seed: 'a new slave' })
-    const names = ['a', 'c', 'd', 'b'] // the first three vote on the map
+    const names = ['a', 'c', 'd', 'b'] // the first three are the voters of the Raft group that stores the cluster map
     for (const name of names) world.add(name, { kind: 'joiner' })
     for (const name of names) {
       world.node(name).origin = namedOrigin(names, { partitions: 2, groups: [['c', 'b']] })

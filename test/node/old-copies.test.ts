@@ -6,7 +6,7 @@ import { ask, filled, grown, mapOn } from './scaling-world.js'
 
 const KEY_COUNT = 24
 
-/** The nodes with a copy of any partition, except `late`. */
+/** The nodes that have a copy of any partition, according to the cluster map on node `at`. The node named `late` is left out. */
 const holders = (world: World, at: string, late: string): string[] => {
   const { members, partitions } = mapOn(world, at)
   return members.filter(({ id, name }) => name !== late && partitions.some(({ replicas }) => replicas.includes(id))).map(({ name }) => name)
@@ -26,7 +26,7 @@ suite('a node that returns with copies from before a split or a merge, when all 
       await filled(world, KEY_COUNT)
       await world.run(3000)
       world.crash('e', 'nothing')
-      if (change === 'merge') await world.run(20_000) // partitions are not merged while the coordinator waits for the absent node
+      if (change === 'merge') await world.run(20_000) // the cluster merges no partitions while it still waits for the crashed node to return
       expect.is(await ask(world, 'a', to), undefined)
       expect.ok(await world.until(() => mapOn(world, 'a').plan?.state === 'done', 120_000), JSON.stringify(mapOn(world, 'a').plan))
       const lost = holders(world, 'a', 'e')

@@ -12,7 +12,7 @@ import { recover } from './recovery-life.js'
 
 const NAMED = ['a', 'b', 'c']
 const COUNT = 60
-/** Neighbours, the 2 other replicas, and up to 6 members with which the node compared membership records or to which it sent requests lately. */
+/** The members that a node watches, the 2 other replicas, and up to 6 recently contacted to compare membership records or to send requests. */
 const CONNECTIONS_MAX = NEIGHBOURS_MAX + 2 + 6
 
 const originOf = (names: readonly string[]): NodeOrigin => namedOrigin(names, { partitions: 2, groups: [NAMED], replicas: 3 })
@@ -28,7 +28,7 @@ suite('nodes in the overlay', ({ before, test }) => {
   })
   const world = new World({ seed: 'nodes in the overlay', tuning: { meshMembersMax: 40 }, log })
   let dialCount = 0
-  /** Nodes that are connected to no replica and no voter. */
+  /** Nodes with no connection to a, b or c, which hold all replicas and vote on the cluster map. */
   const strangers = (): VirtualNode[] =>
     world.running().filter((node) => NAMED.every((name) => node.transport?.isConnected(world.node(name).peer) === false))
 

@@ -49,7 +49,7 @@ suite('nodes that have swapped addresses while all were stopped', ({ test }) => 
     expect.ok(await world.until(() => names.every((name) => world.node(name).driver?.members().filter(({ health }) => health === 'alive').length === names.length), 30_000))
   })
 
-  /** Restarts all nodes. Each gets the address of the node at its position in `formerOwners`. */
+  /** Restarts all nodes. The i-th node gets the old address of the node named `formerOwners[i]`. */
   function restartAt (world: World, formerOwners: string): void {
     const addresses = [...formerOwners].map((name) => world.node(name).address)
     const nodes = world.running()

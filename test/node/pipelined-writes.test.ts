@@ -8,10 +8,10 @@ import { expect, suite } from '../harness.js'
 const THREE = ['a', 'b', 'c']
 const KEY = Buffer.from('k')
 const WRITE_COUNT = 50
-/** Some messages are dropped, so a slave sends some of the writes to the master a second time, a second later. */
+/** Some messages are dropped, so a slave (follower) has to resend some of the writes to the master (leader) after one second. */
 const network = { ...calmLink, dropOneIn: 20 }
 
-/** Sets one key through a node, in the order that the HTTP server uses for the requests of one connection. */
+/** Sets `KEY` through a node. The write is queued in `order`, just as the HTTP server queues the requests of one connection. */
 function write (world: World, through: string, order: RequestOrder, value: number, answered: (answer: KvAnswer) => void): void {
   const request = { isSafe: false, key: KEY, waiting: undefined, blocker: undefined, isBegun: false, settled: false, run: (step: () => void) => { step() }, fail: () => {} }
   order.enter(request)

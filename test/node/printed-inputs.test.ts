@@ -2,11 +2,11 @@ import type { NodeInput } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
 import { filled, grown } from './scaling-world.js'
 
-/** An input as text, without its functions: what a node is told, for logs and comparisons. */
+/** Formats an input of a node as text, for logs and comparisons. Callbacks in the input are left out. */
 const print = (input: NodeInput): string =>
   JSON.stringify(input, (_name, value: unknown) => value instanceof Uint8Array ? Buffer.from(value).toString('base64') : value)
 
-/** Runs a small cluster, and returns what each node is told after its start, in order. */
+/** Runs a small cluster, and returns the inputs that each node receives after its start, in order. */
 async function inputsOf (seed: string): Promise<string[]> {
   const world = await grown(seed, 'abc', 2)
   const printed: string[] = []

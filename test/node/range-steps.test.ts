@@ -23,7 +23,7 @@ function after (map: ClusterMap, ...commands: MapCommand[]): ClusterMap {
 const scale = (partitionCount: number): MapCommand => ({ kind: 'scale', partitionCount, placement: undefined, stepCount: 0, sizeBytes: 0 })
 const sealedAt = { index: toLogIndex(7), term: toTerm(2) }
 
-/** The next step of the master of a partition that holds these buckets. */
+/** The command that a partition's master (leader) proposes next, if the partition holds the buckets (hash slots) `first` to `last`. */
 const next = (map: ClusterMap, partition: number, first: number, last: number, state: { sealed?: number, mapEpoch?: number } = {}): unknown => nextSliceCommand({
   self, partition: toPartitionId(partition), map,
   slice: { ...emptySlice({ first: toBucket(first), last: toBucket(last) }), sealed: toEpoch(state.sealed ?? 0), mapEpoch: toEpoch(state.mapEpoch ?? 0) }

@@ -4,7 +4,7 @@ import { World } from '../../sim/world/world.js'
 import type { WorldOptions } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 
-/** A lone founder `a` and joiners, started one after another. */
+/** Starts the nodes one after another. The first founds a cluster on its own, and the others join it. */
 async function grown (seed: string, names: readonly string[], options: { readonly partitions?: number, readonly replicas?: number } & Partial<WorldOptions> = {}): Promise<World> {
   const { partitions = 4, replicas = 3, ...rest } = options
   const world = new World({ seed, ...rest })
@@ -17,7 +17,7 @@ async function grown (seed: string, names: readonly string[], options: { readonl
   return world
 }
 
-/** How many replicas each node holds on its disk and serves, not counting the system partition. */
+/** How many replicas each node holds on its disk and serves, not counting the system partition (which replicates the cluster map). */
 const held = (world: World): Record<string, number> => Object.fromEntries(world.running().map((node) => [node.name, node.driver?.status().partitions.replicas ?? 0]))
 const mastered = (world: World): number[] => world.running().map((node) => node.driver?.status().partitions.masters ?? 0)
 
@@ -99,7 +99,7 @@ suite('replicas that are placed by the coordinator', ({ test }) => {
     world.start('d')
     await settles(world, { a: 3, b: 3, c: 3, d: 3 })
     await complete(world, 'd', 200)
-    // moved data is deleted at its old place
+    // data that has moved is deleted from its old node
     for (const node of world.running()) {
       const data = node.disk.entries({ from: Buffer.of(0), to: Buffer.of(0xff) }).filter(({ key }) => isDataKey(key)).length
       expect.ok(data < 200, `${node.name} holds ${data} keys`)

@@ -7,14 +7,14 @@ import type { Replica } from '../../src/node/replicas/replica.js'
 import { clusterIdOf, nodeName, peerOf } from '../cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 
-/** A cluster of three members with one partition. @param replicas the members that have it, by position */
+/** The map of a cluster with three members and one partition. @param replicas the members that hold the partition, as indexes from 0 */
 const mapWith = (replicas: readonly number[]): ClusterMap => foundMap({
   clusterId: clusterIdOf(1), clusterName: 'test', names: [1, 2, 3].map(nodeName),
   bound: new Map([1, 2, 3].map((number): [NodeName, PeerId] => [nodeName(number), peerOf(number)])), partitionCount: 1, replicaSets: [replicas], replicaCount: 1
 })
 const map = mapWith([0])
 
-/** A replica on member 2, where the map places none. */
+/** A replica on member 2, although the cluster map assigns no replica to that member. */
 function undesired (group: { readonly retiredIndex?: number, readonly isInstalling: boolean, readonly lastLeaderContactMs: number, readonly appliedIndex?: number, readonly commitIndex?: number }, asked: Array<readonly [members: readonly number[], nowMs: number]> = []): Replica {
   const retiredIndex = group.retiredIndex === undefined ? undefined : toLogIndex(group.retiredIndex)
   const configuration = { index: toLogIndex(1), voters: [toMemberId(1)], learners: [] }
@@ -69,7 +69,7 @@ suite('a replica that the map does not place here', ({ test }) => {
 })
 
 suite('a master whose slave has no usable copy', ({ test }) => {
-  /** The replica on member 1: the master, or damaged. Member 2 has a new copy that gets no snapshot. */
+  /** The replica on member 1, which is either the master (Raft leader) or damaged. Member 2 is a learner that needs a snapshot but gets none. */
   const replicaOf = (isMaster: boolean): Replica => ({
     partition: toPartitionId(0), failure: undefined, isMaster, isDamaged: !isMaster, retiredIndex: undefined, prefer () {},
     machine: { slice: undefined, sliceVersion: 0, keyCount: 0 },
@@ -98,7 +98,8 @@ suite('a master whose slave has no usable copy', ({ test }) => {
 })
 
 suite('a new master', ({ test }) => {
-  // Until its first heartbeat, a master knows no earlier commit index, and every slave that answers seems to have caught up.
+  // A follower counts as caught up if it has all that was committed at the last heartbeat. Before a new master's first heartbeat, any follower
+  // that answers passes this check.
   test('keeps an old copy until the new one has the log up to the last change of the replicas', () => {
     const steps: string[] = []
     const reconciler = reconcilerWith(() => {}, () => {})

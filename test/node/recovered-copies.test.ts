@@ -23,8 +23,8 @@ const copy = (partition: number, range: BucketRange, lastIndex = 10): GroupCopy 
 const rangeOf = (partition: number): BucketRange => partitionById(MAP, toPartitionId(partition))?.range ?? ALL
 
 /**
- * What the coordinator decides if members 1, 2, … have these copies: for each partition its id, the member from whose copy it continues, and its last
- * bucket. Instead of the bucket, 'empty' means that the partition starts without data.
+ * What the coordinator decides in a recovery if members 1, 2, … hold these copies. Each row is [partition id, member whose copy is used, the
+ * partition's last hash bucket]. The third value is 'empty' if the partition starts without data.
  */
 const decided = (...copies: ReadonlyArray<readonly GroupCopy[]>): unknown[] => decidedOn({}, ...copies)
 

@@ -16,10 +16,10 @@ const SELF = toMemberId(1)
 const PARTITION = toPartitionId(0)
 const found = (partitionCount: number): ClusterMap => foundMap({ clusterId: toClusterId('ab'.repeat(16)), clusterName: '', names: ['a', 'b'].map(toNodeName), bound: new Map(), partitionCount, replicaSets: Array.from({ length: partitionCount }, () => [0]), replicaCount: 0 })
 const FOUNDING = found(1)
-/** The partition has lost all its copies, and begins again on this node. */
+/** A cluster map in which the partition has lost all its copies, and starts again empty on this node. */
 const RECOVERED: ClusterMap = { ...FOUNDING, partitions: FOUNDING.partitions.map((placed) => ({ ...placed, recovery: { member: SELF, term: toTerm(2 ** 20), isEmpty: true } })) }
 
-/** The replicas of a node that has just started, on a disk that deletes ranges when the test says so. */
+/** The replicas of a node that has just started, on a fake disk that completes range deletions only when the test calls `settle`. */
 class Started {
   readonly replicas: ReplicaSet
   /** Deletions that the disk has not completed. */
@@ -42,7 +42,7 @@ class Started {
     commit.flush(0)
   }
 
-  /** The disk completes all writes and deletions, and those that follow. */
+  /** Completes all pending disk writes and deletions, and any further ones that they trigger. */
   settle (): void {
     this.#commit.flush(0)
     while (this.#deletions.length > 0) {

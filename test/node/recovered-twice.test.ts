@@ -7,7 +7,7 @@ import { complete, filled, grown, isReady, mapOn } from './scaling-world.js'
 
 const KEY_COUNT = 40
 
-/** A cluster that was recovered when only `a` was left. Since then the new nodes `x` and `y` have joined it, and have copies too. */
+/** A cluster that lost all nodes but `a`, and was forced to go on without them (`recover`). New nodes `x` and `y` then joined and got replicas. */
 async function survivedBy (seed: string): Promise<World> {
   const world = await grown(seed, 'abcd', 8, { replicas: 2, tuning: { replaceAfterMs: 5000 } })
   await world.run(3000)
@@ -72,7 +72,7 @@ suite('a cluster map that is recovered twice, each time without a copy of its lo
     }
     world.lose('a')
     expect.is(await recover(world, 'b', ['a']), undefined)
-    world.crash('b', 'nothing') // one more election, and so a term above that of the recovery
+    world.crash('b', 'nothing') // forces one more election, so the term rises above the one that the recovery set
     world.start('b')
     await isReady(world, 'b')
     await join('c', 'b')

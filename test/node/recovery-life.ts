@@ -6,12 +6,12 @@ import { ask, grown, isReady, mapOn } from './scaling-world.js'
 
 const KEY_COUNT = 24
 const NAMES = 'abcdefgh'
-/** µs for which a process continues after its node has left the cluster; equals `DEPARTED_MS` in src/ports/node-api.ts. */
+/** How long a process keeps running after its node has left the cluster, in µs. The same duration as `DEPARTED_MS` in src/ports/node-api.ts. */
 const DEPARTED_US = 2_000_000
 
 const pick = <Value>(random: Prng, values: readonly Value[]): Value => values[random.below(values.length)] as Value
 
-/** Asks a node to recover the cluster without the nodes in `lost`, which are lost for good. @returns why it refused; undefined: it did not refuse */
+/** Asks a node to recover the cluster without the nodes in `lost`, which are lost for good. @returns why it refused, or undefined if it did not */
 export async function recover (world: World, at: string, lost: readonly string[]): Promise<KvErrorDetail | undefined> {
   let answer: readonly [KvErrorDetail | undefined] | undefined
   world.node(at).driver?.recover(lost, { timeoutMs: 30_000 }, (given) => { answer = [given] })
@@ -26,7 +26,7 @@ export async function takesWrites (world: World, names: readonly string[]): Prom
   for (const name of names) for (let i = 0; i < KEY_COUNT; i++) expect.is((await world.set(name, `after ${i}`, name, 20_000)).kind, 'set', `${i} through ${name}`)
 }
 
-/** Asks a node to let a member leave. @returns why it refused; undefined: it did not refuse */
+/** Asks node `at` to make member `name` leave the cluster. @returns why the node refused, or undefined if it did not */
 export async function leave (world: World, at: string, name: string): Promise<KvErrorDetail | undefined> {
   let answer: readonly [KvErrorDetail | undefined] | undefined
   world.node(at).driver?.changeMember(name, 'leave', { timeoutMs: 10_000 }, (given) => { answer = [given] })
@@ -34,7 +34,7 @@ export async function leave (world: World, at: string, name: string): Promise<Kv
   return answer?.[0]
 }
 
-/** Writes through a node every 10 ms until stopped. @returns the keys whose writes were acknowledged, and a function that stops it */
+/** Writes through a node every 10 ms until stopped. @returns the keys whose writes were acknowledged, and a function that stops writing */
 function writeOn (world: World, at: string): { readonly acknowledged: ReadonlySet<string>, readonly stop: () => void } {
   const acknowledged = new Set<string>()
   let isOver = false
@@ -53,7 +53,7 @@ async function joins (world: World, name: string, through: readonly string[]): P
   await isReady(world, name)
 }
 
-/** Nodes `a`, `b` and `d`. Node `d` joined after `c` was lost and the others had restarted, so it knows `c` only from the map. */
+/** Nodes `a`, `b` and `d`. Node `d` joined after `c` was lost and the others had restarted, so it knows `c` only from the cluster map. */
 export async function joinedAfterLoss (seed: string): Promise<World> {
   const world = await grown(seed, 'abc', 1, { tuning: { replaceAfterMs: 5000 } })
   world.lose('c')
@@ -67,7 +67,7 @@ export async function joinedAfterLoss (seed: string): Promise<World> {
   return world
 }
 
-/** Waits until all these nodes have the same map. If there were two coordinators, the maps would stay different. */
+/** Waits until all these nodes have the same cluster map. If two nodes acted as coordinator (the map's leader), the maps would stay different. */
 export async function agree (world: World, names: readonly string[]): Promise<void> {
   const maps = (): string[] => names.map((name) => JSON.stringify(mapOn(world, name)))
   expect.ok(await world.until(() => new Set(maps()).size === 1, 20_000), `one map: ${[...new Set(maps())].join('\n')}`)
@@ -103,12 +103,12 @@ export async function recoveryLife (seed: string, options: Partial<WorldOptions>
   else await world.run(random.between(0, 1000))
 
   const late = leaver === undefined && names.length > 4 && random.below(3) === 0 ? pick(random, names) : undefined
-  if (late !== undefined) { // the late node's copies and map are older than those of the others: its map lacks the new member
+  if (late !== undefined) { // `late` is down while a new member joins, so its copies and its map fall behind those of the others
     world.crash(late, 'nothing')
     await joins(world, 'new', names.filter((name) => name !== late))
   }
   const members = names.filter((name) => name === late || (world.node(name).isUp && !world.node(name).hasDeparted))
-  if (members.length < 2) return // the other one has left
+  if (members.length < 2) return // one of the two nodes has left the cluster
   const lost = members.filter(() => random.below(2) === 0)
   if (lost.length === members.length) lost.pop()
   if (lost.length === 0) lost.push(members[0] as string)
@@ -127,7 +127,7 @@ export async function recoveryLife (seed: string, options: Partial<WorldOptions>
     }
   }
   if (late !== undefined && left.includes(late)) world.start(late)
-  await world.run(pick(random, [500, 1000, 10_000])) // meanwhile, nodes delete copies that had moved to the lost machines
+  await world.run(pick(random, [500, 1000, 10_000])) // meanwhile, nodes delete their old copies of partitions that had moved to the lost machines
   if (left.some((name) => world.node(name).hasDeparted)) return // the leaving member has handed everything over to the lost machines
   const held = await heldKeys(world, left)
   // A leaving member continues to leave, unless all other members are lost.

@@ -9,7 +9,7 @@ import { World } from '../../sim/world/world.js'
 import { agree, leave, recover, recoveryLife, takesWrites } from './recovery-life.js'
 import { ask, complete, filled, grown, isReady, mapOn } from './scaling-world.js'
 
-/** Number of random runs, with the seeds from 0. `recoveryLife` accepts any other seed, too. */
+/** The number of random runs. Their seeds are 0, 1, 2 and so on. `recoveryLife` accepts any other seed, too. */
 const LIFE_COUNT = 12
 
 suite('a cluster that has lost its quorums for good', ({ test }) => {
@@ -93,7 +93,7 @@ suite('a cluster that has lost its quorums for good', ({ test }) => {
 
   test('does not count a replica that was removed and added again, and is still empty', async () => {
     const world = await grown('removed', 'abcd', 2, { tuning: { replaceAfterMs: 20_000 } })
-    // A copy moves from c to d now, and back to c after d is lost. b does not learn this from a.
+    // A copy moves from c to d now, and back to c after d is lost. Node b is cut off from a, so a cannot tell it about these moves.
     world.partition(['a'], ['b'])
     await world.run(1500)
     world.crash('d', 'everything')
@@ -323,7 +323,7 @@ suite('a cluster that has lost its quorums for good', ({ test }) => {
     await takesWrites(world, ['b', 'c'])
   }, { limitMs: 60_000 })
 
-  // With seed 820011, a partition continues from a copy that is older than its last split.
+  // With seed 820011, a partition is recovered from a copy that predates the partition's last split.
   for (const seed of [...Array(LIFE_COUNT).keys(), 820011]) {
     test(`keeps every key with a remaining copy, and becomes as safe as it was: life ${seed}`, () => recoveryLife(String(seed)), { limitMs: 60_000 })
   }

@@ -6,10 +6,10 @@ import { expect, suite } from '../harness.js'
 const NAMES = ['a', 'b', 'c']
 const VALUE = 'v'.repeat(100_000)
 const KEYS = 200
-/** The number of writes while one slave is away. Their 6 MB are more than all logs together keep. */
+/** The number of writes while one slave is down. They total 6 MB, more than a node retains in all its logs together (`LOG_BYTES`). */
 const MISSED = 60
 const LOG_BYTES = 4_000_000
-/** Bytes per second. The snapshot of 20 MB takes at least 20 s, in which clients could write at least twice as much as the logs keep. */
+/** In bytes per second. The 20 MB snapshot takes at least 20 s. In that time, unthrottled clients would write at least twice `LOG_BYTES`. */
 const BANDWIDTH = 1_000_000
 /** Times between two writes: 250 ms is 0.4 MB/s; 20 ms is 5 MB/s, more than the slave can receive. */
 const WRITES_EVERY_MS = [250, 20]
@@ -42,7 +42,7 @@ suite('a slave that needs a snapshot', ({ test }) => {
       return installs > 0 && role === 'slave' && appliedIndex + LOG_BYTES / VALUE.length >= (reportOf('a').appliedIndex ?? Infinity)
     }
     const endMs = world.nowMs + 90_000
-    let isWhole = false // whether the slave has its snapshot, and the logs keep all entries that it still lacks
+    let isWhole = false // whether the slave has its snapshot, and all entries that it still lacks fit into `LOG_BYTES`
     for (let key = 0; !isWhole && world.nowMs < endMs; key = (key + 1) % KEYS) {
       await set(key)
       isWhole = await world.until(checkCaughtUp, everyMs)

@@ -9,7 +9,10 @@ import { expect, suite } from '../harness.js'
 const NAMES = ['a', 'b', 'c']
 const VALUE = 'v'.repeat(1000)
 const LOG_BYTES = 20_000
-/** A log is full at eight times its share, and two partitions share `LOG_BYTES`. Some entries may be under way at that moment. */
+/**
+ * Each of the two partitions (data and system) has a share of half of `LOG_BYTES`. A log is full at eight times its share, which is 4 * `LOG_BYTES`.
+ * The rest of this bound allows for entries that are in flight when the log becomes full.
+ */
 const BOUND_BYTES = 5 * LOG_BYTES
 
 const roleOfC = (world: World): string | undefined => world.node('c').driver?.partitions()[0]?.role
@@ -24,7 +27,7 @@ async function startCluster (): Promise<World> {
   return world
 }
 
-/** Waits until node c has a state, and lets one read of it fail, so that c gives it up. */
+/** Waits until node c has a state (its applied data), then makes one disk read fail, so that c gives up that state and needs a snapshot. */
 async function failRead (world: World): Promise<void> {
   const { disk } = world.node('c')
   expect.ok(await world.until(() => roleOfC(world) === 'slave', 60_000))
@@ -84,7 +87,7 @@ suite('a replica without a state that no snapshot reaches', ({ test }) => {
   /** Enough writes to fill the space for logs ten times. */
   const WRITE_COUNT = 10 * LOG_BYTES / VALUE.length
 
-  /** Returns a function after whose call snapshots arrive again. */
+  /** Makes every snapshot transfer fail. Returns a function that undoes this. */
   function loseSnapshots (world: World): () => void {
     const { network } = world
     const open = network.openSnapshot.bind(network)

@@ -9,7 +9,7 @@ const ids = (...numbers: number[]): MemberId[] => numbers.map(toMemberId)
 
 interface Sketch { readonly voters: number[], readonly learners?: number[], readonly desired: number[], readonly gone?: number[], readonly behind?: number[], readonly lost?: number[], readonly unsure?: number[], readonly unheard?: number[], readonly unfit?: number[], readonly empty?: number[], readonly leaving?: number[], readonly copies?: number }
 
-/** The next step of member 1, the master. */
+/** The next change that member 1, the master (Raft leader), makes to move its group towards the desired replicas. */
 function step ({ voters, learners = [], desired, gone = [], behind = [], lost = [], unsure = [], unheard = [], unfit = [], empty = [], leaving = [], copies = desired.length }: Sketch): string {
   const followers = [...voters, ...learners].filter((number) => number !== 1).map((number): StepFollower =>
     ({ member: toMemberId(number), isPresent: !gone.includes(number) && !unheard.includes(number), isSilent: gone.includes(number), hasJustAnswered: ![...gone, ...unsure, ...unheard].includes(number), isUnfit: unfit.includes(number), hasLostLog: lost.includes(number), isCaughtUp: !gone.includes(number) && !behind.includes(number), hasState: !empty.includes(number) }))

@@ -5,7 +5,7 @@ import { grown, mapOn } from './scaling-world.js'
 suite('members that crash soon after each start', ({ test }) => {
   const tuning = { replaceAfterMs: 20_000 }
 
-  /** Lets a process be down and up in turn, until `isEnough` or until the time limit. @returns whether it was enough */
+  /** Crashes and restarts a node repeatedly, until `isEnough` returns true or `limitMs` has passed. @returns false if the time ran out */
   const crashing = async (world: World, name: string, spell: { upMs: number, downMs: number, limitMs: number }, isEnough = (): boolean => false): Promise<boolean> => {
     for (const endMs = world.nowMs + spell.limitMs; world.nowMs < endMs;) {
       world.crash(name, 'nothing')
@@ -17,7 +17,7 @@ suite('members that crash soon after each start', ({ test }) => {
     return false
   }
 
-  /** Whether the map places copies or votes on a member. */
+  /** Whether the cluster map assigns this member a replica of any partition, or a vote in the Raft group that replicates the map. */
   const isPlaced = (world: World, name: string): boolean => {
     const { members, systemVoters, partitions } = mapOn(world, 'a')
     return [...systemVoters, ...partitions.flatMap(({ replicas }) => replicas)].some((id) => members.some((member) => member.id === id && member.name === name))

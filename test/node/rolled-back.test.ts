@@ -10,12 +10,12 @@ suite('disks that are rolled back before any other node knows how much they had'
     expect.is(world.node('a').driver?.status().partitions.masters, 1)
     const images = new Map([...names].map((name) => [name, world.node(name).disk.image()]))
     await filled(world, 20)
-    await world.run(200) // until all know the commit index, and before the next probes
+    await world.run(200) // long enough for all nodes to learn the commit index, but too short for the failure detector's next probes
     for (const [name, image] of images) {
       world.crash(name, 'nothing')
       world.node(name).disk.restore(image)
     }
-    // The node that has everything is cut off, so that it takes no part in the election.
+    // If the leader (a) was rolled back, cut off c, the only node that still has all writes, so that c takes no part in the election.
     if (names.includes('a')) world.partition([...names], ['c'])
     for (const name of names) world.start(name)
     expect.ok(await world.until(() => world.running().length === 3, 1000))

@@ -78,7 +78,7 @@ suite('a plan that waits', ({ test }) => {
   })
 })
 
-/** A cluster of two members whose two partitions, each with a copy on both members, are to be merged. */
+/** A cluster with two members and two partitions that are to be merged. Each member has a copy of both partitions. */
 function mergingPair (): { readonly first: MemberId, readonly second: MemberId, readonly begun: ClusterMap } {
   const [first, second] = members(1, 2) as [MemberId, MemberId]
   const names = [1, 2].map(nodeName)
@@ -138,8 +138,9 @@ suite('a merge', ({ test }) => {
     for (let nowMs = 0; nowMs < 2 * patienceMs; nowMs += 500) expect.equal(map.plan && scaling.nextCommands(map, map.plan, nowMs), [])
   })
 
-  // Found by the simulator (--leases 401449): a new coordinator had only a report from before the left partition was split into these two. It showed
-  // the buckets of both, so the coordinator took the merge for complete, and the right partition's buckets had no owner.
+  // Found by the simulator (--leases 401449): a new coordinator's only report on the left partition dated from before the split that created the
+  // right one. That report showed the hash buckets of both, so the coordinator considered the merge complete, and the right partition's buckets had
+  // no owner.
   test('is complete once the left partition\'s master has reported it since the decision; the same range from before the split does not count', () => {
     const merged = (mapEpoch: number): boolean => {
       const report: GroupPlacement = {

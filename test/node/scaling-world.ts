@@ -7,7 +7,10 @@ import { decodeClusterMap } from '../../protocols/cluster/index.js'
 import type { ClusterMap } from '../../protocols/cluster/index.js'
 import { expect } from '../harness.js'
 
-/** Nodes `a`, `b`, … of one cluster, founded by the first, with the requested number of copies if there are enough nodes. */
+/**
+ * Starts a cluster with one node for each letter of `names`: `a` founds it, and the others join. Waits until each partition has `replicas` copies, or
+ * one on every node if there are fewer nodes.
+ */
 export async function grown (seed: string, names: string, partitions: number, { replicas = 3, ...options }: Partial<WorldOptions> & { readonly replicas?: number } = {}): Promise<World> {
   const world = new World({ seed, ...options })
   for (const name of names) {
@@ -27,7 +30,7 @@ export async function isReady (world: World, name: string): Promise<void> {
   expect.ok(await world.until(() => world.node(name).driver?.readiness().ready === true, 20_000), `${name} is admitted`)
 }
 
-/** Asks a node to scale to another number of partitions, or to cancel. */
+/** Asks a node to scale to another number of partitions, or to cancel such a change, which is called a plan. */
 export async function ask (world: World, at: string, what: number | 'cancel'): Promise<KvErrorDetail | undefined> {
   let answered = false
   let failure: KvErrorDetail | undefined
@@ -42,7 +45,7 @@ export async function ask (world: World, at: string, what: number | 'cancel'): P
   return failure
 }
 
-/** The report of a node about the running plan, or about a plan for that many partitions. */
+/** Asks a node for a report on the running plan or, if `partitions` is given, on a plan to scale to that number. */
 export async function planAt (world: World, at: string, partitions?: number): Promise<PlanReport> {
   let plan: PlanReport | undefined
   world.node(at).driver?.plan({ partitions, timeoutMs: 10_000 }, (answer) => { if (answer.kind === 'plan') plan = answer.plan })
@@ -50,7 +53,7 @@ export async function planAt (world: World, at: string, partitions?: number): Pr
   return plan as PlanReport
 }
 
-/** The newest map on a node's disk. */
+/** The newest cluster map (the list of members and partitions) on a node's disk. */
 export function mapOn (world: World, name: string): ClusterMap {
   const record = world.node(name).disk.get(mapKey())
   expect.ok(record, `${name} has a map`)

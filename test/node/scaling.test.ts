@@ -33,7 +33,8 @@ suite('scaling', ({ test }) => {
     expect.is(world.node('b').driver?.status().partitions.count, 2)
   }, { limitMs: 60_000 })
 
-  // Such a plan once changed the map 30 times a second: a merge dropped a copy because the left neighbour had fewer, and the next check added it.
+  // A plan is a change to another number of partitions. The plan in this test once changed the cluster map 30 times a second: to prepare a merge, it
+  // dropped a replica of a partition whose left neighbour had fewer replicas, and the next check added that replica back.
   test('a plan that has to merge a partition without a quorum moves nothing back and forth, and says what it waits for', async () => {
     const world = await grown('two lost', 'abcdef', 1, { replicas: 2, tuning: { replaceAfterMs: 5000, planPatienceMs: 20_000 } })
     await world.run(5000)
@@ -111,7 +112,7 @@ suite('scaling', ({ test }) => {
   })
 })
 
-/** The stages of a plan, and how the map shows each. */
+/** The stages of a plan that scales from `from` to `to` partitions. `isReached` recognizes the stage in the cluster map. */
 const STEPS: ReadonlyArray<readonly [name: string, from: number, to: number, isReached: (map: ClusterMap) => boolean]> = [
   ['the plan has begun', 2, 4, ({ plan }) => plan?.state === 'running'],
   ['partitions are to split', 2, 4, ({ partitions }) => partitions.length === 4],

@@ -12,7 +12,7 @@ import { expect, suite } from '../harness.js'
 
 const THREE = ['a', 'b', 'c']
 
-/** A configuration with one replica group of all nodes. */
+/** The start options of a node whose configuration file puts all nodes into one replica group. */
 const originOf = (names: readonly string[], partitions: number, configuration?: string): NodeOrigin =>
   namedOrigin(names, { partitions, groups: [names], ...(configuration === undefined ? {} : { configuration }) })
 
@@ -159,7 +159,7 @@ suite('a cluster of three whole nodes in virtual time', ({ test }) => {
   test('a handshake that arrives after newer probes is not mistaken for a sign of a rolled-back disk', async () => {
     const world = await three('late handshake', 1)
     for (let i = 0; i < 40; i++) await world.set('a', `k${i}`, 'v')
-    await world.run(5000) // probes tell b the number of c's newest batch
+    await world.run(5000) // membership probes tell b the number of the last batch that c wrote to disk
     const status = world.node('c').driver?.status()
     const late: ClusterMessage = {
       kind: 'hello', version: 1, clusterName: 'simulated', clusterId: toClusterId(status?.clusterId ?? ''), name: toNodeName('c'), generation: toGeneration(1),

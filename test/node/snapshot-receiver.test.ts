@@ -28,13 +28,13 @@ class Receiving {
   /** For each deletion on the disk, whether the receiver waits for it. */
   readonly clears: Array<boolean | undefined> = []
   failed = 0
-  /** Whether the handshake of the sender, which is a member, was accepted. */
+  /** Whether the sender's handshake was accepted. The sender is a cluster member either way. */
   isAccepted = true
   /** Number of frames that were requested and have not arrived. */
   wanted = 0
   readonly receiver: SnapshotReceiver
 
-  /** @param disk the disk of the node, on which an old state takes as much space as the new one */
+  /** @param disk the node's free disk space. The replica's old state is as large as the incoming snapshot */
   constructor (checkInstall: () => void = () => {}, header = mapHeader, disk: Pick<GroupCommit, 'room' | 'freeBytes'> = { room: 'ample', freeBytes: 0 }) {
     const replica = {
       partition: header.partition, hasState: true, serves: true, group: { agreesWith: () => true }, offerSnapshot: () => true, forgetState () {}, snapshotInstalled () {}, snapshotFailed: () => { this.failed++ },

@@ -35,7 +35,7 @@ class Disk implements DiskSnapshot {
   }
 }
 
-/** The error that ends the frames; empty: the snapshot was complete. */
+/** Reads all frames. Returns the error that interrupted them, or an empty string if the snapshot was complete. */
 async function endOf (frames: AsyncIterable<Uint8Array>): Promise<string> {
   try {
     for await (const frame of frames) expect.ok(frame.length > 0)

@@ -7,9 +7,12 @@ import type { MapCommand } from '../../protocols/cluster/index.js'
 import { expect, suite } from '../harness.js'
 import { CoordinatorFixture, leave, REPLACE_AFTER_MS } from './coordinator-fixture.js'
 
-/** A coordinator, and masters of large partitions that carry out each placement at once, unless it needs a new copy on a full disk or an absent member. */
+/**
+ * A real coordinator (which decides where replicas should be), and simulated masters (Raft leaders) of large partitions. A master carries out each
+ * decision at once, unless it requires a new copy on a member that is absent or has a full disk.
+ */
 class Cluster extends CoordinatorFixture {
-  /** Partitions that never get any further. */
+  /** Partitions whose moves never make progress. */
   readonly stuck = new Set<number>()
   /** Members whose new copies are still being filled. */
   readonly filling = new Set<number>()
@@ -26,7 +29,7 @@ class Cluster extends CoordinatorFixture {
     this.map = map
   }
 
-  /** The present voters of each partition, as text. */
+  /** The current voters of each partition, as text. */
   get voters (): string[] {
     return this.map.partitions.map(({ id }) => [...this.#roles.get(id)?.voters ?? []].sort((a, b) => a - b).join(''))
   }
@@ -42,7 +45,7 @@ class Cluster extends CoordinatorFixture {
         this.#roles.set(id, incomplete.length > 0 || isStuck ? before : rolesOf(replicas))
         const roles = incomplete.length > 0 || isStuck ? { voters: before.voters, learners: [...before.learners, ...newcomers] } : rolesOf(replicas)
         for (const member of [...roles.voters, ...roles.learners]) if (this.full.has(member)) this.#reportedFull.add(member)
-        const full = [...this.#reportedFull] // also after a copy was taken back: with too few members, it stays as a spare one
+        const full = [...this.#reportedFull] // still reported after a move is undone: with too few members, the copy stays as a spare
         const right = this.map.partitions[position + 1]
         const last = right?.merge?.sealedAt === undefined ? range.last : right.range.last
         const seal = merge && { epoch: merge.epoch, at: common, unconfirmed: [] }
@@ -54,7 +57,7 @@ class Cluster extends CoordinatorFixture {
   }
 }
 
-/** A cluster in which the coordinator places three copies, at first on these members. */
+/** A cluster whose coordinator aims for three copies of each partition. `sets` lists the members that hold each partition at the start. */
 function placed (memberCount: number, sets: ReadonlyArray<readonly number[]>): Cluster {
   const cluster = new Cluster(memberCount, sets.length)
   cluster.map = { ...cluster.map, partitions: cluster.map.partitions.map((partition, position) => ({ ...partition, replicas: (sets[position] ?? []).map(toMemberId) })) }
@@ -231,7 +234,7 @@ suite('a member whose copies could only move to a full disk', ({ test }) => {
 })
 
 suite('a partition with a lost member that no other member can replace at the moment', ({ test }) => {
-  /** Of four members, 3 is lost, and 4 has been away for a short time when 3 is given up. */
+  /** Four members. Member 3 is lost, and member 4 goes away shortly before the coordinator gives up on member 3. */
   function withTwoAway (sets: ReadonlyArray<readonly number[]>): Cluster {
     const cluster = placed(4, sets)
     cluster.goneSince.set(3, 0)

@@ -16,7 +16,7 @@ import { grown, mapOn } from './scaling-world.js'
 /** Asks for a node's member list. */
 const DIGEST: MembershipMessage = { kind: 'digest', reply: true, listed: [], remembered: [] }
 
-/** A node that is a cluster of its own, and a stranger that has read its handshake. */
+/** Starts a one-node cluster, and connects a stranger (a peer from outside the cluster), which reads the node's handshake. */
 async function visited (seed: string): Promise<{ readonly world: World, readonly stranger: Stranger }> {
   const world = new World({ seed })
   world.add('a', { kind: 'lone', partitions: 1, replicas: 3 })

@@ -76,7 +76,7 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
     }
   }
 
-  // `npm run test:recipes` covers a third order on real processes: c is declared lost before d starts.
+  // `npm run test:recipes` covers a third order of events, with real processes: c is declared lost before d starts.
   for (const placement of ['the coordinator', 'the file'] as const) {
     for (const [victim, names, isDeclaredFirst] of [['a', 'dbc', true], ['c', 'abd', false]] as const) {
       test(`has a new name in the file, ${victim} is declared lost ${isDeclaredFirst ? 'before' : 'after'} its start, and copies are placed by ${placement}`, async () => {
@@ -126,7 +126,8 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
   test('can have a new name in the file; if the file places the copies, the node names the step that moves them, and this step works', async () => {
     const world = await founded('renamed', 'abc', 'the file')
     world.crash('c')
-    // x is never started. It only takes the address that `fileOf` gives to d, so that d gets another address. The lines below correct d's file.
+    // x is never started. It is added only to occupy the address that `fileOf` lists for d, so that d gets a different one. The lines below put
+    // d's actual address into d's configuration file.
     world.add('x', fileOf('abc', 'the file'))
     const changed: NodeOrigin = { ...fileOf('abd', 'the file', 'two') }
     world.add('d', changed)

@@ -10,10 +10,10 @@ import type { WorldOptions } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { filled, isReady } from './scaling-world.js'
 
-/** The longest time for an answer. A node's timers are rounded up to 10 ms. */
+/** How long a survey (a node's round of questions to the other members) may take, in ms. The margin is for timers, which are rounded up to 10 ms. */
 const ANSWER_MS_MAX = SURVEY_MS_MAX + 20
 
-/** The true masters, by position: what the replicas of the running nodes say about themselves. */
+/** The actual master (Raft leader) of each partition, in partition order, taken from the roles that the running nodes' replicas report. */
 function mastersOf (world: World): Array<string | undefined> {
   const reports = world.running().map(({ name, driver }) => ({ name, partitions: driver?.partitions() ?? [] }))
   return reports[0]?.partitions.map((_, place) => reports.find(({ partitions }) => partitions[place]?.role === 'master')?.name) ?? []

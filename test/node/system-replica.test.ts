@@ -18,7 +18,10 @@ const NAMES = ['a', 'b', 'c'].map(toNodeName)
 const FOUNDING: ClusterMap = foundMap({ clusterId: toClusterId('ab'.repeat(16)), clusterName: '', names: NAMES, bound: new Map(), partitionCount: 1, replicaSets: [[1]], replicaCount: 0 })
 const NEWER: ClusterMap = { ...FOUNDING, epoch: toEpoch(3) }
 
-/** Starts the system partition's replica from a disk's contents. @returns whether it has a state, and what it writes at once */
+/**
+ * Starts a replica of the system partition, the Raft group that replicates the cluster map. `boot` is what the replica finds on its disk.
+ * @returns whether the replica has a state, and what it writes to the disk at startup
+ */
 function start (map: ClusterMap, boot: PartitionBoot | undefined) {
   const written = new Map<string, Uint8Array>()
   const disk = {

@@ -60,7 +60,7 @@ suite('the number of nodes that may be lost', ({ test }) => {
     const tolerances = (): string => ['a', 'b'].map((name) => world.node(name).driver?.status().failureTolerance).join()
     expect.ok(await world.until(() => tolerances() === '1,1', 30_000))
     const { disk } = world.node('c')
-    for (let i = 0; i < 3; i++) { // after each failure, c waits longer before it gets a new state
+    for (let i = 0; i < 3; i++) { // after each failure, c waits longer before it accepts a snapshot
       expect.is((await world.set('a', 'key', 'value')).kind, 'set')
       await world.run(6000)
       disk.failReads(new DiskError('read_failed', 'a simulated read error'))
@@ -121,7 +121,7 @@ suite('the number of nodes that may be lost', ({ test }) => {
     const world = await grown('many', 'abcdefghijklmnopqrstuvwABCDEFGHJKLM', 4)
     const tolerances = (): string => [...new Set(world.running().map(({ driver }) => driver?.status().failureTolerance))].join()
     await world.run(20_000)
-    expect.not.match(tolerances(), '0') // undefined on nodes that get no reports from masters: they have to ask for the number first
+    expect.not.match(tolerances(), '0') // still undefined on nodes that get no reports from masters: this read makes them ask for the tolerance
     await world.run(1000)
     expect.is(tolerances(), '1')
     const { members, partitions } = mapOn(world, 'a')

@@ -5,10 +5,10 @@ import type { World, WorldOptions } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { grown } from './scaling-world.js'
 
-/** Long enough for two probes of each member that are `UNREACHED_AFTER_MS` apart. */
+/** Long enough for each member to be probed twice, with `UNREACHED_AFTER_MS` between the probes. */
 const NOTICED_MS = 3 * UNREACHED_AFTER_MS
 
-/** A cluster, and its nodes' warnings about unreached members. In these, `a>b` means that a cannot reach b. */
+/** A cluster, and its nodes' warnings about unreached members. The warning `a>b` means that a cannot reach b. */
 async function cluster (seed: string, names: string, options: Partial<WorldOptions> = {}): Promise<{ readonly world: World, readonly warnings: string[] }> {
   const warnings: string[] = []
   const world = await grown(seed, names, 1, {
@@ -18,7 +18,7 @@ async function cluster (seed: string, names: string, options: Partial<WorldOptio
   return { world, warnings }
 }
 
-/** Who cannot reach whom, according to a survey through this node. */
+/** Who cannot reach whom, according to the answers that node `at` collects from the members. */
 async function pairsAt (world: World, at: string): Promise<string> {
   const answers: Array<readonly SurveyedMember[]> = []
   world.node(at).driver?.surveyMembers((members) => { answers.push(members) })

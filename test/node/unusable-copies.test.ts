@@ -32,7 +32,7 @@ suite('a node that runs, but cannot use its copy', ({ test }) => {
     await complete(world, 'c', KEY_COUNT)
   }, { limitMs: 60_000 })
 
-  /** Four partitions. All disks are restored from images taken one after another, under load. So some copies have writes that their masters lack. */
+  /** Four partitions, with all disks restored from images taken at different times under load, so some replicas have writes their leaders lack. */
   const restored = async (names: string): Promise<World> => {
     const world = await grown(`restored in turn ${names}`, names, 4, { tuning: { replaceAfterMs: 15_000, planPatienceMs: 30_000 } })
     let isLoaded = true

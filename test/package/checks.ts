@@ -7,7 +7,7 @@ import { outputOf, start } from './stranger.js'
 import type { Command, Stranger } from './stranger.js'
 import { differences, installedVersions, lockedVersions } from './versions.js'
 
-/** The checkout, from `dist/test/package`. */
+/** The root of the checkout. The path is relative to `dist/test/package`, where this file runs. */
 export const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 
 const MANIFEST = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { readonly version: string, readonly exports: object }
@@ -15,7 +15,7 @@ const NODE_NAMES = ['node1', 'node2', 'node3']
 /** This is the only warning that a node may log here. It is about the machine, which runs other tests at the same time. */
 const BUSY_MACHINE = 'the disk or the event loop of this node does not keep up'
 
-/** A program that embeds a node. Unlike the command, it loads the dependencies from `node_modules` and not from `dist/bundle`. */
+/** A program that embeds a node. Unlike the `gokeydb` command, it loads the dependencies from `node_modules` and not from `dist/bundle`. */
 const EMBEDDING = `
   const { parseCommandLine, resolveStart, silentLogger, startNode } = await import('gokeydb')
   const { options } = parseCommandLine(['--data', 'embedded', '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0'], {})
@@ -30,10 +30,10 @@ async function checkVersions (stranger: Stranger): Promise<void> {
   const tested = new Map([...locked].map(([path, version]) => [`node_modules/gokeydb/${path}`, version])).set('node_modules/gokeydb', MANIFEST.version)
   const found = differences(tested, installedVersions(stranger.directory))
   expect.is(found.length, 0, found.join('\n'))
-  await stranger.run('npm', 'ls', '--all', ...stranger.scope) // This fails if a package asks for another version than it has got.
+  await stranger.run('npm', 'ls', '--all', ...stranger.scope) // This fails if a dependency's installed version is not the required one.
 }
 
-/** Only this machine's addon can be run here. For other platforms, the archive must have what the registry's `classic-level` has. */
+/** Only this platform's native addon can run here, so check that our npm tarball has the same addon files as `classic-level` from the registry. */
 function checkAddons (stranger: Stranger): void {
   const filesBelow = (root: string): string[] => ['prebuilds', 'deps']
     .flatMap((folder) => readdirSync(join(root, 'node_modules/classic-level', folder), { recursive: true, encoding: 'utf8' }))
@@ -97,7 +97,7 @@ async function checkExports (stranger: Stranger): Promise<void> {
   expect.is(await evaluate(EMBEDDING), 'stopped')
 }
 
-/** What must hold once the archive is installed. A check throws an error if it does not. */
+/** The checks to run once our npm tarball is installed in a `Stranger`, a new user's clean environment. A check that fails throws an error. */
 export const CHECKS: Readonly<Record<string, (stranger: Stranger) => void | Promise<void>>> = {
   'every package has the version in the lock file, and npm ls agrees': checkVersions,
   'the native addon is there for all platforms': checkAddons,

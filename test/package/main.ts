@@ -1,6 +1,6 @@
 /**
- * `npm run test:package`: packs the last build, installs the archive as strangers with several versions of Node.js and npm would, and uses it. It
- * builds nothing and writes nothing into the checkout, so it may run beside other programs that use `dist`, but not beside a build.
+ * `npm run test:package`: packs the last build, then installs and uses the archive as a new user would, on several versions of Node.js and npm. The
+ * test builds nothing and writes nothing into the checkout, so it is safe to run while other programs use `dist`, but not during a build.
  *
  * `npm run test:package -- ARCHIVE` tests an archive that was packed before. The last line is `N passed, N failed`.
  */
@@ -47,7 +47,7 @@ async function pack (): Promise<string> {
 async function install (setup: Setup, archive: string): Promise<Stranger> {
   const stranger = await Stranger.equip(setup)
   await stranger.run('npm', 'install', ...stranger.scope, archive)
-  // npm compares `engines` of bundled packages with the version of Node.js only from the second time on.
+  // npm checks the `engines` field of bundled packages against the Node.js version only from the second install on.
   if (!setup.isGlobal) await stranger.run('npm', 'install')
   return stranger
 }

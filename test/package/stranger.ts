@@ -41,9 +41,9 @@ export async function outputOf (command: Command): Promise<string> {
   return command.out.trim()
 }
 
-/** The tools of a stranger, and how the stranger installs the archive. */
+/** The tool versions of a simulated new user (a `Stranger`), and how this user installs the archive, our npm tarball. */
 export interface Setup {
-  /** A whole version, or only its first number. */
+  /** A full version, or only the major version. */
   readonly node: string
   readonly npm: string
   /** Whether the archive is installed with `--global`. If not, it becomes a dependency of an empty project. */

@@ -12,7 +12,7 @@ interface LockedPackage {
 }
 
 /**
- * Returns the packages of a lock file that the program needs when it runs. Optional packages are not among them: npm chooses those for one platform,
+ * Returns the program's runtime dependencies, as listed in a lock file. Optional packages are not among them: npm chooses those for one platform,
  * so they must not be in an archive for all platforms.
  */
 export function lockedVersions (lockText: string): Versions {

@@ -25,7 +25,7 @@ suite('balance', ({ test }) => {
       for (let count = 2; count <= 16; count++) {
         const next = balance({ partitions: sets, members: numbers(count), replicaCount: 3 })
         demand(next, numbers(count), 3, `${partitions} partitions, ${count} members`)
-        // a new member's share, and the missing copies
+        // Up to three members, only the missing copies may be added. After that, only the new member's share may move.
         const total = partitions * Math.min(3, count)
         const allowed = count <= 3 ? total - sets.reduce((sum, set) => sum + set.length, 0) : Math.floor(total / count)
         expect.ok(newcomers(sets, next) <= allowed + (count <= 3 ? 0 : 1), `${partitions} partitions, member ${count} joins: ${newcomers(sets, next)} moves, ${allowed} allowed`)

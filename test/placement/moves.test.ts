@@ -13,7 +13,7 @@ class Cluster {
   readonly #input: Case
   readonly #throttle: { readonly movesMax: number, readonly perMemberMax: number, readonly knowsArrivals: boolean }
   readonly partitions: Array<readonly number[]>
-  /** By partition: the members that are receiving a copy. */
+  /** For each partition that is being moved, the members that are receiving a copy of it. */
   readonly underWay = new Map<number, readonly number[]>()
   firstChanges = 0
   moved = 0

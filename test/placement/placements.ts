@@ -6,7 +6,7 @@ export type Case = BalanceInput<number>
 
 export const membersUpTo = (count: number): number[] => Array.from({ length: count }, (_, position) => position + 1)
 
-/** Random replica sets, with too many, too few or no replicas. They may contain two members that have left. */
+/** Random replica sets, with too many, too few or no replicas. They can include up to two former members, which are not in `members`. */
 export function anyCase ({ partitionsMax, membersMax }: { readonly partitionsMax: number, readonly membersMax: number }): fc.Arbitrary<Case> {
   return fc.record({ memberCount: fc.integer({ min: 1, max: membersMax }), replicaCount: fc.integer({ min: 1, max: 4 }) }).chain(({ memberCount, replicaCount }) => {
     const set = fc.shuffledSubarray(membersUpTo(memberCount + 2), { maxLength: Math.min(memberCount + 2, replicaCount + 1) })
@@ -16,7 +16,7 @@ export function anyCase ({ partitionsMax, membersMax }: { readonly partitionsMax
 
 export const copiesOf = ({ members, replicaCount }: Case): number => Math.min(replicaCount, members.length)
 
-/** The number of replicas of each member, in their order. */
+/** The number of replicas on each member, in the order of `members`. */
 export const loads = (members: readonly number[], placement: Placement): number[] =>
   members.map((member) => placement.filter((set) => set.includes(member)).length)
 export const firstPlaces = (members: readonly number[], placement: Placement): number[] => loads(members, placement.map((set) => set.slice(0, 1)))
@@ -47,7 +47,10 @@ function keptByShares (counts: readonly number[], total: number): number {
   return counts.reduce((sum, count) => sum + Math.min(count, share), 0) + Math.min(above, total % counts.length)
 }
 
-/** Tries all balanced placements. Returns the fewest moves, and the fewest changes of first places that are possible with so few moves. */
+/**
+ * Tries all balanced placements. Returns the fewest moves and, among the placements with that many moves, the fewest changes of a replica set's first
+ * member (its preferred leader).
+ */
 export function bestByTryingAll (input: Case): { readonly moved: number, readonly firstChanges: number } {
   const { partitions, members } = input
   const sets = subsets(members, copiesOf(input))
@@ -86,13 +89,13 @@ export interface Priced {
   readonly members: readonly number[]
   readonly given: Placement
   readonly allowed: Placement
-  /** Members that cost nothing; all others cost one. */
+  /** For each partition, the members that cost nothing to choose; every other member costs 1. */
   readonly free: Placement
 }
 
 /**
- * Whether exchanges along some cycle would reduce the cost, while the shares remain even. If not, the cost is minimal (Klein
- * 1967). This proof does not depend on how the placement was found.
+ * Whether there is a negative-cost cycle: a cycle of reassignments that lowers the cost and keeps the members' loads balanced. If not, the cost is
+ * minimal (Klein 1967). This proof does not depend on how the placement was found.
  */
 export function canBeCheaper ({ members, given, allowed, free }: Priced): boolean {
   const counts = loads(members, given)

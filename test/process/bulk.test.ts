@@ -10,33 +10,36 @@ import type { TestNode } from '../transport/transport-helpers.js'
 /** The rate of the slow link in bytes per second: 100 Mb/s. */
 const LINK_RATE = 12_500_000
 const MB = 1_000_000
-/** Probes are measured until this much bulk data has arrived, however long that takes. `GOKEYDB_BULK_MB=1000` runs the test at full size. */
+/**
+ * The delay of probes (membership pings) is measured until this much bulk data (snapshots and large values) has arrived, however long that takes.
+ * `GOKEYDB_BULK_MB=1000` runs the test at full size.
+ */
 const BULK_BYTES = Number(process.env['GOKEYDB_BULK_MB'] ?? 8) * MB
 /** The minimum number of measured answers from each peer. */
 const ANSWERS = 100
 const PROBE_EVERY_MS = 20
 /**
- * The delay of a probe is measured in bytes of bulk data that arrive before its answer. Unlike a time, this number is the same on any machine. This
- * is the limit for 95 of 100 probes: what the slow link transfers in 0.1 s.
+ * The delay of a probe is measured in bytes of bulk data that arrive before its answer. Unlike a time, a byte count is the same on any machine. This
+ * constant is the limit for the 95th percentile: what the slow link transfers in 0.1 s.
  */
 const BYTES_BEFORE_ANSWER = LINK_RATE / 10
 /**
- * The same limit beside six bulk streams, which are more than a state transfer uses: what the slow link transfers in 0.5 s. That is the default probe
- * timeout, so no member is suspected.
+ * The limit for the 95th percentile when probes compete with six bulk streams (more than a state transfer uses). It is what the slow link transfers
+ * in 0.5 s, the default probe timeout. A probe that is answered within that time does not make its target a suspect.
  */
 const MIXED_BYTES_BEFORE_ANSWER = LINK_RATE / 2
 /**
- * The limit for half of the probes to a peer that receives no bulk data: what the slow link transfers in 20 ms. Bulk data to one member may delay
- * gossip to others by at most 10 %. Gossip waits for the next round, every 200 ms, and 10 % of that is 20 ms. In this test all nodes share one
- * thread, which is harder than in reality.
+ * The limit for the median delay of probes to a peer that receives no bulk data: what the slow link transfers in 20 ms. Bulk data to one member must
+ * not delay gossip to others by more than 10 %. Gossip is sent in rounds, every 200 ms, and 10 % of that is 20 ms. In this test all nodes share one
+ * thread, so the limit is harder to meet than in a real cluster.
  */
 const BYTES_BEFORE_OTHERS_ANSWER = LINK_RATE / 50
 /** The amount of data that is sent to a peer that reads nothing. */
 const UNREAD_BYTES = 80 * MB
-/** The maximum of additional memory during the test: 16 MiB for the peer that reads nothing, and the data in flight between the other nodes. */
+/** The limit on memory growth during the test, in MB. It allows for 16 MiB queued for the peer that reads nothing, plus other data in flight. */
 const HELD_MB_MORE = 40
 const VALUE_BYTES = 1024 * 1024
-/** The limit for events that must happen in the end, however slow the machine is. */
+/** The timeout for events that must happen eventually, however slow the machine is. */
 const PATIENCE_MS = 120_000
 
 const percentile = (values: readonly number[], share: number): number => {

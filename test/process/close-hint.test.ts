@@ -5,18 +5,18 @@ import { slowness } from '../slowness.js'
 import { closeLinks, Link } from '../transport/links.js'
 import { eventually, freePorts, json, NodeProcess, temporaryDirectory } from './processes.js'
 
-/** So long that a suspicion within a second cannot come from a failed probe. */
+/** Long enough that a suspicion raised within one second cannot be the result of a failed probe. */
 const PROBE_INTERVAL_MS = 1500
 /** How long a suspicion lasts here: always 4 intervals, because there is no third member to confirm it. */
 const SUSPICION_MS = 4 * PROBE_INTERVAL_MS
-/** ms by which this test may notice an event too late, because of clocks, timers and HTTP. */
+/** How late this test might notice an event, in ms, because of clocks, timers and HTTP. */
 const SLACK_MS = 300
 
 interface Member { readonly name: string, readonly health: string, readonly generation: number, readonly incarnation: number, readonly localHealth?: number }
 
 const both = [['a', 'b'], ['b', 'a']] as const
 
-/** Two nodes that reach each other only over links of their own. */
+/** Two nodes that reach each other only through TCP proxies (`Link`), which the tests can cut. */
 class Pair {
   readonly #directory = temporaryDirectory()
   readonly #ports = new Map<string, { readonly http: number, readonly peer: number }>()
@@ -60,7 +60,7 @@ class Pair {
     return member
   }
 
-  /** The ms until the node `at` reports the node `of` in this state. */
+  /** Waits until the node `at` reports this `health` for the node `of`. Returns how long that took, in ms. */
   async believes (at: string, of: string, health: string, limitMs: number): Promise<number> {
     const startMs = performance.now()
     await eventually(`${at} believes ${of} ${health}`, async () => (await this.belief(at, of)).health === health, limitMs)

@@ -6,7 +6,7 @@ import type { HttpAnswer } from './processes.js'
 
 const outcomeOf = ({ body }: HttpAnswer): string => (JSON.parse(body) as { error: { outcome: string } }).error.outcome
 
-/** A cluster of three nodes in one group, on ports of its own. */
+/** A cluster of three nodes that each hold a replica of every partition. It uses its own ports. */
 class Three {
   readonly directory = temporaryDirectory()
   readonly nodes = new Map<string, NodeProcess>()
@@ -115,7 +115,7 @@ suite('a slave that was down', ({ test, after }) => {
     await cluster.node('c').kill()
     const value = 'x'.repeat(50_000)
     const keys = Array.from({ length: 400 }, (_, i) => `big-${i}`)
-    // 20 MB in two partitions: more than the 4 MiB of log that each replica keeps unless a slave needs more.
+    // 20 MB in two partitions: more than the 4 MiB of log that a replica normally keeps. It keeps more only if a slave needs the entries.
     await each(keys, 16, async (key) => {
       const answer = await setKey(cluster.at('a'), key, `${key} ${value}`)
       expect.is(answer.status, 200, answer.body)

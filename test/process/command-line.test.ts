@@ -10,7 +10,7 @@ import { hasTerminals, InTerminal } from './terminal.js'
 const lone = (directory: string, ...more: string[]): NodeProcess =>
   new NodeProcess(['--data', directory, '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0', ...more])
 
-/** The messages of a log that are about the stop, each with its reason if it has one. */
+/** The shutdown messages in a node's log output, each with its reason if it has one. */
 const stopLines = (log: string): string[] => log.split('\n').filter((line) => line.includes('"msg":"stop'))
   .map((line) => JSON.parse(line) as { msg: string, reason?: string }).map(({ msg, reason }) => reason === undefined ? msg : `${msg} (${reason})`)
 
@@ -160,7 +160,7 @@ suite('the command line, in real processes', ({ test }) => {
     const node = lone(join(temporaryDirectory(), 'data'))
     const { http } = await node.listening()
     const { port } = new URL(http)
-    // Half a request keeps the graceful stop waiting.
+    // The graceful stop has to wait for this incomplete request.
     const socket = connect(Number(port), '127.0.0.1')
     socket.on('error', () => {})
     socket.write('POST /set HTTP/1.1\r\nHost: a\r\nContent-Length: 100\r\n\r\nkey=a')

@@ -1,4 +1,4 @@
-/** The part of curl that the documentation needs, for machines without it: `curl [-i] [-X METHOD] [-d FORM] URL`. */
+/** A stand-in for curl on machines that lack it, with only the options that the documentation uses: `curl [-i] [-X METHOD] [-d FORM] URL`. */
 import { parseArgs } from 'node:util'
 
 const { values, positionals } = parseArgs({

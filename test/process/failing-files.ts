@@ -3,14 +3,14 @@ import { syncBuiltinESMExports } from 'node:module'
 import { dirname, resolve } from 'node:path'
 import { ClassicLevel } from 'classic-level'
 
-/** How a process died. If it was killed, everything it wrote remains; without power, only what was synced. */
+/** How a process died. After a kill, everything it wrote remains. After a power failure, only synced data remains. */
 export type Death = 'killed' | 'without power'
 
-/** Thrown at the step before which the process dies. */
+/** Simulates the death of the process: thrown instead of carrying out a change to a file or database. */
 export class Died extends Error {}
 
 /**
- * Counts the steps in which this process changes files and databases, and simulates its death before one of them: from then on nothing is
+ * Counts the steps in which this process changes files and databases, and simulates a crash just before a chosen step: from then on nothing is
  * changed. Only one instance may be in use at a time.
  */
 export class FailingFiles {

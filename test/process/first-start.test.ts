@@ -19,7 +19,7 @@ async function start (directory: string): Promise<void> {
   await disk.close()
 }
 
-/** @returns whether the process died; if not, its start has fewer steps than `diesBefore` */
+/** Starts, and simulates a crash just before file operation number `diesBefore`. @returns false if the start finished before that operation */
 async function startAndDie (directory: string, diesBefore: number, death: Death): Promise<boolean> {
   const failing = new FailingFiles(diesBefore)
   try {
@@ -39,7 +39,7 @@ async function refusal (directory: string): Promise<string | undefined> {
   return await start(directory).then(() => undefined, (error: unknown) => error instanceof DiskError ? error.code : String(error))
 }
 
-/** Makes the next small batch fail as if the disk were full. */
+/** Makes the next small write to LevelDB (a chained batch) fail as if the disk were full. */
 function failOnce (): void {
   const original: unknown = Reflect.get(ClassicLevel.prototype, '_chainedBatch')
   if (typeof original !== 'function') throw new Error('classic-level makes its batches elsewhere')
@@ -51,7 +51,7 @@ function failOnce (): void {
   })
 }
 
-/** Makes the next small batch take longer than a start waits for free space. */
+/** Makes the next small write to LevelDB outlast the startup's timeout for free disk space, which is cut from 30 s to 1 ms for this. */
 function delayOnce (): void {
   const { setTimeout: original } = globalThis
   const batch: unknown = Reflect.get(ClassicLevel.prototype, '_chainedBatch')

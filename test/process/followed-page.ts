@@ -8,7 +8,7 @@ import { endWithTests, eventually, freePorts, MAIN, temporaryDirectory } from '.
 /** One block of commands on a page of the documentation, and the output that the page shows for it. */
 export interface Step {
   readonly commands: string
-  /** `…` stands for any text, and for any lines if it is alone on a line. */
+  /** The expected output. `…` matches any text within a line; on a line of its own, it matches any number of lines. */
   readonly prints: string | undefined
 }
 
@@ -17,7 +17,7 @@ export class Page {
   readonly #sections = new Map<string, readonly Step[]>()
   readonly #unread = new Set<Step>()
 
-  /** @param file from the root of the repository */
+  /** @param file the page's path, relative to the root of the repository */
   constructor (file: string) {
     for (const section of readFileSync(file, 'utf8').split(/^## /m).slice(1)) {
       const blocks = [...section.matchAll(/^```(\w+)\n(.*?)^```$/gms)].map(([, language = '', text = '']) => ({ language, text }))
@@ -38,19 +38,19 @@ export class Page {
     return steps
   }
 
-  /** Commands of sections that were never requested. */
+  /** The commands of those sections for which `steps` was never called. */
   get unread (): readonly string[] {
     return [...this.#unread].map(({ commands }) => commands)
   }
 }
 
-/** Commands that only show something are repeated until the output is right. */
+/** Read-only commands, which are retried until their output matches the page. */
 const READ_ONLY = /^(gokeydb members|tail|curl (?!.*-X))/
 const CHECK_EVERY_MS = 800
 /** Ports on the page: 8080–8099 for HTTP and 9080–9099 for libp2p. */
 const PORTS = 20
 
-/** A user's terminal in an empty directory. Commands run as they are written, except for the ports, which other programs may be using. */
+/** A user's terminal in an empty directory. Commands run as they are written, but with free ports, since those on the page may be in use. */
 export class Terminal {
   readonly directory = temporaryDirectory()
   readonly #environment: Readonly<Record<string, string>>
@@ -70,12 +70,12 @@ export class Terminal {
     this.#environment = { ...environment, PATH: `${bin('gokeydb', MAIN)}:${process.env['PATH'] ?? ''}:${bin('curl', curl)}` }
   }
 
-  /** @param environment for all commands */
+  /** @param environment the environment variables for all commands */
   static async open (environment: Readonly<Record<string, string>> = {}): Promise<Terminal> {
     return new Terminal(await freePorts(2 * PORTS), environment)
   }
 
-  /** Text of the page, with this terminal's ports. */
+  /** Replaces the page's ports in `text` with this terminal's ports. */
   here (text: string): string {
     return text.replace(/\b([89])0([89]\d)\b/g, (_, kind: string, port: string) => String(this.#firstPort + (kind === '8' ? 0 : PORTS) + Number(port) - 80))
   }
@@ -119,7 +119,7 @@ export class Terminal {
   }
 }
 
-/** Runs the commands of a step with `type`, which returns their output, and compares that with what the page shows. */
+/** Runs a step's commands through the `type` callback, and compares the output that it returns with what the page shows. */
 export async function followStep ({ commands, prints = '' }: Step, type: (commands: string) => Promise<string>): Promise<void> {
   const expected = patternOf(prints)
   const fits = async (): Promise<boolean> => {
@@ -131,7 +131,7 @@ export async function followStep ({ commands, prints = '' }: Step, type: (comman
   else await fits()
 }
 
-/** Matches successive lines, with any lines before and after them and any column widths. */
+/** A pattern that finds the lines of `prints`, one after another, anywhere in the output. Column widths are ignored. */
 function patternOf (prints: string): RegExp {
   if (prints === '') return /(?:)/
   const lines = prints.trim().split('\n').map((line) => line === '…'

@@ -13,7 +13,7 @@ const [declareC = '', startC = ''] = replace.commands.trim().split('\n')
 const [start, isStarted, set, loseC] = page.steps('Practise first') as [Step, Step, Step, Step]
 const FILE = 'cluster:\n  nodes: 4\n  master_slaves:\n    - {master: a, slaves: [b, c]}\nstorage: {path: data}\nnetwork: {port: 8081, p2p_port: 9081}\n'
 
-/** The page's commands for node c, with another node instead. */
+/** Rewrites commands that the page gives for node c, so that they use the name and ports of node `name`. */
 const as = (name: string, commands: string): string => commands.replace(/\bc\b/g, name).replace(/\b([89]0)83\b/g, (_, front: string) => `${front}8${'abcdefghi'.indexOf(name) + 1}`)
 
 const MEBIBYTE = 1024 * 1024
@@ -25,7 +25,7 @@ async function open (environment: Readonly<Record<string, string>> = {}): Promis
   return terminal
 }
 
-/** The practice cluster of the page, with more nodes if needed. */
+/** Starts the page's practice cluster, and one extra node for each letter in `more`. */
 async function practise (more = '', environment: Readonly<Record<string, string>> = {}): Promise<Terminal> {
   const terminal = await open(environment)
   await terminal.follow(start)

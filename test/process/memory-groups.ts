@@ -3,7 +3,7 @@ import { join } from 'node:path'
 
 let groupCount = 0
 
-/** A memory cgroup, as a container has one. It is made inside the group of this process, whose own limits therefore still apply. */
+/** A memory cgroup, like that of a container. It is nested in this process's cgroup, so the limits of that cgroup still apply. */
 export class MemoryGroup {
   readonly #directory: string
 
@@ -22,7 +22,7 @@ export class MemoryGroup {
     }
   }
 
-  /** The command that runs another one in this group, for `NodeProcess`. */
+  /** A command prefix for `NodeProcess` that runs the process in this cgroup. */
   get prefix (): readonly string[] {
     return ['sh', '-c', 'echo $$ > "$0" && exec "$@"', join(this.#directory, 'cgroup.procs')]
   }
@@ -44,8 +44,8 @@ export function canLimitMemory (): boolean {
 }
 
 /**
- * The resident memory of a process that the kernel cannot take back, in MiB, or 0 if the process has ended or this is not Linux. Mapped files, such
- * as the tables of the database, are not counted: the kernel drops their pages before it kills a process.
+ * A process's anonymous resident memory, which the kernel cannot reclaim, in MiB, or 0 if the process has ended or this is not Linux. Mapped
+ * files, such as the tables of the database, are not counted: the kernel drops their pages before it kills a process.
  */
 export function anonymousMib (pid: number | undefined): number {
   const path = `/proc/${pid}/status`

@@ -28,7 +28,7 @@ export function run (command: string, args: readonly string[], input = ''): void
 
 export const ip = (...args: string[]): void => { run('ip', args) }
 
-/** A network namespace that exists as long as the process that holds it. */
+/** A network namespace, kept alive by a process that sleeps in it. */
 export class Namespace {
   readonly #holder: ChildProcess
 
@@ -49,7 +49,7 @@ export class Namespace {
     return namespace
   }
 
-  /** Connects the caller's namespace with this one. Both ends are up. @param address the address in this namespace, with its prefix length */
+  /** Connects the caller's namespace to this one with a veth pair, and brings both ends up. @param address for `there`, in CIDR notation */
   wire (here: string, there: string, address: string): void {
     ip('link', 'add', here, 'type', 'veth', 'peer', 'name', there, 'netns', this.id)
     ip('link', 'set', here, 'up')
@@ -85,9 +85,9 @@ const SWITCH = 'switch'
 
 /** A simulated machine: a network namespace with its own addresses. */
 export class Machine {
-  /** Its address for the other machines, over the switch. */
+  /** The address at which the other machines reach this one, through the switch. */
   readonly address: string
-  /** Its address for this test, which works even when the machine is unplugged. */
+  /** The address at which the test reaches this machine. It works even when the machine is unplugged. */
   readonly controlAddress: string
   readonly #namespace: Namespace
   readonly #plug: string

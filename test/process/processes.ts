@@ -18,7 +18,7 @@ process.on('exit', () => {
 })
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => process.exit(1))
 
-/** Ends a process when the tests end, if it is still running. */
+/** Kills a child process when the tests end, if it is still running. */
 export function endWithTests (child: ChildProcess): void {
   children.add(child)
   child.on('close', () => { children.delete(child) })
@@ -31,7 +31,7 @@ export function temporaryDirectory (): string {
   return directory
 }
 
-/** The fields of the lines `listening` and `ready`. */
+/** The fields of the `listening` and `ready` lines that a node prints to stdout. */
 export interface StartLine {
   readonly name: string
   readonly http: string
@@ -50,7 +50,7 @@ export class NodeProcess {
   readonly exited: Promise<{ readonly code: number | null, readonly signal: NodeJS.Signals | null }>
 
   /**
-   * Starts the process. When it stops, it does not wait for load balancers, since only the test sends it requests; `environment` can change that.
+   * Starts the process. Its drain time is 0 unless `environment` overrides it: there is no load balancer to wait for when it stops.
    * @param prefix a command that runs the process elsewhere, such as in a network namespace
    */
   constructor (args: readonly string[], environment: Readonly<Record<string, string>> = {}, cwd?: string, prefix: readonly string[] = []) {

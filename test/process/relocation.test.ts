@@ -6,7 +6,7 @@ interface Member { readonly name: string, readonly memberId: number | null, read
 
 const KEYS = 200
 
-/** Nodes that were started with `--join` alone, as a new user starts them. */
+/** Nodes that form a cluster with just `--join` and no configuration file, the way a new user would start them. */
 class Joined {
   readonly directory = temporaryDirectory()
   readonly nodes = new Map<string, NodeProcess>()
@@ -19,7 +19,7 @@ class Joined {
     this.nodes.set(name, node)
     const { http, multiaddr } = await node.listening()
     this.http.set(name, http)
-    this.#seed = multiaddr // that of the newest node: the first ones may have left
+    this.#seed = multiaddr // the next node joins through this one, since older nodes may have left
   }
 
   node (name: string): NodeProcess {
@@ -30,7 +30,7 @@ class Joined {
     return this.http.get(name) as string
   }
 
-  /** Replicas that a node serves. */
+  /** How many replicas a node serves. */
   async held (name: string): Promise<number> {
     return ((await json(this.at(name), '/status')) as { partitions: { replicas: number } }).partitions.replicas
   }

@@ -15,10 +15,10 @@ const takenBytes = (directory: string): number => {
   return (blocks - bfree) * bsize
 }
 
-/** Random text, which hardly compresses and needs no encoding in a form. */
+/** Random text, which hardly compresses and needs no URL encoding in a POST body. */
 const randomText = (): string => randomBytes(VALUE_BYTES * 3 / 4).toString('base64url')
 
-/** Writes until a set is refused. Returns the number of accepted values. */
+/** Writes values until a `/set` request is refused. Returns the number of accepted values, and the refusal. */
 async function fill (http: string): Promise<{ readonly count: number, readonly refusal: HttpAnswer }> {
   const value = randomText()
   for (let count = 0; ; count++) {

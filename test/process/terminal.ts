@@ -15,10 +15,10 @@ export class InTerminal {
   readonly #directory: string
   readonly #terminal: ChildProcess
 
-  /** @param command a line for the shell. It runs in `directory`, where its exit code is then written to the file `code` */
+  /** @param command a line for the shell. It runs in `directory`, and its exit code is written to the file `code` there */
   constructor (directory: string, command: string) {
     this.#directory = directory
-    // Like an interactive shell, this one passes SIGHUP on to its job. The signal ends the first `wait`, and the second one gets the exit code.
+    // The trap passes SIGHUP on to the job, as an interactive shell does. The signal interrupts the first `wait`; the second gets the exit code.
     const line = `trap 'kill -HUP $job' HUP; ${command} & job=$!; wait $job; wait $job; echo $? > code`
     this.#terminal = spawn('script', ['--quiet', '--command', line, '/dev/null'], { cwd: directory, env: { PATH: process.env['PATH'] ?? '', SHELL: '/bin/sh' } })
     endWithTests(this.#terminal)

@@ -9,7 +9,7 @@ const RIGHT = ['n5', 'n6', 'n7', 'n8']
 const NAMES = [...LEFT, ...RIGHT]
 /** Some keys of each partition. */
 const KEYS = ['a', 'b', 'c', 'd', 'e', 'f']
-/** ms for which a dead member stays in the list here; the default is a day. */
+/** How long a dead member stays in the member list in this test, in ms. The default is a day. */
 const DEAD_REMEMBERED_MS = 5000
 
 interface Seen {
@@ -17,7 +17,7 @@ interface Seen {
   readonly health: string
 }
 
-/** Eight nodes on two machines. Each half has a majority of one of the two partitions. */
+/** Eight nodes on two machines. There are two data partitions (Raft groups), and each machine has the majority of the replicas of one. */
 class Halves {
   readonly directory = temporaryDirectory()
   readonly nodes = new Map<string, NodeProcess>()
@@ -61,7 +61,7 @@ ${hosts}tuning:
     return this.nodes.get(name) as NodeProcess
   }
 
-  /** A node's HTTP address for this test. The ports are numbered per machine. */
+  /** The HTTP address at which this test reaches a node, even while its machine is unplugged. The ports are numbered per machine. */
   at (name: string): string {
     const order = NAMES.filter((other) => this.machineOf(other) === this.machineOf(name)).indexOf(name)
     return `http://${this.machineOf(name).controlAddress}:${8080 + order}`

@@ -36,7 +36,7 @@ const optionalMember: fc.Arbitrary<MemberId | 0> = fc.oneof(fc.constant<0>(0), m
 const term = count.map(toTerm)
 const index = count.map(toLogIndex)
 const epoch = count.map(toEpoch)
-/** The epoch of an existing map. */
+/** The epoch (version number) of an existing cluster map, which is at least 1. */
 const mapEpoch = count.map((value) => toEpoch(Math.max(value, 1)))
 const sealedAt: fc.Arbitrary<SealPosition> = fc.tuple(count, count).map(([index, term]) => ({ index: toLogIndex(Math.max(index, 1)), term: toTerm(Math.max(term, 1)) }))
 const generation = count.map(toGeneration)
@@ -49,7 +49,7 @@ const multiaddr = fc.tuple(fc.ipV4(), fc.nat(65_535), fc.boolean())
 const multiaddrs = fc.array(multiaddr, { maxLength: 16 })
 const http = fc.oneof(fc.constant(''), fc.tuple(fc.ipV4(), fc.nat(65_535)).map(([host, port]) => `http://${host}:${port}`))
 
-/** The first and last character of each UTF-8 length, and others. fast-check's own `unit` for all characters takes seconds to build. */
+/** The first and last character of each UTF-8 length (1 to 4 bytes), and a few more. fast-check's full Unicode `unit` takes seconds to build. */
 const CHARACTERS = 'a B/%"\\\u0000\u001f\u007f\u0080äß\u07ff\u0800€\ud7ff\ue000\ufeff\uffff\u{10000}😀\u{10ffff}'
 const text = (maxLength: number): fc.Arbitrary<string> => characters(CHARACTERS, { minLength: 0, maxLength })
 const key = fc.oneof(
@@ -198,7 +198,7 @@ export const kvMessage: fc.Arbitrary<KvMessage> = fc.oneof(
   response.map((response) => ({ kind: 'response' as const, response }))
 )
 
-/** A process generation, for `MapMember.leavingProcess` and the map command `leave`. */
+/** The generation (start count) of a node's process, for `MapMember.leavingProcess` and the map command `leave`. */
 const process = fc.integer({ min: 1, max: 2 ** 40 }).map(toGeneration)
 
 const mapMembers: fc.Arbitrary<MapMember[]> = fc.uniqueArray(
@@ -209,7 +209,7 @@ const mapMembers: fc.Arbitrary<MapMember[]> = fc.uniqueArray(
 /** The maximum number of partitions in a map: 16 equal ones, and 6 that were split off. */
 const PARTITIONS_MAX = 22
 
-/** Equal partitions, some of them halved: all ranges that splits and merges can lead to. */
+/** The bucket ranges of 2 ** `power` equal partitions, after `splits` has halved some. Splits and merges can only produce such layouts. */
 function rangesOf (power: number, splits: readonly number[]): BucketRange[] {
   const size = 1024 / 2 ** power
   const ranges = Array.from({ length: 2 ** power }, (_, place) => ({ first: toBucket(place * size), last: toBucket((place + 1) * size - 1) }))
@@ -222,7 +222,7 @@ function rangesOf (power: number, splits: readonly number[]): BucketRange[] {
   return ranges
 }
 
-/** Marks partitions for a merge into their left neighbour, if that is possible and `merges` contains a state for them. */
+/** Marks a partition as merging into its left neighbour if the two are halves of one range and `merges` has a state at the partition's index. */
 function mergeSome (partitions: readonly MapPartition[], merges: ReadonlyArray<MapPartition['merge']>): MapPartition[] {
   return partitions.map((partition, place) => {
     const left = partitions[place - 1]

@@ -23,7 +23,7 @@ export interface CodecCase {
   /** Runs `check` with `runs` generated values, each with its bytes and its form for protobufjs. */
   each (seed: number, runs: number, check: (sample: Sample) => void): void
   decode (bytes: Uint8Array): unknown
-  /** `bytes` after decoding and encoding, once and twice. Both results are the same if decoding loses nothing. */
+  /** `bytes` after one decode-encode round trip, and after two. The two results are equal if decoding loses nothing. */
   again (bytes: Uint8Array): readonly [Buffer, Buffer]
 }
 
@@ -59,7 +59,7 @@ function codecCase<Value> (protocol: string, message: string, codec: Codec<Value
 
 const several = <Message>(message: Arbitrary<Message>): Arbitrary<Message[]> => fc.array(message, { maxLength: 5 })
 
-/** All frames and records of the network and the disk. */
+/** The codecs of all network frames and disk records. */
 export const codecCases: readonly CodecCase[] = [
   codecCase('membership', 'MembershipFrame', {
     arbitrary: several(membershipMessage), encode: encodeMembershipFrame, decode: decodeMembershipFrame, plain: membershipPlain

@@ -186,7 +186,7 @@ suite('several frames', ({ test }) => {
 })
 
 suite('values', ({ test }) => {
-  /** The decoded form of one message. */
+  /** The message as its receiver sees it: encoded, then decoded again. */
   const sent = (message: KvMessage): KvMessage => decodeKvFrame(encodeKvFrame([message]))[0] ?? message
 
   test('a reason is truncated between two characters', () => {

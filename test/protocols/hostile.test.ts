@@ -14,10 +14,10 @@ const isDecodeError = (error: unknown): boolean => error instanceof DecodeError
 const hex = (text: string): Buffer => Buffer.from(text, 'hex')
 /** The bytes of `piece` (hex), `count` times. */
 const repeat = (piece: string, count: number): Buffer => Buffer.alloc(count * piece.length / 2, hex(piece))
-/** A frame with one message. `kind` is the number of the field that contains its body, and tells which kind of message it is. */
+/** A frame with one message. `kind` is the field number of the message's body, which identifies the kind of message. */
 const frameOf = (kind: number, ...body: readonly Uint8Array[]): Buffer =>
   new Writer().message(1, (message) => { message.bytes(kind, Buffer.concat(body)) }).finish()
-/** The smallest legal record, as field `field` of a sync or probe. */
+/** The smallest valid membership record, in hex, encoded as field number `field` of a sync or probe message. */
 const recordField = (field: number): string => new Writer().message(field, (writer) => {
   writer.string(1, peerA).string(2, 'n').uint(3, 1).uint(4, 1).uint(5, 1).string(7, '').bytes(8, new Uint8Array(64))
 }).finish().toString('hex')

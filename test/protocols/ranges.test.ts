@@ -16,7 +16,7 @@ import type { Plain } from './schema.js'
 const TOO_LARGE = 2 ** 53
 const bytes = (size: number): Uint8Array => new Uint8Array(size).fill(0x61)
 
-/** `plain` with other values at the given dotted paths. The value `undefined` removes a field. */
+/** Returns a copy of `plain` with new values at the given dotted paths. The value `undefined` removes a field. */
 function changed (plain: Plain, changes: Readonly<Record<string, unknown>>): Plain {
   const copy = structuredClone(plain)
   for (const [path, value] of Object.entries(changes)) {
@@ -49,7 +49,7 @@ function table (protocol: string, message: string, decode: (bytes: Uint8Array) =
     legal: (plain: Plain, changes: readonly Changes[]): void => {
       for (const change of changes) decode(schemaEncode(type, changed(plain, change)))
     },
-    /** Every partition id below 2^32 is accepted, and 2^32 is refused. protobufjs cannot write 2^32, so the bytes are changed afterwards. */
+    /** Checks that partition ids below 2^32 are accepted and 2^32 is refused. protobufjs cannot write 2^32, so the encoded bytes are patched. */
     partition: (plain: Plain, path: string): void => {
       for (const id of [0, 1023, 1024, 65_535, 65_536]) decode(schemaEncode(type, changed(plain, { [path]: id })))
       const last = schemaEncode(type, changed(plain, { [path]: 2 ** 32 - 1 }))
@@ -297,7 +297,7 @@ suite('numbers and texts out of range', ({ test }) => {
     const { refused, legal } = table('cluster', 'ClusterMap', decodeClusterMap)
     const plain = clusterMapPlain(scalingMap)
     refused(plain, [
-      // Buckets without a partition, in two partitions, or in ranges that no split leads to.
+      // Hash buckets that belong to no partition or to two, and bucket ranges that cannot result from splitting partitions in half.
       ...each('partitions.4.bucketCount', [undefined, 0, 64, 256, 2 ** 31]), { 'partitions.0.bucketCount': 512 },
       { 'partitions.0.bucketCount': 128, 'partitions.1.bucketCount': 384 }, { 'partitions.3.bucketCount': 64, 'partitions.4.bucketCount': 192 },
       { 'partitions.2.bucketCount': 128, 'partitions.3.bucketCount': 256 },
@@ -307,7 +307,7 @@ suite('numbers and texts out of range', ({ test }) => {
       // Merges.
       ...[0, 2, 3].map((place) => ({ [`partitions.${place}.merge`]: { epoch: 4 } })), ...each('partitions.1.merge.epoch', [undefined, 0, 6]),
       ...each('partitions.1.merge.sealedAt', [{}, { index: 0, term: 1 }, { index: 1, term: 0 }]), ...each('partitions.1.replicas', [[1], [1, 300], [1, 2, 300]]),
-      // Plans.
+      // Plans (changes to the number of partitions).
       ...each('plan', [undefined]), ...each('plan.state', [0, 1, 2, 5, 6, 7]), ...each('plan.epoch', [0, 6]), ...each('plan.reason', ['x'.repeat(1025)]),
       ...each('plan.to.partitionCount', [0, 3, 2048, 2 ** 31]), ...each('plan.to.replicaCount', [0, 8]), ...each('plan.from.replicaCount', [3]),
       ...each('plan.from.groups', [[], [{}], [{ members: [0] }], [{ members: [302] }], [{ members: [1, 1] }], [{ members: [1, 2, 3, 4, 5, 6, 7, 8] }]])

@@ -1,6 +1,6 @@
 import { expect } from '../harness.js'
 
-/** The value with every byte array as text, so that a view, a copy and a Buffer with the same bytes are equal. */
+/** Replaces every byte array in `value` by a hex string, so that a view, a copy and a Buffer with the same bytes compare as equal. */
 export function comparable (value: unknown): unknown {
   if (value instanceof Uint8Array) return `bytes ${Buffer.from(value).toString('hex')}`
   if (Array.isArray(value)) return value.map(comparable)

@@ -8,7 +8,7 @@ import type {
   ScalePlan, SliceCommand, SnapshotFrame
 } from '../../protocols/index.js'
 
-/** A message in the form of protobufjs: its fields by their camel-case names. */
+/** A message as a plain object for protobufjs, with camel-case field names. */
 export type Plain = Readonly<Record<string, unknown>>
 
 /** The directory of the schemas. The compiled tests run elsewhere, and the compiler does not copy `.proto` files. */
@@ -79,7 +79,7 @@ const entryKindNumber = { noop: 1, commands: 2, map: 3, configuration: 4, slice:
 
 /**
  * Omits the term of an entry if the previous entry has the same one.
- * @param prevTerm the term of the entry before the first one; undefined: no term is omitted
+ * @param prevTerm the term of the entry before the first one; if undefined, every entry keeps its term
  */
 function entriesPlain (entries: readonly LogEntry[], prevTerm: number | undefined): Plain[] {
   return entries.map(({ term, kind, payload }, place) => {
@@ -185,7 +185,7 @@ const scalePlanPlain = ({ state, from, to, ...rest }: ScalePlan): Plain => ({ ..
 
 const recoveryPlain = ({ isEmpty, ...rest }: GroupRecovery): Plain => ({ ...rest, ...optional('isEmpty', isEmpty || undefined) })
 
-/** A partition without the fields whose values follow from its position. */
+/** Omits a partition's id if it equals the position in the list, and its bucket count if the partition has an equal share of the buckets. */
 function mapPartitionPlain ({ id, range: { first, last }, replicas, initialVoters, merge, recovery }: MapPartition, place: number, count: number): Plain {
   const bucketCount = last - first + 1
   return {

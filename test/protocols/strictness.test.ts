@@ -4,7 +4,7 @@ import { expect, suite } from '../harness.js'
 import { codecCases } from './codecs.js'
 import { goldenBytes } from './golden.js'
 
-/** Fields that may be absent according to the schema's comments, by message and name in protobufjs's camel case. */
+/** Fields that the schema's comments allow to be absent, as `Message.field`. Field names are in camel case, as in protobufjs. */
 const MAY_BE_ABSENT = new Set([
   'Entry.term', 'Entry.payload', 'Command.value', 'Hello.clusterId', 'Refuse.clusterId', 'MapMember.peer', 'MemberRecord.accuser',
   'MapMember.leaving', 'MapMember.leavingProcess', 'MapLeaving.generation', 'MapPartition.initialVoters', 'ClusterMap.replicaCount', 'ClusterMap.systemInitialVoters', 'ClusterMap.memberIdMax',
@@ -21,7 +21,7 @@ interface Part {
   readonly value: number | Uint8Array | readonly Part[]
 }
 
-/** Repeated numbers are encoded as one field. */
+/** Repeated numbers use protobuf's packed encoding: one field holds them all. */
 const isPacked = (schema: protobuf.Field): boolean => schema.repeated && schema.type.startsWith('uint')
 
 function parse (type: protobuf.Type, reader: Reader): Part[] {
@@ -40,7 +40,7 @@ function parse (type: protobuf.Type, reader: Reader): Part[] {
 
 type WritePart = (writer: Writer, part: Part) => void
 
-/** Encodes the tree, with the part `target` written by `change`. */
+/** Encodes `parts` recursively, but calls `change` to write the part `target`. */
 function writeParts (writer: Writer, parts: readonly Part[], target: Part | undefined, change: WritePart): void {
   for (const part of parts) {
     if (part === target) change(writer, part)

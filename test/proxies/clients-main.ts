@@ -17,7 +17,7 @@ const USAGE = `npm run test:clients -- [--all] [--install] [PART-OF-A-CLIENT'S-N
 const LARGE_BYTES = 1024 * 1024
 const WIDTH = 24
 
-/** Writes the values for the clients, plain and encoded for a form. */
+/** Writes each value that the clients will send to two files: one raw, one form-encoded. */
 function writeValues (directory: string): string {
   mkdirSync(directory)
   const pattern = 'abc ü&=%+"' // no line feed, because Perl's LWP sends a line feed in a form as CR LF, as browsers do

@@ -94,7 +94,7 @@ function hasPackages (directory: string): boolean {
   return installed
 }
 
-/** Lets a client send its requests through each proxy. @returns `ok` or the error, by proxy */
+/** Runs a client, which sends its requests through each proxy in `ways` (URLs by name). @returns for each proxy, `ok` or the error */
 export async function runClient ({ command: [program, ...args] }: Client, values: string, ways: ReadonlyMap<string, string>): Promise<ReadonlyMap<string, string>> {
   const child = spawn(program, [...args, values, ...[...ways].map(([way, url]) => `${way}=${url}`)], { stdio: ['ignore', 'pipe', 'pipe'], timeout: LIMIT_MS })
   endWithTests(child)

@@ -1,10 +1,10 @@
 import { getKey, setKey } from '../process/processes.js'
 
 const CLIENT_COUNT = 8
-/** ms between two requests of a client: short enough to have requests at every moment of a restart, without much load on the machine. */
+/** How long a client pauses between requests, in ms. Short enough that requests hit every phase of a node's restart, yet the load stays low. */
 const PAUSE_MS = 20
 
-/** Clients that set keys and read them back, one after the other, until they are stopped. */
+/** Concurrent clients. Each one sets its own key and reads it back, again and again, until `stop` is called. */
 export class Load {
   readonly #url: string
   readonly #startedMs = performance.now()

@@ -42,7 +42,7 @@ network:
   }
 
   #start (port: number): void {
-    // `NodeProcess` sets this variable to 0 by default. An empty variable counts as not set, so that `drain` in the file applies.
+    // `NodeProcess` sets GOKEYDB_NETWORK_DRAIN to 0 by default. An empty value counts as unset, so `drain` in the file applies.
     this.#running.set(port, new NodeProcess([`-config=${this.#config}`, `-node=${this.#nameOf(port)}`, '--log-level=warn'], { GOKEYDB_NETWORK_DRAIN: '' }))
   }
 

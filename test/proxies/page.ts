@@ -2,11 +2,11 @@ import { readFileSync } from 'node:fs'
 
 const PAGE = 'docs/behind-a-proxy.md'
 
-/** The ports in the page's configurations: the proxy listens on the first one, and the three nodes on the others. */
+/** The ports that the proxy and the three nodes listen on, in the example proxy configurations in `PAGE`. */
 const PROXY_PORT = '8000'
 const NODE_PORTS = ['8081', '8082', '8083']
 
-/** A configuration from the page, with ports that are free on this machine. */
+/** Returns the proxy configuration in the page's `language` code block, with its ports replaced by ones that are free on this machine. */
 export function configurationOnPage (language: string, port: number, nodePorts: readonly number[]): string {
   const [, text] = new RegExp(`^\`\`\`${language}\\n(.*?)^\`\`\`$`, 'ms').exec(readFileSync(PAGE, 'utf8')) ?? []
   if (text === undefined) throw new Error(`${PAGE} has no configuration for ${language}`)

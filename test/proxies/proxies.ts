@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { ask, endWithTests, eventually, freePorts, Stop, temporaryDirectory } from '../process/processes.js'
 import { configurationOnPage } from './page.js'
 
-/** A program between clients and nodes. */
+/** How to install, configure and start one kind of HTTP proxy between clients and nodes. */
 export interface ProxyKind {
   readonly name: string
   /** The package for `apt-get install`. */

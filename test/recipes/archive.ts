@@ -11,8 +11,8 @@ const NOT_COPIED: readonly string[] = ['.git', 'node_modules', 'data']
 export const QUIET_NPM = { NO_COLOR: '1', npm_config_fund: 'false', npm_config_audit: 'false', npm_config_update_notifier: 'false' }
 
 /**
- * A shell in a copy of this checkout with its build, so that recipes cannot disturb other tests that run this checkout. npm does not build again
- * there: `npm run test:recipes` has just done that, and each build would take processor time from those tests.
+ * A shell in a copy of this checkout, including its build output. Recipes (the step-by-step guides in the docs) run there, so that they cannot
+ * disturb other tests. npm does not rebuild in the copy: `npm run test:recipes` has just built, and each build would take CPU time from other tests.
  */
 export function copyOfCheckout (): Shell {
   const directory = temporaryDirectory()
@@ -26,12 +26,12 @@ export function copyCheckoutTo (directory: string): void {
   symlinkSync(realpathSync('node_modules'), join(directory, 'node_modules'))
 }
 
-/** This process's environment, without the directories that `npm run` has added to it. */
+/** This process's environment, without the variables that `npm run` sets for its directories, package and script. */
 const userEnvironment = (): Environment => ({
   ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^npm_(config_(local_|global_)?prefix|package_|lifecycle_)/.test(name))), ...QUIET_NPM
 })
 
-/** The archives that the pages name, and an installation of the first one. */
+/** The package archives that the recipes mention, and an installation of version 0.1.0. */
 export interface Installed {
   /** The directory with `gokeydb-0.1.0.tgz` and `gokeydb-0.2.0.tgz`. They differ only in the version. */
   readonly archives: string
@@ -54,7 +54,7 @@ async function packAndInstall (): Promise<Installed> {
   const cache = temporaryDirectory()
   chmodSync(prefix, 0o755)
   try {
-    // npm does not pack dependencies that are behind a link.
+    // npm does not pack dependencies if `node_modules` is a symlink.
     await shell.paste('modules=$(realpath node_modules) && rm node_modules && cp -a "$modules" node_modules')
     await shell.paste('npm pkg set version=0.1.0')
     await shell.follow(pack)

@@ -2,7 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 
 const SET_EVERY_MS = 100
-/** A lost machine is silent, so each attempt needs a limit. */
+/** A dead machine never answers, so each attempt needs a timeout. */
 const ATTEMPT_MS_MAX = 1500
 /** A request fails if no node has served it for this long. An election after the loss of a master takes about two seconds on an idle machine. */
 const REQUEST_MS_MAX = 15_000
@@ -17,7 +17,7 @@ async function request (path: string, init: RequestInit = {}): Promise<string | 
       const text = await response.text()
       if (response.ok || response.status === 404) return text
     } catch {
-      await pause(SET_EVERY_MS) // this node is away
+      await pause(SET_EVERY_MS) // this node is unreachable
     }
   }
   return undefined

@@ -6,7 +6,7 @@ import type { Recipe } from './recipe.js'
 import type { Site } from './site.js'
 import { configuredThree, copyFiles, editConfiguration, isWhole, restart, startThree, stepsOf, whileWriting } from './three.js'
 
-/** For recipes with many restarts: a node would otherwise wait three seconds for load balancers at each of them. */
+/** For recipes with many restarts. Without this setting, a node waits three seconds at every stop, so that load balancers can notice. */
 const WITHOUT_DRAIN = { GOKEYDB_NETWORK_DRAIN: '0' }
 
 const [isNoticed, declareLost, startGamma, isReplaced] = stepsOf('replace-a-machine', 'With the same name') as [Step, Step, Step, Step]
@@ -29,7 +29,7 @@ async function growAndShrink (site: Site): Promise<string> {
   })
 }
 
-/** First the new machine has the old address and starts after `leave`. Then another one has a new address, and starts before it. */
+/** Replaces gamma twice: first with a machine at the old address, started after `leave`; then with one at a new address, started before `leave`. */
 async function replaceWithSameName (site: Site): Promise<string> {
   const [alpha, , first] = await startThree(await configuredThree(site))
   return await whileWriting(site, async () => {
@@ -66,7 +66,7 @@ async function replaceWithAnotherName (site: Site, hasGroups: boolean): Promise<
   })
 }
 
-/** The lines of each round in a row of the table on the page about the secret. */
+/** Reads one row of the table in `docs/the-secret.md`, and returns the `config.yaml` lines for each of its three rounds. */
 function roundsOf (row: string): ReadonlyArray<readonly string[]> {
   const cells = readFileSync('docs/the-secret.md', 'utf8').split('\n').find((line) => line.startsWith(`| ${row} |`))?.split('|').slice(2, -1) ?? []
   expect.is(cells.length, 3, `the table has three rounds to ${row}`)
@@ -76,7 +76,7 @@ function roundsOf (row: string): ReadonlyArray<readonly string[]> {
 const withSecretLines = (lines: readonly string[]) => (text: string): string =>
   text.replace(/^ {2}\w*secret\w*: .*\n/gm, '').replace('network:', `${lines.map((line) => `  ${line}\n`).join('')}network:`)
 
-/** The warning that a node with these lines must log at its start. */
+/** The warning that a node must log at startup if its `config.yaml` has these lines. */
 function warningOf (lines: readonly string[]): string | undefined {
   if (!lines.some((line) => line.startsWith('secret_file'))) return 'no cluster.secret is set'
   if (lines.includes('fallback_without_secret: true')) return 'cluster.fallback_without_secret is set'

@@ -13,12 +13,12 @@ const [build] = stepsOf('in-a-container', 'Build the image') as [Step]
 const [copyFiles, runContainer, isRunning] = stepsOf('in-a-container', 'Start') as [Step, Step, Step]
 const [remove, isBack] = stepsOf('in-a-container', 'Restart or upgrade') as [Step, Step]
 
-/** Shell commands that give a machine its own system directories, and make `docker` a Podman that needs neither control groups nor systemd. */
+/** Shell commands that give a simulated machine its own system directories, and make `docker` run Podman, set up to need no cgroups or systemd. */
 const ownPodman = (scratch: string): string => `
 mkdir ${scratch}/{etc,work}
 mount -t overlay none -o lowerdir=/etc,upperdir=${scratch}/etc,workdir=${scratch}/work /etc
 for directory in /run /var/lib /var/cache /var/tmp /dev/shm; do mount -t tmpfs none $directory; done
-if mountpoint -q /sys/fs/cgroup/unified; then umount /sys/fs/cgroup/unified; fi # crun refuses to run if it sees both versions
+if mountpoint -q /sys/fs/cgroup/unified; then umount /sys/fs/cgroup/unified; fi # crun refuses to run if it sees both cgroup v1 and v2
 cat > /etc/containers/containers.conf <<EOF
 [containers]
 cgroups = "disabled"

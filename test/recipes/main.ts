@@ -1,6 +1,6 @@
 /**
- * `npm run test:recipes -- [PART-OF-A-NAME …]` follows the recipes in `docs`, with real processes on machines that are Linux namespaces. Its last
- * line has the totals. A recipe for which this machine lacks a tool is skipped, with the reason.
+ * `npm run test:recipes -- [PART-OF-A-NAME …]` runs the recipes (step-by-step instructions) in `docs` with real processes. Linux namespaces stand
+ * in for machines. The last line of output has the totals. If a recipe needs a tool that is missing here, it is skipped and the reason is printed.
  */
 import { spawn } from 'node:child_process'
 import { each, endWithTests, temporaryDirectory } from '../process/processes.js'
@@ -48,8 +48,8 @@ async function followAndTell ({ name, lacking, follow }: Recipe): Promise<void> 
 }
 
 /**
- * Runs this program again, with its temporary files in memory and with a PID namespace of its own, and returns its exit code. So the installations,
- * with their tens of thousands of files, do not slow down the disk for other tests, and neither a file nor a process can be left behind.
+ * Runs this program again, with its temporary files in memory and with a PID namespace of its own, and returns its exit code. That way the recipes'
+ * installations (tens of thousands of files) do not slow down the disk for other tests, and neither a file nor a process can be left behind.
  */
 function runInMemory (): Promise<number> {
   const command = ['--pid', '--kill-child', '--mount-proc', 'sh', '-c', 'mount -t tmpfs none "$TMPDIR" && exec "$@"', 'sh', process.execPath, ...process.argv.slice(1)]

@@ -39,7 +39,7 @@ async function changeTheCode (): Promise<string> {
   return ''
 }
 
-/** The recipes that run npm. */
+/** Tests of the recipes (how-to guides in `docs`) that run npm. */
 export const PACKAGE_RECIPES: readonly Recipe[] = [
   { name: 'three machines, from the archive, and an upgrade', follow: installAndUpgrade },
   { name: 'change the code', follow: changeTheCode }

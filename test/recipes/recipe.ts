@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import type { Site } from './site.js'
 
-/** The test of one recipe in `docs`. */
+/** The test of one recipe: a how-to guide in `docs`. */
 export interface Recipe {
   readonly name: string
   /** Says what this machine lacks for the recipe, if anything. The recipe is then skipped. */

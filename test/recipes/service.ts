@@ -16,8 +16,8 @@ const restart = stepsOf('as-a-service', 'Restart')
 const SYSTEMD = '/lib/systemd/systemd'
 
 /**
- * Shell commands that give a machine its own system directories. systemd finds only the journal's units and empty targets, so it starts nothing
- * else, and it cannot change the kernel's settings or this machine's devices.
+ * Shell commands that give a simulated machine its own system directories. There, systemd finds only journald's units and empty targets, so it
+ * starts nothing else. It also cannot change the kernel's settings or the real machine's devices.
  */
 const ownSystem = (prefix: string, scratch: string): string => `
 cd ${scratch}; mkdir etc work dev units
@@ -35,8 +35,8 @@ cd "$home"
 `
 
 /**
- * Shell commands that start systemd in the background, as the first process of a PID namespace, in a new control group that is all it can see.
- * The machine's shell stays outside of that namespace, so `sudo` enters it.
+ * Shell commands that start systemd in the background, as PID 1 of a new PID namespace. It runs in a new control group and cannot see outside it.
+ * The simulated machine's shell stays outside the PID namespace, so `sudo` is redefined to run its command inside.
  */
 const bootSystemd = (scratch: string, group: string): string => `
 cat > ${scratch}/boot <<'EOF'

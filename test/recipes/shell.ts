@@ -6,15 +6,15 @@ import { followStep } from '../process/followed-page.js'
 import type { Step } from '../process/followed-page.js'
 import { endWithTests, eventually, Stop, temporaryDirectory } from '../process/processes.js'
 
-/** Milliseconds that one block of commands may take. It only ends blocks that hang. */
+/** The timeout for one block of commands, in ms. Only a block that hangs reaches it. */
 const BLOCK_MS_MAX = 300_000
 const END = /\nend of the block, status (\d+)\n$/
 
 export type Environment = Readonly<Record<string, string | undefined>>
 
 /**
- * A shell into which whole blocks are pasted, so that variables, loops and here-documents work as they do for a reader. It is the first process of a
- * PID namespace, so everything that it has started ends with it.
+ * A shell into which whole code blocks from the docs are pasted, so that variables, loops and here-documents work as they do for a reader. It is the
+ * first process of a PID namespace, so everything that it has started ends with it.
  */
 export class Shell {
   /** The directory in which the shell starts. */

@@ -15,7 +15,7 @@ export function programs (scripts: Readonly<Record<string, string>>): string {
 
 /** A `PATH` in which `gokeydb` is the build of this checkout. */
 const PATH = `${programs({ gokeydb: `exec "${process.execPath}" "${MAIN}" "$@"` })}:${process.env['PATH'] ?? ''}`
-/** Lines of each node's log that are shown if a recipe fails. */
+/** How many lines of each node's log are shown if a recipe (a procedure from the docs) fails. */
 const LOG_LINES_SHOWN = 12
 
 /** A shell on a machine with its own address, ports, processes and working directory. */
@@ -49,7 +49,7 @@ export class Machine extends Shell {
   }
 }
 
-/** Machines in a network 10.0.0.0/24 of their own, so that the addresses and ports of the pages work as they are written. */
+/** Machines on their own 10.0.0.0/24 network, so that the addresses and ports in the docs work as they are written. */
 export class Site {
   readonly #switch: Namespace
   readonly #machines: Machine[] = []

@@ -8,7 +8,7 @@ import type { Machine, Site } from './site.js'
 
 const CLIENT = fileURLToPath(new URL('client.js', import.meta.url))
 
-/** The pages that were opened, by file. */
+/** The documentation pages that have been read so far, by path. */
 export const pages = new Map<string, Page>()
 
 /** The steps in a section of a page in `docs`. */
@@ -53,7 +53,7 @@ export async function startThree (three: Three): Promise<Three> {
 }
 
 /**
- * Does `work` while a client on another machine writes through the three, and returns the client's report.
+ * Does `work` while a client on another machine sends writes to the three nodes, and returns the client's report.
  * @throws {Error} if a write has failed or is lost
  */
 export async function whileWriting (site: Site, work: () => Promise<void>): Promise<string> {

@@ -21,7 +21,7 @@ export interface BootSketch {
   readonly commit?: number
   readonly applied?: number
   readonly start?: readonly [index: number, term: number]
-  /** Terms of the entries after the start. */
+  /** Terms of the entries after `start`. */
   readonly log?: readonly number[]
   readonly installing?: boolean
   readonly configuration?: LoggedConfiguration
@@ -121,7 +121,7 @@ export class Bench {
     this.take()
   }
 
-  /** Takes the effects, as a driver does at the end of a turn. */
+  /** Collects the group's effects (messages to send, records to store and so on), as a node does after each pass of its main loop. */
   take (): GroupEffects {
     const effects = this.group.takeEffects()
     this.sent.push(...effects.sendNow)
@@ -205,7 +205,7 @@ export class Bench {
     return this.sent.filter((each) => to === undefined || each.to === to).map(({ message }) => message).filter((message): message is Of<K> => message.kind === kind)
   }
 
-  /** Wins the next election with the votes of members 2 and 3. Afterwards the first entry of the term is durable here, and was sent. */
+  /** Wins the next election with the votes of members 2 and 3. Afterwards the term's first entry is on this replica's disk and has been sent. */
   lead (): this {
     this.pass(this.group.nextDeadlineMs - this.nowMs)
     const asked = this.peekSent('vote-request')[0]
@@ -216,7 +216,7 @@ export class Bench {
     return this
   }
 
-  /** Wins an election; afterwards the followers have everything. */
+  /** Wins an election; afterwards members 2 and 3 have acknowledged the whole log. */
   leadReady (): this {
     this.lead()
     const { term, lastIndex } = this.group

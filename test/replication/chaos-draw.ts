@@ -9,7 +9,7 @@ const chaosTuning: Partial<GroupTuning> = {
   snapshotTimeoutMs: 200
 }
 
-/** Probabilities of faults for one seed, per thousand. */
+/** How often each fault is injected in the run with one seed. Probabilities are per thousand. */
 export interface Nemesis {
   readonly crashAfterVote: number
   readonly crashAfterAppend: number
@@ -18,11 +18,11 @@ export interface Nemesis {
   readonly crashInstalling: number
   readonly keepsFlight: number
   readonly fastRestart: number
-  /** Probability of a time without requests, in which groups become quiescent. */
+  /** The probability of a pause in the requests, during which an idle Raft group becomes quiescent (stops its heartbeats). */
   readonly pause: number
-  /** Average ms between two changes of the group's members; 0: they never change. */
+  /** The average time between two changes of the group's members, in ms. 0 means that the members never change. */
   readonly changeEveryMs: number
-  /** Average ms between two faults. */
+  /** The average time between two faults, in ms. */
   readonly faultEveryMs: number
 }
 

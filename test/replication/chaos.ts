@@ -14,10 +14,10 @@ export interface ChaosResult {
   readonly snapshots: number
   readonly leaderChanges: number
   readonly changes: number
-  /** How often a leader became quiescent. */
+  /** How many times a leader became quiescent: it stopped sending heartbeats because its group was idle. */
   readonly quiescences: number
   /**
-   * Whether the group committed no write at the end, because some voters were waiting for a snapshot and the others were no quorum
+   * Whether the group committed no write at the end, because some voters were waiting for a snapshot and the others were too few for a quorum
    * (`src/replication/DESIGN.md`, "Snapshots").
    */
   readonly isStranded: boolean
@@ -195,7 +195,7 @@ class Chaos {
         // Limits the backlog. With one entry in each append, a long backlog would not be replicated in time for the final checks.
         if (node.group !== undefined && node.group.lastIndex - node.group.commitIndex < 60) this.cluster.write(node)
       }
-      // Reads go to every node that takes itself for the leader: a deposed one must not answer.
+      // Reads go to every node that believes it is the leader, to check that a deposed leader does not answer.
       if (this.#random.chance(1, 4)) {
         for (const each of this.cluster.nodes) if (each.group?.role === 'leader' && each.reads.size < 100) this.cluster.read(each)
       }
@@ -205,7 +205,7 @@ class Chaos {
     })
   }
 
-  /** Every node that takes itself for the leader changes the group at random. Retired replicas are deleted and may be added again. */
+  /** Every node that believes it is the leader proposes a random configuration change. Removed replicas are wiped, and can be added again later. */
   #changeSoon (): void {
     if (this.#isCalm) return
     this.cluster.agenda.after(this.#random.below(2 * this.#nemesis.changeEveryMs), () => {
@@ -270,7 +270,7 @@ class Chaos {
       !cluster.members.includes(node) && node.up.lastIndex > 0 && node.up.retiredIndex === undefined)
     while (forgotten().length > 0 && cluster.nowMs < untilMs) {
       for (const node of forgotten()) this.#askIfRemoved(node)
-      // Raises the commit index. A node ignores a removal notice whose commit index is lower than the index of the node's newest configuration.
+      // The write raises the commit index. A node ignores a removal notice whose commit index is below the node's newest configuration entry.
       if (cluster.leader !== undefined) cluster.write(cluster.leader)
       cluster.runFor(20)
     }
@@ -306,8 +306,8 @@ class Chaos {
   }
 
   /**
-   * The end of a time limit that begins now: ten election timeouts and 1500 ms. A message of an earlier leader may arrive after 1500 ms, the longest
-   * delay in `drawLinks` (seed 50277).
+   * The deadline for a liveness check that begins now: ten election timeouts plus 1500 ms. The extra 1500 ms is the longest delay in `drawLinks`:
+   * a message from an earlier leader can still arrive that late (seed 50277).
    */
   get #untilMs (): number {
     return this.cluster.nowMs + 1500 + 10 * this.cluster.tuning.electionTimeoutMsMax
@@ -330,7 +330,7 @@ class Chaos {
     throw new Error(`liveness: no node accepts a write: ${this.#describe()}`)
   }
 
-  /** Liveness: all members get all entries, with some progress in every ten election timeouts, and then answer reads. */
+  /** Liveness: all members get all entries and then answer reads. Catching up fails only if ten election timeouts pass without any progress. */
   #demandProgress (): void {
     const { cluster } = this
     const target = (): number => Math.max(...cluster.members.map((node) => node.up.lastIndex))

@@ -11,7 +11,7 @@ import { Node } from './virtual-node.js'
 import type { ClusterHooks, ClusterOptions } from './virtual-node.js'
 import { Agenda, calmLinks, VirtualNetwork } from './virtual-world.js'
 
-/** Drives groups as the real driver does, with a virtual network and virtual disks, and checks every step. */
+/** Runs the replicas of one Raft group as a real node's main loop does, but on a virtual network and disks. Checks invariants at every step. */
 export class Cluster implements SnapshotCluster {
   readonly agenda = new Agenda()
   readonly random: Prng
@@ -27,7 +27,7 @@ export class Cluster implements SnapshotCluster {
   readsAnswered = 0
   snapshotsInstalled = 0
   leaderChanges = 0
-  /** How often a leader became quiescent. */
+  /** How many times a leader became quiescent: its group was idle, so it stopped sending Raft heartbeats. */
   quiescences = 0
   readonly anomalies: string[] = []
   #nextId = 1
@@ -112,7 +112,7 @@ export class Cluster implements SnapshotCluster {
     }
   }
 
-  /** Runs until `untilMs` or until `condition` holds. False: it never held. */
+  /** Runs until `untilMs` or until `condition` holds. Returns false if the condition never held. */
   run (untilMs: number, condition?: () => boolean): boolean {
     if (condition?.() === true) return true
     while (this.agenda.step(untilMs)) {
@@ -134,7 +134,7 @@ export class Cluster implements SnapshotCluster {
     return best
   }
 
-  /** Gives a disk a log with these terms, from index 1 on, before its node starts. */
+  /** Writes a log to a node's disk before the node starts: one entry for each element of `terms`, from index 1 on. */
   preload (node: Node, terms: readonly number[], term = terms[terms.length - 1] ?? 0): void {
     const { content } = node.disk
     content.entries = terms.map((each, at) => ({
@@ -208,7 +208,7 @@ export class Cluster implements SnapshotCluster {
     return proposal
   }
 
-  /** Deletes a retired replica, as the driver does; it starts again at once, empty. */
+  /** Deletes the data of a retired replica (one that its group has removed), as a real node does. The replica restarts at once, empty. */
   wipe (node: Node): void {
     const retiredIndex = node.group?.retiredIndex
     if (retiredIndex === undefined) throw new Error(`member ${node.member} is not retired`)
@@ -259,7 +259,7 @@ export class Cluster implements SnapshotCluster {
     this.carryOut(node)
   }
 
-  /** Runs the node's turn after an input: at once, or after a delay in which more inputs are collected. */
+  /** Runs a turn (one pass of the node's main loop) after an input: at once, or after a delay in which more inputs are collected. */
   carryOut (node: Node): void {
     const { turnMsMax } = this.options
     if (turnMsMax === undefined || turnMsMax === 0) {
@@ -273,7 +273,7 @@ export class Cluster implements SnapshotCluster {
     }
   }
 
-  /** One turn: carries out the group's effects until there are none. */
+  /** One turn: carries out the group's effects (the disk writes, messages and other actions that it requests) until none are left. */
   turn (node: Node): void {
     this.#carryOutLiveness(node)
     while (node.group?.hasEffects === true) this.#carryOut(node, node.group, node.group.takeEffects())
@@ -299,7 +299,7 @@ export class Cluster implements SnapshotCluster {
     }
   }
 
-  /** Sends the node's heartbeats. Wakes its quiescent group if another member has woken the group or is silent. */
+  /** Sends the node-level heartbeats. Wakes the node's quiescent (idle) replica if another member has woken its own replica or has fallen silent. */
   #carryOutLiveness (node: Node): void {
     const effects = node.liveness?.takeEffects()
     for (const { to, heartbeat } of effects?.heartbeats ?? []) {
@@ -328,7 +328,7 @@ export class Cluster implements SnapshotCluster {
       if (this.options.fault === 'sends-before-flush') release()
       else disk.afterAll(release)
     }
-    if (node.group !== group) return // a hook crashed it
+    if (node.group !== group) return // a hook crashed the node
     if (effects.steppedDown) {
       if (this.options.fault !== 'acknowledges-by-index') node.writes.clear()
       this.note(`${node.member} stepped down in term ${group.term}`)

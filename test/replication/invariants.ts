@@ -81,8 +81,8 @@ export class Invariants {
   }
 
   /**
-   * Checks state machine safety, and that a majority of voters has each committed entry on disk. The voters may be those of the newest committed
-   * configuration, or those of any configuration in `inForce`.
+   * Checks state machine safety, and that a majority of voters has each committed entry on disk. A majority in any one configuration is enough:
+   * the newest committed one, or one of `inForce`.
    * @param inForce the member's current configuration and its newest committed one. They differ if a leader has proposed a new configuration between
    * committing the entry and applying it
    */
@@ -111,7 +111,7 @@ export class Invariants {
     demand(state.hash === this.#hashes[state.index], () => `member ${member} has another state at ${state.index}`)
   }
 
-  /** Everything that a message claims must be on its sender's disk when it is sent. */
+  /** Checks a message as it leaves its sender: any term, vote or acknowledged entry that it reports must already be on the sender's disk. */
   left (from: MemberId, to: MemberId, message: ReplicationMessage, disk: DiskContent): void {
     const { hardState } = disk
     const claimsTerm = !(message.kind === 'vote-request' && message.preVote) && !(message.kind === 'vote-reply' && message.preVote && message.granted)
@@ -149,8 +149,8 @@ export class Invariants {
   }
 
   /**
-   * A voter of the newest committed configuration must not be deleted. A learner of that configuration must not be deleted either if its log contains
-   * the configuration, because the learner may soon become a voter.
+   * A voter of the newest committed configuration must not be deleted. Nor must a learner of that configuration once the configuration is in its log,
+   * because such a learner might soon be promoted to voter.
    */
   deleted (member: MemberId, inForce: LoggedConfiguration): void {
     const { index, configuration } = this.#newest
@@ -164,7 +164,7 @@ export class Invariants {
     if (index > this.visibleIndex) this.visibleIndex = index
   }
 
-  /** A linearizable read sees every write that was acknowledged or seen by another read before it began. */
+  /** A linearizable read must see every write that was visible when the read began: acknowledged to a client, or seen by another read. */
   read (member: MemberId, state: MachineState, visibleBefore: number): void {
     demand(state.index >= visibleBefore, () => `stale read: member ${member} answered as of ${state.index}, ${visibleBefore} was visible when the read began`)
     if (state.index > this.visibleIndex) this.visibleIndex = state.index

@@ -149,7 +149,10 @@ suite('leading', ({ test }) => {
 
   test('more appends are in flight if the following heartbeat is answered quickly, and fewer if it is delayed', () => {
     const bench = new Bench().leadReady()
-    /** Proposes more than the window allows. All appends are answered `replyMs` after the next heartbeat. @returns how many were sent before it */
+    /**
+     * Proposes more than the flow-control window allows. All appends are answered `replyMs` after the next heartbeat.
+     * @returns how many appends were sent before that heartbeat
+     */
     const offer = (replyMs: number): number => {
       bench.sent = []
       for (let count = 0; count < 20; count++) bench.propose(200_000)
@@ -258,7 +261,7 @@ suite('leading', ({ test }) => {
 
   test('time during which the node was stalled does not count against a leader', () => {
     const bench = new Bench().leadReady()
-    /** Stalls the node for almost an election timeout, so that missing answers in that time say nothing about the followers. */
+    /** Stalls the leader for almost an election timeout. It can hear no answers in that time, so it must not blame the followers. */
     const stall = (): void => {
       bench.nowMs = bench.group.nextDeadlineMs + 950
       bench.group.tick(bench.nowMs)

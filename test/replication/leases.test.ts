@@ -2,25 +2,28 @@ import { expect, suite } from '../harness.js'
 import { accepted, append, Bench, member, readRequest, timeoutNow, voteReply, voteRequest } from './bench.js'
 import type { BenchOptions } from './bench.js'
 
-/** With these options a promise lasts 300 ms, three heartbeat intervals. A lease is shorter by the clock drift of 20 %: 240 ms. */
+/**
+ * With these options, a follower's promise not to elect another leader lasts 300 ms (three heartbeat intervals). The leader's lease is 20 % shorter,
+ * to allow for clock drift: 240 ms.
+ */
 const LEASES = { clockDriftPercentMax: 20 }
 const PROMISE_MS = 300
 const LEASE_MS = 240
 
-/** The followers answer the newest round with a promise. */
+/** The followers answer the leader's latest heartbeat round with a promise. */
 function promise (bench: Bench, followers: readonly number[], promiseMs = PROMISE_MS): void {
   const round = Math.max(...bench.peekSent('append').map((message) => message.round))
   for (const follower of followers) bench.step(follower, { ...accepted(bench.group.term, bench.group.lastIndex, round), promiseMs })
 }
 
-/** A leader that has committed an entry of its own and has just begun the round of its newest heartbeat, which is not answered yet. */
+/** A leader that has committed an entry of its own term and has just begun a heartbeat round, which no follower has answered yet. */
 function beatingLeader (options: BenchOptions = {}): Bench {
   const bench = new Bench({ tuning: LEASES, ...options }).leadReady()
   bench.pass(100 - bench.nowMs % 100)
   return bench
 }
 
-/** A follower that has just heard its leader, member 2. */
+/** A follower that has just heard from its leader, member 2. */
 function follower (options: BenchOptions = {}): Bench {
   const bench = new Bench({ tuning: LEASES, boot: { log: [1] }, ...options })
   bench.nowMs = 5000

@@ -5,10 +5,13 @@ import { accepted, append, Bench, member, partition, voteRequest } from './bench
 import { Cluster } from './cluster.js'
 import type { Node } from './virtual-node.js'
 
-/** The session of another node's heartbeats. */
+/**
+ * An idle Raft group becomes quiescent: it stops its own heartbeats and relies on node heartbeats, which all groups on a pair of nodes share. This is
+ * the session id in another node's node heartbeats.
+ */
 const SESSION = 77
 
-/** A follower of member 2 that has one committed entry and is quiescent. */
+/** A quiescent follower with one committed entry. Its leader is member 2. */
 function quiescentFollower (): Bench {
   const bench = new Bench()
   bench.step(2, append({ term: 1, log: [1] })).flush()
@@ -303,7 +306,7 @@ suite('a quiescent group', ({ test }) => {
     }
   })
 
-  // Simulator seeds 200378, 200712 and 200846 with --leases: a learner never counted as caught up, and a plan waited for it for ever.
+  // Simulator seeds 200378, 200712 and 200846 with --leases: a learner never counted as caught up, so resharding waited for it for ever.
   test('recognises that a member is up to date although its last answers were lost', () => {
     const { cluster, leader } = quiescentCluster('lost answers')
     const mute = cluster.nodes.find((node) => node !== leader)
@@ -315,7 +318,7 @@ suite('a quiescent group', ({ test }) => {
     expect.equal(leader.up.followers.map(({ matchIndex }) => matchIndex), [leader.up.lastIndex, leader.up.lastIndex])
   })
 
-  // Simulator seeds 156, 209, 219, 254 and 267 with --moving: the learner stayed empty, because it knows no member to ask and never campaigns.
+  // Simulator seeds 156, 209, 219, 254 and 267 with --moving: the learner stayed empty, because it knew no member to ask and learners never campaign.
   test('includes a learner that is created while the others are quiescent', () => {
     const cluster = new Cluster({ voters: 3, spares: 1, seed: 'late learner' })
     for (const number of [1, 2, 3]) cluster.start(cluster.node(number))

@@ -5,7 +5,7 @@ import { Cluster } from './cluster.js'
 const preferred = toMemberId(2)
 const MINUTE_MS = 60_000
 
-/** Cuts the preferred voter off for 2 s, and connects it again. */
+/** Cuts off the preferred voter (the one to which leadership returns when possible) for 2 s, and reconnects it. */
 function interrupt (cluster: Cluster): void {
   cluster.isolate(cluster.node(preferred))
   cluster.runFor(2000)
@@ -45,7 +45,7 @@ suite('returns to a preferred voter whose link keeps failing', ({ test }) => {
     first.up.transferLeadership(toMemberId(other), cluster.nowMs)
     cluster.carryOut(first)
     expect.ok(cluster.runFor(1000, () => cluster.leader?.member === other))
-    cluster.runFor(5000) // a return without a delay would take one second
+    cluster.runFor(5000) // without the backoff, leadership would return to the preferred voter in one second
     expect.is(cluster.leader?.member, other)
   })
 

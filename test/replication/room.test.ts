@@ -2,7 +2,7 @@ import type { DiskRoom } from '../../protocols/replication/index.js'
 import { expect, suite } from '../harness.js'
 import { accepted, append, Bench, member, timeoutNow } from './bench.js'
 
-/** A follower that has everything reports the free space on its disk. */
+/** Follower `from` reports its free disk space (`room`), and acknowledges the log up to `index`: by default, all of it. */
 const say = (bench: Bench, from: number, room: DiskRoom, index: number = bench.group.lastIndex): void => {
   bench.step(from, { ...accepted(bench.group.term, index), room })
 }
@@ -104,7 +104,7 @@ suite('free space on the disks of a group', ({ test }) => {
       say(bench, 2, 'ample')
       say(bench, 3, room)
       bench.sent = []
-      for (let times = 0; times < 2; times++) { // by the second call, the others must have stored the log that the first call saw
+      for (let times = 0; times < 2; times++) { // the first setRoom notes the last log index; the second hands over if the others have it
         bench.group.setRoom('short', bench.nowMs)
         bench.take()
         bench.pass(100)

@@ -24,7 +24,7 @@ const lead = (cluster: Cluster): Node => {
   return cluster.leader
 }
 
-/** Proposes a change to the current leader until it is accepted, and waits until it is committed, as callers of the group do. */
+/** Keeps proposing a change to the current leader until the change is accepted, and waits for the commit, as real callers of the Raft group do. */
 function step (cluster: Cluster, kind: Kind, number: number, withinMs = 20_000): void {
   const member = toMemberId(number)
   const isDone = (): boolean => {
@@ -180,7 +180,7 @@ suite('scenarios with configuration changes', ({ test }) => {
     const cluster = ledByOne({ voters: 2, spares: 1, seed: 'lagging voter' })
     const [one, two, three] = cluster.nodes as [Node, Node, Node]
     expect.is(propose(cluster, one, 'add-learner', 3), 'accepted')
-    // From now on member 2 receives nothing from member 1. It has the learner in its log, and does not know that this is committed.
+    // From now on member 2 receives nothing from member 1. Its log has the entry that adds the learner, but it does not learn of the commit.
     cluster.hooks.drops = (from, to) => from === one && to === two.member
     expect.ok(cluster.runFor(500, () => one.up.isConfigurationCommitted && propose(cluster, one, 'promote', 3) === 'accepted'))
     expect.ok(cluster.runFor(500, () => one.up.isConfigurationCommitted), 'committed by members 1 and 3')
@@ -234,12 +234,12 @@ suite('scenarios with configuration changes', ({ test }) => {
     const [one, two, three, four, five] = cluster.nodes as [Node, Node, Node, Node, Node]
     step(cluster, 'add-learner', 5)
     settle(cluster)
-    // Member 1 promotes member 5, and only member 5 receives that: now three of five are needed.
+    // Member 1 promotes member 5, and only member 5 receives that entry. In the new configuration, a quorum is three of five.
     cluster.split([one, five], [two, three, four])
     expect.is(propose(cluster, one, 'promote', 5), 'accepted')
     cluster.runFor(50)
     expect.equal(votersOf(five), [1, 2, 3, 4, 5])
-    // Member 2 or 3 becomes leader with the vote of member 4, which receives no appends from it.
+    // Member 2 or 3 becomes leader with the vote of member 4, but the new leader's appends do not reach member 4.
     cluster.hooks.drops = (from, to, { kind }) => (to === four.member && kind === 'append') || (from === four && kind === 'vote-request')
     expect.ok(cluster.runFor(20_000, () => cluster.leader === two || cluster.leader === three))
     const rival = lead(cluster)

@@ -9,7 +9,7 @@ const TIMEOUT_MS = 2000
 
 const others = (cluster: Cluster, ...nodes: Node[]): Node[] => cluster.nodes.filter((node) => !nodes.includes(node))
 
-/** Makes this node the leader by a handover. */
+/** Makes node `number` the leader, by a leadership transfer if necessary. */
 function lead (cluster: Cluster, number: number): Node {
   const node = cluster.node(number)
   const leader = cluster.elect()

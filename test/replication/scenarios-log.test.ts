@@ -39,7 +39,7 @@ suite('scenarios of the log', ({ test }) => {
     cluster.preload(s3, [1], 3)
     cluster.preload(s4, [1], 3)
     cluster.preload(s5, [1, 3], 3)
-    // The entry of the new term reaches no other member; S3 receives the old ones.
+    // S1's entry of the new term (4) reaches no other member, but S3 does receive S1's older entries.
     cluster.hooks.drops = (_from, _to, message) => message.kind === 'append' && message.entries.some(({ term }) => term === 4)
     for (const node of [s1, s2, s3, s4]) cluster.start(node)
     expect.ok(cluster.run(900, () => s1.up.role === 'leader'))
@@ -57,7 +57,7 @@ suite('scenarios of the log', ({ test }) => {
       node.up.memberDisconnected(s1.member, cluster.nowMs)
       cluster.carryOut(node)
     }
-    // S2 and S3 have a log up to term 2, S5 one up to term 3: only S5 can win against all others.
+    // The logs of S2 and S3 end in term 2, and S5's log ends in term 3, so only S5 can get the votes of all the others.
     expect.ok(cluster.runFor(60_000, () => s5.group?.role === 'leader' && s5.up.isLeaderReady))
     cluster.network.heal()
     delete cluster.hooks.drops

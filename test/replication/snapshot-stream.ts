@@ -3,7 +3,7 @@ import type { Invariants } from './invariants.js'
 import type { ClusterHooks, ClusterOptions, Node } from './virtual-node.js'
 import type { Agenda, VirtualNetwork } from './virtual-world.js'
 
-/** The cluster, as a snapshot uses it. `Cluster` implements this interface. */
+/** The parts of the simulated cluster that `streamSnapshot` needs. `Cluster` implements this interface. */
 export interface SnapshotCluster {
   readonly options: ClusterOptions
   readonly random: Prng
@@ -18,7 +18,7 @@ export interface SnapshotCluster {
   turn (node: Node): void
 }
 
-/** Sends one snapshot: the sender's durable state is offered, the receiver's old state is cleared, and the new one is complete after a while. */
+/** Simulates a snapshot transfer: the sender offers its durable state, and the receiver clears its old state and, after a delay, has the new one. */
 export function streamSnapshot (cluster: SnapshotCluster, sender: Node, to: MemberId): void {
   const target = cluster.node(to)
   const { life: senderLife } = sender
@@ -61,7 +61,7 @@ export function streamSnapshot (cluster: SnapshotCluster, sender: Node, to: Memb
         content.installing = false
       })
       cluster.snapshotsInstalled++
-      cluster.turn(target) // one turn, so that the writes that complete the snapshot are one batch
+      cluster.turn(target) // one pass of the node's main loop, so that the writes that complete the snapshot reach the disk in one batch
       cluster.agenda.after(1, () => { report(true) })
     })
   })

@@ -16,7 +16,10 @@ export const emptyMachine: MachineState = { index: toLogIndex(0), term: toTerm(0
 export class DiskContent {
   hardState: HardState = { term: toTerm(0), vote: 0, commitIndex: toLogIndex(0) }
   start: LogStart
-  /** Replicas that were retired here may have acknowledged entries up to this index. The next replica does not vote before its log reaches it. */
+  /**
+   * An earlier replica on this disk, since removed from its group (retired), may have acknowledged entries up to this index. The next replica does
+   * not vote until its log reaches this index.
+   */
   voteFloor = toLogIndex(0)
   entries: LogEntry[] = []
   machine = emptyMachine
@@ -27,7 +30,7 @@ export class DiskContent {
     this.start = { index: toLogIndex(0), term: toTerm(0), configuration: born }
   }
 
-  /** Deletes everything except the term, the vote, and how far entries may have been acknowledged. */
+  /** Deletes everything except the term, the vote, and `index`, the last entry that may have been acknowledged. */
   retire (index: LogIndex, born: LoggedConfiguration): void {
     this.start = { index: toLogIndex(0), term: toTerm(0), configuration: born }
     this.hardState = { ...this.hardState, commitIndex: toLogIndex(0) }
@@ -88,11 +91,11 @@ class Batch {
 /**
  * A disk that separates pending from durable writes. Batches become durable in order, one flush at a time. A crash loses
  * the batches that were not flushed; the one in flight may or may not survive. With group commit, everything collected during a
- * flush is the next batch. Without it, each turn is a batch of its own, so that many batches can be pending.
+ * flush is the next batch. Without it, each turn (one pass of the node's main loop) is a batch of its own, so that many batches can be pending.
  */
 export class VirtualDisk {
   readonly content: DiskContent
-  /** Whether turns join the same batch during a flush. */
+  /** Whether group commit is on: the writes of all turns during a flush go into one batch. */
   isGrouping = true
   #gathering = new Batch()
   #queue: Batch[] = []

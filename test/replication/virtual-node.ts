@@ -4,30 +4,30 @@ import type { ReplicationMessage } from '../../protocols/replication/index.js'
 import type { MachineState, VirtualDisk } from './virtual-disk.js'
 import type { LinkBehaviour } from './virtual-world.js'
 
-/** Bugs of a driver, to test that the checks find them. */
+/** Deliberate bugs in the code that drives a Raft group, to test that the checks find them. */
 export type PlantedFault = 'none' | 'sends-before-flush' | 'acknowledges-by-index' | 'acknowledges-at-proposal' | 'reads-at-once' | 'loses-tail'
 
 export interface ClusterOptions {
   readonly voters: number
-  /** Nodes that are in no configuration at first. */
+  /** The number of extra nodes that start outside the group's Raft configuration. */
   readonly spares?: number
   readonly seed: string | number
   readonly tuning?: Partial<GroupTuning>
   readonly preferred?: MemberId
   readonly links?: LinkBehaviour
-  /** Minimum and maximum ms of a flush. */
+  /** The minimum and maximum duration of a disk flush, in ms. */
   readonly flushMs?: readonly [number, number]
-  /** Whether all turns during a flush become one batch (default), or a batch each. */
+  /** If true (default), the writes of all turns (passes of a node's main loop) during a flush form one batch. If false, each turn has its own. */
   readonly groupCommit?: boolean
   readonly snapshotMs?: readonly [number, number]
-  /** Maximum ms for which a node collects inputs into one turn (default 0: every input is a turn). */
+  /** The longest time that a node collects inputs before it handles them in one turn, in ms (default 0: each input gets its own turn). */
   readonly turnMsMax?: number
   readonly fault?: PlantedFault
 }
 
 /** Events that chaos runs and scenarios react to. */
 export interface ClusterHooks {
-  /** True: the message is lost. */
+  /** Returns true to drop the message. */
   drops? (from: Node, to: MemberId, message: ReplicationMessage): boolean
   sent? (from: Node, to: MemberId, message: ReplicationMessage): void
   appended? (node: Node): void
@@ -55,7 +55,7 @@ export class Node {
   readonly readsRefused: number[] = []
   ticksAtMs = Infinity
   isTurnDue = false
-  /** Whether the node is the leader of a quiescent group. */
+  /** Whether the node is the leader of a quiescent group: an idle group that sends no heartbeats. */
   isQuiescent = false
   /** Whether a snapshot is being received. */
   streaming = false

@@ -18,7 +18,7 @@ export interface LinkBehaviour {
   readonly delayMsMax: number
   readonly lossPerMille: number
   readonly duplicatePerMille: number
-  /** Messages that are delayed by up to `tailMsMax` more, most of them by much less: a heavy tail. */
+  /** How many messages in a thousand get an extra delay. It is heavy-tailed: up to `tailMsMax`, but usually much shorter. */
   readonly tailPerMille: number
   readonly tailMsMax: number
   /** Messages between two members never overtake each other. */

@@ -85,7 +85,7 @@ suite('logger', ({ test }) => {
   })
 
   test('a process does not wait again for each line while the pipe stays full', async () => {
-    // Waiting for each of these lines would take four minutes, far longer than a test may run.
+    // If the logger waited for the full pipe on each of these 5000 lines, that would take four minutes, far longer than a test may run.
     const child = spawn(process.execPath, [childFile, '5000', 'unread'], { stdio: ['ignore', 'ignore', 'pipe'], timeout: 20_000 })
     expect.is(await new Promise((resolve) => { child.once('exit', resolve) }), 0)
     child.stderr.destroy()

@@ -5,7 +5,7 @@ import { expect, suite } from '../harness.js'
 const MIB = 1024 * 1024
 const LIMITS = { budgetBytes: 100 * MIB, liveBytesMax: 100 * MIB }
 
-/** A heap with so many MiB of live objects, old garbage and young garbage. */
+/** A heap with the given amounts of live objects, old-generation garbage and young-generation garbage, in MiB. */
 class FakeHeap implements Heap {
   readonly collections: string[] = []
   mib: { live: number, old: number, young: number }

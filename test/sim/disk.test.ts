@@ -22,7 +22,7 @@ function watched (options: VirtualDiskOptions = {}): { disk: VirtualDisk, batche
   return { disk, batches, seen }
 }
 
-/** The possible contents after a crash with these pending batches, over many seeds. */
+/** Every set of keys that is left on a disk, over many seeds, when `pend` queues writes and `crash` then crashes the disk. */
 function leftovers (pend: (disk: VirtualDisk) => void, crash: (disk: VirtualDisk, random: Prng) => void): string[] {
   const seen = new Set<string>()
   for (let seed = 0; seed < 300; seed++) {

@@ -4,7 +4,7 @@ import { entry, Script } from './observer-support.js'
 export const ORIGIN = { index: 0, term: 0 }
 export const ALL = ['node2', 'node3']
 
-/** node1 was the master of term 1 and committed entries 1 and 2 on all nodes. */
+/** A scripted cluster in which node1 was elected leader in term 1 and has committed entries 1 and 2 on all nodes. */
 export function settled (): Script {
   const script = new Script()
   script.elect('node1', 'node2', 1)

@@ -11,7 +11,7 @@ import { ALL, bites, settled } from './invariant-support.js'
 suite('invariants: partitions that split and merge, violated by', ({ test }) => {
   const NODES = ['node1', 'node2', 'node3']
   const RIGHT = toPartitionId(1)
-  /** The records that split partition 0 in the middle. */
+  /** The disk records that a node writes when it splits partition 0 into two halves. */
   const halves = (master = 1, voters?: readonly number[]) => [slice(0, [0, 511], { index: 3 }), ...birth(1, master, voters), slice(1, [512, 1023])]
 
   /** All nodes have committed a third entry, and none has applied it. */
@@ -22,7 +22,7 @@ suite('invariants: partitions that split and merge, violated by', ({ test }) => 
     return script
   }
 
-  /** As in `ready`, but the third entry has split the partition. All nodes have committed an entry in the right half. */
+  /** As in `ready`, but the third entry has split the partition. All nodes have committed an entry in the new partition, `RIGHT`. */
   function split (): Script {
     const script = ready()
     for (const node of NODES) script.write(node, ...halves())

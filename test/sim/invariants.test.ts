@@ -263,7 +263,7 @@ suite('invariants: commits, violated by', ({ test }) => {
     script.write('node1', log(entry(3, 1)))
     script.submit('node2', log(entry(3, 1)))
     script.send('node1', 'node2', append(1, 3, 1, 3))
-    bites(script) // not reported yet: the next batch may write a new configuration with which the commit is correct
+    bites(script) // no violation yet: the next disk write might store a new set of voters that makes the commit valid
     script.submit('node1', log(entry(4, 1)))
     bites(script, 'commit-durability')
   })

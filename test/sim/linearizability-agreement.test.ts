@@ -5,7 +5,7 @@ import { expect, suite } from '../harness.js'
 import { anyHistory, bend, faultOf, isLinearizableByTrying, trueHistory } from './linearizability-support.js'
 import type { HistoryShape } from './linearizability-support.js'
 
-/** Histories that need more steps are not compared. */
+/** A history is not compared if its search needs more than `stepsMax` steps. */
 const LIMITS = { ...DEFAULT_CHECK_LIMITS, stepsMax: 30_000 }
 const search = (history: readonly RegisterOperation[]): CheckResult => searchLinearization(registerModel, history, LIMITS)
 const returned = ({ returnedAt }: RegisterOperation): boolean => returnedAt !== Infinity

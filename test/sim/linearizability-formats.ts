@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { AppendOperation, CasOperation } from '../../sim/linearizability/index.js'
 
-/** One line of a history, in the terms of its format. The order of the lines is the order in time. */
+/** One line of a history file, with Jepsen's field names. The lines are in chronological order. */
 export interface HistoryEvent {
   readonly process: string
   /** `invoke`, `ok`, `fail`, `info` */
@@ -24,7 +24,7 @@ export interface KnownVerdict {
   readonly unknown: number
 }
 
-/** Searches for `shared/histories` in the directory in which the tests were started or compiled, and in all above it. Undefined: there is none. */
+/** Searches for `shared/histories` upwards from the working directory, then from this module's directory. Returns undefined if there is none. */
 export function historiesFolder (): string | undefined {
   for (const start of [process.cwd(), dirname(fileURLToPath(import.meta.url))]) {
     for (let folder = start; ; folder = dirname(folder)) {
@@ -70,7 +70,7 @@ interface Pair {
   readonly returnedAt: number
 }
 
-/** Calls with their results. A call without a result, or with `info`, never returned. */
+/** Pairs each call with its result. A call with no result, or with the result `info` (outcome unknown), counts as never having returned. */
 function pairs (events: readonly HistoryEvent[]): Pair[] {
   const open = new Map<string, { readonly event: HistoryEvent, readonly at: number }>()
   const paired: Pair[] = []

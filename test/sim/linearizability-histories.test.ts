@@ -16,14 +16,14 @@ function checkEvents ({ model }: KnownVerdict, events: readonly HistoryEvent[]):
   return model === 'cas-register' ? checkCas(toCasOperations(events)) : checkAppend(toAppendOperations(events))
 }
 
-/** Makes about every third operation begin earlier and end later; some then never return. */
+/** Makes about every third operation begin earlier and end later; a few of these are changed to never return. */
 function widen<Operation extends Interval> (random: Prng, operations: readonly Operation[]): Operation[] {
   return operations.map((operation) => random.chance(1, 3)
     ? { ...operation, calledAt: operation.calledAt - random.below(4), returnedAt: random.chance(1, 20) ? Infinity : operation.returnedAt + random.below(4) }
     : operation)
 }
 
-/** A model of all keys as one object. A state is a number that stands for a list with the text of each key. */
+/** A model that treats all keys as one object. Each distinct combination of the keys' values is interned, and its number serves as the state. */
 function wholeMapModel (keys: readonly string[]): Model<number, KeyedAppend> {
   const states = [keys.map(() => '')]
   const numbers = new Map([[JSON.stringify(states[0]), 0]])

@@ -10,7 +10,7 @@ import { expect, suite } from '../harness.js'
 
 const NAMES = ['a', 'b', 'c', 'd']
 
-/** Four nodes with three copies of one partition, and an observer. */
+/** Four nodes with three copies of one partition, and an observer that checks the cluster's invariants. */
 async function four (seed: string, replaceAfterMs: number): Promise<{ readonly world: World, readonly observer: Observer }> {
   const world = new World({ seed, tuning: { replaceAfterMs, probeIntervalMs: 500, probeTimeoutMs: 200 } })
   const observer = new Observer({ onViolation () {} })

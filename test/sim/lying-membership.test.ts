@@ -10,7 +10,7 @@ suite('a membership layer that lies', ({ test }) => {
   test(`[M25] the membership layer never decides mastership: five voters, any of them falsely reported dead or alive, with pauses and cuts, ${SEEDS} seeds`, async () => {
     for (let seed = 1; seed <= SEEDS; seed++) {
       const { violations, faults, acknowledged } = await runScenario(lyingScenario(`M25 ${seed}`, { durationUs: 5_000_000 }), { seed: `M25 ${seed}` })
-      // checked: at most one master per term, quorums of the map's voters, no acknowledged write lost, linearizability
+      // checked: at most one master (leader) per term, quorums consist of the cluster map's voters, no acknowledged write is lost, linearizability
       expect.equal(violations, [], `seed M25 ${seed}`)
       expect.ok((faults.get('rumour') ?? 0) > 40, `seed M25 ${seed} lied ${faults.get('rumour')} times`)
       expect.ok(acknowledged > 0, `seed M25 ${seed}`)

@@ -11,7 +11,7 @@ import { suite, expect } from '../harness.js'
 
 const swim = modeOf('swim')
 
-/** The messages from now on, as `from>to kind sequence`, with the time in ms. */
+/** Records the messages sent from now on, as `from>to kind sequence`, with the time in ms. */
 function traffic (world: MembershipWorld): Array<{ readonly atMs: number, readonly line: string, readonly from: number }> {
   const sent: Array<{ atMs: number, line: string, from: number }> = []
   world.onSend = (from, to, message, atUs) => {
@@ -90,7 +90,7 @@ suite('sim: membership anomalies', ({ test }) => {
       const world = quietWorld({ seed: 'buddies', size: 8, mode: modeOf(name) })
       world.block(nodeAt(world, 0))
       let count = 0
-      world.runFor(4000) // the suspicion is no longer gossiped
+      world.runFor(4000) // long enough for gossip about the suspicion to end
       world.onSend = (_from, to, message) => {
         if (to.index === 0 && 'updates' in message && message.updates.some(({ peer, health }) => peer === to.peer && health === 'suspect')) count++
       }
@@ -111,7 +111,7 @@ suite('sim: membership streams', ({ test }) => {
     world.runFor(10)
     world.act(from, (core) => { core.updateSelf({ http: 'http://10.0.0.1:1' }, world.nowMs) }) // gossip that is lost at first
     world.runFor(390)
-    world.act(from, (core) => { core.updateSelf({ http: 'http://10.0.0.1:2' }, world.nowMs) }) // not lost, but queued after it
+    world.act(from, (core) => { core.updateSelf({ http: 'http://10.0.0.1:2' }, world.nowMs) }) // queued behind the lost gossip
     const heard = (): string | undefined => to.running.get(from.peer)?.record.http
     world.runFor(150)
     expect.is(heard(), 'http://10.0.0.1:8080'.replace('10.0.0.1', '10.0.0.0'), 'the first message is sent again at 610 ms')

@@ -60,7 +60,7 @@ export class Bench {
     this.network = new VirtualNetwork(this.events, seed, { ...calmLink, ...options }, limits)
   }
 
-  /** Starts a process at the name's address, in place of the earlier one. */
+  /** Starts a host at the address of `name`. If a host already runs there, it is killed first. */
   host (name: string, identity = name): Host {
     this.hosts.get(name)?.transport.kill()
     const host = new Host(this, name, identity)
@@ -73,7 +73,7 @@ export class Bench {
     while (this.events.step(endUs));
   }
 
-  /** Lets promises settle as the world does: before the next event, and only while some are pending. */
+  /** Like `run`, but lets pending promises settle before each event, as the simulator's `World` does. */
   async runSettling (forUs: number): Promise<number> {
     const endUs = this.events.nowUs + forUs
     let yields = 0
@@ -87,7 +87,7 @@ export class Bench {
   }
 }
 
-/** Two connected hosts. Their inputs about the connection are already removed. */
+/** Two connected hosts. The inputs that they received while connecting are already cleared from `told`. */
 export function pair (options: Partial<LinkOptions> = {}, seed = 'network', limits: ChannelLimits = channelLimits): { bench: Bench, a: Host, b: Host } {
   const bench = new Bench(options, seed, limits)
   const a = bench.host('a')

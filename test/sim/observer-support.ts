@@ -51,7 +51,7 @@ export const logStart = (index: number, term: number): DiskOperation => put(logS
 export const installing = (index: number, term: number): DiskOperation => put(installingKey(P), encodeInstalling(P, { index: toLogIndex(index), term: toTerm(term), range: ALL_BUCKETS }))
 export const installed: DiskOperation = { kind: 'delete', key: installingKey(P) }
 
-/** @param keys the counted keys, or only their number */
+/** A replica's state record. @param keys the keys that the replica holds, or just how many it holds */
 export function state (appliedIndex: number, appliedTerm: number, revision: number, keys: number | readonly string[]): DiskOperation {
   const keyCounts = [...emptySlice(ALL_BUCKETS).keyCounts]
   if (typeof keys === 'number') keyCounts[0] = keys
@@ -62,7 +62,7 @@ export function state (appliedIndex: number, appliedTerm: number, revision: numb
   }))
 }
 
-/** The state record of a replica that has the buckets `first` to `last`, but no keys. */
+/** The state record of a replica that owns the hash buckets `first` to `last`, but has no keys. */
 export const slice = (partition: number, [first, last]: readonly [number, number], { index = 1, term = 1, revision = 0, sealed = 0 } = {}): DiskOperation => {
   const id = toPartitionId(partition)
   const range = { first: toBucket(first), last: toBucket(last) }
@@ -71,14 +71,14 @@ export const slice = (partition: number, [first, last]: readonly [number, number
   }))
 }
 
-/** The records that a member writes for the right half of a split, besides its state. */
+/** The records that a member writes for the new partition (the right half) after a split, except for the state record. */
 export function birth (partition: number, master: number, voters: readonly number[] = [1, 2, 3]): DiskOperation[] {
   const id = toPartitionId(partition)
   const configuration = { index: toLogIndex(0), voters: voters.map(toMemberId), learners: [] }
   return [hard(2, master, 1, id), put(logStartKey(id), encodeLogStart(id, { index: toLogIndex(1), term: toTerm(1), configuration }))]
 }
 
-/** Deletes all records of a partition except sessions. @param entry the first index of its log */
+/** Deletes all records of a partition except its client sessions. @param entry the first index of its log */
 export const gone = (partition: number, entry = 2): DiskOperation[] => [
   ...[hardStateKey, logStartKey, replicaStateKey].map((keyOf): DiskOperation => ({ kind: 'delete', key: keyOf(toPartitionId(partition)) })),
   { kind: 'delete', key: logKey(toPartitionId(partition), toLogIndex(entry)) }
@@ -87,10 +87,10 @@ export const gone = (partition: number, entry = 2): DiskOperation[] => [
 export const storageKey = (key: string): Buffer => dataKey(bucketOf(Buffer.from(key)), Buffer.from(key))
 export const data = (key: string, revision: number, value: string): DiskOperation => put(storageKey(key), encodeValueRecord(storageKey(key), toRevision(revision), Buffer.from(value)))
 export const dataGone = (key: string): DiskOperation => ({ kind: 'delete', key: storageKey(key) })
-/** The same data record on the back side of its bucket. Each bucket has two sides, so that a snapshot can replace its data (`Sides`). */
+/** The same data record on the back side of its bucket. A bucket has two storage areas, so that a snapshot can go to the spare one (`Sides`). */
 export const onBack = (operation: DiskOperation): DiskOperation => ({ ...operation, key: dataKeyOn(true, operation.key) })
 export const allBack = put(sidesKey(), encodeSides(ALL_FRONT.map(() => true)))
-/** The record that a snapshot is replacing the data of all buckets (`false`), or has replaced them (`true`). */
+/** The record which says that a snapshot is replacing the data of all buckets (`false`), or has replaced it (`true`). */
 export const draft = (isReplaced: boolean): DiskOperation => put(draftKey(P), encodeDraft(P, { range: ALL_BUCKETS, isReplaced }))
 export const batchNumber = (number: number): DiskOperation => put(batchKey(), encodeBatchNumber(toBatchNumber(number)))
 
@@ -189,14 +189,14 @@ export class Script {
     }
   }
 
-  /** Writes a batch whose callback is never called, because the process crashes before that. */
+  /** Writes a batch to the disk without reporting it as durable, as if the process crashed before the write's callback. */
   land (name: string, ...operations: DiskOperation[]): void {
     const number = (this.#batches.get(name) ?? 0) + 1
     this.submit(name, ...operations)
     this.#put(name, [...operations, batchNumber(number)])
   }
 
-  /** A crash leaves only part of a batch. */
+  /** A torn write: `operations` are the only part of a batch that reaches the disk before a crash. */
   tear (name: string, ...operations: DiskOperation[]): void {
     this.#put(name, operations)
     this.observer.durable(this.nowUs, name, operations)
@@ -215,7 +215,7 @@ export class Script {
     this.observer.sent(this.nowUs, from, to, 'replication', encodeReplicationFrame(messages))
   }
 
-  /** Advances the clock by 1 s, because the observer asks for reports only at intervals, and ends a turn. */
+  /** Ends a turn (one pass of the node's main loop). First advances the clock by 1 s, because the observer asks for reports only at intervals. */
   turn (name: string, ...reports: PartitionReport[]): void {
     this.#nowUs += 1_000_000
     this.observer.turned(this.nowUs, name, () => reports)
@@ -232,7 +232,7 @@ export class Script {
     this.send(voter, candidate, vote(term))
   }
 
-  /** Lets the master replicate one entry to `followers`, durably, and commit it. */
+  /** Lets the master (the Raft leader) replicate one entry to `followers`, durably, and commit it. */
   replicate (master: string, followers: readonly string[], next: LogEntry, before: { readonly term: number, readonly index: number }): void {
     const member = NAMES.indexOf(master as typeof NAMES[number]) + 1
     for (const each of followers) this.send(master, each, append(next.term, before.index, before.term, before.index, [next]))

@@ -23,10 +23,10 @@ import {
 } from './observer-support.js'
 
 const ORIGIN = { index: 0, term: 0 }
-/** An id that needs more than two bytes. */
+/** A partition id that needs more than two bytes. */
 const BORN = toPartitionId(70_000)
 
-/** Facts without their times. */
+/** Formats facts (the events that the simulator's observer reports) as strings, without their timestamps. */
 const kinds = (facts: readonly Fact[]): string[] => facts.map(({ kind, node, ...rest }) => [node, kind, ...Object.entries(rest).filter(([name]) => name !== 'atUs').map(([name, value]) => `${name} ${value}`)].join(' '))
 
 suite('facts', ({ test }) => {
@@ -141,7 +141,7 @@ suite('damage by the disk is not a violation by the node', ({ test }) => {
   test('a torn batch, and a disk that its node refuses to start on', () => {
     const script = settled()
     script.submit('node3', hard(1, 1, 3), log(entry(3, 1)))
-    script.tear('node3', hard(1, 1, 3)) // without its entry and without its batch number
+    script.tear('node3', hard(1, 1, 3)) // a torn write: the hard state reaches the disk, but the entry and the batch number do not
     script.crash('node3')
     script.start('node3')
     expect.equal(script.violations, [])
@@ -149,7 +149,7 @@ suite('damage by the disk is not a violation by the node', ({ test }) => {
 
   test('a replica without durable records has no state to compare (seed 100821)', () => {
     const script = new Script()
-    for (const node of ['node1', 'node2']) script.write(node, state(0, 0, 1, 0)) // a state that came from no log entry, like the founding map
+    for (const node of ['node1', 'node2']) script.write(node, state(0, 0, 1, 0)) // a state that came from no log entry, like a cluster's first map
     script.submit('node3', installing(0, 0))
     script.crash('node3')
     script.start('node3')

@@ -37,7 +37,7 @@ const operation = (number: number, kind: RecordedOperation['kind'], value: strin
 
 const nodeOf = (name: string): number => Number(name.slice(-1)) - 1
 
-/** The data that the page reads, as a browser's parser finds them. */
+/** The JSON data embedded in the page, extracted the way a browser's HTML parser would. */
 function dataOf (html: string): PageData {
   const text = /<script type="application\/json" id="data">(.*?)<\/script/s.exec(html)?.[1]
   if (text === undefined) throw new Error('the page has no data')
@@ -226,7 +226,7 @@ suite('the page', ({ test }) => {
   test('opens with the list of events scrolled to the first violation', () => {
     const facts = Array.from({ length: 200 }, (_, i): Fact => ({ kind: 'voted', atUs: i * 5000, node: 'node1', partition: 0, term: i + 1, peer: 'node1' }))
     const html = renderReport({ ...EMPTY, facts, violations: [{ invariant: 'vote-once', atUs: 500_001, node: 'node1', partition: 0, text: 'twice' }] })
-    // This imitates a browser just far enough for the script to start: whatever it asks for exists and does nothing.
+    // This imitates a browser just far enough for the script to start: whatever the script asks for exists and does nothing.
     const anything: unknown = new Proxy(function () {}, { get: (_, key) => key === Symbol.toPrimitive ? () => 0 : anything, set: () => true, apply: () => anything, construct: () => ({ observe: () => {} }) })
     const rowPx = 19
     const list = { scrollTop: 0, clientHeight: 10 * rowPx, matches: () => false, addEventListener: anything }

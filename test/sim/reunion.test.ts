@@ -14,7 +14,7 @@ import { expect, suite } from '../harness.js'
 const NAMES = ['a', 'b', 'c']
 const NOBODY: ReadonlySet<string> = new Set()
 
-/** Three ready nodes of a cluster whose configuration may name more. */
+/** Starts a, b and c, and waits until they are ready. Any other nodes in `named` are configured but not started. */
 async function three (seed: string, named: readonly string[] = NAMES): Promise<World> {
   const world = new World({ seed })
   const origin = namedOrigin(named, { partitions: 1, groups: [named], replicas: 3 })

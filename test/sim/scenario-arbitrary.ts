@@ -6,7 +6,7 @@ const us = (max: number): fc.Arbitrary<number> => fc.oneof(fc.nat({ max }), fc.n
 const periodUs = fc.oneof(fc.integer({ min: 1, max: 9_000_000 }), fc.integer({ min: 1, max: 90 }).map((s) => s * 1_000_000))
 const oneIn = fc.oneof(fc.constant(0), fc.integer({ min: 1, max: 999_999 }))
 const maybe = <Value>(value: fc.Arbitrary<Value>): fc.Arbitrary<Value | undefined> => fc.option(value, { nil: undefined })
-/** Texts that people write, texts that YAML reads as another type, and random ones. */
+/** Ordinary strings, strings that YAML would misread without quotes, and random strings. */
 const anyText = (minLength: number): fc.Arbitrary<string> => fc.oneof(
   fc.constantFrom('a', 'two words', 'null', '~', 'true', '007', '1e3', '0x10', 'value:1', 'a: b', 'a #b', '- a', '{', ']', ',', '&a', '*a', '!x', '"', '\'', ' x', 'x ', 'x\n', 'a\n\nb', '\t', '---', '.inf', 'é', '\u2028', '\ud800', '\u0000', '\r\n'),
   fc.string({ minLength, maxLength: 20, unit: 'binary' }),
@@ -43,7 +43,7 @@ function checkOf (sizes: Sizes, node: fc.Arbitrary<string>): fc.Arbitrary<Check>
   )
 }
 
-/** Any action. A restore needs an image and is tested only by the scenario files. */
+/** Any action except `restore`, which needs a disk image from another step and is tested only by the scenario files. */
 function actionOf (sizes: Sizes, hasIt: boolean): fc.Arbitrary<Action> {
   const node = selectorOf(sizes, hasIt)
   const nodes = fc.array(node, { maxLength: 4 })
@@ -82,7 +82,7 @@ function actionOf (sizes: Sizes, hasIt: boolean): fc.Arbitrary<Action> {
     fc.record({ do: fc.constant('disk'), node, fault: fc.constantFrom('stall', 'full', 'fsync-error', 'fsync-error-lands', 'read-error', 'bit-rot-log', 'bit-rot-data', 'bit-rot-meta', 'lies'), forUs: maybe(periodUs), factor: fc.constant(undefined), ifSpared: fc.boolean() }),
     fc.record({ do: fc.constant('disk'), node, fault: fc.constant('slow'), forUs: maybe(periodUs), factor: fc.integer({ min: 1, max: 1000 }), ifSpared: fc.boolean() }),
     fc.record({ do: fc.constant('image'), node, as: anyText(1) }),
-    // Not more partitions than at the start, because the partitions that other steps name are drawn from `sizes.partitions`.
+    // Never scale beyond the initial number of partitions, because other steps only pick partition numbers below `sizes.partitions`.
     fc.record({ do: fc.constant('scale'), partitions: powerOfTwo(sizes.partitions), through: node }),
     fc.record({
       do: fc.constant('edit'), node, like: maybe(node), partitions: maybe(powerOfTwo(sizes.partitions)), replicas: maybe(fc.integer({ min: 1, max: 7 })),

@@ -7,7 +7,7 @@ import { expect, suite } from '../harness.js'
 
 const crashAll: Step['action'] = { do: 'crash-all', loses: 'everything', restartUs: 50_000 }
 
-/** Disks that lie about flushes and lose power under load, so that acknowledged writes are lost. */
+/** A scenario that loses acknowledged writes: the disks lie about flushes, and then all nodes lose power under load. */
 const LOSING: Scenario = {
   name: 'lying disks', about: 'Given disks that lie, when all nodes lose their power, then acknowledged writes are lost.',
   nodes: 4, partitions: 2, groups: undefined, replicas: 0, tuning: { lazyFlushMs: 1 }, network: { ...calmLink, jitterUs: 500 }, disk: { flushUsMin: 100, flushUsMax: 900 }, turnUs: 100,

@@ -3,7 +3,7 @@ import type { DirectedCut } from '../../sim/network/topology.js'
 import { expect, suite } from '../harness.js'
 
 const FIVE = ['1', '2', '3', '4', '5']
-/** For each address, the others that it reaches. A one-way link counts for the sender. */
+/** For each address, the other addresses that it can send to, joined into one string. */
 function sees (addresses: readonly string[], cuts: readonly DirectedCut[]): string[] {
   expect.is(new Set(cuts.map(String)).size, cuts.length, 'no cut is named twice')
   const isCut = new Set(cuts.map(([from, to]) => `${from}>${to}`))

@@ -4,7 +4,7 @@ export interface Figures {
   readonly heapMib: number
   readonly timers: number
   readonly descriptors: number
-  /** Number of peers about which the node stores something. Nodes that the test has ended for good are not counted. */
+  /** Number of peers about which the node stores something. Nodes that the test has killed for good are not counted. */
   readonly peers: number
   /** Number of members in the cluster map. */
   readonly members: number
@@ -12,7 +12,7 @@ export interface Figures {
   readonly mapBytes: number
 }
 
-/** From the first half of a run to the second, a value may rise by `share` of itself plus `more`. That is noise, not a leak. */
+/** From the first half of a run to the second, a value is allowed to rise to `before * (1 + share) + more`. That is noise, not a leak. */
 const MARGINS: Readonly<Record<keyof Figures, { readonly share: number, readonly more: number }>> = {
   heapMib: { share: 0.1, more: 4 },
   timers: { share: 0.25, more: 8 },
@@ -27,7 +27,7 @@ const SAMPLES_MIN = 4
 
 const median = (values: readonly number[]): number => [...values].sort((a, b) => a - b)[Math.floor((values.length - 1) / 2)] ?? NaN
 
-/** Describes the values that rose during a run. @param samples figures of a node that was never replaced, one after each replacement of another */
+/** Describes the values that rose during a run. @param samples figures of one surviving node, taken each time another node was replaced */
 export function risingFigures (samples: readonly Figures[]): string[] {
   if (samples.length < SAMPLES_MIN) return []
   const half = Math.floor(samples.length / 2)

@@ -1,13 +1,13 @@
 /**
- * Loaded into each node of a soak with `--import`. On SIGUSR2 it collects all garbage, which could look like a leak, and then writes the memory use
- * of the process to stderr.
+ * The soak test loads this module into each node with `--import`. On SIGUSR2 it forces a garbage collection, so that garbage is not mistaken for a
+ * leak, and then writes the memory use of the process to stderr.
  */
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 
 /** The memory that a process keeps. */
 export interface Holdings {
-  /** MiB of reachable JavaScript objects, and of the buffers that belong to them. */
+  /** The size of all reachable JavaScript objects and their buffers, in MiB. */
   readonly heapMib: number
   readonly timers: number
 }

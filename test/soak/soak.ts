@@ -15,24 +15,24 @@ const PARTITIONS = 4
 const KEYS = 2000
 /** Requests that are sent each second, even if earlier ones have no answer yet. */
 const PER_SECOND = 50
-/** ms from one lost machine to the next. A short run uses less, so that it loses `LOSSES_MIN` machines, enough to show a trend. */
+/** Time between two machine losses, in ms. A short run shortens it, so as to lose `LOSSES_MIN` machines, enough to show a trend. */
 const LOSS_EVERY_MS = 180_000
 const LOSSES_MIN = 6
 /** After a machine is replaced, the cluster must have all copies again within this time in ms. */
 const WHOLE_MS = 120_000
-/** The same limit if no operator declares the machine lost: `replace_after_ms` has to pass before its copies are replaced. */
+/** The limit instead of `WHOLE_MS` if no operator declares the machine gone: the cluster waits `replace_after_ms` before it replaces the copies. */
 const REPLACED_MS = 300_000 + WHOLE_MS
-/** Runs of fewer minutes have no time for the last of `WAYS`. */
+/** Runs shorter than this many minutes skip the last of `WAYS`, which takes too long. */
 const REPLACED_MINUTES_MIN = 30
-/** The environment of the nodes' processes. Node.js loads the probe before the program. */
+/** The environment of the nodes' processes. It makes Node.js preload `probe.ts`, which reports a process's memory use on request. */
 export const PROBED = { NODE_OPTIONS: `--import ${new URL('probe.js', import.meta.url).href}` }
 
-/** What an operator does about a lost machine: both steps in any order, or the declaration much later. */
+/** How an operator handles a lost machine: declares it gone and starts a replacement, in either order, or declares it gone only much later. */
 const WAYS = ['declared gone, then replaced', 'replaced, then declared gone', 'replaced, and declared gone much later'] as const
 
 /**
- * Real nodes under a steady load. One after another is lost for good and replaced by a new one, and each time the cluster has to become complete
- * again by itself. At the end no request may have failed after one retry, no acknowledged write may be lost, and no memory or data may have grown.
+ * Runs real nodes under a steady load. One node after another is lost for good and replaced, and each time the cluster has to restore all copies by
+ * itself. The targets: no request fails after one retry, no acknowledged write is lost, and a surviving node's memory and data do not grow.
  * @param say gets the output for the user, line by line
  * @returns the targets that were missed
  */
@@ -127,7 +127,7 @@ async function isForgotten (nodes: JoinedNodes, name: string): Promise<void> {
   }, WHOLE_MS, CHECK_EVERY_MS)
 }
 
-/** @param lostCount the number of lost machines, each of which is remembered for a day */
+/** @param lostCount the number of lost machines. A node remembers each of them for a day, so they are subtracted from its count of peers */
 export async function measure (nodes: JoinedNodes, name: string, lostCount: number): Promise<Figures> {
   const { child } = nodes.processOf(name)
   const base = nodes.at(name)

@@ -9,7 +9,7 @@ import { expect, suite } from '../harness.js'
 import { eventually } from '../process/processes.js'
 import { put, write } from './conformance.js'
 
-/** Whether a database with a cache of 10 bytes and buffers of 1,000 has a large backlog, after a batch of one operation with 100 bytes. */
+/** Whether the backlog counts as large after one 100-byte write, in a fake LevelDB with a 10-byte cache and 1,000-byte write buffers. */
 function isLarge (memoryBytes: number, firstTableCount: number): boolean {
   const properties: Record<string, number> = { 'leveldb.approximate-memory-usage': memoryBytes, 'leveldb.num-files-at-level0': firstTableCount }
   const database = { status: 'open', getProperty: (name: string) => String(properties[name]) } as Database

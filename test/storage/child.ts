@@ -5,7 +5,7 @@ import { openLevelDisk } from '../../src/storage/index.js'
 
 /** A separate process for level-disk.test.ts: `child.js open|write DIRECTORY`. It reports each step on a line. */
 
-/** Number of keys in each batch. A batch is complete if the values of all its keys contain its number. */
+/** Number of keys in each batch. A batch is complete if all these keys exist and each value contains the batch's number. */
 export const KEYS_PER_BATCH = 8
 
 const say = (line: string): void => { writeSync(1, `${line}\n`) }

@@ -3,13 +3,13 @@ import { DiskError } from '../../src/ports/index.js'
 import type { Disk, DiskEntry, DiskOperation, DiskSnapshot, KeyRange } from '../../src/ports/index.js'
 import { expect, skipped, suite } from '../harness.js'
 
-/** A disk, and the functions that the suite needs in addition to the port. */
+/** A disk, and the functions that the suite needs in addition to the `Disk` interface. */
 export interface DiskUnderTest {
   readonly disk: Disk
   scan (range: KeyRange): Promise<readonly DiskEntry[]>
   /** Closes the disk and opens it again, like a process that ends normally and is started again. */
   reopen (): Promise<DiskUnderTest>
-  /** Makes the next batch fail, if the adapter supports that. */
+  /** Makes the next batch fail, if the implementation supports that. */
   readonly failNextWrite?: (error: DiskError) => void
   close (): Promise<void>
 }
@@ -65,7 +65,7 @@ export function thrown (action: () => unknown): DiskError {
 
 const numbered = (prefix: string, index: number): string => `${prefix}${String(index).padStart(6, '0')}`
 
-/** The behaviour of every adapter of the disk port. */
+/** The tests that every implementation of `Disk` must pass. */
 export function conformsToDisk (name: string, open: () => Promise<DiskUnderTest>): void {
   suite(`${name} as a disk`, ({ test, beforeEach, afterEach }) => {
     let under: DiskUnderTest

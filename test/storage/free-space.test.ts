@@ -23,7 +23,7 @@ suite('the free space of a file system', ({ test }) => {
   })
 
   test('does not include what was written while it was measured', async () => {
-    const space = await watched() // measures again at once
+    const space = await watched() // starts another measurement in the background
     space.spend(TOO_MANY_BYTES)
     await space.stop()
     expect.is(space.bytes(0), 0)

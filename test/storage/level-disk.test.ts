@@ -38,7 +38,7 @@ conformsToDisk('LevelDisk', () => openUnderTest(makeDirectory()))
 
 const childFile = fileURLToPath(new URL('./child.js', import.meta.url))
 
-/** Collects the lines of a child process. `until` resolves with the first one that matches, or rejects if the process ends before. */
+/** Collects the output lines of a child process. `until` resolves with the `count`th matching line, or rejects if the process ends first. */
 class Child {
   readonly process: ChildProcess
   readonly lines: string[] = []
@@ -104,7 +104,7 @@ async function batchOptions (action: () => Promise<void>): Promise<unknown[]> {
   return options
 }
 
-/** The next large batch finds no disk space. */
+/** Makes the next large batch fail as if the disk were full. */
 function failOnce (): void {
   const original: unknown = Reflect.get(ClassicLevel.prototype, '_batch')
   Reflect.set(ClassicLevel.prototype, '_batch', () => {
@@ -119,7 +119,7 @@ const refusal = async (directory: string): Promise<DiskError> => {
   throw new Error(`not refused: ${String(failure)}`)
 }
 
-/** The numbers of the complete batches that a killed child has left. */
+/** The sequence numbers of the batches that a child process left on the disk, in order. Fails if a batch is torn. */
 async function batchesOf (disk: LevelDisk): Promise<number[]> {
   const counts = new Map<number, number>()
   for (const { key, value } of await disk.scan(ALL)) {
@@ -131,7 +131,7 @@ async function batchesOf (disk: LevelDisk): Promise<number[]> {
   return [...counts.keys()].sort((a, b) => a - b)
 }
 
-/** The niceness of the thread that writes tables. */
+/** The nice value (scheduling priority) of LevelDB's compaction thread, which writes the table files. */
 const COMPACTION_NICENESS = 10
 
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, index) => index + 1)
@@ -312,7 +312,7 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
       writeFileSync(database(table), Buffer.alloc(readFileSync(database(table)).length))
     }
     const disk = await opened().catch((error: unknown) => error)
-    if (disk instanceof DiskError) { // opening the disk, which looks for the first entry, already found the damage
+    if (disk instanceof DiskError) { // opening the disk reads the first entry, so it has already found the damage
       expect.is(disk.code, 'corrupt')
       return
     }
@@ -328,7 +328,7 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
     await child.until(/^open/)
     const threads = `/proc/${child.process.pid}/task`
     const read = (thread: string, file: string): string => readFileSync(`${threads}/${thread}/${file}`, 'utf8')
-    // proc(5): the nineteenth field, seventeen after the name in parentheses
+    // proc(5): the nice value is field 19 of `stat`, the 17th after the command name in parentheses
     const niceness = (thread: string): number => Number(read(thread, 'stat').replace(/^.*\) /s, '').split(' ')[16])
     const main = niceness(String(child.process.pid))
     if (main >= COMPACTION_NICENESS) {

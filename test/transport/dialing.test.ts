@@ -77,7 +77,7 @@ suite('transport dialling', ({ test, afterEach }) => {
       await until('another failure', () => a.of('dial-failed').length > i)
     }
     await startTestNode({ privateKey, listen: [bare(address)] }).then(async (again) => {
-      a.transport.send(b.peer, 'kv', bytes('kept')) // during the pause between two dials
+      a.transport.send(b.peer, 'kv', bytes('kept')) // sent during the backoff between two dials
       await until('the frame', () => framesOf(again).includes('kept'), 2000 * slowness())
     })
   })
@@ -208,7 +208,7 @@ suite('transport dialling', ({ test, afterEach }) => {
     b.transport.send(a.peer, 'membership', bytes('hello'))
     await until('the stream is open', () => framesOf(a).includes('hello'))
     b.transport.send(a.peer, 'membership', bytes('goodbye'))
-    for (let i = 0; i < 8; i++) b.transport.send(a.peer, 'kv', Buffer.alloc(50_000)) // more than fits into a window
+    for (let i = 0; i < 8; i++) b.transport.send(a.peer, 'kv', Buffer.alloc(50_000)) // more than fits into the flow-control window
     await stopTestNodes(b)
     await until('the end of the connection', () => a.of('peer-disconnected').length === 1)
     expect.equal(framesOf(a, 'membership'), ['hello', 'goodbye'])

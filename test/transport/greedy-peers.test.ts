@@ -54,7 +54,7 @@ suite('a peer that tries to fill a node\'s memory', ({ test, afterEach }) => {
       node.transport.trust(hostile.peer, isMember)
       return await connection.newStream(channelTable.membership.protocol)
     }
-    /** Whether the long frame arrives. A short frame after it shows when it has been read. */
+    /** Whether the long frame arrives. A short frame is sent after it: once that arrives, the long one has been either delivered or dropped. */
     const arrives = async (stream: MessageStream): Promise<boolean> => {
       node.inputs.length = 0
       stream.send(Buffer.concat([frame, frameOf(1)]))

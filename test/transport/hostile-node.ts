@@ -9,7 +9,7 @@ import type { Multiaddr, PeerId } from '../../src/base/index.js'
 import { TypedEventEmitter } from '@libp2p/interface'
 import type { Connection, Libp2p, MessageStream, Stream, StreamMuxer, StreamMuxerEvents, StreamMuxerFactory } from '@libp2p/interface'
 
-/** A peer with libp2p whose behaviour a test determines. */
+/** A libp2p peer that is controlled by the test. */
 export interface HostileNode {
   readonly node: Libp2p
   readonly peer: PeerId
@@ -18,7 +18,7 @@ export interface HostileNode {
 
 const running = new Set<Libp2p>()
 
-/** @param handlers handle the streams that others open to it, by protocol */
+/** @param handlers for each protocol, the handler of the streams that other peers open to this node */
 export async function startHostileNode (handlers: Readonly<Record<string, (stream: Stream) => void>> = {}, muxer: () => StreamMuxerFactory = yamux()): Promise<HostileNode> {
   const node = await createLibp2p({
     addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },

@@ -6,7 +6,7 @@ import type { Identity } from '../../src/transport/index.js'
 import { silentLogger } from '../../src/base/index.js'
 import { expect, suite } from '../harness.js'
 
-/** The identity of a node that has data, so that its file is permanent. */
+/** Loads or creates an identity and moves it to its final file, as a node does once it has stored its first record. */
 async function permanentIdentity (file: string): Promise<Identity> {
   const identity = await loadOrCreateIdentity(file)
   await identity.makePermanent()

@@ -27,7 +27,7 @@ class Connection {
   }, () => this.isOpen)
 }
 
-/** Waiting microtasks run before this resolves. */
+/** Await this to let the microtasks that are already queued run. */
 const tick = (): Promise<void> => Promise.resolve()
 
 suite('joined writes', ({ test }) => {

@@ -1,7 +1,7 @@
 import { connect, createServer } from 'node:net'
 import type { AddressInfo, Server, Socket } from 'node:net'
 
-/** Bytes that a link accepts before it has transferred them. With more, its sender has to wait. */
+/** How many bytes a link buffers in each direction of a connection. Beyond that, it stops reading from the sender (back-pressure). */
 const AHEAD_BYTES_MAX = 64 * 1024
 
 export interface LinkOptions {
@@ -18,7 +18,7 @@ export async function closeLinks (): Promise<void> {
   await Promise.all([...links].map(async (link) => { await link.close() }))
 }
 
-/** A link to a node on this machine, which can be slow, drop everything silently, or be cut. */
+/** A TCP proxy in front of a node on this machine. It simulates a network link that can be slow, drop everything silently, or be cut. */
 export class Link {
   #to: number
   readonly #rate: number
@@ -45,7 +45,7 @@ export class Link {
     return this.#port
   }
 
-  /** Accepts connections, also again after `refuse`. @param to the port to which new connections lead from now on */
+  /** Starts accepting connections, or resumes after `refuse`. @param to the port to which new connections lead from now on */
   async listen (to = this.#to): Promise<void> {
     this.#to = to
     const server = createServer((near) => { this.#accept(near) })

@@ -30,7 +30,7 @@ suite('a peer with several addresses', ({ test }) => {
   test('is first dialled at the address at which it was last reached', async () => {
     const { peer } = await createIdentity()
     const addresses = [1, 2, 3].map((network) => `/ip4/10.0.${network}.1/tcp/9080` as Multiaddr)
-    /** The networks in which the peer was dialled, in order, for each dial. */
+    /** One entry per dial: the networks (third octets) of the dialled addresses, in order. */
     const dials: string[] = []
     let reachable = 0
     let connection: Outbound | undefined
@@ -50,7 +50,7 @@ suite('a peer with several addresses', ({ test }) => {
       const { length } = dials
       link.send('kv', Uint8Array.of(1))
       await until('the peer is dialled', () => dials.length > length)
-      await new Promise(setImmediate) // the dial ends
+      await new Promise(setImmediate) // let the dial finish
       connection?.dispatchEvent(new Event('close'))
     }
     expect.equal(dials, ['1 2 3', '3 1 2', '2 1 3'])

@@ -51,7 +51,7 @@ suite('the process at the other end of a peer\'s second connection', ({ test }) 
   })
 })
 
-/** A connection of a process, which either side may close. */
+/** A fake connection from the named process. Either side can close it. */
 class Closing extends EventTarget {
   status = 'open'
   readonly direction = 'inbound'

@@ -6,7 +6,7 @@ import { addressOf, bytes, startTestNode, stopTestNodes, trustEachOther, until }
 
 const KIB = 1024
 
-/** Fills the limit again and again, and returns its values in KiB. All bytes are confirmed after `tookMs` each time. */
+/** For each delay in `tookMs`, sends as many bytes as the limit allows and confirms them after that delay. Returns each resulting limit, in KiB. */
 function limitsAfter (limit: WireLimit, tookMs: readonly number[], roundTripMs = 0, isWaiting = true): number[] {
   let nowMs = 0
   return tookMs.map((ms) => {

@@ -7,7 +7,7 @@ export interface ClosedLoopOptions {
   readonly connections: number
   /** The complete text of the next HTTP request, in Latin-1; undefined if there are no more. */
   next (): string | undefined
-  /** ms before a request is repeated. */
+  /** How long to wait before a failed request is retried, in ms. */
   readonly retryAfterMs?: number
 }
 

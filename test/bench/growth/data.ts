@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { getKey } from '../../process/processes.js'
 
-/** Random text. Every value is a part of it, so that no value can be compressed. */
+/** Random text. Every value is a substring of this text, so that no value can be compressed. */
 const POOL = randomBytes(768 * 1024).toString('base64url')
 /** The distance in `POOL` between the values of successive keys. It is prime, so that no value repeats before every position was used. */
 const STRIDE = 611_953

@@ -3,7 +3,7 @@ import { describeLaw, fitLaw, valueAt } from './law.js'
 import type { Law } from './law.js'
 
 const SIZES = [1, 4, 16, 64, 256, 1024]
-/** Every second value is too large by this share, and the others are too small by the same share. */
+/** The relative error added to the samples: they are alternately too large and too small by this fraction. */
 const NOISE = 0.04
 
 suite('the law of a growth', ({ test }) => {

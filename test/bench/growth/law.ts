@@ -14,13 +14,13 @@ export interface Law {
   readonly error: number
 }
 
-/** A law with at most this relative error counts as a perfect fit, since two runs on a shared machine differ by as much. */
+/** A law with at most this relative error counts as a perfect fit, since two runs on a shared machine differ by that much anyway. */
 const NOISE = 0.1
 /** A more complex law is preferred only if its error is smaller by more than this factor. */
 const NEARER = 1.5
-/** The minimum number of points. Any law with two parameters fits two points exactly, and three nearly. */
+/** The minimum number of points. Any law with two parameters fits two points exactly, and comes close even with three. */
 const POINTS_MIN = 3
-/** Errors are relative to the value, or to this share of the largest value if that is more. This avoids a division by 0. */
+/** Each error is divided by the measured value, but by no less than this fraction of the largest value. This avoids a division by 0. */
 const FLOOR = 0.01
 
 /** The simplest law that fits the points about as well as any other; undefined if there are too few points. */
@@ -38,7 +38,7 @@ export function fitLaw (points: readonly Point[]): Law | undefined {
     const { a, b } = line(points.map(({ x, y }) => ({ x: kind === 'log' ? Math.log2(x) : x, y })), weights)
     laws.push(judge(kind, a, b))
   }
-  if (points.every(({ y }) => y > 0)) { // the logarithms of a power law are on a line, and equal ratios have the same weight
+  if (points.every(({ y }) => y > 0)) { // a power law is a line on a log-log scale; errors there are already relative, so all weights are 1
     const { a, b } = line(points.map(({ x, y }) => ({ x: Math.log(x), y: Math.log(y) })), points.map(() => 1))
     laws.push(judge('power', Math.exp(a), b))
   }

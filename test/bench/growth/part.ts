@@ -4,7 +4,7 @@ import type { Axis } from '../plot.js'
 export interface Measure {
   /** The heading of its column, with the unit. */
   readonly label: string
-  /** The plot that shows the values, together with others of the same unit; undefined: no plot. */
+  /** The name of the plot that shows this measure, along with other measures of the same unit. If undefined, the measure is not plotted. */
   readonly plot?: string
 }
 
@@ -15,15 +15,15 @@ export interface Row<Name extends string = string> {
 }
 
 export interface GrowthOptions {
-  /** s for which each load or idle time is measured. */
+  /** How long each load or idle period is measured, in seconds. */
   readonly seconds: number
-  /** s to wait before idle time is measured: V8 collects the garbage of the start about a minute after a process became idle. */
+  /** How long to wait before measuring an idle period, in seconds. V8 collects the garbage from startup about a minute after a process goes idle. */
   readonly settleSeconds: number
 }
 
-/** One growing quantity, and its cost. */
+/** One part of the growth benchmark: it increases one quantity (the size), such as the number of nodes, and measures the cost at each size. */
 export interface Part<Name extends string = string> {
-  /** The measured cluster and load. */
+  /** Describes the cluster and the load that are measured. */
   readonly title: string
   /** The growing quantity, as the label of an axis. */
   readonly axis: string

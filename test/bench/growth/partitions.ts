@@ -38,7 +38,7 @@ export const partitions: Part<'setPerSecond' | 'getPerSecond' | 'idlePercent' | 
         const gets = await closedLoopFor(seconds, { base, connections: CONNECTIONS, request: () => getRequest(randomKey()) })
         const { residentMib } = nodes
         await pause(settleSeconds)
-        // At least 10 s, because the system counts CPU time in units of 10 ms, and an idle process uses few of them.
+        // At least 10 s, because the kernel reports CPU time in ticks of 10 ms, and an idle process uses only a few ticks.
         const idlePercent = await nodes.cpuPercent(Math.max(10, seconds))
         await nodes.kill()
         const electedSeconds = await nodes.start() / 1000

@@ -16,7 +16,7 @@ export function tableLine (part: Part, row?: Row): string {
   return `${(row === undefined ? part.axis : row.size.toLocaleString('en')).padEnd(Math.max(part.axis.length, 10))}${cells.join('')}`
 }
 
-/** Writes a part's values, laws and plots to files, and returns the output for the user. */
+/** Writes the values, fitted curves (laws) and plots of one part of the growth benchmark to files. Returns the lines to print. */
 export function report (name: string, part: Part, rows: readonly Row[]): string[] {
   const laws: Record<string, Law | undefined> = {}
   for (const measure of Object.keys(part.measures)) laws[measure] = fitLaw(pointsOf(rows, measure))

@@ -5,11 +5,11 @@ import { eventually, freePorts, json, NodeProcess, temporaryDirectory } from '..
 import { residentMib, usageOf, usedSince } from '../usage.js'
 
 const NAMES = ['node1', 'node2', 'node3']
-/** ms between two checks for masters. More frequent checks would take CPU time that the nodes need for elections. */
+/** How often to check for masters (Raft leaders), in ms. More frequent checks would take CPU time that the nodes need for elections. */
 const ASK_EVERY_MS = 50
 const LIMIT_MS = 600_000
 
-/** Three nodes on this machine that all hold every partition. node1 is the preferred master. */
+/** Three nodes on this machine, each with a replica of every partition. node1 is the preferred master: leadership returns to it. */
 export class ThreeNodes {
   readonly #directory = temporaryDirectory()
   readonly #partitions: number
@@ -43,7 +43,7 @@ export class ThreeNodes {
     return join(this.#directory, 'data')
   }
 
-  /** Starts all processes. Returns the ms until every partition had a master. */
+  /** Starts all processes. Returns how long it took until every partition had a master, in ms. */
   async start (): Promise<number> {
     const begunMs = performance.now()
     this.#nodes = NAMES.map((name) => new NodeProcess([`-config=${this.#config}`, `-node=${name}`, '--log-level=error']))

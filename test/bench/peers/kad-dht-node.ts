@@ -1,6 +1,6 @@
 /**
- * One node of `kad-dht.ts` in a process of its own: `kad-dht-node.js [MULTIADDR]` connects to the node at that address. Then it sends its own address
- * to the process that forked it, and runs the loads that it receives from there.
+ * One DHT node for the benchmark in `kad-dht.ts`, run as a child process: `kad-dht-node.js [MULTIADDR]`. It connects to the node at that address,
+ * sends its own address to the parent process, and then runs each load that the parent sends.
  */
 import '../../../src/runtime/polyfill.js'
 import { noise } from '@chainsafe/libp2p-noise'
@@ -15,17 +15,17 @@ import { randomBytes } from 'node:crypto'
 import type { Result } from '../load.js'
 import { quantile } from '../statistics.js'
 
-/** The load for the node: for some seconds, or once for every key. */
+/** The requests that the node should make: either for a given time, or one for each key. */
 export interface DhtLoad {
   readonly work: 'put' | 'get'
   readonly keyCount: number
   readonly valueBytes: number
   readonly inFlight: number
-  /** Undefined: until every key was used once. */
+  /** How long to run. If undefined, the load runs until every key has been used once. */
   readonly seconds: number | undefined
 }
 
-/** ms after which a request has failed. */
+/** The timeout of a request, in ms. */
 const REQUEST_LIMIT_MS = 10_000
 
 const [, , seed] = process.argv

@@ -7,16 +7,16 @@ import { startByScript } from './scripts.js'
 const PORT = 17001
 /** redis-benchmark uses separate keys for each master. Its option `-r` is the number of keys per master. */
 const MASTERS = 3
-/** The number of requests in a first run. Its rate shows how many requests the next run needs: redis-benchmark counts requests, not seconds. */
+/** How many requests a calibration run sends. redis-benchmark takes a count, not a duration, so the measured rate is used to size the next run. */
 const REQUESTS_FIRST = 20_000
-/** The writes per key before the measurement. The keys are random, so one in 150 remains unwritten. */
+/** The average number of writes per key before the measurement. Keys are picked at random, so about one key in 150 is never written. */
 const PRELOAD_FACTOR = 5
 const PRELOAD_CONNECTIONS = 64
 
 /**
  * Starts three Redis masters with a replica each, and fsync for every write. redis-benchmark generates the load. The work is not the same as for the
- * other systems: redis-benchmark uses another protocol, and connections to every master. A write waits for one disk instead of a majority, and may be
- * lost in a failover.
+ * other systems: redis-benchmark uses another protocol, and connects to every master. A Redis write waits for one disk instead of a majority, and
+ * can be lost in a failover.
  */
 export function startRedisCluster (directory: string, valueBytes: number): Contender {
   const { pids, stop } = startByScript('redis-cluster.sh', directory)

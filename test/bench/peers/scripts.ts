@@ -4,8 +4,8 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 /**
- * The directory of the scripts: `$GOKEYDB_PEERS`, or `../shared/peers` relative to the project's directory. This file runs in
- * `dist/test/bench/peers`.
+ * The directory of the scripts that start and stop the systems that GoKeyDB is compared with (etcd, Redis): `$GOKEYDB_PEERS`, or `../shared/peers`
+ * relative to the project's directory. The URL below is relative to the compiled file in `dist/test/bench/peers`.
  */
 const SCRIPTS = process.env['GOKEYDB_PEERS'] ?? join(dirname(fileURLToPath(new URL('../../../../', import.meta.url))), 'shared', 'peers')
 const START_LIMIT_MS = 60_000
@@ -26,7 +26,7 @@ export function startByScript (name: string, directory: string): ScriptedPeer {
     stopNow()
     throw new Error(`${name} did not start: ${stderr.trim()}`)
   }
-  process.prependListener('exit', stopNow) // must run before the listener that deletes the directory, which contains the process ids
+  process.prependListener('exit', stopNow) // must run before the listener that deletes the directory, as the script needs its pid files
   const pids = readdirSync(directory).filter((file) => file.endsWith('.pid')).map((file) => Number(readFileSync(join(directory, file), 'utf8')))
   return {
     pids,

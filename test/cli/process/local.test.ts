@@ -9,7 +9,7 @@ import { until } from '../../waiting.js'
 
 const CLI = new URL('../../../src/cli/index.js', import.meta.url).href
 
-/** A program that replaces main.js. It behaves as its node's name says, such as `dying` or `stubborn`. */
+/** A stand-in for main.js. The node's name selects its behaviour: `dying` exits with an error, and `stubborn` ignores SIGTERM. */
 const FAKE = `
 import { onSupervisorGone } from ${JSON.stringify(CLI)}
 const name = process.argv.find((arg) => arg.startsWith('-node=')).slice(6)

@@ -3,18 +3,18 @@ import type { ChannelName, Transport, TransportInput } from '../../../src/ports/
 
 export type Input<Kind extends TransportInput['kind']> = Extract<TransportInput, { kind: Kind }>
 
-/** The transport of one process, and its inputs. */
+/** The transport of one process, and the inputs (events such as a received frame or a new connection) that the transport has delivered. */
 export class Endpoint {
   readonly inputs: TransportInput[] = []
-  /** Called for each input, before it is listed. */
+  /** Called for each input, before it is added to `inputs`. */
   onInput: ((input: TransportInput) => void) | undefined
   #transport: Transport | undefined
   #address = ''
   #isCalled = false
-  /** Violated rules of `Transport`. The suite checks this list after each test. `take` throws no error, because the transport could catch it. */
+  /** Violations of the `Transport` contract, checked after each test. `take` records them here because the transport could swallow a thrown error. */
   readonly faults: string[] = []
 
-  /** The transport. Its calls are checked: no input may arrive during one. */
+  /** The transport, wrapped to check that it never delivers an input synchronously, from inside a call to one of its methods. */
   get transport (): Transport {
     if (this.#transport === undefined) throw new Error('the transport does not exist yet')
     return this.#transport
@@ -49,7 +49,7 @@ export class Endpoint {
     return this
   }
 
-  /** Checks every input of every test for errors that no transport may make. */
+  /** Records an input, after checking it against the rules that every transport must follow. */
   take (input: TransportInput): void {
     if (this.#isCalled) this.faults.push(`${input.kind} came inside a call`)
     const peer = 'peer' in input ? input.peer : undefined

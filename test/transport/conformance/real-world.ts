@@ -11,11 +11,11 @@ import type { TransportWorld } from './harness.js'
 interface Process {
   readonly privateKey: PrivateKey
   readonly transport: Libp2pTransport
-  /** The only link through which others reach it, so that connections can be broken. */
+  /** A TCP proxy. Others reach the process only through this proxy, so that a test can break their connections. */
   readonly wire: Link
 }
 
-/** Searches start soon, and the timeouts are so long that a busy machine causes no failure. */
+/** Peer discovery starts early, and the timeouts are so long that a busy machine causes no failure. */
 const LIMITS = {
   discoveryDelayMs: 100, discoveryRetryMs: 250, lookupSpacingMs: 50,
   dialTimeoutMs: 60_000, addressDialTimeoutMs: 60_000, handshakeTimeoutMs: 60_000, streamOpenTimeoutMs: 60_000, drainTimeoutMs: 60_000

@@ -9,11 +9,11 @@ interface Setting {
   readonly pair: () => Promise<[Endpoint, Endpoint]>
 }
 
-/** The result of a snapshot for its sender. */
+/** The result of a snapshot transfer, as its sender sees it. */
 interface Sent {
-  /** One entry for each call of `done`. */
+  /** One entry for each call of `sendSnapshot`'s callback. */
   readonly outcomes: string[]
-  /** Whether the source was closed. */
+  /** Whether the generator of the frames was closed. */
   isClosed: boolean
 }
 

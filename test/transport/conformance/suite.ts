@@ -12,7 +12,7 @@ const CHANNELS: readonly ChannelName[] = ['cluster', 'membership', 'replication'
 
 export const numbered = (count: number, from = 0): string[] => Array.from({ length: count }, (_, i) => `${from + i}`)
 
-/** Connects two endpoints, and lets each read long frames of the other. */
+/** Connects two endpoints, and makes each trust the other, so that it accepts the other's long frames (over 64 KiB). */
 export async function connect (world: TransportWorld, from: Endpoint, to: Endpoint): Promise<void> {
   from.transport.setAddresses(to.peer, [to.address])
   to.transport.setAddresses(from.peer, [from.address])
@@ -22,7 +22,7 @@ export async function connect (world: TransportWorld, from: Endpoint, to: Endpoi
   to.transport.trust(from.peer)
 }
 
-/** Tests of everything that the driver relies on (`src/ports/transport.ts`), for the real and the virtual transport. */
+/** Tests the whole contract that a node's main loop relies on (`src/ports/transport.ts`), for both the real and the simulated transport. */
 export function conformance (name: string, makeWorld: () => TransportWorld): void {
   suite(`port Transport: ${name}`, ({ test, beforeEach, afterEach }) => {
     let world = makeWorld()
@@ -187,7 +187,7 @@ export function conformance (name: string, makeWorld: () => TransportWorld): voi
       expect.equal(b.texts('cluster'), [...numbered(cluster.waitingFramesMax), 'the last one'])
       expect.equal(b.texts('kv'), [...numbered(kv.waitingFramesMax), 'the last one'])
       expect.equal(b.texts('membership'), [...numbered(membership.waitingFramesMax, count - membership.waitingFramesMax), 'the last one'])
-      // each overflow drops all frames, including the new one
+      // on the replication channel, each overflow drops all waiting frames and the new one
       const left = count % (replication.waitingFramesMax + 1)
       expect.equal(b.texts('replication'), [...numbered(left, count - left), 'the last one'])
     })
@@ -229,7 +229,7 @@ export function conformance (name: string, makeWorld: () => TransportWorld): voi
       const [a, b] = await pair()
       for (const channel of CHANNELS) {
         const sizes = [0, 1, 70_000, 0, channelLimits[channel].frameBytesMax, 5]
-        b.inputs.length = 1 // keeps only the report of the connection
+        b.inputs.length = 1 // keeps only the `peer-connected` input
         for (const [number, size] of sizes.entries()) {
           a.transport.send(b.peer, channel, Buffer.alloc(size, number + 1))
           await world.until(`a frame of ${size} bytes arrives on ${channel}`, () => b.of('frame').length === number + 1)

@@ -6,7 +6,7 @@ import { addressAt, peerOf } from '../../../sim/world/identities.js'
 import { Endpoint } from './harness.js'
 import type { TransportWorld } from './harness.js'
 
-/** Virtual µs after which a condition counts as never true. */
+/** How long `until` waits for its condition before it fails, in µs of virtual time. */
 const LIMIT_US = 120_000_000
 
 /** Transports of the simulator on a network without faults. */
