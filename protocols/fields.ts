@@ -142,7 +142,7 @@ export function writeTruncatedString (writer: Writer, field: number, text: strin
   writer.bytes(field, bytes.subarray(0, end))
 }
 
-/** Turns a table of numbers by name into a list of names by number. Numbers that only a newer version knows have no entry. */
+/** Inverts a name-to-number table: `result[number]` is the name. It is undefined for a number that only a newer version of the program knows. */
 export function namesByNumber<Name extends string> (numbers: Readonly<Record<Name, number>>): ReadonlyArray<Name | undefined> {
   const names: Array<Name | undefined> = []
   for (const name of Object.keys(numbers) as Name[]) names[numbers[name]] = name

@@ -5,7 +5,7 @@ import { setFlagsFromString } from 'node:v8'
 import { constants, Script } from 'node:vm'
 import type { run } from './program.js'
 
-/** The program as one file, made by `build/bundle.ts`. Loading its 760 modules one by one would cost each start 0.7 s of processor time. */
+/** The program as one file, made by `build/bundle.ts`. Loading its 760 modules one by one would cost 0.7 s of processor time at every start. */
 export interface Bundle {
   /** The exports of `program.ts`. */
   readonly program: { readonly run: typeof run }
@@ -51,9 +51,9 @@ export function tuneEngine (): void {
 
 /**
  * Makes V8 optimize functions after a seventh of the usual number of calls. Without this, a node that gets a hundred requests a second runs
- * unoptimized code for minutes. Each message then takes a third more processor time (0.65 instead of 0.47 ms, measured ten seconds after the start).
- * An even lower number gains nothing more, and under full load there is no difference. Node.js 24 and later have an intermediate compiler and do not
- * need this.
+ * unoptimized code for minutes. That code takes a third more processor time per message (0.65 instead of 0.47 ms, measured ten seconds after the
+ * start). Optimizing after even fewer calls gains nothing more. Under full load, optimizing early makes no difference. Node.js 24 and later have an
+ * intermediate compiler and do not need this.
  */
 function optimizeEarly (): void {
   const major = Number(process.versions.node.split('.')[0])

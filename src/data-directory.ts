@@ -45,9 +45,9 @@ export interface DirectoryClaim {
 
 /**
  * Opens a node's data directory, or creates it, and records there that a new process of the node has started. A first start has three durable steps:
- * the identity (the node's private key) is written to a temporary file, the database gets its first record, and the file is renamed. If a start is
- * interrupted, the next start continues with the missing step. The rename comes last, so if the file has its final name but the database is empty,
- * the data were lost, and the directory is refused.
+ * the identity (the node's private key) is written to a temporary file, the database gets its first record, and the temporary file is renamed to
+ * `identity.key`. If a start is interrupted, the next start continues with the missing step. Because the rename comes last, an `identity.key` next to
+ * an empty database means that the data were lost. Such a directory is refused.
  * @throws {DiskError | TransportError} with a message for the operator; nothing is left open
  */
 export async function openDataDirectory (directory: string, claim: DirectoryClaim, log: Logger): Promise<DataDirectory> {

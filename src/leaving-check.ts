@@ -9,8 +9,8 @@ const SILENCE_MS_MAX = 3000
 /** Returns an implementation of `StoppableNode.checkLeaving`, which checks whether the cluster still lets this node leave. */
 export function leavingCheck ({ api, peer }: Pick<RunningNode, 'api' | 'peer'>): (checked: (problem: string | undefined) => void) => void {
   /**
-   * Whether this node's copy of the cluster map has ever listed the node as leaving. Until it has, the copy may simply be older than the decision to
-   * let the node leave.
+   * Whether this node's copy of the cluster map has ever listed the node as leaving. Until then, a map that shows the node as staying may simply be
+   * older than the decision to let the node leave.
    */
   let wasLeaving = false
   return (checked) => {

@@ -16,8 +16,8 @@ import { VERSION } from './version.js'
 /** How long a stopping node may take to answer the requests that clients have already sent, in ms. */
 const LAST_REQUESTS_MS_MAX = 2000
 /**
- * For this many ms after draining begins, the node closes each connection after responding on it. This makes clients switch to another node if they
- * know one.
+ * For this many ms after `RunningNode.drain` is called, the node closes each connection after responding on it. This makes clients switch to another
+ * node if they know one.
  */
 const CLOSE_CONNECTIONS_MS = 1000
 /** How long idle connections stay open after a draining node has closed its port, in ms. A request in that time gets `Connection: close`. */
@@ -260,8 +260,8 @@ function lateApi (driver: () => NodeDriver | undefined): NodeApi {
 }
 
 /**
- * Stored on disk in place of the configuration file's `cluster` section if a node was started with `--join`. Such a node never bootstraps a cluster,
- * even at a later start without `--join`.
+ * A node normally stores the `cluster` section of its configuration file on disk. A node that was started with `--join` stores this marker instead.
+ * Such a node never bootstraps a cluster, even at a later start without `--join`.
  */
 const JOINED = 'join'
 

@@ -36,19 +36,22 @@ export const PLAN_STEP_COUNT_MAX = 4 * MAP_PARTITION_COUNT_MAX
 export const PLAN_STAGE_COUNT_MAX = 8
 
 /**
- * Requests to change a setting that the map records: 16 for each of the two settings (partition count and placement). When an edit of the
- * configuration file is rolled out to further nodes, it is only recognised as the same edit while its request is still recorded.
+ * How many requests to change a setting the map remembers: 16 for each of the two settings (partition count and placement). An edit of one node's
+ * configuration file makes such a request. The same edit on further nodes is recognised as a repeat only while the map remembers that request.
  */
 export const SETTING_REQUEST_COUNT_MAX = 32
 /** Bytes of a setting's value as text. About eight groups of three nodes fit; a longer text is shortened. */
 export const SETTING_VALUE_SIZE_BYTES_MAX = 256
 /**
- * Node names in each of the two lists of a `SettingRequest`, and earlier values in a `SettingEdit`. With this limit, all requests in a map take at
- * most 78 KiB.
+ * Entries in each of these lists: `leaving` and `missing` (node names) of a `SettingRequest`, and `before` (a setting's earlier values) of a
+ * `SettingEdit`. With this limit, all requests in a map take at most 78 KiB.
  */
 export const SETTING_NAME_COUNT_MAX = 16
 
-/** Partitions in each of the two lists of a survey reply. A node only reports on the partitions in its map. */
+/**
+ * Partitions in each of the lists `mastered` and `reported` of a `SurveyReply`, in which a node tells another about the leaders of partitions.
+ * A node only reports on the partitions in its map.
+ */
 export const SURVEY_PARTITION_COUNT_MAX = MAP_PARTITION_COUNT_MAX
 /** Bytes of a program's version, such as `1.2.0-rc.1`. A longer text is cut when it is encoded. */
 export const VERSION_SIZE_BYTES_MAX = 64

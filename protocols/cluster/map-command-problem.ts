@@ -3,9 +3,9 @@ import { MAP_GROUP_COUNT_MAX, MAP_MEMBER_COUNT_MAX, PARTITION_REPLICA_COUNT_MAX,
 import type { ConfiguredPlacement, MapCommand } from './messages.js'
 
 /**
- * Returns why a command is invalid whatever the cluster map contains, or undefined if it is valid. Every replica of the system partition (the Raft
- * group that replicates the map) applies each command. So an invalid command, such as one that splits partitions without end, would stop every node
- * that holds such a replica.
+ * Returns why a command is invalid, or undefined if it is valid. The checks do not depend on the contents of the cluster map. Every replica of the
+ * system partition (the Raft group that replicates the map) applies each command. So without these checks, an invalid command, such as one that
+ * splits partitions without end, would stop every node that holds such a replica.
  */
 export function mapCommandProblem (command: MapCommand): string | undefined {
   switch (command.kind) {

@@ -72,7 +72,7 @@ export function encodeMapCommand (command: MapCommand): Buffer {
   return writer.finish()
 }
 
-/** @throws {DecodeError} also if the kind is unknown, because a replica must understand its whole log */
+/** @throws {DecodeError} if the command is invalid. A command of an unknown kind throws too, because a replica must understand its whole log. */
 export const decodeMapCommand = (payload: Uint8Array): MapCommand => readMapCommand(new Reader(payload))
 
 /** @throws {DecodeError} */

@@ -62,9 +62,9 @@ export interface PartitionMerge {
   /** The epoch of the map that began the attempt. It identifies the attempt. */
   readonly epoch: Epoch
   /**
-   * A partition is sealed by a log entry, after which it accepts no reads or writes. This field is undefined until that entry is on the disks of all
-   * replicas that are expected to return. After that, the merge cannot be revoked, and the neighbour takes over the partition's state as of this log
-   * position.
+   * The log position as of which the left neighbour takes over the partition's state. A merge first seals the partition with a log entry, after which
+   * the partition accepts no reads or writes. This field is undefined until that entry is on the disks of all replicas that are expected to return.
+   * Once the field is set, the merge cannot be revoked.
    */
   readonly sealedAt: SealPosition | undefined
 }
@@ -199,8 +199,8 @@ export interface GroupPlacement {
   /** Replicas that have not answered their master for `replace_after_ms`. Absent if there are none. */
   readonly silent?: readonly MemberId[]
   /**
-   * Replicas on live nodes that have not answered their master for some seconds, or that vote although their data is incomplete. If another replica
-   * is lost, these cannot replace it in a quorum. Absent if there are none.
+   * Replicas on live nodes that have not answered their master for some seconds, or that vote although their data is incomplete. The group cannot
+   * count on them for a quorum if another replica is lost. Absent if there are none.
    */
   readonly unavailable?: readonly MemberId[]
   /**
@@ -227,7 +227,10 @@ export interface GroupCopy {
    * read at the moment.
    */
   readonly hasState: boolean
-  /** Whether the copy is the group's master, and none of its voters waits for a snapshot on a full disk. If so, the group still has a quorum. */
+  /**
+   * True if the copy is the group's master and has no stuck voter, which shows that the group still has a quorum. A voter is stuck if it waits for a
+   * snapshot on a full disk: it still answers the master, but stores no entries.
+   */
   readonly isMaster: boolean
   /**
    * Whether the group cannot count on this copy to elect a master, for one of two reasons:
@@ -324,8 +327,8 @@ export type ClusterMessage =
   /** Another process connected to the sender with the receiver's identity, from this address, and was refused. */
   | { readonly kind: 'doubled', readonly multiaddr: Multiaddr }
   /**
-   * The newest known mark of a member's disk. If that member has not been connected to the receiver since the member's last start, the receiver needs
-   * the mark to recognize a copy of the disk.
+   * The newest known mark (see `lineage` in `hello`) of the disk of member `peer`. The receiver needs the mark to recognize a copy of that disk, and
+   * may not have it yet if it has not been connected to `peer` since `peer` last started.
    */
   | { readonly kind: 'mark', readonly peer: PeerId, readonly mark: LineageMark }
   | {
@@ -334,16 +337,16 @@ export type ClusterMessage =
     readonly reason: string
     readonly clusterId: ClusterId | undefined
     /**
-     * Only if a disk is refused: the disk's newest mark. When the refusal arrives, the connection may already lead to another process with the same
-     * identity. That process ignores the refusal if the newest mark of its own disk is different.
+     * Present only if the peer is refused because of its disk: the newest mark of that disk. When the refusal arrives, the connection may already
+     * lead to another process with the same identity. That process ignores the refusal if the newest mark of its own disk is different.
      */
     readonly mark?: number
   }
   /**
    * When a cluster is founded, the first-listed node of the configuration file asks the other nodes of the file to accept its new cluster id.
-   * `supersedes` is an earlier cluster id that the receiver accepted, and should now give up. Some nodes may already belong to a cluster with that
-   * id. So all other nodes have to accept the new id before the sender founds its cluster. Without an earlier id, a majority of the other nodes
-   * suffices.
+   * Normally, the sender founds the cluster once a majority of the other nodes has accepted. `supersedes` is an earlier cluster id that the receiver
+   * accepted, and should now give up. If there is such an earlier id, all other nodes have to accept the new one first, because some may already
+   * belong to a cluster with the earlier id.
    */
   | { readonly kind: 'found-propose', readonly clusterId: ClusterId, readonly configuration: string, readonly supersedes: ClusterId | undefined }
   | { readonly kind: 'found-accept', readonly clusterId: ClusterId }

@@ -5,8 +5,8 @@ export interface ClusterShape {
   /** A power of two. */
   readonly partitionCount: number
   /**
-   * The number of replicas per partition, or `PLACED_BY_FILE` if `groups` dictates the placement. With a number, the nodes are chosen by the
-   * coordinator (the leader of the Raft group that replicates the cluster map).
+   * The number of replicas per partition. The coordinator (the leader of the Raft group that replicates the cluster map) chooses their nodes. The
+   * special value `PLACED_BY_FILE` means that `groups` dictates the placement instead.
    */
   readonly replicaCount: number
   /**

@@ -21,7 +21,7 @@ const stageByNumber = namesByNumber<PlanStage['state']>(numberByStage)
  */
 export const CANCELLED_BY_OPERATOR = 'an operator cancelled it'
 
-/** Every `reason` text that means "cancelled by an operator" when written by a version without the field `cancelledByOperator`. */
+/** Older versions, which lack the field `cancelledByOperator`, write one of these texts as the `reason` when an operator cancels a plan. */
 const REASONS_OF_OPERATOR: readonly string[] = [CANCELLED_BY_OPERATOR, 'somebody asked for it']
 
 export const isReasonOfOperator = (reason: string): boolean => REASONS_OF_OPERATOR.includes(reason)

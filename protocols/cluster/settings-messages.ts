@@ -8,11 +8,14 @@ export type SettingName = 'partitions' | 'placement'
 
 /** How a configuration file places replicas. */
 export interface ConfiguredPlacement {
-  /** How many replicas of each partition the coordinator (the node that manages the cluster map) places, or `PLACED_BY_FILE` to use `groups`. */
+  /**
+   * The number of replicas of each partition. The coordinator (the node that manages the cluster map) chooses their nodes.
+   * The special value `PLACED_BY_FILE` means that `groups` gives the nodes instead.
+   */
   readonly replicaCount: number
   /** The nodes that `groups` refer to. Names that the cluster map lacks are added to the map. */
   readonly names: readonly NodeName[]
-  /** The nodes of each group, as positions in `names`, the preferred master first. */
+  /** The groups listed in `cluster.master_slaves`. Each is a list of positions in `names`: first the preferred master, then its slaves. */
   readonly groups: ReadonlyArray<readonly number[]>
 }
 
@@ -35,7 +38,10 @@ export interface SettingRequest {
   readonly state: 'waiting' | 'accepted' | 'cancelled' | 'overruled'
   /** The epoch (version) of the cluster map when the request was accepted. If it was never accepted, the epoch when it was recorded. */
   readonly epoch: Epoch
-  /** Members in the requested groups that were leaving at the time of the request. If `overruled`, those that were asked to leave later. */
+  /**
+   * Members in the requested groups that were leaving the cluster at the time of the request.
+   * If `state` is `overruled`, this lists instead the members that were asked to leave after the request.
+   */
   readonly leaving: readonly NodeName[]
   /** Names in the requested groups that no member had at the time of the request. */
   readonly missing: readonly NodeName[]
@@ -44,7 +50,11 @@ export interface SettingRequest {
 /** A setting that was edited in a node's file. */
 export interface SettingEdit {
   readonly setting: SettingName
-  /** The values that the file had before. Empty once the coordinator has answered, so that the edit cannot count as new if it is sent again. */
+  /**
+   * The setting's earlier values in this file: more than one if the file was edited again before the coordinator answered.
+   * The coordinator uses them to decide whether the edit is a new request, and never treats an edit with an empty list as new.
+   * The node empties the list once it has an answer, so that it can safely send the edit again.
+   */
   readonly before: readonly string[]
 }
 
@@ -55,7 +65,10 @@ export interface FileSettings {
   readonly edits: readonly SettingEdit[]
 }
 
-/** Asks the coordinator for the recorded requests, after it has considered `file`, if any. Older versions skip this message, and never answer. */
+/**
+ * Asks the coordinator to consider the edits in `file`, if given, and then to reply with all recorded `SettingRequest`s.
+ * Older versions skip this message, and never answer.
+ */
 export interface SettingsRequest {
   readonly kind: 'settings-request'
   readonly id: number

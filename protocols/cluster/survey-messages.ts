@@ -1,6 +1,9 @@
 import type { LogIndex, MemberId, PartitionId, Revision, Term } from '../types/index.js'
 
-/** What a node says about itself when an operator asks another node for a report. No decision of the cluster depends on it. */
+/**
+ * A node's description of itself. When an operator asks a node for a report, that node collects these descriptions from the other members. No
+ * decision of the cluster depends on them.
+ */
 export interface NodeCondition {
   /** The version of the node's program, as text for people. */
   readonly version: string

@@ -119,14 +119,14 @@ function originSizeGuess (origin: OriginCommands): number {
 
 /** Returns the payload of a `commands` log entry. Asserts that there are not too many commands: the caller has to limit their number. */
 export function encodeOriginCommands (origins: readonly OriginCommands[]): Buffer {
-  assert(origins.length <= ENTRY_ORIGIN_COUNT_MAX, 'a log entry with more origins than are read back')
+  assert(origins.length <= ENTRY_ORIGIN_COUNT_MAX, 'a log entry must not have more origins than the decoder accepts')
   let size = 0
   let count = 0
   for (const origin of origins) {
     size += originSizeGuess(origin)
     count += origin.commands.length
   }
-  assert(count <= ENTRY_COMMAND_COUNT_MAX, 'a log entry with more commands than are read back')
+  assert(count <= ENTRY_COMMAND_COUNT_MAX, 'a log entry must not have more commands than the decoder accepts')
   const writer = new Writer(size)
   for (const origin of origins) {
     const mark = writer.begin(1, origins.length === 1 ? size : originSizeGuess(origin))

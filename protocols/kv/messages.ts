@@ -33,8 +33,9 @@ export type CommandResult =
   | { readonly kind: 'set', readonly revision: Revision }
   | { readonly kind: 'delete', readonly deleted: boolean, readonly revision: Revision }
   /**
-   * It is no longer known whether the command was applied. Either its sequence number is below `floor` (the lowest number for which the requesting
-   * node still expects an answer), or that node has restarted and has sent another write since the restart.
+   * It is no longer known whether the command was applied. There are two possible causes:
+   * - The command's sequence number is below `floor`, the lowest number for which the requesting node still expects an answer.
+   * - The requesting node has restarted, and has sent another write since the restart.
    */
   | { readonly kind: 'expired' }
 

@@ -5,7 +5,7 @@ const MIB = 1024 * 1024
 
 /** Records in one `sync` message: twice the maximum number of members (512), because dead members stay listed for a while. */
 export const SYNC_RECORD_COUNT_MAX = 1024
-/** Maximum number of member record versions in each of the two lists of a `digest` message. */
+/** A `digest` message lists the versions of member records, in two lists: current members and former members. This is the maximum length of each. */
 export const DIGEST_VERSION_COUNT_MAX = SYNC_RECORD_COUNT_MAX
 /** Maximum number of member records piggybacked as gossip on one probe or its answer. SWIM and memberlist send about six. */
 export const PROBE_UPDATE_COUNT_MAX = 32

@@ -12,8 +12,8 @@ const MIB = 1024 * 1024
 
 /**
  * Payload bytes of one log entry. A leader stops adding writes to an entry once it has 256 KiB, but the last write may add a value of 1 MiB. The
- * limit also leaves room for a planned feature, atomic batches: 128 operations, each with a key of 1 KiB, plus 4 MiB of values in total, take less
- * than 4.2 MiB.
+ * limit also leaves room for atomic batches, a planned feature. A batch takes less than 4.2 MiB if it has 128 operations, each with a key of 1 KiB,
+ * and 4 MiB of values in total.
  */
 export const LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX = 5 * MIB
 
@@ -40,7 +40,7 @@ export const REPLICATION_FRAME_SIZE_BYTES_TARGET = MIB
 
 /** Voters of one group: twice the 7 replicas that a partition may have, because new replicas are added before old ones are removed. */
 export const CONFIGURATION_VOTER_COUNT_MAX = 14
-/** Learners of one group: the maximum number of replicas of a partition. */
+/** Maximum number of learners in one group. It equals the maximum number of replicas of a partition. */
 export const CONFIGURATION_LEARNER_COUNT_MAX = 7
 
 /** Raft groups that one `node-heartbeat` message may list: one for each data partition, and the one that replicates the cluster map. */

@@ -4,7 +4,7 @@ import { indexFrom, optionalMemberFrom, namesByNumber, markSeen, readUints, term
 import { LOG_ENTRY_OVERHEAD_SIZE_BYTES_MAX, LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX, LOG_RUN_ENTRY_COUNT_MAX } from './limits.js'
 import type { EntryKind, HardState, LogEntry } from './messages.js'
 
-/** This file encodes and decodes log entries, for messages and for the disk, and Raft's hard state (term, vote and commit index). */
+/** This file encodes and decodes log entries (in messages and on disk) and Raft's hard state (term, vote and commit index). */
 
 const numberByKind = { noop: 1, commands: 2, map: 3, configuration: 4, slice: 5 } as const satisfies Record<EntryKind, number>
 const kindByNumber = namesByNumber<EntryKind>(numberByKind)
@@ -64,7 +64,7 @@ export function readEntry (reader: Reader, index: number, prevTerm: number): Log
 export function encodeLogEntries (entries: readonly LogEntry[]): Buffer {
   const first = entries[0]
   assert(first !== undefined && first.index >= 1, 'a run of log entries begins at index 1 or later')
-  assert(entries.length <= LOG_RUN_ENTRY_COUNT_MAX, 'a run of more log entries than are read back')
+  assert(entries.length <= LOG_RUN_ENTRY_COUNT_MAX, 'a run has more log entries than the decoder accepts')
   const writer = new Writer(entriesSizeGuess(entries) + 16)
   writer.uint(1, first.index)
   writeEntries(writer, 2, entries, indexFrom(first.index - 1), termFrom(0))

@@ -57,13 +57,13 @@ export type ReplicationMessage =
     readonly quiesceSession: number
     /**
      * The newest `round` for which the leader has the receiver's answer, or 0 if the leader does not report one. The receiver uses this to bound the
-     * staleness of local reads. Say the receiver sent that answer at time T. The leader read `commitIndex` after the answer had arrived, so once the
-     * receiver has applied all entries up to `commitIndex`, its state includes everything that was committed by T - `quorumAgeMs`.
+     * staleness of local reads. Suppose the receiver sent that answer at time T. The leader filled in `commitIndex` after the answer had arrived. So
+     * once the receiver has applied all entries up to `commitIndex`, its state includes everything committed up to the time T minus `quorumAgeMs`.
      */
     readonly heardRound: number
     /**
-     * How old the leader's last contact with a quorum was when the answer to `heardRound` arrived, in ms. It is 0 if the leader has had contact with
-     * a quorum since that answer arrived.
+     * The time in ms from the leader's last contact with a quorum to the arrival of the answer to `heardRound`. It is 0 if the leader has had contact
+     * with a quorum since that answer arrived.
      */
     readonly quorumAgeMs: number
   }
@@ -125,7 +125,8 @@ export type ReplicationMessage =
   | { readonly kind: 'read-request', readonly partition: PartitionId, readonly term: Term, readonly id: number }
   /**
    * The group has removed the receiver: the sender's log is committed up to `index`, and the configuration at that index does not contain the
-   * receiver. If the receiver's entry at `agreedIndex` has the term `agreedTerm`, the receiver's own log is committed up to `agreedIndex`.
+   * receiver. `agreedIndex` and `agreedTerm` identify a committed entry in the sender's log, or are both 0. If the receiver has that entry too, it
+   * can commit its own log up to `agreedIndex` before its replica is deleted.
    */
   | {
     readonly kind: 'removal-notice'

@@ -42,7 +42,7 @@ function writeHeader (writer: Writer, header: SnapshotHeader): void {
   writeConfiguration(writer, header.configuration, 8, 9)
   writer.uint(10, header.configuration.index)
   const { slice } = header
-  assert(hasExpectedSlice(header), 'a snapshot of a partition without its buckets, or with buckets of the system partition')
+  assert(hasExpectedSlice(header), 'a snapshot must have a bucket range, unless it is of the system partition, which must have none')
   if (slice === undefined) return
   const mark = writer.begin(11)
   writer.uint(1, slice.range.first).uint(2, slice.range.last).uint(3, slice.sizeBytes).uint(4, slice.sealed).uint(5, slice.mapEpoch)

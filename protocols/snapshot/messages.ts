@@ -15,9 +15,9 @@ export interface SnapshotHeader {
   /** The members of the partition's group as of `lastIndex`. */
   readonly configuration: LoggedConfiguration
   /**
-   * The partition's buckets (fixed parts of the key space), and whether the partition is sealed, which means closed for a merge. The fields are those
-   * of the type `Slice` in src/base, except for the key count of each bucket: the receiver counts the keys itself. Undefined for the system
-   * partition, which replicates the cluster map and holds no buckets.
+   * The partition's buckets (fixed parts of the key space), and whether the partition is sealed. A sealed partition accepts no reads or writes
+   * because it is about to be merged. The fields are those of the type `Slice` in src/base, except for the key count of each bucket: the receiver
+   * counts the keys itself. Undefined for the system partition, which replicates the cluster map and holds no buckets.
    */
   readonly slice: { readonly range: BucketRange, readonly sizeBytes: number, readonly sealed: Epoch | 0, readonly mapEpoch: Epoch | 0 } | undefined
 }

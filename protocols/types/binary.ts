@@ -128,8 +128,8 @@ export class Writer {
   /**
    * Begins a length-delimited sub-message without a closure: write its fields, then pass the returned mark to `end`. A message that begins inside
    * another message must end before the outer message.
-   * @param sizeGuess the expected size of the message in bytes. Space is reserved in front of the message for this number as a varint. If the
-   * actual size needs a longer or shorter varint, `end` has to move the message
+   * @param sizeGuess the expected size of the message in bytes. It decides how many bytes are reserved for the message's length prefix, a varint.
+   * If the actual size needs a longer or shorter prefix, `end` has to move the message
    */
   begin (field: number, sizeGuess = 0): number {
     this.#tag(field, WIRE_BYTES)

@@ -9,9 +9,10 @@ export const LINEAGE_MARK_MAX = 2 ** 48
 /**
  * Distinguishes a disk from its copies and from its own older states. When a process starts, it adds a random number (a mark) to its disk before it
  * sends anything. All marks of a disk, in order, are its lineage. So the lineages of a disk and its copy diverge when a process next starts on either
- * of them. There is one exception: a start adds no mark if no peer has accepted a process on this disk since the last mark was added. A peer stores a
- * disk's newest mark only when it accepts the disk. If the peer also stored the mark of a refused copy, that copy would match the stored mark at its
- * next start and be accepted.
+ * of them. There is one exception: after a start has added a mark, later starts add none until a peer has accepted a process that runs on this disk.
+ *
+ * A peer stores the newest mark of each disk that it accepts, and later compares the node's lineage with that mark (`descentOf`). It does not store
+ * the mark of a copy that it refuses. Otherwise that copy would match the stored mark at its next start and be accepted.
  */
 export interface Lineage {
   /** How many marks were ever added. */

@@ -5,7 +5,7 @@ import type { Medium } from './medium.js'
 import { recordsOf } from './record-class.js'
 import type { RecordClass } from './record-class.js'
 
-/** A misdirected write: the record that belongs under the key `missing` is stored under the key `overwritten` instead. Both are readable text. */
+/** A misdirected write: the record for the key `missing` is stored under the key `overwritten` instead. Both keys are given as readable text. */
 export interface Misdirection {
   readonly missing: string
   readonly overwritten: string

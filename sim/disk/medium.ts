@@ -36,7 +36,7 @@ export class Medium {
   #writtenDespiteFailure: { readonly operations: readonly DiskOperation[], readonly cleared: readonly Uint8Array[] | undefined } | undefined
   /** While true, every write fails because there is no space. */
   isFull = false
-  /** The error of every read and write while the database is lost; undefined if it is intact. */
+  /** Set if the database's directory on this disk has disappeared. Every read and write then fails with this error. */
   lost: DiskError | undefined
 
   constructor (hooks: MediumHooks) {

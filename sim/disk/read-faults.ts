@@ -24,7 +24,7 @@ export class ReadFaults {
     return length === undefined ? value : value.subarray(0, length)
   }
 
-  /** Returns the entries as a reader sees them, with each value passed through `value`. */
+  /** Returns the entries as a reader sees them: a value is truncated if `shorten` was called for its key. */
   entries (entries: DiskEntry[]): DiskEntry[] {
     if (this.#lengths.size === 0) return entries
     return entries.map(({ key, value }) => ({ key, value: this.value(key, value) ?? value }))

@@ -15,7 +15,7 @@ export class StepTimer {
   readonly #run: () => void
   #isScheduled = false
   #isDeferring = false
-  /** The step of the simulated node's current process. Steps that were scheduled before that process started do nothing. */
+  /** The callback that is scheduled for every step. `reset` replaces it, and an old callback that is still scheduled then does nothing. */
   #step: () => void
 
   /** @param run does one step, and calls `schedule` for the next one */

@@ -141,9 +141,9 @@ export class VirtualDisk implements Disk {
   }
 
   /**
-   * Ends the process that uses the disk. Its callbacks are not called any more, and its disk snapshots can no longer be read. `Survival` decides
-   * which pending writes are lost. Data that the disk reported as durable during a `lie` fault are lost too, unless `loses` is `nothing`. Then the
-   * next process can use the disk.
+   * Ends the process that uses the disk, and leaves the disk ready for the next process. The old process gets no more callbacks, and its disk
+   * snapshots can no longer be read. `Survival` decides which pending writes are lost. Data that the disk reported as durable during a `lie` fault
+   * are lost too, except with `loses = 'nothing'`.
    * @param random decides which writes survive; not needed for `everything` and `nothing`
    * @param options `tears`: whether the first lost batch with several operations is torn, so that the first few of them survive
    */
@@ -192,9 +192,9 @@ export class VirtualDisk implements Disk {
   }
 
   /**
-   * While `on`, the disk lies: flushes are acknowledged and their data are visible, but the next crash loses these data (unless it loses `nothing`).
-   * Writes made after this fault has ended are durable, even though those made during it are not. A real disk does the same after an ignored fsync
-   * error, when the kernel considers the pages clean (fsyncgate).
+   * While `on`, the disk lies: flushes are acknowledged and their data are visible, but the next crash loses these data (except for
+   * `crash('nothing')`). Writes made after this fault has ended are durable, even though those made during it are not. A real disk does the same
+   * after an ignored fsync error, when the kernel considers the pages clean (fsyncgate).
    */
   lie (on: boolean): void {
     this.#medium.lie(on)

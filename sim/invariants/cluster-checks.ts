@@ -159,8 +159,8 @@ export class ClusterChecks implements ClusterHistory {
   }
 
   /**
-   * For a replica that is missing from the disk after a restart: whether that is because its partition no longer exists. If so, the node deleted
-   * the replica but crashed before the disk confirmed the deletion, so these checks never saw it go.
+   * Whether the replica's partition no longer exists. Called for a replica that is missing from the disk after a restart. If the partition is gone,
+   * the node deleted the replica but crashed before the disk confirmed the deletion, so these checks were never told of the deletion.
    */
   isOver (found: NodeModel, { partition, range }: ReplicaModel): boolean {
     if (partition === SYSTEM_PARTITION) return false
@@ -189,8 +189,8 @@ export class ClusterChecks implements ClusterHistory {
   }
 
   /**
-   * Adds the entries on a master's disk to the log that is recorded for its mastership. Also detects when the only voter of a group becomes master,
-   * which happens as soon as its own vote is durable.
+   * `history` keeps a copy of the newest master's log. If this replica is that master, extends the copy with the entries on its disk. Also detects
+   * when the only voter of a group becomes master, which happens as soon as its own vote is durable.
    */
   #follow (history: PartitionHistory, node: NodeModel, replica: ReplicaModel): void {
     const { term, vote } = replica

@@ -29,7 +29,7 @@ export class DurableLog {
     return this.#records.length
   }
 
-  /** The term of the newest entry if its index is `index`. Undefined if the index differs, or if entries were replaced since the last `settle`. */
+  /** If the log ends at `index`, the term of its last entry. Undefined if it ends elsewhere, or if entries were replaced since the last `settle`. */
   lastTermAt (index: number): number | undefined {
     return !this.#isStale && this.runs.last === index ? this.runs.lastTerm : undefined
   }

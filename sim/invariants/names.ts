@@ -29,7 +29,7 @@ export const INVARIANTS = {
   /** Replicas with the same applied index have the same data, sessions, revision and key count. */
   'state-hash': 'replicas with the same applied index have the same state',
   'key-count': 'a replica counts its keys correctly',
-  /** If the master is lost while it sends a snapshot to a slave, the slave's old copy may be the last one. */
+  /** A slave keeps its old data while it receives a snapshot: if the master is lost meanwhile, that data may be the only copy left. */
   'copy-kept': 'an old copy stays until the new one is complete',
   /** On one disk, a bucket (hash slot) belongs to a single replica: splits and merges move the bucket in one atomic write (a batch). */
   'one-holder': 'a bucket belongs to one replica of a disk',
@@ -53,24 +53,27 @@ export const RUN_PROMISES = {
   linearizability: 'every operation takes effect at one moment between its call and its answer',
   /** Even if partitions split, merge and move, a later operation on a key never gets an earlier revision. */
   'revision-order': 'the revision of a key never falls',
-  /** A local read reports its maximum staleness (age). If an acknowledged write has replaced the returned value, it did so at most that long ago. */
+  /** A local read reports its maximum staleness (age). Its result must reflect every write that was acknowledged more than that age ago. */
   'stated-age': 'no answer is older than the node reported',
   /** In a healed cluster, a local read that reports an unknown age is a failure, because every slave is in contact with its master. */
   'vague-age': 'in a healed cluster every node reports a maximum age for its local reads',
   /** A plan (a change to the number of partitions) is completed or reverted, and every node has the replicas that the cluster map assigns to it. */
   plan: 'a healed cluster completes or reverts its plans',
-  /** The remaining nodes take over the copies and votes of lost machines, both for keys and for the map. */
+  /** The remaining nodes replace lost machines as replicas and voters, both in the data partitions and in the cluster map's Raft group. */
   safety: 'a healed cluster tolerates as many further losses as its members allow',
   /** Every command to change the cluster is answered in time and truthfully, and its effect lasts. */
   commands: 'a command that was answered "done" has taken effect',
-  /** A node must also log the outcome of each edit of its configuration file. The same edit, rolled out to several nodes, counts as one request. */
+  /**
+   * A setting is changed by a request: an operator's command, or an edit of a configuration file. The same edit, rolled out to several nodes, counts
+   * as one request. This check also requires each node to log the outcome of every edit of its file.
+   */
   'newest-request': 'the cluster follows the newest file edit or command for each setting',
   /** Covers the number of nodes that may be lost, the masters and the plan. */
   status: 'the status that a node reports for a healed cluster is correct',
   /** Requests are answered, and all keys can be read and written again. */
   liveness: 'a healed cluster makes progress',
   membership: 'in a healed cluster all running nodes consider each other alive',
-  /** Applies to every process on a copy of a node's disk, wherever it runs and however often it starts. */
+  /** A process started from a copy of a node's disk never reports that it is ready, wherever it runs and however often it starts. */
   'one-self': 'a copy of a node is never ready',
   /** Covers the scenario's `check` steps, the answers that its requests must get, and its `expect` section. */
   expectation: 'the scenario has the result that it expects',

@@ -34,8 +34,8 @@ export class NodeModel {
   /** Identifies the node's current process. A mastership (Raft leadership) ends when the process that won it ends. */
   process = 0
   /**
-   * Logs that were removed with their disk or replica, by partition. Their entries still count as stored by this node, because they were on its disk
-   * when the node acknowledged them.
+   * Logs that this node no longer has, because its disk was lost or the replica was removed, by partition. Their entries still count as stored by
+   * this node, because it had them on disk when it acknowledged them.
    */
   readonly lostLogs = new Map<number, TermRuns>()
   /** The virtual time at which the node's status reports about its replicas were last read, in µs. */

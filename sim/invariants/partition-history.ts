@@ -126,7 +126,7 @@ export class PartitionHistory {
 
   /**
    * Records that a node acts as the master of a term. It must be the only master of that term, and have all committed entries. Its disk already
-   * holds the whole log with which it was elected, because a candidate never writes its vote for itself before its last entries.
+   * holds the whole log with which it was elected, because a candidate's last entries reach its disk no later than its vote for itself.
    */
   leads (replica: ReplicaModel, term: number): Leadership {
     const known = this.leadership(term)

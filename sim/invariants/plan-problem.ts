@@ -2,7 +2,7 @@ import { BUCKET_COUNT } from '../../src/base/index.js'
 import type { MapView } from './node-model.js'
 
 /**
- * Checks a node's cluster map after all plans (changes to another number of partitions) have ended. The map must show no running plan. The number of
+ * Checks a node's cluster map after all plans have ended. (A plan changes the number of partitions.) The map must show no running plan. The number of
  * partitions must match the outcome of the last plan, and all partitions must have the same number of buckets (hash slots). Describes the problem, or
  * returns undefined if there is none.
  */

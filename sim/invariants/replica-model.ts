@@ -40,9 +40,9 @@ export class ReplicaModel {
   sealed = 0
   /** The encoded disk record that holds the replica's applied index and term, revision, key count and buckets. */
   stateRecord: Uint8Array | undefined
-  /** A record of the state was found damaged: the state is not checked until a snapshot replaces it. */
+  /** Whether the replica's applied state was found damaged on the disk. If so, that state is not checked until a snapshot replaces it. */
   isStateDamaged = false
-  /** Its group has removed the replica, and no new replica was created in its place. Only its term and vote are kept and checked. */
+  /** Whether the replica was removed from its Raft group and has not been created again. If so, only its term and vote are kept and checked. */
   isRetired = false
   /** The replica must not vote until its log reaches this index. An earlier replica on this disk may have acknowledged the entries up to there. */
   voteFloor = 0
@@ -55,7 +55,7 @@ export class ReplicaModel {
   checkedCommit = 0
   /** The candidates to which it has sent a vote, by term. */
   votes = new Map<number, string>()
-  // The newest values that were passed to the disk, sent or reported, so that each fact is reported only once:
+  // The newest values seen in the node's disk writes, messages and reports. `FactReporter` uses them to avoid announcing an event twice:
   submittedTerm = 0
   submittedVote = 0
   knownCommit = 0
@@ -94,7 +94,7 @@ export class ReplicaModel {
     this.acknowledgedTerm = this.acknowledgedIndex = this.leads = 0
   }
 
-  /** Describes the records that it still has on the disk, other than the data. Empty if there are none. */
+  /** Describes the records that the replica still has on the disk, other than its key-value data. Empty if there are none. */
   get leftovers (): readonly string[] {
     return [
       this.hasStart ? 'the start of its log' : '', this.log.recordCount > 0 ? `${this.log.recordCount} records of its log` : '',

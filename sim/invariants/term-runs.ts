@@ -65,8 +65,8 @@ export class TermRuns {
   }
 
   /**
-   * Adds the entries that `other` has after this log's last entry. If `other`'s base is after that entry, this log first drops all its entries and
-   * takes over `other`'s base.
+   * Appends the entries of `other` whose index is above `this.last`. If that would leave a gap (`other.base > this.last`), this log is first emptied
+   * and restarts at `other.base`.
    */
   extendBy (other: TermRuns, upTo = other.last): void {
     const end = Math.min(upTo, other.last)

@@ -18,7 +18,7 @@ export interface KeysResult {
   readonly verdict: Verdict
   /** The first key with that verdict; undefined if all are ok. */
   readonly key: string | undefined
-  /** In the order of the histories. The search ends at the first illegal history, so keys that were not decided earlier are missing. */
+  /** The result for each key, in the order of the histories. The search stops at the first illegal history; keys still undecided then are missing. */
   readonly perKey: ReadonlyMap<string, CheckResult>
 }
 

@@ -70,7 +70,8 @@ class Search<State extends string | number | undefined, Operation extends Interv
         node = tried === 'placed' ? this.#events.first : this.#events.next(node)
         continue
       }
-      // `node` is a return event, so the next operation in the order must have been called before it. All those were tried, so undo the last write.
+      // `node` is the return event of an unplaced operation. Only operations that were called before that return can be placed next. All of them
+      // have been tried, so backtrack: undo the last write.
       this.#remember(node)
       const write = this.#takeBack()
       if (write === undefined) return this.#end('illegal', undefined)

@@ -6,8 +6,8 @@ import type { RegisterOperation } from './register.js'
 
 /**
  * Decides in O(n log n) whether a register's history is linearizable, provided that each value was set only once. The method is that of Gibbons and
- * Korach, "Testing shared memories" (SIAM J. Comput. 26(4), 1997), extended to deletes, which all have the same effect (proof: `DESIGN.md`, "Unique
- * values: no choice can turn out wrong").
+ * Korach, "Testing shared memories" (SIAM J. Comput. 26(4), 1997), extended to deletes, which are not unique: every delete leaves the register
+ * empty. The proof is in `DESIGN.md`, "Unique values: no choice can turn out wrong".
  * @returns undefined if a value was set twice
  */
 export function orderUniqueWrites (history: readonly RegisterOperation[]): CheckResult | undefined {
@@ -21,8 +21,8 @@ export function orderUniqueWrites (history: readonly RegisterOperation[]): Check
 }
 
 /**
- * Builds a linearization greedily, one block at a time, and never has to backtrack. A block is a `set` with all gets that returned its value, a
- * single delete, or a single get that found the key missing.
+ * Builds a linearization greedily, one block at a time, and never has to backtrack. There are three kinds of block: a single delete; a single get
+ * that found the key missing; and a `set` together with all gets that returned its value.
  * @returns undefined if no block can come next, although there are still blocks that must be placed
  */
 function orderBlocks (blocks: readonly Block[]): number[] | undefined {
@@ -75,8 +75,8 @@ class BlockQueue {
 
   nextValue (): Block | undefined {
     if (this.#isReady(this.#values[this.#valueIndex])) return this.#values[this.#valueIndex++]
-    // If a block's first return precedes its last call (the paper's "forward zone"), it can come next only if no other unplaced block has a
-    // return before that call.
+    // `#values` omits blocks in which one operation returned before another was called (the paper's "forward zone"). Such a block can come next
+    // only if no operation of another unplaced block returned before this block's last call.
     const block = this.#byReturn[this.#first]
     return block?.kind === 'value' && block.isPossible && block.lastCall <= this.#returnAt(this.#second) ? block : undefined
   }
@@ -118,7 +118,7 @@ function longestBeginning (history: readonly RegisterOperation[]): { readonly or
     const returned = new Set(returns.slice(0, returnCount))
     const positions = [...history.keys()].filter((position) => at(position).calledAt <= endsAt)
     const blocks = toBlocks(positions.map((position) => returned.has(position) ? at(position) : { ...at(position), returnedAt: Infinity }))
-    assert(blocks !== undefined, 'a part of a history has unique values where the whole has')
+    assert(blocks !== undefined, 'if no value is set twice in a history, none is set twice in a prefix of it')
     return orderBlocks(blocks)?.map((i) => positions[i] as number)
   }
   let order: readonly number[] = []

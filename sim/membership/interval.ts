@@ -25,7 +25,7 @@ export interface IntervalCell {
 export interface IntervalTotals {
   /** FP: how often any member considered a healthy member (one that never blocks) dead. */
   falsePositives: number
-  /** FP-: how often a healthy member considered a healthy member dead. */
+  /** FP- ("FP minus"): like FP, but counted only if the member that made the mistake is healthy too. */
   falsePositivesAtHealthy: number
   messages: number
   bytes: number

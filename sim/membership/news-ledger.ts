@@ -9,11 +9,11 @@ interface Entry {
 }
 
 /**
- * Simulates a member without the buddy system of Lifeguard (an extension of SWIM). Our implementation always uses that system: every message to a
- * suspected member tells it that it is suspected.
- * Without the buddy system, a member learns only by regular gossip that it is suspected. This class counts how often each update was sent, and
- * removes the suspicion from a message once it has exceeded gossip's retransmit limit. In a ping request, it does the same with a suspicion about the
- * member to be probed (`target`).
+ * Simulates a member without the buddy system of Lifeguard (an extension of SWIM). With that system, which our implementation always uses, every
+ * message to a suspected member includes the suspicion. Without the system, a member learns that it is suspected only by regular gossip, which sends
+ * each update a limited number of times.
+ * This class counts how often each update was sent. Once a suspicion is over the limit, the class removes it from messages to the suspected member,
+ * and from ping requests that ask for a probe of that member (`target`).
  */
 export class NewsLedger {
   readonly #self: PeerId

@@ -30,7 +30,10 @@ export class MemberNode {
   readonly arrivalsUs: Float64Array
   /** Messages that wait for a dial, by the other member's index. */
   readonly dialling = new Map<number, MembershipMessage[]>()
-  /** Defined only in modes without the buddy system. In those modes, a suspected member learns of the suspicion only by gossip. */
+  /**
+   * Keeps this member from telling a suspected member of the suspicion directly (the "buddy system"), so that the news spreads only by gossip.
+   * Undefined in modes that use the buddy system.
+   */
   readonly ledger: NewsLedger | undefined
   sentCount = 0
   sentBytes = 0

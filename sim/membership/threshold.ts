@@ -27,7 +27,10 @@ export interface Latencies {
   virtualS: number
 }
 
-/** One run of workload W1: how soon blocked members are considered dead. No latency is recorded for a member that never is. */
+/**
+ * Measures, in one run, how soon blocked members are considered dead (workload W1 in `src/membership/DESIGN.md`). If a member is never considered
+ * dead, no latency is recorded for it.
+ */
 export function runThreshold (cell: ThresholdCell, into: Latencies): void {
   const world = quietWorld({ seed: cell.seed, size: cell.size ?? LIFEGUARD_SIZE, mode: cell.mode })
   const anomalous = new Set(drawMembers(world, cell.anomalous, cell.seed))

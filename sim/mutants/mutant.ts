@@ -34,7 +34,7 @@ export interface Mutant extends Edit {
   readonly liveness?: true
   /** The file `NAME.yaml` in sim/scenarios or sim/mutants/scenarios that shows the bug. It is run before any random scenario. */
   readonly scenario?: string
-  /** Set for determinism bugs: even if every run passes, two processes that run the same seeds produce different traces. */
+  /** Set for determinism bugs that need not fail any run. The same seeds are run twice, in two processes; different traces reveal the bug. */
   readonly twice?: true
   /** Further changes that disable assertions or redundant checks, which would otherwise catch the bug. */
   readonly more?: readonly Edit[]

@@ -59,7 +59,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
   'fsync-error': { weight: 1, draw: (random) => ({ do: 'disk', node: 'any running', fault: pick(random, ['fsync-error', 'fsync-error-lands']), forUs: undefined, factor: undefined, ifSpared: false }) }
 }
 
-/** Faults that follow an event. `it` stands for the node where the event has occurred. */
+/** Faults that follow an event. In an action, `node: 'it'` means the node on which the event occurred. */
 const REACTIONS: ReadonlyArray<(random: Prng, setting: FaultSetting) => { event: (When & { kind: 'on' })['event'], action: Action }> = [
   (random) => ({ event: 'voted', action: crashIt(random) }),
   (random) => ({ event: 'won', action: crashIt(random) }),
@@ -78,8 +78,8 @@ const REACTIONS: ReadonlyArray<(random: Prng, setting: FaultSetting) => { event:
 ]
 
 /**
- * Draws the faults of one scenario. It uses only some kinds of fault, and how often they occur is random too. Some faults occur at random times,
- * others right after critical events. None of them destroys durable data, so the cluster must recover completely in the end.
+ * Draws the faults of one scenario. Each scenario gets a subset of the kinds of fault, and a random fault rate. Some faults occur at random times,
+ * others right after critical events. No fault destroys durable data, so the cluster must recover completely in the end.
  * @param only the kinds to use. By default, they are chosen at random.
  */
 export function drawFaults (random: Prng, setting: FaultSetting, only?: readonly string[]): { steps: Drawn[], lost: string[] } {

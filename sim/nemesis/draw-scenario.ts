@@ -60,8 +60,8 @@ const KINDS_BESIDE_LIES = ['pause', 'pause-master', 'split', 'isolate-master', '
 const LIE_GAP_US_MAX = 60_000
 
 /**
- * Five voters with pauses, network cuts and crashes. Meanwhile, nodes constantly receive signed but false gossip, for example that a running node
- * is dead.
+ * A scenario in which five voters suffer pauses, network cuts and crashes. Meanwhile, nodes constantly receive signed but false gossip, for example
+ * that a running node is dead.
  */
 export function lyingScenario (seed: string, { durationUs, operationsPerSecond }: DrawOptions): Scenario {
   const base = drawScenario(seed, { durationUs, operationsPerSecond, nodes: 5 })
@@ -182,13 +182,14 @@ function drawTuning (random: Prng): Scenario['tuning'] {
     inflightAppendsMax: pick(random, [1, 2, 64]),
     appendEntriesMax: pick(random, [1, 2, 64])
   }
-  // These values are derived from the drawn ones. Drawing them at random too would change the scenarios of all existing seeds.
+  // The values added below are derived from `drawn`, because more random draws would change the scenarios of all existing seeds.
   return {
     ...drawn,
     commitDelayMsMax: { 0: 0, 1: 1, 200: 50 }[drawn.lazyFlushMs] ?? 4,
     thriftyDelayMs: { 1: 0, 2: 10 }[drawn.appendEntriesMax] ?? heartbeatMs / 2,
     valueCacheBytes: { 1: 0, 2: 1500, 64: 1024 * 1024 }[drawn.inflightAppendsMax] ?? 0,
-    // With such a low limit, even the simulator's small values queue up on a stream, so that votes and heartbeats overtake them.
+    // With `inflightBytesMax` this low, even the simulator's small values make the regular stream to a node count as backed up. Votes and heartbeats
+    // can then overtake those values on a second, urgent stream (`src/replication/send-windows.ts`).
     ...(drawn.lazyFlushMs === 1 ? { inflightBytesMax: 50 } : {})
   }
 }

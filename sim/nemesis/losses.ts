@@ -62,8 +62,8 @@ const KINDS: readonly Kind[] = [
  * the same name, by another joining node, or not at all. An operator declares the machine lost before or after the replacement, or never.
  *
  * Meanwhile, partitions split, merge and move, members leave, and copies of running nodes are started elsewhere. Disks become unreadable, and disks,
- * links and processors slow down. In half of the runs, the size threshold is lowered so that all partitions count as large: they move one at a time,
- * and do not fit on a disk that is filling up.
+ * links and processors slow down. In half of the runs, `smallPartitionBytes` is lowered so that all partitions count as large: they move one at a
+ * time, and do not fit on a disk that is filling up.
  */
 export function losingScenario (seed: string, { durationUs, operationsPerSecond }: DrawOptions): Scenario {
   const random = new Prng(`${seed}/losses`)

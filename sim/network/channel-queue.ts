@@ -31,7 +31,7 @@ export class ChannelQueue<Item extends Queued> {
   #head = 0
 
   /**
-   * @param isConnected whether the frames are sent on an open connection; frames that wait for a dial have lower limits
+   * @param isConnected whether the connection to the peer is open; if it is not open yet, the queue has lower limits
    * @param dropped called for each item that is dropped after it was queued, but not for a new one that `push` refuses
    */
   constructor (limits: ChannelLimits, isConnected: boolean, dropped: (item: Item) => void = () => {}) {

@@ -23,7 +23,9 @@ export interface LinkEnd {
   noticeIn (delayUs: number, reason: string): void
 }
 
-/** A frame, or other data on a connection, such as a part of a snapshot. Such data have no `channel` and `payload`. */
+/**
+ * One item sent over a connection. A message has a `channel` and a `payload`. For other data, such as a part of a snapshot, both are undefined.
+ */
 export class Frame implements Queued {
   readonly end: LinkEnd
   readonly channel: ChannelName | undefined

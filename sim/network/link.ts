@@ -22,13 +22,13 @@ export interface LinkHost {
 }
 
 /**
- * Each kind of random choice about a frame has one of these numbers, from which its random values are derived. Add new kinds at the end, because
- * changing an existing number changes the simulation of every seed.
+ * An id for each kind of random choice about a frame. A choice's random value is computed from the seed, the frame's number and this id. Add new
+ * kinds at the end, because changing an existing id changes the simulation of every seed.
  */
 const PURPOSE = { jitter: 0, tail: 1, tailLength: 2, loss: 3, drop: 4, duplicate: 5, duplicateDelay: 6, reorder: 7, reorderDelay: 8, corrupt: 9 } as const
 /**
- * Random choices for frames are numbered from 0. Choices for dials and closed connections are numbered from here, so that the two sequences do not
- * influence each other.
+ * A link numbers its events, and derives each event's random values from that number. Frames are numbered from 0. Dial steps and connection closes
+ * are numbered from this constant, so that the two sequences do not influence each other.
  */
 const CONTROLS_FROM = 2 ** 31
 
@@ -222,7 +222,7 @@ export class Link {
 const DELAY_US_MAX = 2 ** 29 - 1
 
 function checked (options: LinkOptions): LinkOptions {
-  for (const value of Object.values(options)) assert(Number.isSafeInteger(value) && value >= 0, 'a link\'s options are integers from 0')
+  for (const value of Object.values(options)) assert(Number.isSafeInteger(value) && value >= 0, 'a link\'s options must be non-negative integers')
   assert(options.delayUs <= DELAY_US_MAX && options.jitterUs <= DELAY_US_MAX && options.tailUs <= DELAY_US_MAX, `a delay is at most ${DELAY_US_MAX} µs`)
   return options
 }

@@ -24,8 +24,8 @@ interface Stream {
 
 /**
  * The frames that wait for a link with limited bandwidth. Each channel has its own stream, and all snapshots share one more stream. The
- * streams take turns, and each sends up to `PIECE_BYTES` per turn. So a frame waits for the earlier frames of its channel, but not for all the large
- * frames of other channels.
+ * streams take turns, and each sends up to `PIECE_BYTES` per turn. So a frame waits for the earlier frames of its own channel, but it can overtake
+ * a large frame of another channel.
  */
 export class StreamTurns {
   readonly #limits: ChannelLimits

@@ -33,8 +33,8 @@ export function bridge (addresses: readonly string[], between: string): Directed
 }
 
 /**
- * Every node reaches only its nearest neighbours in a ring: just enough on each side to form a majority with them. Each node has a different majority
- * (Jepsen's majorities ring).
+ * Arranges the nodes in a ring. Every node reaches only its nearest neighbours on each side: just enough that the node and these neighbours are a
+ * majority. Each node has a different majority (Jepsen's majorities ring).
  */
 export function ring (addresses: readonly string[]): DirectedCut[] {
   const count = addresses.length

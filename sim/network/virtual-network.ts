@@ -186,8 +186,8 @@ export class VirtualNetwork implements LinkHost, SnapshotHost, TransportNetwork 
   }
 
   /**
-   * Replays the frames that `from` sends to `to` on a channel within `forUs`. Each is delivered a second time, `delayUs` after it was sent, even if
-   * the connection has been replaced since then, or the same peer runs in a new process.
+   * Every frame that `from` sends to `to` on `channel` during the next `forUs` is delivered a second time, `delayUs` after it was sent. This happens
+   * even if the connection has been replaced since then, or the same peer runs in a new process.
    */
   replay (from: string, to: string, channel: ChannelName, forUs: number, delayUs: number): void {
     this.link(from, to).record(channel, forUs, delayUs)

@@ -134,7 +134,8 @@ export class VirtualTransport implements Transport, EndOwner {
   }
 
   /**
-   * To be called when a peer refuses this process, because it is already connected to another process with our peer id. `frame` has the reason.
+   * To be called when the peer `by` refuses this process, because `by` is already connected to another process with our peer id. `frame` has the
+   * reason.
    */
   refused (by: PeerId, remote: string, frame: Uint8Array): void {
     const peer = this.peer(by)

@@ -46,7 +46,10 @@ export class FactReporter {
     this.#report({ kind: 'command', atUs, node, partition, command, stage: 'appended' })
   }
 
-  /** A replica's state was passed to the disk. Comparing its bucket range and `sealed` with the previous state shows which command was applied. */
+  /**
+   * A replica's state was passed to the disk. The change from the previous state shows which command was applied: either the bucket range changed,
+   * or the partition was sealed (closed for reads and writes before a merge) or unsealed.
+   */
   replicaState (atUs: number, replica: ReplicaModel, { range, sealed }: ScannedState): void {
     const { node, partition, submittedSlice: before } = replica
     if (this.#report === undefined || range === undefined) return
@@ -56,7 +59,7 @@ export class FactReporter {
     if (command !== undefined) this.#report({ kind: 'command', atUs, node, partition, command, stage: 'applied' })
   }
 
-  /** A record was passed to the disk that marks the replica as installing a snapshot. */
+  /** A record that marks the replica as installing a snapshot was passed to the disk. */
   installing (atUs: number, { node, partition }: ReplicaModel): void {
     this.#report?.({ kind: 'installing', atUs, node, partition })
   }

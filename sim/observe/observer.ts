@@ -89,8 +89,8 @@ export class Observer implements Watcher {
     this.#replace(found)
     this.#disks.set(node, entries)
     this.#submitted.delete(node)
-    // Captured now, because the loop over `before.replicas` adds replicas that are gone from the disk. `checks.begin` has no state to check for
-    // those.
+    // Copy the set of replicas now: below, `found.replica()` adds an empty model to `found.replicas` for each replica that is gone from the disk.
+    // `checks.begin` must skip these empty models, because they have no state to check.
     const onDisk = new Set(found.replicas.values())
     for (const [partition, log] of before.lostLogs) found.lostLogs.set(partition, log)
     for (const [partition, known] of before.replicas) {

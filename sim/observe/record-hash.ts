@@ -1,4 +1,4 @@
-/** The hash has 52 bits, so a double holds it exactly: the 32 bits of lane `a` times this factor, plus 20 bits of lane `b`. */
+/** `hashBytes` computes two 32-bit hashes, `a` and `b`. It returns `a` times this factor, plus 20 bits of `b`: 52 bits, which fit in a double. */
 const LANE_SCALE = 2 ** 20
 
 /**

@@ -51,7 +51,10 @@ export interface RecordVisitor {
   /** A snapshot is being installed. `range` is the replica's buckets (hash slots) during the installation, or undefined if it has none. */
   installing (partition: number, range: BucketRange | undefined): void
   installingGone (partition: number): void
-  /** A replica is retired: its group has removed it, and nothing remains of it except the records written in the same batch. */
+  /**
+   * A replica is retired: its Raft group has removed it. Only its term, its vote and `index` (up to which it may have acknowledged entries)
+   * are kept.
+   */
   retired (partition: number, index: number): void
   retiredGone (partition: number): void
   /**
@@ -165,8 +168,8 @@ export function scanRecord (key: Uint8Array, value: Uint8Array | undefined, visi
 }
 
 /**
- * The partition that a record belongs to, and whether it is part of the replica's state. Undefined for client data and for records that belong to no
- * replica.
+ * The partition that a record belongs to. `isState` says whether the record holds state machine data: a session, or the system partition's cluster
+ * map. Returns undefined for client data and for records that belong to no replica.
  */
 export function placeOf (key: Uint8Array): { readonly partition: number, readonly isState: boolean } | undefined {
   switch (key[0]) {

@@ -60,8 +60,8 @@ export interface FaultSpan {
 }
 
 /**
- * Facts (events on nodes), stored by column. Each time is the difference from the time of the previous fact. The meaning of `a` and `b` depends on
- * the kind (`columns.ts`).
+ * Facts (events on nodes), stored by column. `atUs` holds the time since the previous fact. The meaning of `a` and `b` depends on the kind
+ * (`columns.ts`).
  */
 export interface FactColumns {
   readonly kind: readonly number[]
@@ -73,7 +73,7 @@ export interface FactColumns {
   readonly b: readonly number[]
 }
 
-/** Frames by column, in the order in which they were sent. */
+/** The frames that nodes sent over the network, stored by column, in the order in which they were sent. */
 export interface MessageColumns {
   /** How long after the previous frame this one was sent, in µs. */
   readonly sentUs: readonly number[]

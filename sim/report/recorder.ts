@@ -9,7 +9,7 @@ export interface RecorderOptions {
   /** Maximum number of frames. The default of 200,000 covers 80 virtual seconds of five busy nodes, and gives a report of about 20 MB. */
   readonly messagesMax?: number
   /**
-   * Maximum number of facts (events on nodes) about log entries. The same limit applies separately to all other facts (about roles and processes).
+   * Maximum number of facts (events on nodes) in each of two groups: facts about log entries, and facts about roles and processes.
    * Default 200,000.
    */
   readonly factsMax?: number
@@ -40,7 +40,7 @@ interface Entry {
   readonly from: string
   readonly to: string
   readonly channel: ChannelName
-  /** Kept until it is described. */
+  /** Kept until `finish` turns it into text. Undefined for a large payload, which is turned into `text` at once. */
   readonly payload: Uint8Array | undefined
   readonly text: string | undefined
   /** Put before the text: `(again)`, `(injected)` or nothing. */

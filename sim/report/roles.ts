@@ -24,9 +24,9 @@ export function processSpans (facts: readonly Fact[], nodeOf: Intern, endUs: num
 
 /**
  * The spans of time in which replicas were master, candidate, or installing a snapshot. A candidate is a node that votes for itself. A vote names a
- * member id, but the facts (recorded events) do not say which node has which id. Two ids therefore count as a node's own. One is the id that the node
- * voted for in an election that it won. The other is the node's position in the node list, counted from 1, which is the right id for every node that
- * was there from the start.
+ * member id, but the facts (recorded events) do not say which node has which id. So a node is taken to vote for itself if its vote names either:
+ * - an id that the node voted for in an election that it won, or
+ * - the node's position in the node list, counted from 1. This position is the id of every node that was there from the start.
  */
 export function roleSpans (facts: readonly Fact[], nodeOf: Intern, endUs: number): RoleSpan[] {
   const spans: RoleSpan[] = []

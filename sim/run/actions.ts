@@ -272,7 +272,9 @@ export class Actions {
         note(`an empty machine takes the place of ${name}`)
         world.wipe(name)
         observer.forget(name, world.events.nowUs, (range) => node.disk.contents(range))
-        if (!this.#isKnownByFile(node)) { // with its original options, the node would found another cluster, or wait for members that have left
+        // If its configuration file names no other remaining member, the replacement must be told to join. Started with the lost node's options,
+        // it would create a second cluster, or wait for members that have left.
+        if (!this.#isKnownByFile(node)) {
           node.origin = { kind: 'joiner' }
           node.join = addressesOf(this.#context.world).filter((address) => address !== node.address)
         }
@@ -362,7 +364,8 @@ export class Actions {
     const { fault } = action
     if (action.ifSpared && !canSpare(this.#context, node)) return
     if (DAMAGE.has(fault)) this.#excused.add(name)
-    // With the default tuning, simulated snapshots are so small that a node accepts them even on a full disk, so it never lacks room for one.
+    // A node can only lack room for a snapshot if the scenario lowers `smallPartitionBytes`. With the default value, all simulated snapshots count
+    // as small enough to be accepted even on a full disk.
     if ((fault === 'full' || fault === 'out-of-room') && this.#context.scenario.tuning.smallPartitionBytes !== undefined) this.#context.observer.lacksRoom(name)
     const lasts = (text: string, begin: () => void, end: () => void): void => {
       note(`${text}${action.forUs === undefined ? '' : ` for ${ms(action.forUs)}`}`)

@@ -82,7 +82,7 @@ export class Clients {
       timeoutUs: random.between(load.timeoutUsMin, load.timeoutUsMax), consistency: 'linearizable'
     }
     this.send(node, request, (answer) => { if (answer?.kind === 'failed') retry() })
-    // The answer to this local read states how stale it is at most. That bound is checked at the end of the run.
+    // The answer to this local read includes an upper bound on its staleness. That bound is checked at the end of the run.
     if (number % LOCAL_READ_EVERY === 0 && node.driver !== undefined) this.send(node, { ...request, kind: 'get', value: undefined, consistency: 'local' }, () => {})
   }
 

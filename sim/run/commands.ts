@@ -60,8 +60,9 @@ export class Commands {
   }
 
   /**
-   * Watches whether the member leaves, as the command `gokeydb leave` does. If other members are lost in the meantime, the cluster may revoke the
-   * removal, which is then recorded. The watch begins with the request, because the answer may arrive after the revocation.
+   * Like the command `gokeydb leave`, this watches whether the member really leaves. If other members are lost in the meantime, the cluster may
+   * revoke the removal; this method then sets `command.isRevoked`. The watch begins when the request is sent, because the answer may arrive after the
+   * revocation.
    */
   #watch (command: Command, member: number): void {
     let wasLeaving = false
@@ -146,7 +147,7 @@ export class Commands {
   }
 }
 
-/** @param decided is called unless the outcome is unknown */
+/** Records the answer to a command. If the outcome is known, also tells `decided` whether the command succeeded. */
 function settle (command: Command, failure: KvErrorDetail | undefined, decided?: (isDone: boolean) => void): void {
   if (failure?.code !== 'change_unknown') decided?.(failure === undefined)
   command.answer = failure === undefined ? DONE : describeKvError(failure)

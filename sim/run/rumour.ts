@@ -14,8 +14,8 @@ const NOTHING_DURABLE = toBatchNumber(0)
 
 /**
  * Builds a frame in which `from` tells `to` something false about the node `about`. `to` accepts the report, because it is signed and not older than
- * what `to` knows. For "left", and for "alive" if `about` is stopped, this function forges an announcement that `about` never made, and signs it
- * with `about`'s private key. `to` treats "dead" only as a suspicion, but believes "left" immediately.
+ * what `to` knows. To claim that `about` has "left", or that a stopped `about` is "alive", this function forges an announcement that `about` never
+ * made, and signs it with `about`'s private key. `to` treats "dead" only as a suspicion, but believes "left" immediately.
  * @returns the frame, or undefined if `from` or `to` is not running, or if `to` does not know `about`
  */
 export function rumourFrame (world: World, from: VirtualNode, to: VirtualNode, about: VirtualNode, says: MemberHealth): Buffer | undefined {

@@ -261,7 +261,8 @@ class Run {
     const { fatal, processNumber } = node
     const startAgain = (): void => { this.#world.events.after(SUPERVISOR_US, () => { if (node.processNumber === processNumber) this.#world.startIfStopped(node.name) }) }
     if (fatal === undefined) {
-      if (this.#isHealed && !this.#departed.has(node.name)) startAgain() // a graceful stop that had begun before `#heal` ran
+      // If the node was still shutting down gracefully when `#heal` ran, `#heal` did not restart it, so it is restarted here.
+      if (this.#isHealed && !this.#departed.has(node.name)) startAgain()
       return
     }
     const expected = this.#scenario.expect.ended[node.name]

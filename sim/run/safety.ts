@@ -4,7 +4,7 @@ import type { MapReport } from '../../src/ports/index.js'
 import type { Observer } from '../observe/index.js'
 import type { VirtualNode, World } from '../world/world.js'
 
-/** The sources from which a cluster's fault tolerance is computed. The observer knows the voters of each group from the nodes' disks. */
+/** What is needed to compute a cluster's fault tolerance. The observer knows the voters of each group from the nodes' disks. */
 export interface SafetyContext {
   readonly world: World
   readonly observer: Observer
@@ -52,7 +52,7 @@ export function hasWholeReplica ({ driver }: VirtualNode, partition: number): bo
  */
 export function canSpare ({ world, observer }: SafetyContext, lost: VirtualNode): boolean {
   const left = [...world.nodes.values()].filter((node) => node !== lost && !node.isGone && node.processNumber > 0)
-  const names = [lost, ...left].map(({ name }) => name) // the newest configuration may be only in the lost node's log, but may already be in force
+  const names = [lost, ...left].map(({ name }) => name) // a configuration that only `lost` has in its log may already be in force
   const map = newestMap(left)
   const members = left.filter(({ peer }) => map?.members.some((member) => member.peer === peer))
   return map !== undefined && groupsIn(map).every((partition) => {
@@ -65,7 +65,7 @@ export function canSpare ({ world, observer }: SafetyContext, lost: VirtualNode)
 const SYSTEM_VOTERS_MAX = 5
 
 /**
- * Finds a group that is weaker than the present members allow: it could tolerate more node failures, or have more copies.
+ * Finds a group that tolerates fewer node failures, or has fewer copies, than would be possible with the members that are present.
  * @param replicas the number of copies of each partition, or 0 if the configuration file assigns the copies to specific nodes, so that no other node
  * can hold one
  * @returns the group and its weakness, as readable text, or undefined if there is no such group

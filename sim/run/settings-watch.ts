@@ -6,8 +6,8 @@ type Setting = 'partitions' | 'placement'
 const SETTINGS: readonly Setting[] = ['partitions', 'placement']
 
 /**
- * The settings count as final once no plan (a change of the number of partitions) has run for this long, in ms of virtual time. If an edit of a
- * node's configuration file is refused, the node proposes it again sooner than this.
+ * The settings count as final once no plan (a change of the number of partitions) has run for this long, in ms of virtual time. This is longer than
+ * a node waits before it retries an edit of its configuration file that the cluster has postponed.
  */
 const QUIET_MS = 15_000
 /** The deadline for all edits to be answered and all plans to end, in ms of virtual time after all faults are healed. */
@@ -44,7 +44,7 @@ export class SettingsWatch {
   /** Nodes that were asked to leave. They may be gone before their edits are answered or carried out. */
   readonly #leaving = new Set<string>()
 
-  /** @param world its nodes' configuration files must not have been edited yet */
+  /** @param world a world in which no node's configuration file has been edited yet */
   constructor (world: World) {
     this.#world = world
     const founding = [...world.nodes.values()].find(({ origin }) => origin.kind !== 'joiner')?.origin ?? { kind: 'joiner' }
@@ -117,7 +117,7 @@ export class SettingsWatch {
     const requests = this.#requests.filter((request) => request.setting === setting && !request.isRefused)
     const standings = new Map<Request, Standing>()
     for (const request of requests) standings.set(request, standingOf(request, requests, standings))
-    // A cancellation may have reverted any earlier request, and a leaving node may be gone before it can propose its waiting edit again.
+    // A cancellation may have reverted any earlier request, and a leaving node may be gone before it can retry its postponed edit.
     const isCertain = (request: Request): boolean => standings.get(request) === 'new' && request.endUs < Infinity &&
       !(request.before !== undefined && this.#leaving.has(request.node)) && [...this.#cancellations].every(({ endUs }) => endUs < request.beginUs)
     const newest = requests.filter((request) => standings.get(request) !== 'repeated' && !requests.some((later) => later.beginUs > request.endUs && isCertain(later)))

@@ -16,9 +16,9 @@ const RANDOM_BYTES_MAX = 512
 const CHANNELS: readonly ChannelName[] = ['cluster', 'membership', 'replication', 'urgent', 'kv']
 
 /**
- * What a stranger does. A `mute` one only connects. An `outsider` sends frames, but never a handshake. An `impostor` claims the cluster's id. A
- * cluster without a secret treats an impostor as a new node, and would execute client requests from it as new, valid writes. So an impostor does
- * not replay client requests.
+ * What a stranger does. A `mute` one only connects. An `outsider` sends frames, but never a handshake. An `impostor` sends a handshake with the
+ * cluster's id. It does not replay client requests: a cluster without a secret takes it for a new node, and would execute the replayed requests
+ * again, as valid writes.
  */
 type Role = 'mute' | 'outsider' | 'impostor'
 

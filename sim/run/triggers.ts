@@ -5,7 +5,7 @@ export interface Occurrence {
   readonly event: TriggerEvent
   /** The node where the event occurred. */
   readonly node: string
-  /** Undefined if the event concerns no partition. Such an event matches a step whichever partition the step names. */
+  /** Undefined if the event concerns no partition. In that case, the partition that a step names is ignored when the event is matched. */
   readonly partition: number | undefined
 }
 

@@ -175,7 +175,8 @@ async function checkPlanEnds ({ world, scenario, observer, lost, violate }: Veri
     for (const untilMs = world.nowMs + limitMs; told !== undefined && world.nowMs < untilMs; told = await planReportedBy(world, node)) await world.run(ASK_EVERY_MS)
     if (told !== undefined) violate('status', `after healing no plan is running, but ${node.name} says: ${told}`, node.name)
   }
-  // A new plan must work whatever state the faults left behind. The request is repeated, because an earlier request may still replace this plan.
+  // A new plan must work whatever state the faults left behind. The request for it is repeated, because an earlier request may take effect late and
+  // replace the new plan.
   const goal = (world.running()[0]?.driver?.partitions().length ?? 0) > 2 ? 1 : 4
   const isPresent = (): boolean => problem() === undefined && world.running().every(({ name, driver }) => lost.has(name) || driver?.partitions().length === goal)
   let askAtMs = 0
@@ -190,14 +191,14 @@ async function checkPlanEnds ({ world, scenario, observer, lost, violate }: Veri
   }
   // A lost member can block a merge of partitions until the cluster places that member's replicas on other nodes, after `replaceAfterMs`.
   const nextMs = limitMs + (lost.size === 0 ? 0 : scenario.tuning.replaceAfterMs ?? defaultTuning.replaceAfterMs)
-  // The check is skipped if a member is lost and the configuration file places the copies (`replicas` is 0). In that case no other node can replace
-  // the member, and the plan is reverted.
+  // `scenario.replicas` is 0 if the configuration file names the nodes that hold each partition. No other node can then replace a lost member, and
+  // the plan is reverted. So in that case the check is skipped if a member is lost.
   if ((lost.size === 0 || scenario.replicas > 0) && !await settles(world, isDone, nextMs)) violate('plan', `${nextMs / 1000} s after a healed cluster was asked for ${goal} partitions (${answer}), ${problem() ?? 'it has others'}`)
 }
 
 /**
- * Asks a node about plans while none is running. Returns its answer if that is an error or reports a running plan. Returns undefined if the node
- * reports no running plan, or has stopped or left in the meantime.
+ * Asks a node for the plan status, at a time when no plan is running. Returns the answer if it is wrong: an error, or a report of a running plan.
+ * Returns undefined if the node reports no running plan, or has stopped or left in the meantime.
  */
 async function planReportedBy (world: World, node: VirtualNode): Promise<string | undefined> {
   const answers: PlanAnswer[] = []

@@ -27,7 +27,7 @@ export class Mapping {
 
   /**
    * @param name the mapping's name in messages; empty for the whole file
-   * @param shorthand a key; if given, the file may have a plain value `x` instead of the mapping, which is read as `{<shorthand>: x}`
+   * @param shorthand one of the mapping's keys. With it, a plain value `x` in place of the mapping is read as `{<shorthand>: x}`
    */
   constructor (name: string, located: Located, report: Context['report'], shorthand?: string) {
     this.name = name
@@ -95,7 +95,7 @@ export class Mapping {
     }
   }
 
-  /** The name of a key's value in messages. A plain value that is written instead of the mapping has the mapping's name. */
+  /** What messages call a key's value: the key's path, or just the mapping's name if the file has a plain value in place of the mapping. */
   #subject (key: string): string {
     return this.located.kind === 'mapping' ? this.path(key) : this.name
   }

@@ -188,7 +188,7 @@ export const ppm: Kind<number> = textual({
   parse: (text) => {
     const [, digits] = /^([+-]?\d{1,7}) ?ppm$/.exec(text) ?? []
     if (digits === undefined) return { wrong: 'must be a drift such as 200ppm or -50ppm' }
-    const value = Number(digits) + 0 // no -0
+    const value = Number(digits) + 0 // adding 0 turns -0 into 0
     return value >= -900_000 && value <= 9_000_000 ? { value } : { wrong: 'must be from -900000ppm to 9000000ppm' }
   },
   write: (value) => `${value}ppm`

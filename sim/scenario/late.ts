@@ -1,8 +1,8 @@
 import type { Scenario } from './scenario.js'
 
 /**
- * How many nodes of the configuration file may start late. The others must be enough to found the cluster: node1, and a majority of the remaining
- * nodes of the file (`src/cluster-map/DESIGN.md`, "Founding").
+ * How many nodes of the configuration file may start late. To found the cluster, node1 and a majority of the file's other nodes must start on time
+ * (`src/cluster-map/DESIGN.md`, "Founding").
  */
 export const lateMax = (nodes: number): number => Math.max(0, nodes - 2 - Math.floor((nodes - 1) / 2))
 

@@ -42,7 +42,7 @@ export interface Scenario {
   readonly slowness: Readonly<Record<string, number>>
   /** The requests of simulated clients. If undefined, the only requests are those in the steps. */
   readonly clients: ClientLoad | undefined
-  /** How long the steps have to run: from the end of the warm-up (in which the cluster starts) until the final repair of all faults. */
+  /** The time available for the steps: from the end of the warm-up (in which the cluster starts) until the final repair of all faults. */
   readonly durationUs: number
   /** Nodes that are not started in the warm-up. A step can start them later. Otherwise they are started when all faults are repaired at the end. */
   readonly late: readonly string[]

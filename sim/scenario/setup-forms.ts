@@ -119,8 +119,8 @@ export const expectation: Kind<Expectation> = form<Expectation>({
 })
 
 /**
- * The default of `Scenario.turnUs`, in µs. This is the delay before a requested pass of a node's main loop begins. `World`, which runs the simulated
- * nodes, has the same default for its option `turnUs`.
+ * The default of `Scenario.turnUs`, in µs. This is the delay from when a node gets work to do until its main loop runs. `World`, which runs the
+ * simulated nodes, has the same default for its option `turnUs`.
  */
 export const TURN_US_DEFAULT = 20
 export const defaultDisk: DiskSpeed = { flushUsMin: 100, flushUsMax: 400 }

@@ -107,7 +107,7 @@ class Walker {
     if (isMap(node)) return { kind: 'mapping', at, entries: this.#entries(node.items, at, depth) }
     if (isSeq(node)) return { kind: 'list', at, items: node.items.map((item) => this.#locate(nodeOf(item), at, depth + 1)) }
     if (node.value === null) return { kind: 'nothing', at }
-    // Numbers and "true" are kept as they are written, so that the key of a request can be 007.
+    // Numbers and "true" are kept as they are written, so that a request for the database key 007 does not become one for the key 7.
     return { kind: 'text', at, text: typeof node.value === 'string' ? node.value : node.source ?? '' }
   }
 

@@ -22,7 +22,7 @@ export interface Shrunk {
   readonly runs: number
 }
 
-/** The lowest id of a step that replaces a client operation. All other steps have lower ids. */
+/** `withOperations` turns client operations into scenario steps, whose ids start at this number. All other steps have lower ids. */
 const OPERATION_ID_MIN = 100_000
 /** How long a shortened run continues after the invariant was violated, in µs of virtual time. */
 const MARGIN_US = 200_000

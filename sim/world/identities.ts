@@ -19,7 +19,7 @@ export const newAddressAt = (index: number, change: number): Multiaddr => `/ip4/
 
 const STRANGERS_HOST = '/ip4/10.9.9.9/'
 
-/** The address of a peer that is no node of the simulation. @param number from 1 */
+/** The address of a stranger: a peer that is not one of the simulated nodes. @param number distinguishes the strangers, from 1 */
 export const strangerAddressAt = (number: number): Multiaddr => `${STRANGERS_HOST}tcp/${number}` as Multiaddr
 
 export const isStrangerAddress = (address: string): boolean => address.startsWith(STRANGERS_HOST)
@@ -41,7 +41,7 @@ export interface NamedFile {
   readonly world?: readonly string[]
 }
 
-/** The start options of a node with such a file. */
+/** The start options of a node whose configuration file lists the nodes `names`. */
 export function namedOrigin (names: readonly string[], { partitions, groups, replicas = groups === undefined ? 3 : 0, configuration = 'one', world = names }: NamedFile): NodeOrigin {
   const replicaGroups = groups?.map(([master = '', ...slaves]) => ({ master: toNodeName(master), slaves: slaves.map(toNodeName) }))
   return {

@@ -72,7 +72,9 @@ export class Stranger {
     return sent
   }
 
-  /** Sends a handshake as a node of the cluster: the cluster id is no secret, every handshake contains it. */
+  /**
+   * Sends a handshake that pretends to come from a node of the cluster. A stranger can know the cluster id, because every handshake contains it.
+   */
   greet (more: Partial<Hello> = {}): void {
     this.say({
       kind: 'hello', version: 1, clusterName: 'simulated', clusterId: this.hello?.clusterId, name: toNodeName('nobody'), generation: toGeneration(1),

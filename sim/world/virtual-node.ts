@@ -73,7 +73,7 @@ export class VirtualNode implements Machine {
   isGone = false
   /** Whether the node has left its cluster and holds no data any more. */
   hasDeparted = false
-  /** Counts starts and ends, so that each process has its own number. */
+  /** Incremented whenever a process starts or ends, so that each process has its own number. */
   processNumber = 0
   readonly #surroundings: NodeSurroundings
   #process: Process | undefined

@@ -24,7 +24,7 @@ export { VirtualNode } from './virtual-node.js'
 const TURN_US = 20
 /** A flush of a slow disk takes at most this many µs. To simulate a longer flush, stall the disk. */
 const FLUSH_US_MAX = 2_000_000
-/** The delay before a copy (a process started on a clone of a node's disk) is restarted after it exits, in µs of virtual time. */
+/** How long a copy stays down after it exits, in µs of virtual time. A copy is a process started on a clone of a node's disk. */
 const SUPERVISOR_US = 1_000_000
 /** Number of events after which the simulation yields to the Node.js event loop, so that promises of snapshot streams can settle. */
 const EVENTS_PER_YIELD = 20_000
@@ -50,8 +50,8 @@ export class World {
   /** The processes started by `copy`, oldest first. Each has the same name as its original node, but is not in `nodes`. */
   readonly copies: VirtualNode[] = []
   /**
-   * One function for each copy. It terminates the copy once all nodes that knew the original have stopped, because the remaining nodes would be
-   * unable to tell the copy from the original.
+   * One function for each copy, called whenever a node's process ends. The function terminates its copy if no running node can tell the copy from
+   * the original any more (see the method `copy`).
    */
   readonly #copyEnds: Array<() => void> = []
   /** Called when a process has ended for any reason. */
@@ -125,9 +125,9 @@ export class World {
 
   /**
    * Starts a process on a copy of a node's disk at another address. The same name and identity then exist twice, as after a restored backup or on a
-   * cloned machine. The copy is restarted whenever it exits, but only while at least one running node already knew the original when the disk was
-   * copied. Only such a node can tell the copy from the original (`../../src/node/DESIGN.md`, "Identity of a disk"). Watchers do not see the copy,
-   * and network cuts do not affect it.
+   * cloned machine. Only nodes that knew the original when the disk was copied can tell the two apart (`../../src/node/DESIGN.md`,
+   * "Identity of a disk"). The copy is restarted whenever it exits, provided that one of those nodes is running. Watchers do not see the copy, and
+   * network cuts do not affect it.
    */
   copy (name: string, image: DiskImage): VirtualNode {
     const { peer, origin, join } = this.node(name)

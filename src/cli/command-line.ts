@@ -56,7 +56,10 @@ export interface UsageError {
 
 type GivenFlags = ReadonlyMap<string, readonly string[]>
 
-/** Parses a command's flags and positional arguments (`words`), and adds errors to `problems`. The caller reports flags of other commands. */
+/**
+ * Parses a command's flags and positional arguments (`words`), and adds errors to `problems`. It need not check for flags that belong to other
+ * commands: the caller does that.
+ */
 type Reader = (given: GivenFlags, words: readonly string[], problems: ConfigProblem[], env: Environment) => Command | UsageError
 
 const READERS: Readonly<Record<CommandName, Reader>> = {
@@ -80,7 +83,7 @@ export function parseCommandLine (argv: readonly string[], env: Environment): Co
   if (given.has('help')) return { kind: 'help', command: first !== undefined && isCommandName(first) ? first : undefined }
   if (given.has('version')) return { kind: 'version' }
   const command = first ?? COMMAND_DEFAULT
-  // After an unknown flag, a word may be the value of that flag, so it is not reported as an unknown command.
+  // If a flag was unknown, `command` may really be that flag's value. So an unknown command is only reported if there is no other problem.
   if (!isCommandName(command)) return usageError(problems.length > 0 ? problems : [unknownCommand(command)])
   if (command !== 'sim') problems.push(...foreignFlags(command, given))
   return READERS[command](given, words, problems, env)

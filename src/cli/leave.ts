@@ -59,7 +59,9 @@ export async function leaveCluster (url: string, name: string | undefined, io: L
       io.say(isLost ? `${member} is declared lost: the cluster no longer waits for it` : `${member} is leaving: its replicas and masterships go to the others`)
     }
     const named = members.find((each) => each.name === member)
-    const isUnused = named === found && named?.replicas === 0 // the cluster drops an unused name, although the queried node may not know that yet
+    // If the leaving member never joined and has no replicas, the cluster removes its name from the map, so that name must not be reported as free.
+    // The queried node may still list the member for a while.
+    const isUnused = named === found && named?.replicas === 0
     if (named?.peer === '' && named.leaving === false && !isUnused) {
       io.say(`${member} is lost, and its name is free: a node started with that name and the same file gets its replicas`)
       return io.say(OTHER_NAME_ADVICE)
@@ -86,8 +88,8 @@ export async function leaveCluster (url: string, name: string | undefined, io: L
 }
 
 /**
- * If the node does not answer, the error suggests repeating the command at another address. The suggestion must include `-node`, or else the node at
- * that address would leave instead.
+ * Creates a client for the node at `url`. If that node does not answer, the client's error suggests repeating the command at another address. The
+ * suggested command must name the leaving member with `-node`, or else the node at the other address would leave instead.
  */
 const clientFor = (url: string, member: string): NodeClient => new NodeClient(url, 'leave', [`-node=${member}`])
 

@@ -51,7 +51,10 @@ export async function membersText (url: string, { json }: { readonly json: boole
   return `${renderMembers(members)}${advice.length === 0 ? '' : `\n${advice.join('\n')}\n`}`
 }
 
-/** Says why nothing is known about some running members, and which other members are low on disk space. `adviceOf` covers the asked node's disk. */
+/**
+ * Returns notes on the members other than the asked node: why details are missing for some that are running, and which are low on disk space.
+ * `adviceOf` covers the asked node's own disk.
+ */
 function notesOf (members: readonly Member[]): string[] {
   if (members.some(({ answer }) => answer === undefined)) return ['the asked node runs an older version, which does not ask the members for their versions and disks']
   const others = members.filter(({ self, memberId, health }) => !self && typeof memberId === 'number' && !isUnreachable(health))

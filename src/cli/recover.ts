@@ -4,7 +4,7 @@ import type { LeaveIo } from './leave.js'
 /** How often the command checks whether every partition has a master (Raft leader) again, and how long it keeps checking, both in ms. */
 const POLL_INTERVAL_MS = 500
 const PATIENCE_MS = 60_000
-/** How long to wait for the cluster's decision on the recovery, in ms. It must first find out who is unreachable, and which replicas remain. */
+/** How long to wait for the cluster to decide on the recovery, in ms. The cluster must first learn who is unreachable and which replicas remain. */
 const DECISION_MS_MAX = 30_000
 /** How long to wait for that decision to appear in the cluster map of the node that the command talks to, in ms. */
 const MAP_UPDATE_MS_MAX = 5000

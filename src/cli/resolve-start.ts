@@ -36,8 +36,7 @@ const NAMES_SHOWN_MAX = 20
 const SINGLE_NODE_KEYS: readonly string[] = ['network.port', 'network.listen', 'network.announce']
 
 /**
- * Merges flags, environment, file and defaults into the settings of one node. Reports all problems together and creates
- * nothing.
+ * Merges flags, environment, file and defaults into the settings of one node. Reports all problems together. Creates no files or directories.
  */
 export function resolveStart (options: Options, readFile: ReadFile): StartResult {
   const { report, problems } = gatherProblems()

@@ -1,6 +1,8 @@
 /** The first wait between two checks of whether the node is ready, in ms. Each further wait is 1.5 times the previous one. */
 const CHECK_MS_MIN = 10
-/** The longest wait between two checks, ms. Checks back off because a node can wait hours for other nodes, and each looks at all partitions. */
+/**
+ * The longest wait between two checks, in ms. The waits grow because each check looks at all partitions, and a node can wait hours for other nodes.
+ */
 const CHECK_MS_MAX = 200
 
 /** What `printStartLines` needs from a node that is already listening on its ports. */

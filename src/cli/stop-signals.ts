@@ -48,8 +48,8 @@ export interface StopOptions {
 }
 
 /**
- * The `drainMs` of a node: as configured, or by default as long as load balancers need. If a person at a terminal started the node, the default is 0,
- * so that Ctrl-C stops the node immediately.
+ * The `drainMs` of a node: the configured value, if there is one. The default gives load balancers time to notice that the node is stopping. If a
+ * person at a terminal started the node, the default is 0 instead, so that Ctrl-C stops the node immediately.
  */
 export const drainMsOf = (configuredMs: number | undefined, isAtTerminal: boolean): number =>
   configuredMs ?? (isAtTerminal ? 0 : SETTINGS['network.drain'].default)

@@ -126,8 +126,8 @@ function contend (state: FoundingState, peer: PeerId, contender: ClusterId): Fou
 }
 
 /**
- * The peer has accepted another cluster, or belongs to one. Proposes this node's cluster instead. The peer refuses this only if it already belongs to
- * the other cluster.
+ * Handles a peer that has accepted a rival cluster, or belongs to one, by asking the peer to accept this node's cluster in place of the rival. The
+ * peer refuses this only if it already belongs to the rival.
  */
 function supersede (setup: FoundingSetup, state: FoundingState, peer: PeerId, accepted: ClusterId): FoundingStep {
   const { state: { record, phase }, effects } = contend(state, peer, accepted)

@@ -34,13 +34,14 @@ export interface FoundingRecord {
   /** The only cluster id that this node ever proposes. Only set on the first-listed node. */
   readonly proposed: ClusterId | undefined
   /**
-   * The cluster id that this node has accepted. Another proposal replaces it only if that proposal must be accepted by all nodes, not just by a
-   * majority. Cleared if the proposer withdraws the accepted cluster.
+   * The cluster id that this node has accepted. A proposal of another cluster replaces this id only if the proposal names it in `supersedes`. Such a
+   * proposal needs the acceptance of all nodes, not just of a majority. Cleared if the proposer withdraws the accepted cluster.
    */
   readonly accepted: ClusterId | undefined
   /**
-   * A rival cluster that was proposed and might have been founded: the first-listed node learned of it, or this node accepted it before. While this
-   * field is set, all nodes have to accept a proposal, not only a majority.
+   * A rival cluster that was proposed and might have been founded. The first-listed node sets this field when it learns of a rival. Another node sets
+   * it to the cluster that it had accepted, when it accepts a different one. While this field is set, all nodes have to accept a proposal, not only a
+   * majority.
    */
   readonly contender: ClusterId | undefined
 }
@@ -68,7 +69,7 @@ export type FoundingPhase =
     readonly majorityAtMs: number | undefined
     readonly askAgainAtMs: number
   }
-  /** This node has accepted one cluster id. It accepts only that cluster's map, or a proposal that all nodes have to accept. */
+  /** This node has accepted the proposal of cluster `clusterId`. It refuses other clusters, unless a proposal names `clusterId` in `supersedes`. */
   | { readonly kind: 'promised', readonly clusterId: ClusterId }
   /** This node will not found a cluster, and waits for the map of any existing one. */
   | { readonly kind: 'joining' }

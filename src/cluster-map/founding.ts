@@ -11,14 +11,15 @@ type Input<Kind extends FoundingInput['kind']> = Extract<FoundingInput, { readon
 
 /**
  * Founding is how the nodes listed in a configuration file agree on a cluster id and the first cluster map: the first-listed node proposes an id, and
- * the others accept it. Returns a process's initial state: it waits for a cluster to be founded, founds one, joins one, or already belongs to one.
+ * the others accept it.
+ * Returns the state in which this node starts: the node waits for a cluster to be founded, founds one, joins one, or already belongs to one.
  */
 export function startFounding (setup: FoundingSetup, stored: FoundingStored, nowMs: number): FoundingStep {
   const { record } = stored
   const promise = record.accepted ?? record.contender
   const { role, names, ownName, ownPeer } = setup
-  assert(role === 'joiner' || names.includes(ownName), 'this node is not among the names')
-  assert(role !== 'first-listed' || names[0] === ownName, 'the first-listed node is the first of the names')
+  assert(role === 'joiner' || names.includes(ownName), 'this node is not listed in the configuration file')
+  assert(role !== 'first-listed' || names[0] === ownName, 'a node with the role first-listed must come first in the configuration file')
   const at = (phase: FoundingState['phase']): FoundingStep => ({ state: { record, phase }, effects: [] })
   if (stored.clusterId !== undefined) return at({ kind: 'member', clusterId: stored.clusterId })
   if (role === 'joiner') return at({ kind: 'joining' })
@@ -130,8 +131,8 @@ function considerMap (setup: FoundingSetup, state: FoundingState, { peer, map }:
   const problem = clusterMapProblem(map)
   if (problem !== undefined) return refused(refuse(peer, 'configuration_differs', `the map is wrong: ${problem}`, own))
   // The map may lack this node's name, if this node replaces a member that was removed. The node then recognises its cluster by the other names in
-  // the configuration file. The first-listed node does not need these names: it learns the cluster's id from the handshakes of the other nodes
-  // (`contender`).
+  // the configuration file. The first-listed node does not need these names: it learns the cluster's id from the handshakes of the other nodes,
+  // and stores that id in `record.contender`.
   const known = setup.role === 'first-listed' ? [setup.ownName] : setup.names
   const isExpected = own !== undefined || state.phase.kind === 'joining' || map.clusterId === state.record.contender || known.some((name) => memberByName(map, name) !== undefined)
   if (!isExpected) return refused(refuse(peer, 'configuration_differs', `the map of cluster ${map.clusterId} does not name ${known.join(', ')}`, own))

@@ -8,10 +8,12 @@ import { leavingMember, MEMBER_ID_MAX, stayingMember, stayingMembers, withMember
 import { desiredShapeOf, goalOf, runningPlan } from './plan-commands.js'
 
 /**
- * A recovery removes permanently lost members, and raises the map's epoch (its version) by this number. The removed members may in fact only be cut
- * off. They may then still have a quorum and keep changing their own copy of the map, but they would not make this many changes in years. So when
- * they reach a remaining member again, that member's map is newer than theirs, and no longer lists them. This number must be at least the number of
- * terms that a recovery skips (`RemainingCopies.nextSystemTerm`).
+ * A recovery removes permanently lost members, and raises the map's epoch (its version) by `EPOCHS_AHEAD`. The removed members may in fact only be
+ * cut off, still have a quorum, and keep changing their own copy of the map. But even years of changes would not raise their epoch that far. So when
+ * they reach a remaining member again, that member's map is newer than theirs, and no longer lists them.
+ *
+ * A recovery also skips Raft terms. `EPOCHS_AHEAD` must be at least the number of terms skipped, because `RemainingCopies.nextSystemTerm` uses the
+ * epoch as a stand-in for the terms of earlier recoveries.
  */
 const EPOCHS_AHEAD = 2 ** 20
 
@@ -84,9 +86,9 @@ export function remainingMembers (map: ClusterMap, lost: readonly MemberId[]): r
 
 /**
  * Removes permanently lost members. Each Raft group that has no quorum without them continues from the surviving copy named in `groups`, or starts
- * empty. The lost members are ignored if they return, because their copies contradict what is written from now on. If different parts of a partition
- * survive on different members, the partition is divided between those members, and a plan (a change of the number of partitions) later merges
- * the parts.
+ * empty. The lost members are ignored if they return, because the recovered groups will have diverged from those members' copies. If different parts
+ * of a partition survive on different members, the partition is divided between those members, and a plan (a change of the number of partitions)
+ * later merges the parts.
  */
 export function applyRecover (map: ClusterMap, { lost, groups }: Recover): MapStep {
   const { members, successors, memberIdMax } = succeed(map, lost)
@@ -105,8 +107,9 @@ export function applyRecover (map: ClusterMap, { lost, groups }: Recover): MapSt
     const recovery = recoveries.get(partition.id)
     const desired = replaced(partition.replicas)
     const ofLeft = recoveries.get(divided[index - 1]?.id ?? partition.id)
-    // The merge is dropped if the partition continues from a copy, because the log of that copy may lack the seal (the entry that closes it for the
-    // merge). It is also dropped if the left neighbour continues from a copy that has not taken over this partition's buckets.
+    // The partition may be in the middle of a merge into its left neighbour. That merge is dropped if the partition is recovered from a surviving
+    // copy, because the copy's log may lack the seal (the entry that closes the partition for the merge). The merge is also dropped if the left
+    // neighbour is recovered from a copy that has not yet taken over this partition's buckets (hash slots).
     const merge = recovery !== undefined || (ofLeft !== undefined && (ofLeft.lastBucket ?? 0) < partition.range.last) ? undefined : partition.merge
     if (recovery === undefined) return { ...partition, replicas: desired.length === 0 ? [first.id] : desired, merge }
     const replicas = desired.includes(recovery.member) || map.replicaCount === PLACED_BY_FILE ? desired : [recovery.member, ...desired].slice(0, PARTITION_REPLICA_COUNT_MAX)

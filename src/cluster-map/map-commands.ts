@@ -10,7 +10,7 @@ import { applyDecision, applyMerged, applySeal, applySplit, isMerging } from './
 
 const NAME_LENGTH_MAX = 64
 
-/** Limit of the cluster map's epoch (version number). No correct map reaches it, even though recovering from a lost quorum adds a million. */
+/** Limit of the cluster map's epoch (version number). No correct map reaches it, although recovery from a lost quorum skips a million epochs. */
 const EPOCH_MAX = 2 ** 52
 
 /** Applies a committed command to the map. A bad command or epoch is refused, never thrown as an error, because any member could send one. */
@@ -55,9 +55,9 @@ function applyAdmit (map: ClusterMap, name: NodeName, peer: PeerId): MapStep {
   if (map.members.length >= MAP_MEMBER_COUNT_MAX) return refuse(map, 'cluster_full', `the cluster has ${MAP_MEMBER_COUNT_MAX} members, the most it can have`)
   const id = map.memberIdMax + 1
   if (id > MEMBER_ID_MAX) return refuse(map, 'cluster_full', 'the cluster has given every member id there is')
-  // The new member gets the name at once. It also replaces the leaving member in `map.plan`, the latest change to the number of partitions. The plan
-  // stores the replica groups that the cluster returns to if that change is cancelled. The leaving member is renamed, and keeps its replicas until
-  // its Raft groups have removed it.
+  // If a leaving member (`former`) still has this name, the new member takes the name over at once. `former` is renamed, and keeps its replicas
+  // until its Raft groups have removed it. The new member also replaces `former` in `map.plan`, which describes the latest change to the number of
+  // partitions. That matters because the plan stores the replica groups that the cluster returns to if the change is cancelled.
   const others = map.members.map((each) => each === former ? { ...former, name: formerName(map, former) } : each)
   return changed(map, { members: [...others, { id: toMemberId(id), name, peer, leaving: false }], memberIdMax: toMemberId(id), plan: former === undefined ? map.plan : replacedPlan(map.plan, new Map([[former.id, toMemberId(id)]])) })
 }
@@ -89,7 +89,7 @@ function applyPlace (map: ClusterMap, partition: PartitionId, from: readonly Mem
   return problem === undefined ? step : refuse(map, 'placement_impossible', problem)
 }
 
-/** A member that has failed counts as running until the failure detector notices, and so cannot be declared lost yet. */
+/** A hint for refusals. A failed member counts as running until the failure detector notices, and until then it cannot be declared lost. */
 const justFailedText = (name: string): string => `if ${name} has only just failed, try again once "gokeydb members" says that it cannot be reached`
 
 /** Explains that a running member cannot leave while the configuration file assigns replicas to it, and what to do about that. */

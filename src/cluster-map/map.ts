@@ -65,9 +65,9 @@ const memberIdAt = (position: number): MemberId => toMemberId(position + 1)
 const SAFE_VOTER_COUNT = 3
 
 /**
- * Chooses the first voters of the system partition, which replicates the map. It takes as many of the members whose nodes have joined as possible,
- * but an odd number and at most five. An even number would need one more vote and tolerate no more failures. A member whose node has not joined yet
- * may never show up, so it gets a vote only if fewer than three nodes have joined.
+ * Chooses the first voters of the system partition, which replicates the map. There are as many voters as possible, up to five, and their number is
+ * odd: an even number would need one more vote and tolerate no more failures. Members whose nodes have joined are chosen first. A member whose node
+ * has not joined yet may never show up, so it becomes a voter only if that is needed to reach three voters.
  */
 function chooseSystemVoters (members: readonly MapMember[]): MemberId[] {
   const bound = members.filter((member) => member.peer !== undefined)

@@ -30,8 +30,8 @@ export function applyScale (map: ClusterMap, command: MapCommand & { readonly ki
   const { partitionCount, placement } = command
   const running = runningPlan(map)
   const { members, memberIdMax } = withNames(map, placement?.names ?? [])
-  // Start from the desired placement, not from the current one. After a cancelled plan, absent members might lack replicas that the configuration
-  // file assigns to them.
+  // Start from the shape that the last plan leads to, not from where the replicas are now. The two can differ: a member that was unreachable while a
+  // plan was being cancelled might still lack replicas that the configuration file assigns to it.
   const from = desiredShapeOf(map)
   const shape = placement === undefined ? { ...from, partitionCount } : configuredShape(members, partitionCount, placement)
   if (running !== undefined) {

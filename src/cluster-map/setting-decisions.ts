@@ -13,7 +13,7 @@ import { editTo, fileShapeOf, followedRequest, namedShapeOf, newestRequest, requ
 type Scale = MapCommand & { readonly kind: 'scale' }
 type Requests = readonly SettingRequest[]
 
-/** What the coordinator does about a file. */
+/** What the coordinator does about the edits in a node's configuration file. */
 export interface FileDecision {
   /** The new record of requests, or undefined if there is nothing to record. */
   readonly requests: Requests | undefined
@@ -63,8 +63,8 @@ export function decideOnFile (map: ClusterMap, node: NodeName, file: FileSetting
 }
 
 /**
- * Whether an edit is a new request, rather than an earlier edit being rolled out to one more node. It counts as a rollout if some file was already
- * edited to the same value, and no file has since been edited back to this file's old value.
+ * Whether an edit is a new request, rather than an earlier edit being copied to one more node's file. An edit from value A to value B counts as such
+ * a copy if some file was already edited to B, and no file has been edited to A since then.
  */
 function isNew (requests: Requests, { setting, before }: SettingEdit, value: string): boolean {
   const positionOf = (wanted: string): number => {
@@ -91,8 +91,9 @@ function newOutsiders (then: Outsiders, now: Outsiders): readonly NodeName[] {
 }
 
 /**
- * Whether the file still has the groups (each a master and its slaves) with which the cluster was founded. The first map omits groups that got no
- * partition, so a file that adds partitions has to supply them. Returns false if a node in the file's groups is leaving or has left.
+ * A cluster can be founded from a file that lists more groups (each a master and its slaves) than partitions. The cluster map omits the extra groups,
+ * so they must be taken from the file when partitions are added. Returns whether this file lists the founding groups followed by such extra groups.
+ * Returns false if another placement was requested since the founding, or if a node in the file's groups is leaving or has left.
  */
 function completesFoundingGroups (map: ClusterMap, requests: Requests, { partitionCount, placement }: FileSettings): boolean {
   const { groups } = fileShapeOf(partitionCount, placement)
@@ -103,8 +104,9 @@ function completesFoundingGroups (map: ClusterMap, requests: Requests, { partiti
 }
 
 /**
- * Adds a `scale` command that the map accepts to the record of requests. Returns the new record, or undefined if the command is already recorded. A
- * command with a placement comes from a node of an older version, which sends the settings in its file this way, without saying which were edited.
+ * Adds an accepted `scale` command to the record of requests. Returns the new record, or undefined if the command is already recorded.
+ * A command that has a placement is recorded as a file edit: nodes of an older version send their file's settings as such a command, without saying
+ * which settings were edited.
  * @param asked the command as the node sent it
  * @param complete the command as it is applied
  */

@@ -15,7 +15,10 @@ export const SETTING_NAMES: readonly SettingName[] = ['partitions', 'placement']
 /** The value of each setting, as text in the words of the configuration file. */
 export type SettingValues = Readonly<Record<SettingName, string>>
 
-/** A shape (the values of both settings) that refers to nodes by name. `groups` is empty if the coordinator places `replicaCount` replicas. */
+/**
+ * A shape (the values of both settings) that refers to nodes by name. Each of `groups` lists nodes that hold replicas of the same partition, the
+ * preferred master first. `groups` is empty if the coordinator chooses the nodes itself, `replicaCount` of them for each partition.
+ */
 export interface NamedShape {
   readonly partitionCount: number
   readonly replicaCount: number
@@ -48,7 +51,10 @@ export const namedShapeOf = (map: ClusterMap, shape: ClusterShape = desiredShape
 export const fileShapeOf = (partitionCount: number, { replicaCount, names, groups }: ConfiguredPlacement): NamedShape =>
   ({ partitionCount, replicaCount, groups: groups.map((group) => group.map((position) => names[position] ?? '')) })
 
-/** The placement that a file requests. It names only the nodes in the groups, so that a file cannot bring back a member that has left. */
+/**
+ * The placement that a file requests. Its `names` lists only the nodes in the groups, not every node in the file. Unknown names in that list get
+ * added to the cluster map, so listing every node could bring back a member that has left.
+ */
 export function placementOf (replicaCount: number, groups: ReadonlyArray<readonly NodeName[]>): ConfiguredPlacement {
   const names = [...new Set(groups.flat())]
   return { replicaCount: groups.length === 0 ? replicaCount : PLACED_BY_FILE, names, groups: groups.map((group) => group.map((name) => names.indexOf(name))) }
@@ -62,14 +68,14 @@ export const newestRequest = (requests: readonly SettingRequest[], setting: Sett
 export const followedRequest = (requests: readonly SettingRequest[], setting: SettingName): SettingRequest | undefined =>
   requests.findLast((request) => request.setting === setting && request.state === 'accepted')
 
-/** The newest request that came from editing a file, on any node, to `value`. */
+/** The newest request that came from changing `setting` to `value` in the configuration file of any node. */
 export const editTo = (requests: readonly SettingRequest[], setting: SettingName, value: string): SettingRequest | undefined =>
   requests.findLast((request) => request.setting === setting && request.source === 'file' && request.value === value)
 
 /**
  * The map's requests, updated for events that are not recorded when they happen: the founding of the cluster, the cancellation of a plan (the steps
- * towards new settings), and changes made by a coordinator of an older version. On the result, `followedRequest` finds the cluster's value for each
- * setting.
+ * towards new settings), and changes made by a coordinator of an older version. In the returned list, the newest accepted request for each setting
+ * has the value that the cluster has or is changing to.
  */
 export function requestsOf (map: ClusterMap): readonly SettingRequest[] {
   const values = valuesOf(namedShapeOf(map))
@@ -83,7 +89,10 @@ export function requestsOf (map: ClusterMap): readonly SettingRequest[] {
   return requests
 }
 
-/** Marks the requests whose plan was cancelled. If the coordinator gave the plan up, and not an operator, a file's edit goes back to `waiting`. */
+/**
+ * Marks the requests whose plan was cancelled as `cancelled`. The exception is a request from a file edit when the coordinator itself gave up on the
+ * plan: that request goes back to `waiting`.
+ */
 function withCancellation (map: ClusterMap): readonly SettingRequest[] {
   const { plan, requests = [] } = map
   if (plan?.state !== 'cancelling' && plan?.state !== 'cancelled') return requests

@@ -23,7 +23,7 @@ export interface ConfigKeys extends GivenSettings {
   readonly tuning: Tuning
   /** False if something in `network` is invalid, so that the nodes' ports are unknown. */
   readonly networkComplete: boolean
-  /** Positions of sections, for problems that concern more than one key. */
+  /** Where these sections are in the file. Used as the location of an error that no single key is to blame for. */
   readonly at: { readonly cluster: Origin, readonly groups: Origin, readonly network: Origin }
 }
 

@@ -16,7 +16,7 @@ export interface TcpAddress {
 
 export type TcpAddressResult =
   | { readonly ok: true, readonly address: TcpAddress }
-  /** `reason` continues the sentence "it …". */
+  /** `reason` says what is wrong with the address, as a sentence without its subject, e.g. "must begin with /ip4…". */
   | { readonly ok: false, readonly reason: string }
 
 const PROTOCOLS = ['ip4', 'ip6', 'dns', 'dns4', 'dns6'] as const

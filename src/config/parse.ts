@@ -22,7 +22,10 @@ export interface CommonSettings {
   readonly clusterName: string
   /** The secret itself, or the path of a file that holds it (the file has not been read yet). Undefined if the cluster has no secret. */
   readonly secret: Field<SecretSource> | undefined
-  /** What to try with peers that refuse `secret`: a second secret, or none. Undefined unless the secret is being introduced, changed or removed. */
+  /**
+   * How to connect to peers that refuse `secret`: with a second secret, or without any secret. Defined only while the cluster's secret is being
+   * introduced, changed or removed.
+   */
   readonly fallback: Fallback<Field<SecretSource>> | undefined
   /** Nodes of an existing cluster. If any are given, the node never founds a cluster. */
   readonly join: readonly Multiaddr[]

@@ -6,7 +6,7 @@ import type { Origin, Report } from './problem.js'
 
 const PORT_MAX = 65535
 
-/** Checks that need the ports of all nodes: ports beyond the valid range, used twice, or unreachable. */
+/** Looks at the ports of all nodes together, and reports ports that are beyond the valid range, used twice, or unreachable. */
 export function checkPorts (nodes: readonly PlacedNode[], keys: ConfigKeys, report: Report): void {
   checkListenPort(keys, report)
   checkRange(nodes, keys, report)

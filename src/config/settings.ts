@@ -98,7 +98,7 @@ export const SETTINGS = {
   },
   'network.bind_ip': {
     ...text(bindIpSchema),
-    /** Loopback: without a secret any host that reaches the ports can use them, so they are opened to the network only on request. */
+    /** Without a secret, any host that can reach the ports can use them. So a node listens only on loopback unless configured otherwise. */
     default: '127.0.0.1',
     /** With `hosts`, nodes must be reachable from other machines. */
     defaultWithHosts: '0.0.0.0',

@@ -25,7 +25,7 @@ export const KEY_PREFIX = {
   founding: 0x03,
   /** This node's copy of the cluster map. */
   map: 0x04,
-  /** The cluster map as of the applied index of this node's replica of the system partition (the Raft group that replicates the map). */
+  /** The state machine of the system partition (the Raft group that replicates the map): the cluster map at this node's last applied entry. */
   systemMap: 0x06,
   /** The buckets whose data is on the back side. Missing if there are none. */
   sides: 0x07,
@@ -41,7 +41,7 @@ export const KEY_PREFIX = {
   installing: 0x24,
   /** `‖ partition(4)`: the partition's Raft group has removed this node's replica, so the replica's data is no longer valid. */
   retired: 0x25,
-  /** `‖ partition(4)`: a snapshot of the partition is replacing its data, so both sides of some buckets are in use. */
+  /** `‖ partition(4)`: both sides of some buckets are in use, one for the partition's old data and one for the snapshot that replaces it. */
   draft: 0x26,
   /** `‖ partition(4) ‖ first index(8)`: log entries that were appended together. */
   log: 0x30,

@@ -39,9 +39,9 @@ export interface NodeRecord {
   /** The random numbers (marks) that processes added to this disk when they started. They distinguish the disk from its copies. */
   readonly lineage: Lineage
   /**
-   * The number of the newest batch (atomic disk write) at the time when the process started, or undefined once a cluster member has accepted the
-   * process. Until then, the node announces this batch as its newest. If no member accepts the process, the next process announces the same batch.
-   * Without this rule, a copied disk that the cluster has refused would look newer with every start.
+   * The number of the disk's newest batch (atomic write) when the node started. Until a cluster member accepts the node, the node keeps announcing
+   * this batch to its peers as its newest, even across restarts. Otherwise, a copied disk that the cluster has refused would look newer with every
+   * start. Undefined once a member has accepted the node since its last start.
    */
   readonly unrecognisedSince: BatchNumber | undefined
   /** True from the node's admission to an existing cluster until the coordinator tells it that every partition has all its replicas. */
@@ -49,7 +49,7 @@ export interface NodeRecord {
 }
 
 export function encodeNodeRecord (record: NodeRecord): Buffer {
-  assert(Buffer.byteLength(record.configuration) <= CONFIGURATION_BYTES_MAX, 'the configuration signature is too long')
+  assert(Buffer.byteLength(record.configuration) <= CONFIGURATION_BYTES_MAX, 'the cluster section of the configuration file is too long')
   return encodeWithChecksum(nodeKey(), (writer) => {
     writer.string(1, record.name).string(2, record.peer).uint(3, record.generation).string(4, record.configuration)
     if (record.clusterId !== undefined) writer.string(5, record.clusterId)
@@ -165,11 +165,11 @@ export interface KnownPeerRecord {
   readonly http: string
   /** The newest batch that the peer announced as durable. */
   readonly heardBatch: BatchNumber
-  /** The incarnation in the peer's last membership announcement; 0 in records of earlier versions. */
+  /** The incarnation (SWIM's counter for refuting suspicions) in the peer's last membership announcement; 0 if older software wrote the record. */
   readonly incarnation: Incarnation
   /** Whether the membership protocol lists the peer as `left`, that is, the peer announced that it was stopping. */
   readonly left: boolean
-  /** The peer's signature of its last membership announcement; empty in records of earlier versions. */
+  /** The peer's signature of its last membership announcement; empty if older software wrote the record. */
   readonly signature: Uint8Array
   /** The newest mark of the peer's disk, or undefined if the peer has announced none. Marks distinguish a disk from its copies (`Lineage`). */
   readonly mark: LineageMark | undefined

@@ -43,7 +43,7 @@ export function decodeSides (record: Uint8Array): Sides {
   })
 }
 
-/** Records that both sides of some buckets are in use, because a snapshot (the draft) is replacing their data. */
+/** Marks a range of buckets as using both sides, because an incoming snapshot is replacing their data. Such a snapshot is called a draft. */
 export interface DraftRecord {
   readonly range: BucketRange
   /** False while the snapshot is being written to the spare side. True once the snapshot is complete and the spare side holds the old data. */

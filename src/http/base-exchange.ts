@@ -23,9 +23,9 @@ export interface Answer {
 }
 
 /**
- * One request and its answer. Further attempts to answer are ignored. If the client has already disconnected, nothing is sent. Until the exchange is
- * settled (answered or abandoned), the request's body counts against the server's memory limit for bodies. The subclasses send the answers:
- * `Exchange` for requests that node:http has read, and `FastExchange` for those that the faster parser in `fast/` has read.
+ * One request and its answer. Only the first attempt to answer has any effect. If the client has already disconnected, nothing is sent. Until the
+ * exchange is settled (answered or abandoned), the request's body counts against the server's memory limit for bodies. The subclasses send the
+ * answers: `Exchange` for requests that node:http has read, and `FastExchange` for those that the faster parser in `fast/` has read.
  */
 export abstract class BaseExchange implements OrderedRequest, OrderedReply, ArrivingRequest, AnsweredRequest {
   readonly method: string
@@ -154,7 +154,7 @@ export abstract class BaseExchange implements OrderedRequest, OrderedReply, Arri
     this.#settle(status, Buffer.byteLength(text), { status, common: noHeaders, headers: errorHeaders(detail, text, more), body: text, large: undefined })
   }
 
-  /** Ends the exchange without an answer: the client has disconnected, or an error with this `status` is written directly to the socket. */
+  /** Ends the exchange and sends nothing. Either the client has disconnected, or the caller writes an error with this `status` to the socket. */
   abandon (status = CLIENT_GONE): void {
     this.#settle(status, 0, undefined)
   }

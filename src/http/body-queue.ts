@@ -2,7 +2,8 @@
 const SMALL_BYTES = 64 * 1024
 /**
  * How long a body can hold a place (its turn to be read), in ms. The limit keeps slow clients, and writes to a partition without a master, from
- * holding up other bodies. A body that has lost its place is still read, but counts only towards the server's limit for all bodies.
+ * holding up other bodies. A body that has lost its place is still read, and still counts towards the server's memory limit for all bodies,
+ * but no longer towards this queue's size limit.
  */
 const PLACE_MS_MAX = 2000
 /** A body enters the queue once more than this many bytes of it have arrived. So a client that sends only headers blocks nobody. */
@@ -20,7 +21,7 @@ export interface PausableBody {
   readBytes (): number
 }
 
-/** Calls `body` after `ms` ms, unless the returned function is called first. */
+/** Calls the callback `body` (not a request body) after `ms` ms, unless the returned function is called first. */
 export type After = (ms: number, body: () => void) => () => void
 
 /** Lets the event loop read the sockets once more before the callback runs, so that a client does not seem slow because this process was busy. */
@@ -41,8 +42,8 @@ interface Entry {
 }
 
 /**
- * Makes large request bodies take turns on a node with little memory. If all were read at once, they would reach the server's limit for bodies
- * together, each of them half read, and nearly all would be refused. A body that waits is not read, so TCP slows its client down.
+ * Makes large request bodies take turns on a node with little memory. If all were read at once, the server's memory limit for all bodies would be
+ * reached while each was only half read, and nearly all would be refused. A body that waits is not read, so TCP slows its client down.
  */
 export class BodyQueue {
   readonly #sizeBytesMax: number

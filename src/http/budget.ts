@@ -7,7 +7,7 @@ export class ByteBudget {
     this.sizeBytesMax = sizeBytesMax
   }
 
-  /** Counts `sizeBytes` more bytes until `release`. Returns false, and counts nothing, if the limit would be exceeded. */
+  /** Reserves `sizeBytes` bytes until `release` is called. Returns false, and reserves nothing, if the limit would be exceeded. */
   reserve (sizeBytes: number): boolean {
     if (this.#heldBytes + sizeBytes > this.sizeBytesMax) return false
     this.#heldBytes += sizeBytes

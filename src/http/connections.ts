@@ -29,8 +29,8 @@ export interface Connection {
   /** The last answer is being sent, and further input is discarded (RFC 9112 section 9.6). */
   closing: boolean
   /**
-   * Whether no request or answer is in progress, judging by the input read so far. Set for whichever parser reads the connection: first the one in
-   * `fast/`, then node:http if the connection is handed over to it.
+   * Whether no request or answer is in progress, judging by the input read so far. There is one version of this function for each parser: first the
+   * parser in `fast/` reads the connection, then node:http if the connection is handed over to it.
    */
   isIdle: () => boolean
   /**
@@ -50,7 +50,8 @@ export interface Connection {
   readonly largeAnswers: Set<NodeJS.Timeout>
   readonly order: RequestOrder
   /**
-   * Called once when the connection closes. These are needed because node:http does not report the close to a response that is queued behind another.
+   * Listeners that are called once when the connection closes. They are needed because a response that is queued behind another one gets no 'close'
+   * event from node:http.
    */
   readonly onClose: Set<() => void>
   /** Called once when the client closes its sending side. */
@@ -72,7 +73,8 @@ const TCP_KEEPALIVE_DELAY_MS = 120_000
 export function keepOpen (connection: Connection): void {
   if (connection.isKept) return
   connection.isKept = true
-  connection.socket.setNoDelay(true).setKeepAlive(true, TCP_KEEPALIVE_DELAY_MS) // without Nagle's algorithm, no answer waits for the acknowledgement of the previous one
+  // `setNoDelay` turns off Nagle's algorithm, so that no answer waits for the TCP acknowledgement of the previous one.
+  connection.socket.setNoDelay(true).setKeepAlive(true, TCP_KEEPALIVE_DELAY_MS)
 }
 
 /** The open connections of one server. */

@@ -155,7 +155,10 @@ export class Exchange extends BaseExchange {
     request.resume()
   }
 
-  /** Ends the answer only when the kernel has all of it, because node:http treats a connection as idle once its answer is ended. */
+  /**
+   * Calls `response.end` only after the whole body was handed to the kernel. After that call node:http treats the connection as idle, so the
+   * connection could be closed with part of the body still unsent.
+   */
   #sendLarge (body: string | Uint8Array, { onWriteStart, onFlushed }: LargeAnswer): void {
     const { request: { socket }, response } = this
     response.once('close', onFlushed)

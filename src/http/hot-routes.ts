@@ -10,7 +10,7 @@ import type { Reply } from './reply.js'
 
 /** The reply to a request. With pipelining, the request may have to wait for earlier requests on its connection. */
 export interface OrderedReply extends Reply {
-  /** Runs the work for `key` as soon as no earlier request of the connection prevents it (`RequestOrder.begin`). */
+  /** Runs `step`, which reads or writes `key`, once this request no longer has to wait for earlier ones on its connection (`RequestOrder.begin`). */
   runInOrder (key: Uint8Array, step: () => void): void
   /** Writes the node's answer. An exception in `write` is a bug, and is logged and answered as an internal error. */
   writeAnswer<Form, Answer> (write: (reply: Reply, form: Form, answer: Answer) => void, form: Form, answer: Answer): void

@@ -7,8 +7,8 @@ const QUOTE = 0x22
 const BACKSLASH = 0x5c
 
 /**
- * The maximum number of bytes outside a body's strings: braces, colons, white space, a number. This also limits the number of strings.
- * Without this limit, `JSON.parse` could block the whole node: it needs three seconds for six megabytes of brackets (measured).
+ * The maximum number of bytes outside a body's strings: braces, colons, white space, a number. Without this limit, `JSON.parse` could block the whole
+ * node: it needs three seconds for six megabytes of brackets (measured). Opening quotes are counted too, so the number of strings is also limited.
  */
 const OUTSIDE_STRINGS_BYTES_MAX = 1024
 

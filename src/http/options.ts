@@ -48,7 +48,8 @@ export interface HttpOptions {
    */
   readonly checkIntervalMs: number
   /**
-   * Maximum bytes of a request line with its headers; larger ones get 431. Default 16 KiB: a key of 1024 bytes, all escaped, and 13 KiB of headers.
+   * Maximum bytes of a request line with its headers; larger ones get 431. Default 16 KiB, which is enough for a key of 1024 bytes with every byte
+   * percent-encoded, plus 13 KiB of headers.
    */
   readonly headersBytesMax: number
   /**
@@ -83,6 +84,6 @@ export function assertHttpOptions (options: HttpOptions): void {
   for (const [name, value] of Object.entries(options)) {
     assert(Number.isSafeInteger(value) && value > 0, `http option ${name} must be a positive integer, got ${value}`)
   }
-  assert(options.headersTimeoutMs <= options.requestTimeoutMs, 'headersTimeoutMs is part of requestTimeoutMs')
-  assert(options.checkIntervalMs <= options.headersTimeoutMs, 'checkIntervalMs decides how exact headersTimeoutMs is')
+  assert(options.headersTimeoutMs <= options.requestTimeoutMs, 'headersTimeoutMs must not exceed requestTimeoutMs, which includes the headers')
+  assert(options.checkIntervalMs <= options.headersTimeoutMs, 'checkIntervalMs must not exceed headersTimeoutMs, or that timeout fires too late')
 }

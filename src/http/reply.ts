@@ -32,8 +32,8 @@ export class CommonHeaders {
 export const noHeaders = new CommonHeaders()
 export const jsonHeaders = new CommonHeaders('Content-Type', 'application/json')
 /**
- * `no-store` is needed because a cached answer would make a linearizable read stale. Without this header, Varnish caches every answer to a GET for
- * two minutes.
+ * `no-store` is needed because a cached answer would make a linearizable read stale. Without this header, a caching proxy may store the answer:
+ * Varnish, for example, caches every answer to a GET for two minutes.
  */
 export const readJsonHeaders = new CommonHeaders('Content-Type', 'application/json', 'Cache-Control', 'no-store')
 

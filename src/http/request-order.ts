@@ -49,7 +49,7 @@ export class RequestOrder {
       request.waiting = step
       this.#waitingCount++
     }
-    // Later requests may have arrived before this one's body. They had to wait until its key was known.
+    // While this request's body was being read, its key was unknown, so later requests had to wait. Some of them may now be able to begin.
     if (this.#waitingCount > 0 && this.#unanswered.at(-1) !== request) this.#beginOthers()
   }
 
@@ -118,7 +118,7 @@ function mustWait ({ isSafe, key }: OrderedRequest, earlier: OrderedRequest): bo
   return key === undefined || earlierKey === undefined || isSame(key, earlierKey)
 }
 
-/** `isSame` first compares this many bytes at the end of the keys, in a loop. Most keys differ there, and a loop is cheaper than `Buffer.compare`. */
+/** Most keys differ in their last bytes, so `isSame` first compares the last `END_BYTES` with a loop, which is cheaper than `Buffer.compare`. */
 const END_BYTES = 16
 
 function isSame (a: Uint8Array, b: Uint8Array): boolean {

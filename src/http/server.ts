@@ -67,7 +67,7 @@ export class HttpServer {
   readonly #server: Server
   readonly #shared: HttpShared
   readonly #front: FastFront
-  /** Closes the connections that node:http considers idle, even if a request is on its way. */
+  /** Closes the connections that node:http considers idle, even those on which a request has arrived but has not been read yet. */
   readonly #closeIdle: () => void
   #stopped: Promise<void> | undefined
   #drainTimer: NodeJS.Timeout | undefined
@@ -103,7 +103,8 @@ export class HttpServer {
     this.#server = server
     Reflect.set(server, 'httpAllowHalfOpen', true) // so that a client that closes its sending side, as `nc -N` does, still gets its answer
     this.#closeIdle = server.closeIdleConnections.bind(server)
-    server.closeIdleConnections = () => {} // `server.close()` calls this; the original also closes connections with an unread request
+    // `server.close()` calls this method. It is disabled because it would also close connections whose request has not been read yet.
+    server.closeIdleConnections = () => {}
     server.maxHeadersCount = 0 // no limit, because node:http would silently drop further headers; `maxHeaderSize` limits their total size
     const handle = (request: IncomingMessage, response: ServerResponse): void => {
       const connection = shared.connections.of(request.socket)
@@ -127,7 +128,7 @@ export class HttpServer {
       }
     })
     server.on('request', handle)
-    server.on('checkContinue', handle) // the exchange tells the client to continue
+    server.on('checkContinue', handle) // `Exchange.continueBody` sends the `100 Continue`
     server.on('checkExpectation', (request) => {
       endWithError(request.socket, { status: 417, field: 'Expect', reason: 'must be 100-continue' }, shared)
     })

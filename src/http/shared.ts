@@ -21,6 +21,6 @@ export interface HttpShared {
   readonly connections: Connections
   readonly middleware: MiddlewareChain
   readonly counts: RequestCounts
-  /** Whether each connection is closed after the answer to its last pending request. */
+  /** Set when the server prepares to stop. While it is true, each connection is closed after the answer to its last pending request. */
   stopping: boolean
 }

@@ -37,7 +37,7 @@ export function answerSocketError (error: Error & { readonly code?: unknown }, s
   if (error.code === 'HPE_CLOSED_CONNECTION') return
   const known = errorByCode.get(error.code) ?? { status: 400, field: 'request', reason: `is not HTTP: ${error.message}` }
   const connection = shared.connections.of(socket)
-  if (connection?.closing === true) return // if the answer to a malformed request has to wait, node:http also reports a timeout for that request
+  if (connection?.closing === true) return // already handled: node:http also reports a timeout for a malformed request whose answer has to wait
   if (known === tooSlow && connection !== undefined && hasEarlierUnanswered(connection)) restartTimeout(connection, shared)
   else endWithError(socket, known, shared)
 }

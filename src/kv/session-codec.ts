@@ -25,7 +25,10 @@ export function encodeSession (session: Session): Buffer {
     .finish()
 }
 
-/** The run-length encoded column has two symbols for each of the three kinds of result. The second means that the revision went down. */
+/**
+ * The run-length encoded column uses symbols 0 to 2 for the three kinds of result. It uses 3 to 5 for the same kinds if the result's revision is
+ * lower than that of the previous result.
+ */
 const SYMBOL_COUNT = 6
 
 function writeRuns (writer: Writer, outcomes: Outcomes): void {

@@ -33,7 +33,7 @@ export class Session {
     return this.#generation
   }
 
-  /** The lowest sequence number for which the session knows whether the command was applied. Never decreases within a generation. */
+  /** From this sequence number upwards, the session knows which commands were applied. The floor never decreases within a generation. */
   get floor (): number {
     return this.#floor
   }

@@ -116,9 +116,9 @@ export class KvState {
     for (const origin of origins) {
       const { peer, generation } = origin
       if (this.#sealed !== 0) {
-        // In the merge, the left neighbour must take over the same state on every node: the state at the seal. By then, some replicas will have
-        // applied entries after the seal, and others will not. So those entries must not change anything, not even a session's floor (its lowest
-        // known sequence number).
+        // When the left neighbour absorbs this partition, some replicas of this partition will have applied entries that follow the seal, and others
+        // will not. Yet the absorbed state must be the same on every node. So those entries must not change anything, not even a session's floor
+        // (the lowest sequence number for which the session knows whether the command was applied).
         for (const { sequence } of origin.commands) results.push({ peer, generation, sequence, result: this.lookup(peer, generation, sequence) ?? MISROUTED })
         continue
       }

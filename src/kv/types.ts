@@ -57,8 +57,8 @@ export interface SessionLimits {
   /**
    * The maximum number of results in one session. With a higher value, the node may send more commands while its oldest one is unfinished. With a
    * lower value, the session records are smaller, which matters because they are written all the time. 16,384 results of 2 to 4 bytes take at most 64
-   * KiB. With a limit of 16,384 and 10,000 writes per second to one partition, a command's outcome becomes unknown if the command is delayed for
-   * more than 1.6 s.
+   * KiB. If a node sends 10,000 writes per second to one partition, 16,384 results cover only the last 1.6 s. The outcome of a command that is
+   * delayed for longer becomes unknown.
    */
   readonly resultsPerSessionMax: number
   /** The maximum number of sessions with results. It is far above the 512 members that a cluster can have, each of which has one session. */

@@ -7,9 +7,9 @@ export const asRemembered = (record: MemberRecord): MemberRecord =>
   record.health === 'suspect' ? withHealth(record, 'alive') : record
 
 /**
- * Former members whose current state this node does not know. They were read from disk, were only ever reported as dead or left, or were removed from
- * the member list after a long absence. This node tries to reconnect to them, but does not gossip about them. The remembered record also keeps older
- * gossip from putting the member back into the list (chitchat #155).
+ * Former members whose current state this node does not know. A member is here because its record was read from disk, because all reports about it
+ * said `dead` or `left`, or because it was removed from the member list after a long absence. This node tries to reconnect to these members, but does
+ * not gossip about them. The remembered record also keeps older gossip from putting the member back into the list (chitchat #155).
  */
 export class AddressBook {
   readonly #records = new Map<PeerId, MemberRecord>()

@@ -18,8 +18,9 @@ const versionOf = ({ peer, generation, incarnation, health }: MemberRecord): Mem
 
 /**
  * A digest of all records that this node has. It names the members in the member list, whose records the receiver may request. It also names the
- * former members that this node only remembers in its address book. Their records cannot be requested, but if the digest omitted them, other nodes
- * would keep sending the records of members that died long ago. If the address book is too large for a digest, only its newest records are named.
+ * former members that this node still remembers, in its address book. The receiver cannot request the records of former members. They are named so
+ * that other nodes do not keep sending this node the records of members that died long ago. If the address book is too large for a digest, only its
+ * newest records are named.
  */
 export function digestOf (view: LocalView): Digest {
   const listed = [versionOf(view.own.record)]
@@ -28,8 +29,8 @@ export function digestOf (view: LocalView): Digest {
 }
 
 /**
- * The records of this node that are newer than those in a peer's digest. If the digest asks for a reply, this includes records that the digest does
- * not name.
+ * The records of this node that are newer than those in a peer's digest. If the digest asks for a reply, the result also has the records of
+ * members that the digest does not name.
  */
 export function recordsNewerThan (digest: Digest, view: LocalView): MemberRecord[] {
   const namedVersions = new Map<PeerId, { readonly version: MemberVersion, readonly isListed: boolean }>()

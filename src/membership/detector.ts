@@ -6,9 +6,9 @@ import type { MembershipOptions } from './options.js'
 import type { MessageSender } from './message-sender.js'
 
 /**
- * A hint that a member has failed, such as a closed connection, causes an extra probe, which is postponed while this many probes are under way. If
- * many connections break at once, the fault is probably this node's own. Without this limit, a burst of failed probes would make every member a
- * suspect before the first failures could worsen this node's local health (Lifeguard) and so lengthen its timeouts.
+ * A hint that a member has failed, such as a closed connection, causes an extra probe. That probe is postponed until the number of probes under way
+ * is below this limit. If many connections break at once, the fault is probably this node's own. Failed probes lengthen this node's timeouts
+ * (Lifeguard's local health), but without the limit, a burst of probes would make every member a suspect before the longer timeouts took effect.
  */
 const PROBES_BESIDE_HINT_MAX = 3
 

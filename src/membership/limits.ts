@@ -12,8 +12,8 @@ export const MEMBERS_MAX = SYNC_RECORD_COUNT_MAX - 1
  */
 export const UPDATES_PER_MESSAGE_MAX = PROBE_UPDATE_COUNT_MAX
 /**
- * A statement gives a member's generation, incarnation and health. After this many statements without a valid signature, the rest of a message is
- * ignored. Honest members send no such statements, and each one costs a signature check.
+ * After this many statements without a valid signature, the rest of a message is ignored. (A statement gives a member's generation, incarnation and
+ * health.) Honest members send only validly signed statements, and each invalid one costs a signature check.
  */
 export const UNSIGNED_PER_MESSAGE_MAX = 4
 /**
@@ -34,7 +34,7 @@ export const STALE_PEERS_MAX = 1024
 export const CORRECTIONS_PER_GOSSIP_MAX = 16
 /**
  * How far one statement may advance a member's incarnation. A member raises its incarnation by one at a time, so a leap beyond this must be forged.
- * If such a leap were accepted, the member could only refute it with an even higher incarnation, which would exceed this bound too (memberlist #359).
+ * Without a bound, a forged statement could use the highest possible incarnation, leaving the member no higher one to refute it (memberlist #359).
  */
 export const INCARNATION_LEAP_MAX = 2 ** 20
 /** How far one statement may advance a member's generation (its count of process starts). No node is ever started this many times. */

@@ -46,8 +46,8 @@ export class MemberList {
   }
 
   /**
-   * The members that this node probes, gossips to and asks for indirect probes: all present members or, while the
-   * overlay is on, only the neighbours.
+   * The members that this node probes, gossips to and asks for indirect probes: all present members or, when there are too many to watch them all,
+   * only the neighbours that `overlay` selects.
    */
   get watched (): ProbeRing {
     return this.overlay.watched

@@ -11,7 +11,10 @@ export interface MemberView {
    * for this node.
    */
   readonly rttMs: number | undefined
-  /** This node's Lifeguard score: 0 is healthy, and more suggests that the node is slow. Undefined for other members, which do not report it. */
+  /**
+   * This node's estimate of its own health, as in the Lifeguard extension of the SWIM membership protocol. 0 is healthy, and a higher score suggests
+   * that the node is slow. Undefined for other members, which do not report their scores.
+   */
   readonly localHealth: number | undefined
 }
 

@@ -140,8 +140,8 @@ export class Membership {
   }
 
   /**
-   * Whether `tick` has something to do. This may be the case before `nextDeadlineMs`: that deadline lets a probe start a little late, but if the node
-   * is awake anyway, the probe can start on time.
+   * Whether `tick` has something to do. This may be the case before `nextDeadlineMs`, because that deadline is a little later than the time at which
+   * the next probe is due. A node that is awake anyway can use this method to start the probe on time.
    */
   isDue (nowMs: number): boolean {
     return nowMs >= this.nextDeadlineMs || (!this.#own.leaving && nowMs >= this.#detector.probeMs)
@@ -261,7 +261,8 @@ export class Membership {
   }
 
   /**
-   * Whether there are too many members for each to watch all others (a mesh). This node then only probes and gossips to its neighbours in an overlay.
+   * Whether the cluster is too large for a mesh, in which each member probes all others. It then uses an overlay, in which each member only probes
+   * and gossips to some of the others, its neighbours.
    */
   get usesOverlay (): boolean {
     return this.#view.list.overlay.isOn

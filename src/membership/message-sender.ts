@@ -32,7 +32,10 @@ export class MessageSender {
     this.#durableBatch = state.durableBatch
   }
 
-  /** Sends a ping. Returns the sequence number that the ack will have: `again` if the ping is a repeat, and otherwise a new number. */
+  /**
+   * Sends a ping. Returns its sequence number, which the ack will have too.
+   * @param again to repeat an earlier ping, that ping's sequence number. If it is omitted, the ping gets a new number
+   */
   ping (to: PeerId, again?: number): number {
     const sequence = again ?? ++this.#sequence
     this.#effects.send(to, { kind: 'ping', ...this.#header(to, sequence) })

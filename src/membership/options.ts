@@ -13,8 +13,8 @@ export interface MembershipOptions {
    */
   readonly probeDelayMsMax: number
   /**
-   * How long to wait for the answer to a direct ping, in ms. After that, other members (helpers) are asked to ping the target. A higher value means
-   * fewer indirect probes where the network retransmits (one TCP retransmission takes 200 ms and more); a lower one leaves the helpers more time.
+   * How long to wait for the answer to a direct ping, in ms. After that, other members (helpers) are asked to ping the target. With a higher value,
+   * a ping that TCP must retransmit (which takes 200 ms or more) is less likely to need helpers. A lower value leaves the helpers more time.
    * Default 500.
    */
   readonly probeTimeoutMs: number
@@ -29,8 +29,9 @@ export interface MembershipOptions {
    */
   readonly indirectProbes: number
   /**
-   * Lifeguard's α: among N members, the shortest suspicion lasts α · max(1, log10 N) probe intervals. With a higher value, fewer living members are
-   * declared dead; with a lower one, failed members are declared dead earlier. Default 4.
+   * Lifeguard's α: with N members, a suspected member has at least α · max(1, log10 N) probe intervals before it is declared dead. This is the
+   * shortest suspicion. With a higher value, fewer living members are declared dead; with a lower one, failed members are declared dead earlier.
+   * Default 4.
    */
   readonly suspicionMultiplier: number
   /**
@@ -69,20 +70,21 @@ export interface MembershipOptions {
   readonly reconnectIntervalMs: number
   /**
    * How long a dead member stays listed, in ms. After that, only its address is remembered, for attempts to reconnect. With a higher value,
-   * operators see dead members for longer; with a lower one, syncs (comparisons of member lists) are smaller. Default 24 h (serf, foca #19).
+   * operators see dead members for longer; with a lower one, syncs (comparisons of member lists) are smaller. Default 24 h, as in the serf library.
+   * Issue #19 of foca, another SWIM library, shows what goes wrong if the time is too short.
    */
   readonly deadRememberedMs: number
   /** How long a member that left stays listed, in ms. The trade-off is that of `deadRememberedMs`. Default 24 h (serf's TombstoneTimeout). */
   readonly leftRememberedMs: number
   /**
-   * Lifeguard's S, the greatest local health score; 0 turns local health off. With a higher value, a node that has
-   * problems itself gives other members more time before it suspects them. Default 8.
+   * Lifeguard's S: the upper limit of the local health score, which rises when this node itself seems to be slow. 0 turns the score off. With a
+   * higher value, a slow node gives other members more time before it suspects them. Default 8.
    */
   readonly localHealthMax: number
   /**
    * This node considers itself stalled if it misses a deadline by more than `stallMsMax` · (1 + local health score) ms. It then ignores
    * the results of its current probes, and extends its suspicions by the lost time. Garbage collection, JSON and synchronous cryptography can stall
-   * Node.js's event loop. If the value is too high, a slow node suspects others; with a lower one, it blames itself sooner. Default 100.
+   * Node.js's event loop. If the value is too high, a slow node suspects others; with a lower one, shorter pauses count as stalls. Default 100.
    */
   readonly stallMsMax: number
   /**
@@ -151,6 +153,7 @@ export function membershipOptionProblems (options: MembershipOptions): readonly 
       problems.push(`${name} must be a whole number from ${minimum} to ${maximum}, got ${value}`)
     }
   }
+  // A helper sends a nack to report that the target has not answered its ping.
   // Nacks must arrive before the probe ends. Otherwise, a healthy node that probes a dead member would miss every nack and consider itself slow.
   const nackArrivesMs = options.probeTimeoutMs + nackDelayMs(options) + 3 * options.networkDelayMsMax
   if (nackArrivesMs >= options.probeIntervalMs) {
@@ -160,7 +163,8 @@ export function membershipOptionProblems (options: MembershipOptions): readonly 
   if (options.gossipIntervalMs > options.probeIntervalMs) problems.push('gossipIntervalMs must not exceed probeIntervalMs: a suspicion must spread within a probe')
   if (options.syncIntervalMs < options.probeIntervalMs) problems.push('syncIntervalMs must be at least probeIntervalMs')
   if (options.reconnectIntervalMs < options.probeIntervalMs) problems.push('reconnectIntervalMs must be at least probeIntervalMs')
-  // If a member were removed from the list before anti-entropy has spread its death, the death would be spread as news again and again (foca #19).
+  // If a member were removed from the list before syncs have told everyone of its death, the death would be spread as news again and again
+  // (foca's issue #19).
   const rememberedMsMin = 10 * options.syncIntervalMs
   if (options.deadRememberedMs < rememberedMsMin) problems.push(`deadRememberedMs must be at least ten syncIntervalMs (${rememberedMsMin})`)
   if (options.leftRememberedMs < rememberedMsMin) problems.push(`leftRememberedMs must be at least ten syncIntervalMs (${rememberedMsMin})`)

@@ -44,7 +44,8 @@ export class Overlay {
 
   /**
    * Whether connections to members that are not neighbours may be closed. They must stay open while the number of members is between 90 and 100 % of
-   * `meshMembersMax`. In that range, a node that was started later may still use the mesh, and would reopen such connections at once.
+   * `meshMembersMax`. In that range, a node that was started after the overlay was switched on here may still use the mesh, that is, watch all
+   * members. It would reopen such connections at once.
    */
   get isSparse (): boolean {
     return this.#isOn && this.#count > this.#meshMembersMax

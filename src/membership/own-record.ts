@@ -20,10 +20,10 @@ export interface MembershipSelf {
 }
 
 /**
- * How this node classifies a statement about itself, that is, a member record received by gossip. `stale`: this node has made a newer announcement,
- * which the sender lacks. `accused`: this node has to refute the statement with a higher incarnation. `later-generation` and `same-generation`: the
- * statement is about an announcement that this process never made. `nothing`: the statement agrees with this node's own record, or names an
- * incarnation too high to be true.
+ * How this node classifies a statement about itself, that is, a member record received by gossip. (An announcement is a version of its own record
+ * that this node has signed and published.) `stale`: this node has made a newer announcement, which the sender lacks. `accused`: this node has to
+ * refute the statement with a higher incarnation. `later-generation` and `same-generation`: the statement is about an announcement that this process
+ * never made. `nothing`: the statement agrees with this node's own record, or names an incarnation too high to be true.
  */
 export type SelfVerdict = 'nothing' | 'stale' | 'accused' | 'later-generation' | 'same-generation'
 
@@ -69,8 +69,8 @@ export class OwnRecord {
   }
 
   /**
-   * Whether an accusation (a statement that this node is `suspect`, `dead` or `left`) only counts if it carries this node's own signature. Only
-   * `suspect` and `dead` statements about this node's current announcement are exempt, because any member may make those.
+   * Whether an accusation (a statement that this node is `suspect`, `dead` or `left`) must carry this node's own signature to count. False for
+   * `suspect` and `dead` statements about this node's current announcement, because any member may make those. True for all other accusations.
    */
   needsOwnSignature (statement: MemberRecord): boolean {
     return statement.health === 'left' || !isSameAnnouncement(statement, this.#record)

@@ -30,8 +30,8 @@ export const isSameAnnouncement = (a: Statement, b: Statement): boolean =>
 export const isPresent = (health: MemberHealth): boolean => health === 'alive' || health === 'suspect'
 
 /**
- * The record that results if a statement replaces the stored one. Only an announcement of the member itself can change its name and addresses; an
- * accusation by others cannot. When a member leaves, it signs its record again, so the new signature replaces the old one.
+ * Returns the record to store if `incoming` wins over `stored`. Only an announcement made by the member itself can change its name and
+ * addresses; an accusation by others cannot. When a member leaves, it signs its record again, so the new signature replaces the old one.
  */
 export function combine (stored: MemberRecord, incoming: MemberRecord): MemberRecord {
   if (!isSameAnnouncement(stored, incoming)) return incoming

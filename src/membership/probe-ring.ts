@@ -1,8 +1,8 @@
 import type { PeerId, Prng } from '../base/index.js'
 
-/** If the ring is larger than this factor times the `count` given to `pick`, drawing at random is cheaper than listing all eligible members. */
+/** If the ring has more than this many members per peer requested from `pick`, random draws are cheaper than listing all eligible members. */
 const MEMBERS_PER_PICK_MIN = 8
-/** `pick` makes at most `count` times this many random draws. After that, it falls back to listing all eligible members. */
+/** `pick` makes at most this many random draws per requested peer. After that, it falls back to listing all eligible members. */
 const DRAWS_MAX = 8
 
 /**

@@ -82,7 +82,7 @@ export class ViewExchange {
     this.#pending.delete(peer)
   }
 
-  /** Answers a peer's digest (the version of each member record that it has), or its request for records that it lacks. */
+  /** Answers a digest from a peer. A digest either lists the version of each member record that the peer has, or asks for records that it lacks. */
   digest (from: PeerId, digest: Digest, nowMs: number): void {
     this.#sender.answerDigest(from, digest, this.#shouldAsk(from, nowMs))
     if (!digest.reply) this.endExchange(from)
@@ -145,7 +145,7 @@ export class ViewExchange {
     this.#sendOwnView(peer)
   }
 
-  /** Sends this node's own record and a digest. With the record, a peer that does not know this node need not ask for it. */
+  /** Sends this node's own record and a digest. Sending the record up front saves a request for it if the peer does not know this node yet. */
   #sendOwnView (peer: PeerId): void {
     this.#sender.sync(peer, [this.#view.own.record])
     this.#sender.digest(peer)

@@ -198,7 +198,8 @@ export class NodeDriver extends LocalApi implements Turn {
         for (const message of decodeClusterFrame(payload)) if (!isCostly(message) || requestLimits.allows(peer, nowMs)) this.parts.cluster.step(peer, message, nowMs)
         return
       }
-      // Until a peer's handshake is accepted, only a few of its frames are kept. Replication messages are dropped, because Raft resends them.
+      // Frames on the other channels are only handled once the peer's handshake is accepted. A few that arrive earlier are stored until then.
+      // Replication messages that arrive earlier are dropped, because Raft resends them.
       if (!this.parts.cluster.isAccepted(peer)) {
         if (channel === 'membership' || channel === 'kv' || channel === 'values') this.parts.early.keep(peer, { channel, payload })
         return

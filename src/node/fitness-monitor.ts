@@ -3,7 +3,7 @@ import type { NodeTuning } from '../ports/index.js'
 
 /** Disk flushes and turns of the main loop are allowed to be this many heartbeat intervals late: enough for busy machines and spinning disks. */
 const TOLERATED_BEATS = 1
-/** To become fit again, an unfit node must run without delays for this many ms per ms that it lost. */
+/** An unfit node becomes fit again by running without delays. Each ms of earlier delay ("lost time") takes this many ms to make up for. */
 const PROOF_FACTOR = 10
 /** The cap on lost time, in election timeouts. With the defaults, a minute without delays makes a node fit again, even after a long failure. */
 const REMEMBERED_TIMEOUTS = 6

@@ -64,8 +64,9 @@ function chooseSets (present: readonly number[][], firsts: readonly number[], { 
   const numbers = present.map((_, partition) => partition)
   const candidates = present.map((set, partition) => kept[partition] === NONE ? set : set.slice(0, 1))
   const preferred = assign({ memberCount, perPartition: 1, allowed, present: candidates, preferred: kept, order: numbers }).map(([master]) => master as number)
-  // Partitions that come early in `order` get the first chance to keep their replicas where they are. Those without a replica on their tentative
-  // master (`preferred`) come last. If a replica has to move anyway, it should be one of theirs, so that it can go to that master.
+  // `preferred` holds a tentative master for each partition. Partitions that come early in `order` get the first chance to keep their replicas where
+  // they are. A partition with no replica on its tentative master comes last: if some replica has to move anyway, it is best to move one of this
+  // partition's replicas to that master.
   const hasPreferred = (partition: number): boolean => present[partition]?.includes(preferred[partition] as number) === true
   const order = [...numbers.filter(hasPreferred), ...numbers.filter((partition) => !hasPreferred(partition))]
   const sets = assign({ memberCount, perPartition: copies, allowed, present, preferred, order })

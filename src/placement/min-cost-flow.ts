@@ -1,6 +1,8 @@
 import { assert } from '../base/index.js'
 
-/** Which members (cluster nodes) each partition may get for its replicas, and how many. Partitions and members are given as numbers from 0. */
+/**
+ * Which members (cluster nodes) may hold each partition's replicas, and how many each partition needs. Partitions and members are numbered from 0.
+ */
 export interface AssignmentInput {
   readonly memberCount: number
   /** Number of members that each partition gets. */
@@ -33,7 +35,7 @@ export function assign (input: AssignmentInput): number[][] {
   return assignment.given
 }
 
-/** The state of one calculation. The nodes of the flow are the partitions, from 0, followed by the members. */
+/** The state of one calculation. The nodes of the flow graph are numbered from 0: first the partitions, then the members. */
 class Assignment {
   /** For each partition, the members assigned to it so far. */
   readonly given: number[][]
@@ -41,7 +43,7 @@ class Assignment {
   readonly #partitionCount: number
   /** For each member, the partitions assigned to it so far. */
   readonly #held: Array<Set<number>>
-  /** How many partitions each member gets. `#extraMax` members may get one more. */
+  /** Each member gets `#share` partitions, or one more. `#extraMax` is the number of members that may get one more. */
   readonly #share: number
   readonly #extraMax: number
   #extraCount = 0
@@ -61,7 +63,7 @@ class Assignment {
     this.#cameFrom = new Int32Array(this.#partitionCount + memberCount)
   }
 
-  /** Gives each partition its preferred member, if `edges` allows that and the member has room. */
+  /** Gives each partition its preferred member, if that member is listed in `edges[partition]` and has room. */
   givePreferred (edges: ReadonlyArray<readonly number[]>): void {
     this.#input.preferred.forEach((member, partition) => {
       const given = at(this.given, partition)

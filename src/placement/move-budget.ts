@@ -6,8 +6,8 @@ export interface MoveLimits {
   readonly movesMax: number
   readonly perMemberMax: number
   /**
-   * Maximum combined size of the partitions that move at the same time: cluster-wide, and to any one member. A partition's size is capped at
-   * `bytesPerMemberMax` for this purpose, so that even a larger one can move. By default there is no limit.
+   * Maximum combined size of the partitions that move at the same time: cluster-wide, and to any one member. A partition larger than
+   * `bytesPerMemberMax` counts as only that many bytes; otherwise it could never move. By default there is no limit.
    */
   readonly bytesMax?: number
   readonly bytesPerMemberMax?: number

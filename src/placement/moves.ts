@@ -16,7 +16,7 @@ export interface MovesInput<Member> extends BalanceInput<Member>, MoveLimits {
   readonly sizesBytes?: readonly number[]
   /**
    * For each member, the moving partitions that it will get a replica of. If this is not given, each moving partition counts for every member of its
-   * replica set. This fallback is conservative: the limits hold, but fewer partitions move at once than they allow.
+   * replica set. This fallback is conservative: the limits hold, but fewer partitions move at once than the limits allow.
    */
   readonly arriving?: ReadonlyMap<Member, readonly number[]>
 }
@@ -48,8 +48,8 @@ export function nextMoves<Member> (input: MovesInput<Member>): Array<Move<Member
   const moves: Array<Move<Member>> = []
   for (const { move, newcomers } of candidates) {
     const sizeBytes = input.sizesBytes?.[move.partition] ?? 0
-    // A partition may lose a member without gaining one, because no other member can take the copy. Such a change does not count towards the
-    // limits, since the caller might not apply it.
+    // If no other member can take over a copy, the partition loses a member without gaining one. The caller might not apply such a change, so
+    // the change does not count towards the limits.
     const isFree = (newcomers.length === 0 && move.to.length < Math.min(input.replicaCount, members.size)) || (busy.has(move.partition) && input.stalled?.has(move.partition) !== true)
     if (!isFree && !budget.mayBegin(sizeBytes)) continue
     if (newcomers.some((member) => !budget.mayArrive(sizeBytes, member))) continue

@@ -4,7 +4,7 @@ export interface RepairInput {
   readonly receivers: readonly number[]
   readonly memberCount: number
   readonly copies: number
-  /** Returns true if the replica set at position `set` of `present` must not get the member with this number. */
+  /** Returns true if member `number` must not be added to the replica set `present[set]`. */
   avoids (set: number, number: number): boolean
 }
 

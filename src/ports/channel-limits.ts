@@ -9,13 +9,16 @@ const MIB = 1024 * KIB
 
 /** What happens to a frame that does not fit into its channel's queue. */
 export type Overflow =
-  /** The oldest unsent frames are dropped, because newer ones supersede them (membership, urgent). Frames selected by `keeps` are dropped last. */
+  /**
+   * The oldest unsent frames are dropped, because newer ones supersede them. Frames selected by `keeps` are dropped last. Used by the channels
+   * `membership` and `urgent`.
+   */
   | 'drop-oldest'
-  /** The new frame is dropped. Requests that remain unanswered are repeated, or fail at their deadlines (cluster, kv, values). */
+  /** The new frame is dropped. Unanswered requests are repeated, or fail at their deadlines. Used by the channels `cluster`, `kv` and `values`. */
   | 'drop-newest'
   /**
-   * The stream is reset, and all queued frames are dropped, including the new one (replication). If only some frames were dropped, the follower would
-   * refuse the entries after the gap. After the reset, the leader finds out again where the follower's log ends.
+   * The stream is reset, and all queued frames are dropped, including the new one. Used by the channel `replication`: if only some frames were
+   * dropped, the follower would refuse the entries after the gap. After the reset, the leader finds out again where the follower's log ends.
    */
   | 'restart'
 

@@ -1,8 +1,8 @@
 const MIB = 1024 * 1024
 
 /**
- * A node does not start with less memory than this. With large values, about half of a node's memory has been freed but is still held by glibc's
- * allocator. A running Node.js process cannot change that behaviour (`docs/measured.md`, "Where the memory of a busy node is").
+ * A node does not start with less memory than this. When clients write large values, about half of a node's memory has been freed but is still held
+ * by glibc's allocator. A running Node.js process cannot change that behaviour (`docs/measured.md`, "Where the memory of a busy node is").
  */
 export const MEMORY_BYTES_MIN = 256 * MIB
 /** From this memory limit upwards, the budgets are as large as on a node without a memory limit. */
@@ -15,11 +15,11 @@ export const MEMORY_BYTES_AMPLE = 1536 * MIB
  * `npm run bench -- memory` shows whether a node keeps to its limit.
  */
 export const MEMORY_BUDGETS = {
-  /** `LevelDiskOptions`. There are two write buffers. */
+  /** The next budgets are for `LevelDiskOptions`. There are two write buffers. */
   writeBufferBytes: { least: 3 * MIB, most: 24 * MIB },
   blockCacheBytes: { least: MIB, most: 8 * MIB },
   openTablesMax: { least: 128, most: 1000 },
-  /** `NodeTuning`. */
+  /** The next budgets are for `NodeTuning`. */
   valueCacheBytes: { least: 2 * MIB, most: 24 * MIB },
   logRetainBytes: { least: 8 * MIB, most: 64 * MIB },
   logBytesMin: { least: 8 * 1024, most: 64 * 1024 },
@@ -31,13 +31,13 @@ export const MEMORY_BUDGETS = {
   requestsMax: { least: 2000, most: 10_000 },
   /** Applies only with a memory limit. Without one, each turn (pass of the node's main loop) answers all reads that are ready. */
   turnReadBytesMax: { least: 2 * MIB, most: 32 * MIB },
-  /** `HttpOptions`. The `least` value fits the largest request body: a value of 1 MiB in JSON, with every byte escaped. */
+  /** The next budgets are for `HttpOptions`. This `least` value fits the largest request body: a value of 1 MiB in JSON, with every byte escaped. */
   bodiesBytesMax: { least: 6.5 * MIB, most: 64 * MIB },
   /** Applies only with a memory limit. Without one, request bodies are never queued. */
   queuedBodiesBytesMax: { least: 3.5 * MIB, most: 48 * MIB },
   answersBytesMax: { least: 6.5 * MIB, most: 64 * MIB },
   clientConnectionsMax: { least: 512, most: 4096 },
-  /** `TransportLimits`. A send queue has room for the log entries in flight to its peer, plus two values of the maximum size. */
+  /** For `TransportLimits`. A send queue has room for the log entries in flight to its peer, plus two values of the maximum size. */
   sendQueueBytesMax: { least: 4 * MIB, most: 16 * MIB },
   /** Above this many bytes of V8's objects and buffers, garbage collections are forced (`MemoryGuard`). Without a limit, they never are. */
   heapBytesMax: { least: 64 * MIB, most: 640 * MIB }
@@ -69,5 +69,5 @@ export function memoryBudgetsOf (limitBytes: number): MemoryBudgets | undefined 
   if (limitBytes === Infinity) return undefined
   const share = Math.min(1, shareOf(limitBytes))
   const budgets = Object.entries(MEMORY_BUDGETS).map(([name, { least, most }]) => [name, Math.floor(least + share * (most - least))])
-  return Object.fromEntries(budgets) as MemoryBudgets // a constant table has no other keys than its type says
+  return Object.fromEntries(budgets) as MemoryBudgets // the cast is safe: `budgets` has exactly the keys of `MEMORY_BUDGETS`
 }

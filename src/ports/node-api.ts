@@ -11,8 +11,8 @@ export type { PlanStage }
  */
 export interface NodeCounts {
   /**
-   * Counts of requests and other work in progress, keyed by where they wait. Also counts state that is kept for peers not included in `peers`. All
-   * counts are 0 when the node is idle.
+   * Counts of requests and other work in progress, keyed by where they wait. Also counts leftover state for peers that the node has otherwise
+   * forgotten (those not counted in `peers` below). All counts are 0 when the node is idle.
    */
   readonly underWay: Readonly<Record<string, number>>
   /** For each kind of state, the number of peers for which it is kept; never above `peers`. */
@@ -137,8 +137,9 @@ export interface PartitionReport {
 /** A member's report, plus its reply to `surveyMembers`. The added fields and `localHealth` are undefined unless `answer` is `given`. */
 export interface SurveyedMember extends MemberReport {
   /**
-   * A `silent` member did not answer in time: it is busy or lost, or runs a version that does not support surveys. A member is `not_asked` if it is
-   * gone or not in the cluster map, or if a limit on waiting clients or on new connections was reached.
+   * A `silent` member did not answer in time: it is busy or unreachable, or runs a version that does not support surveys. A member is `not_asked` if
+   * it is known to have died or left, or is not in the cluster map. It is also `not_asked` if too many clients were already waiting for the survey,
+   * or if the survey had already opened as many connections as it may.
    */
   readonly answer: 'given' | 'silent' | 'not_asked'
   readonly version: string | undefined
@@ -218,7 +219,10 @@ export interface RequestReport {
   readonly from: string
   /** The map epoch at which the request was accepted. If it was never accepted, the epoch at which it was recorded. */
   readonly epoch: number
-  /** `followed`: in effect. `replaced`: was in effect until a newer request took over. `dropped`: superseded while it was `waiting`. */
+  /**
+   * `followed`: in effect. `replaced`: was in effect until a newer request took over. `waiting`: cannot be carried out yet. `dropped`: superseded
+   * while it was `waiting`.
+   */
   readonly state: 'followed' | 'replaced' | 'waiting' | 'dropped' | 'cancelled'
 }
 
@@ -301,7 +305,7 @@ export type MapChange = { readonly epoch: number } & (
   | { readonly kind: 'cancel', readonly reason: string }
   /** The plan that began with the map of epoch `plan` has ended. */
   | { readonly kind: 'finish', readonly plan: number }
-  /** A step towards `partitions` partitions: each partition with more than 1/`partitions` of all hash buckets was split in half. */
+  /** A step towards a total of N partitions, where N is `partitions`: each partition with more than 1/N of all hash buckets was split in half. */
   | { readonly kind: 'split', readonly partitions: number }
   /** The merge of a partition into the one before it was begun (`seal`), made final (`join`), revoked (`unseal`) or completed (`merged`). */
   | { readonly kind: 'seal' | 'join' | 'unseal' | 'merged', readonly id: number }

@@ -33,7 +33,7 @@ export type BackgroundWork =
   | 'store-snapshot'
   /** Ending the transfer of an incoming snapshot early, because the disk has no room for more records. */
   | 'abort-snapshot'
-  /** Reading the state for a snapshot to be sent; only reported if it fails. */
+  /** Reading the state for an outgoing snapshot. This work produces a `work-done` input only if it fails. */
   | 'read-state'
   | 'send-snapshot'
 

@@ -48,7 +48,7 @@ export interface NodeOptions {
   readonly http: string
   readonly version: string
   readonly tuning: NodeTuning
-  /** The memory limit that `tuning` was sized for, if there is one. It is only reported. */
+  /** The memory limit that `tuning` was sized for, if there is one. This field is only used to show the limit in the node's status. */
   readonly memoryBytes?: number | undefined
   /** Unique text that seeds the node's random numbers. */
   readonly seed: string

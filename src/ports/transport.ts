@@ -58,8 +58,8 @@ export interface Transport {
   /** Replaces the addresses at which a peer is dialled. It is enough if one of them works. */
   setAddresses (peer: PeerId, multiaddrs: readonly Multiaddr[]): void
   /**
-   * Dials an address, with or without `/p2p/…`; answers with `peer-connected` or `dial-failed`. If the address is being dialled already, a single
-   * input answers both calls. A peer that is connected is not dialled again.
+   * Dials an address, with or without `/p2p/…`; answers with `peer-connected` or `dial-failed`. If the address is being dialled already, both calls
+   * share one answer. A peer that is connected is not dialled again.
    */
   dial (multiaddr: Multiaddr): void
   /** Closes the connection after all frames that are queued for the peer have been sent. */

@@ -16,7 +16,7 @@ export interface TuningRow {
 
 /**
  * Most defaults come from other projects. Heartbeat and election timeout follow etcd's tuning guide, and probes and syncs follow memberlist's LAN
- * profile. The time for which dead members are remembered comes from serf. Serf tries to reconnect only a third as often as this program.
+ * profile. The time for which dead members are remembered comes from serf. The reconnect interval is a third of serf's.
  */
 export const TUNING = {
   heartbeatMs: {
@@ -29,8 +29,8 @@ export const TUNING = {
     min: 50, max: 120_000, default: 1000,
     comment: 'Milliseconds without a heartbeat after which slaves elect another master, {min} to {max}, default {default}, at least three times heartbeat_ms. The same for all nodes: while it differs, masters change again and again. Raising it avoids elections on slow disks and networks; lowering it shortens failovers.'
   },
-  // The maximum is a little more than twice the fastest rate at which chrony, by default, corrects a clock (`maxslewrate`, 8.3 %). Clocks whose
-  // speeds differ by more are broken.
+  // By default, chrony speeds a clock up or slows it down by at most 8.3 % to correct it (`maxslewrate`). `max` is a little more than twice that.
+  // Clocks whose speeds differ by more than `max` are broken.
   clockDriftPercentMax: {
     min: 0, max: 20, default: 0,
     comment: 'Percent by which one node\'s clock may run slower than another\'s, {min} to {max}, default {default}: unknown. If it is set, a master answers reads without asking its slaves. Use the same value for all nodes; {max} is safe if NTP corrects the clocks. Do not set it for virtual machines that are paused or migrated live: their clocks may stand still, and reads may then be stale. A higher value costs almost nothing. While it is set, a failed master is replaced up to three heartbeats later, and a node does not vote for as long after its start.'
@@ -88,9 +88,9 @@ const FIXED_TUNING = {
    */
   meshMembersMax: 200,
   /**
-   * Partitions of up to this many bytes move so fast that clients do not notice, so only the number of such moves is limited. Two other limits are
-   * multiples of this value: the bytes that may be moving at one time, and the snapshot size that even a full disk accepts. The simulator lowers the
-   * value, so that its tiny partitions reach these limits.
+   * Partitions of up to this many bytes move so fast that clients do not notice, so their moves are limited in number, but not in bytes. Two
+   * limits are multiples of this value: the bytes of larger partitions that may be moving at one time, and the size up to which a node accepts a
+   * snapshot even if its disk counts as full. The simulator lowers the value, so that its tiny partitions reach these limits.
    */
   smallPartitionBytes: 64 * 1024,
   /**
@@ -148,8 +148,8 @@ const MEMORY_TUNING = {
   /** Bytes of uncommitted entries above which a master refuses the writes to a partition. */
   uncommittedBytesMax: 16 * 1024 * 1024,
   /**
-   * Once the requests for partitions without a known master hold this many bytes of values, new requests for these partitions are refused. The rest
-   * of the HTTP server's budget for request bodies (`HttpOptions.bodiesBytesMax`) is reserved for partitions that have a master.
+   * A request waits while its partition has no known master. Once the values in all such requests add up to this many bytes, further such requests
+   * are refused. The rest of the HTTP server's budget for request bodies (`HttpOptions.bodiesBytesMax`) is reserved for partitions with a master.
    */
   unroutedBytesMax: 40 * 1024 * 1024,
   /** Snapshots that a node installs at once. Further streams wait for a free slot, or until their senders give up (`snapshotLimits.stallMs`). */

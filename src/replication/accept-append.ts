@@ -49,7 +49,8 @@ export function acceptAppend (state: ReplicaState, message: AppendMessage): Appe
     }
   }
   state.commitTo(toLogIndex(Math.min(message.commitIndex, matchedIndex)))
-  // The leader also has everything that is committed here (leader completeness), even if its append ends earlier.
+  // The two logs agree at least up to this replica's commit index, even if the append ends earlier: the leader has every committed entry
+  // (leader completeness).
   return { kind: 'accepted', index: matchedIndex > state.commitIndex ? matchedIndex : state.commitIndex }
 }
 

@@ -36,8 +36,8 @@ export class AppendSender {
    */
   quorumContactMs: number | undefined
   /**
-   * Whether a quorum of voters has room for more entries, both on disk and in the log. If so, followers without room are sent no entries until they
-   * have room again.
+   * Whether followers that are full (out of disk space, or at the size limit of their log) are sent no entries until they have room again. True only
+   * if the voters that are not full form a quorum.
    */
   skipsFull = false
   /** If the last call of `send` had to hold entries back, the time at which to call it again for that follower. Otherwise Infinity. */
@@ -91,14 +91,14 @@ export class AppendSender {
     return false
   }
 
-  /** The `prevIndex` for an empty append that will arrive after all earlier appends. */
+  /** The `prevIndex` for a regular empty append. Such an append arrives after all earlier ones, so it can refer to the last entry that was sent. */
   #lastSent ({ mode, nextIndex }: Progress): LogIndex {
     return mode === 'snapshot' ? this.#state.log.startIndex : toLogIndex(nextIndex - 1)
   }
 
   /**
-   * Sends an additional heartbeat on the urgent stream, if the regular heartbeats are stuck behind large entries. This heartbeat may overtake the
-   * group's own entries. Its `prevIndex` must therefore be a position that the follower is certain to have, or the follower would refuse it.
+   * If the regular heartbeats are stuck behind large entries, sends an additional heartbeat on a separate stream, where it may overtake this group's
+   * entries. Its `prevIndex` must therefore be a position that the follower is certain to have, or the follower would refuse the heartbeat.
    */
   #overtakeIfLate (progress: Progress, window: SendWindow): void {
     const { effects, log, nowMs } = this.#state

@@ -24,7 +24,7 @@ export class CheckQuorum {
 
   /**
    * To be called at every heartbeat.
-   * @param contactMs the time at which a quorum last followed the leader
+   * @param contactMs the last contact with a quorum: the latest time at which a quorum is known to have still accepted this leader
    * @param lateMs how long ago the heartbeat was due
    */
   onHeartbeat (contactMs: number, lateMs: number, nowMs: number): void {
@@ -45,11 +45,12 @@ export class CheckQuorum {
   }
 
   /**
-   * Whether the leader of a quiescent group stays in office although its contact with a quorum is not recent. Such a group relies on node-to-node
-   * heartbeats (`NodeLiveness`). These are infrequent, and their acknowledgements are slow on a busy link. So it is enough that heartbeats keep
-   * arriving from a quorum. The age of `contactMs` is still limited, in case the leader's process was paused and is now reading old heartbeats.
-   * @param heardMs the time at which a quorum was last heard
-   * @param contactMs the time at which a quorum last followed the leader
+   * Whether the leader of a quiescent group stays in office although no quorum has acknowledged a recent heartbeat. Such a group relies on
+   * node-to-node heartbeats (`NodeLiveness`). These are infrequent, and their acknowledgements are slow on a busy link. So it is enough that the
+   * quorum's own heartbeats keep arriving. But the leader's process may have been paused, and may now be reading old heartbeats. To guard against
+   * that, `contactMs` must also be less than two election timeouts ago.
+   * @param heardMs the time at which messages from a quorum last arrived
+   * @param contactMs the time at which the leader sent the newest heartbeat that a quorum has acknowledged
    */
   mayLeadQuiescent (heardMs: number, contactMs: number, nowMs: number): boolean {
     const { electionTimeoutMsMin } = this.#options

@@ -26,8 +26,8 @@ export class DamagedReplica {
   }
 
   /**
-   * The term and vote that this replica's replacement must start with. If this replica has heard from the leader of a term, they prevent the
-   * replacement from helping to elect a second leader in that term.
+   * The term and vote that this replica's replacement must start with. If this replica has heard from the leader of a term, this term and vote
+   * prevent the replacement from helping to elect a second leader in that term.
    */
   get hardState (): HardState {
     return { term: this.#term, vote: this.#vote, commitIndex: toLogIndex(0) }

@@ -31,7 +31,7 @@ export class Durability {
   #durableIndex: LogIndex
   #truncateFrom: LogIndex | undefined
   #logStartChanged = false
-  /** What has changed in the hard state since the last persist. `vote` means the term or the vote, and perhaps the commit index too. */
+  /** What has changed in the hard state since the last persist. With `vote`, the term or vote has changed, and the commit index may have. */
   #unsavedChange: 'nothing' | 'commit' | 'vote' = 'nothing'
   /** The token (sequence number) of the persist that contained the newest term and vote. */
   #voteToken = 0

@@ -21,7 +21,7 @@ export interface PersistEffect {
   readonly hardState: HardState | undefined
   /** If set, all stored entries from this index on must be deleted before `entries` are stored. */
   readonly truncateFrom: LogIndex | undefined
-  /** The new entries. They follow the remaining stored entries, or `logStart`, without a gap. */
+  /** The new entries. They follow the remaining stored entries without a gap. If no stored entries remain, they begin right after `logStart`. */
   readonly entries: readonly LogEntry[]
   /** The new start of the log, or undefined if it has not moved. Stored entries up to this position may be deleted. */
   readonly logStart: LogStart | undefined

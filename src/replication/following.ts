@@ -15,7 +15,7 @@ export class Following {
   readonly #state: ReplicaState
   #leader: MemberId | 0 = 0
   /**
-   * Whether the last contact with the leader is a reason to refuse elections. False after a hint that the leader is lost, such as a closed
+   * Whether this replica may refuse votes because it has heard from the leader recently. False after a hint that the leader is lost, such as a closed
    * connection.
    */
   #isTrusted = false
@@ -110,7 +110,8 @@ export class Following {
   woken (heardMs: number, contactMs: number): void {
     if (!this.#isQuiescent) return
     const { options, random, freshness, liveness, partition, term } = this.#state
-    // The heartbeat that woke this replica may predate the quiescence offer. The leader then still thinks this replica is quiescent, so tell it.
+    // The leader's node may have sent the heartbeat that woke this replica before it offered quiescence. The leader then still counts this replica as
+    // quiescent, so tell the leader that it has woken.
     if (this.#leader !== 0) liveness.checkAcceptance(this.#leader, partition, term)
     freshness.reached(this.#quiescentAsOfMs(contactMs))
     this.#isQuiescent = false
@@ -195,7 +196,7 @@ export class Following {
     }
   }
 
-  /** Answers the leader even if nothing else is due, since the leader must know how much free space this replica's disk has. */
+  /** To be called when the free space on this replica's disk has changed. The leader must know, so `collect` answers even if nothing else is due. */
   roomChanged (): void {
     this.#mustAnswer = true
   }

@@ -6,8 +6,9 @@ import type { LogIndex, Term } from '../base/index.js'
  *
  * A follower cannot see when a message was sent: an append may have waited for a minute in the buffers of a stopped process. So the leader numbers
  * its rounds of appends, and each append names the newest round for which the leader has received this follower's answer. The follower knows the
- * time T at which it sent that answer, and the leader read the append's commit index after T. Once the follower has applied everything up to that
- * commit index, its state is up to date as of T, however long applying took.
+ * time T at which it sent that answer. The leader built the append after receiving the answer, so the append carries the commit index that the leader
+ * had at some time after T. Once the follower has applied everything up to that commit index, its state is up to date as of T, however long applying
+ * took.
  */
 export class Freshness {
   #asOfMs = -Infinity
@@ -32,7 +33,8 @@ export class Freshness {
   }
 
   /**
-   * To be called for each append. The leader of `term` had this replica's answer to `round` when its commit index was `index`.
+   * To be called for each append. The append shows that the leader of `term` had already received this replica's answer to `round` when it put the
+   * commit index `index` into the append.
    * @param quorumAgeMs the time, in ms, from the leader's last confirmation by a quorum to the arrival of that answer
    */
   heard (term: Term, round: number, index: LogIndex, quorumAgeMs: number, appliedIndex: LogIndex): void {

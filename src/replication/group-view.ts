@@ -54,8 +54,8 @@ export class GroupView {
   }
 
   /**
-   * Whether this replica may vote and campaign. Its log must first reach the vote floor, which covers whatever an earlier replica on this node may
-   * have acknowledged (`GroupBoot.voteFloor`).
+   * Whether this replica may vote and campaign. Its log must first reach a certain index, the vote floor (`GroupBoot.voteFloor`), because an earlier
+   * replica of the partition on this node may have acknowledged entries up to that index.
    */
   get mayVote (): boolean {
     return this.#state.mayVote
@@ -193,8 +193,8 @@ export class GroupView {
   }
 
   /**
-   * Whether this replica leads, and no quorum can be formed without a follower whose log has reached its size limit. Clients' writes must then be
-   * refused.
+   * Whether this replica leads, and needs a follower with a full log (one that has reached its size limit) to form a quorum. Clients' writes must
+   * then be refused.
    */
   get needsFullLog (): boolean {
     const role = this.#roles.current
@@ -207,7 +207,10 @@ export class GroupView {
     return role.role === 'leader' && role.isSendingSnapshot
   }
 
-  /** Whether a snapshot still agrees with what is committed here. Only a faulty leader commits entries that contradict its snapshot. */
+  /**
+   * Whether a snapshot received from the leader agrees with the entries that have been committed here by now. The two can only disagree if the
+   * leader is faulty.
+   */
   agreesWith ({ lastIndex, lastTerm }: SnapshotPosition): boolean {
     return lastIndex > this.#state.commitIndex || this.#state.log.has(lastIndex, lastTerm)
   }

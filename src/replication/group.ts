@@ -88,8 +88,8 @@ export class ReplicationGroup extends GroupView {
     if (configurations.current.index > commitIndex) return { kind: 'refused', reason: 'pending' }
     const next = nextConfiguration(configurations.current, change)
     if (next === undefined || findConfigurationProblem(next) !== undefined) return { kind: 'refused', reason: 'invalid' }
-    // Promote a learner only after it has stored the configuration that added it. If the same member was removed earlier, a delayed notice of that
-    // removal could delete the learner until then (see `retiredIndex`).
+    // Promote a learner only after it has stored the configuration that added it. Until it has, a delayed notice of an earlier removal of the
+    // same member could still make the learner delete its replica (see `retiredIndex`).
     if (change.kind === 'promote' && !role.hasConfirmed(change.member, configurations.current.index)) return { kind: 'refused', reason: 'behind' }
     return this.propose('configuration', encodeConfiguration(next))
   }
@@ -194,8 +194,8 @@ export class ReplicationGroup extends GroupView {
   }
 
   /**
-   * Hands leadership to the voter `to`. If `to` is undefined, this node is stopping: leadership goes to the best voter, and does not return. Returns
-   * false if this replica does not lead, if no voter can take over, or if a handover has failed a short time ago.
+   * Hands leadership to the voter `to`. Pass undefined when this node is stopping: leadership then goes to the best voter, and this replica does not
+   * take it back. Returns false if this replica does not lead, if no voter can take over, or if a handover has failed a short time ago.
    */
   transferLeadership (to: MemberId | undefined, nowMs: number): boolean {
     this.#touch(nowMs)
@@ -220,8 +220,8 @@ export class ReplicationGroup extends GroupView {
   }
 
   /**
-   * Sets how much free space this replica's disk has. To be called repeatedly while the disk is nearly full, because another voter may become able to
-   * lead.
+   * Sets how much free space this replica's disk has. To be called repeatedly while the disk is nearly full: on each such call, a leader checks again
+   * whether it can hand leadership to another voter.
    */
   setRoom (room: DiskRoom, nowMs: number): void {
     const state = this.#state
@@ -285,7 +285,7 @@ export class ReplicationGroup extends GroupView {
     if (role.role === 'follower') role.installed(position.lastIndex)
   }
 
-  /** Commits an entry that the caller knows to be committed by the group. Returns false if this replica lacks the entry or has no state. */
+  /** Commits an entry that the caller knows to be committed by the group. Returns false if this replica lacks the entry or has no applied state. */
   learnCommitted (index: LogIndex, term: Term): boolean {
     const state = this.#state
     if (state.installing) return false
@@ -296,7 +296,7 @@ export class ReplicationGroup extends GroupView {
     return true
   }
 
-  /** To be called when the lost state was recovered without a snapshot. The state contains the entries up to `appliedIndex`. */
+  /** To be called when this replica has lost its applied state and got it back without a snapshot. That state covers entries up to `appliedIndex`. */
   restoreState (appliedIndex: LogIndex, nowMs: number): void {
     this.#touch(nowMs)
     this.#state.restore(appliedIndex)

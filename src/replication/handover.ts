@@ -26,7 +26,7 @@ interface Transfer {
  * campaign at once. It gives up after an election timeout, because no writes are possible during the attempt.
  *
  * Two kinds of transfer begin automatically. Leadership returns to the preferred voter once that voter has kept up for long enough. And a leader
- * hands over if its node is unfit (its disk or event loop is too slow), without waiting for its own disk.
+ * hands over if its node is unfit (its disk or event loop is too slow). That handover does not wait for the leader's own disk writes to finish.
  */
 export class Handover {
   readonly #state: ReplicaState
@@ -68,9 +68,9 @@ export class Handover {
   }
 
   /**
-   * The time from which leadership is to return to the preferred voter. Before this time, the group may be quiescent (idle, without heartbeats). The
-   * result is Infinity if no return is planned, for example because the preferred voter is unreachable. The leader notices when that voter can be
-   * reached again, even in a quiescent group.
+   * The earliest time at which leadership may return to the preferred voter; until then, the group may be quiescent (idle, without heartbeats).
+   * Infinity if no return is planned, for example because the preferred voter is unreachable. Quiescence does not prevent a later return, because
+   * even a quiescent leader notices when that voter can be reached again.
    */
   get returnMs (): number {
     const { preferred, voters, nowMs, returnDelay } = this.#state
@@ -84,7 +84,7 @@ export class Handover {
   }
 
   /**
-   * Begins a handover to the voter `to`. If `to` is undefined, this node is stopping, and the voter with the most complete log is chosen.
+   * Begins a handover to the voter `to`. A node that is stopping passes undefined, which selects the voter with the most complete log.
    * @returns false if there is no such voter, or if an attempt has failed a short time ago and this node is not stopping
    */
   begin (to: MemberId | undefined, reason: Transfer['reason'] = 'requested'): boolean {

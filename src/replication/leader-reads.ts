@@ -5,9 +5,9 @@ import type { ReplicaState } from './replica-state.js'
 /** Maximum number of waiting read requests from followers. Further requests are dropped, and the followers repeat them. */
 const FOLLOWER_REQUESTS_MAX = 4096
 /**
- * How long new reads are collected at most while a round is under way, in ms. In a round, the leader confirms its leadership: it sends appends that
- * carry the round's number, and a quorum must answer them. On a fast network, the round ends within this time, and all collected reads share the next
- * round. On a slow network, the next round begins before the current one has ended.
+ * To confirm its leadership for reads, the leader runs a round: it sends appends that carry the round's number, and a quorum must answer them. New
+ * reads that arrive during a round are collected for at most this many ms. On a fast network, the round ends within this time, and all collected
+ * reads share the next round. On a slow network, the next round begins before the current one has ended.
  */
 const GATHER_MS = 2
 /** Maximum number of batches that wait for their rounds. Further reads join the newest batch. */

@@ -51,7 +51,7 @@ export class Leadership {
   readonly #removedMembers = new Map<MemberId, { readonly atIndex: LogIndex, readonly matchIndex: LogIndex }>()
   /** The commit index at the last heartbeat. A follower whose log reaches it counts as caught up. */
   #previousCommitIndex = toLogIndex(0)
-  /** When the next heartbeat is due. A quiescent (idle) group sends none: there, it is when to hand back to the preferred leader, or Infinity. */
+  /** When the next heartbeat is due. While the group is quiescent (no heartbeats): when to hand over to the preferred leader, or Infinity. */
   #nextHeartbeatMs: number
   /** The time at which the next commit notice is due, or Infinity if all followers know the commit index. */
   #commitNoticeMs = Infinity
@@ -306,7 +306,7 @@ export class Leadership {
       progress.askedMs = Infinity
       const beganMs = this.#rounds.beganMs(reply.round)
       progress.contactMs = Math.max(progress.contactMs, beganMs)
-      // The follower's promise to elect no other leader runs from when it received the round. Counting from the round's earlier start is safe.
+      // The follower's promise to elect no other leader runs from when it received the round. The round began before that, so `beganMs` is safe.
       progress.promisedUntilMs = Math.max(progress.promisedUntilMs, beganMs + leaseMsOf(reply.promiseMs, options))
       if (this.#rounds.isTimed(reply.round)) this.#state.windows.of(from, options.inflightBytesMax, nowMs).adapt(progress.repliedAfter(nowMs - beganMs), beganMs, nowMs)
     }
@@ -454,7 +454,7 @@ export class Leadership {
     this.#confirmReads()
     const mustAsk = this.reads.needsRound
     if (mustAsk) {
-      // A lease begins with the round that the followers answered, so the time at which this round begins must be known.
+      // If followers answer this round, the lease is counted from the start of the round. So with leases enabled, the start time is stored.
       this.reads.roundBegan(options.clockDriftPercentMax > 0 ? this.#rounds.beginTimed(nowMs) : this.#rounds.begin())
       this.scheduleHeartbeat()
     }

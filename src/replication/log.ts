@@ -180,8 +180,9 @@ export class RetainedLog {
 
   /**
    * The last position at or before `index` whose term is at most `term`. If another log has `term` at `index`, this is the last position at which the
-   * two can agree (thesis section 3.5, refined as in etcd's findConflictByTerm). Terms before this log's start are unknown. If the search would have
-   * to go back past the start, the result is the index just before the start, or `index` if that is lower.
+   * two can agree (thesis section 3.5, refined as in etcd's findConflictByTerm). Terms before this log's start are unknown, so there are two special
+   * cases. If `index` is before the start, the result is `index`. Otherwise, if the start's term is above `term`, the result is the index just before
+   * the start.
    */
   lastIndexWithTermAtMost (index: LogIndex, term: Term): LogIndex {
     if (index < this.#start.index) return index

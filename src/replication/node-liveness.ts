@@ -30,9 +30,11 @@ export interface LivenessEffects {
 const NODE_HEARTBEATS_PER_TIMEOUT = 2.5
 
 /**
- * The shortest gap between two heartbeats, as a share of the interval. Heartbeats are due at multiples of the interval. The share is below 1, so a
- * heartbeat that was sent a little late does not delay the next one. In each pair of nodes, one sends first and the other answers. The answering node
- * sets its timer half an interval later, because its answer counts as a heartbeat and usually goes out before the timer fires.
+ * The shortest gap from one heartbeat to the timer for the next, as a share of the interval. The timer is set to the first multiple of the interval
+ * after this gap. With a share of 1, a heartbeat that was sent a little late would make the timer skip a multiple.
+ *
+ * In each pair of nodes, one sends first and the other answers. The answering node adds half an interval to its timer. So its answer, which counts as
+ * a heartbeat, usually goes out before the timer fires.
  */
 const LATE_BEAT = 0.9
 /** At most this many intervals pass between two heartbeats. The rest of the election timeout is left for network delays. */
@@ -40,13 +42,16 @@ const GAP_MAX = 1.5
 
 /** The state of the heartbeats that this node exchanges with one other node while the two share a quiescent group. */
 class Link {
-  /** Random for each link, so that heartbeats of an earlier process or link are ignored. */
+  /** This node's session: a random number that identifies this link, so that heartbeats of an earlier process or link are ignored. */
   readonly session: number
   /** The session of the peer's heartbeats, or 0 if it is not known yet. */
   peerSession = 0
   /** Groups that are quiescent between the two nodes, and their terms. A leader adds a group as soon as it has offered quiescence to its follower. */
   readonly quiescent = new Map<PartitionId, Term>()
-  /** Groups that this node has woken. Heartbeats are numbered by round: each one from `round` on lists the group, until one is echoed. */
+  /**
+   * Groups that this node has woken. `round` is the sequence number of the first heartbeat that lists the group as woken. Later heartbeats list the
+   * group too, until the peer echoes a heartbeat that lists it.
+   */
   readonly woken = new Map<PartitionId, { readonly term: Term, readonly round: number }>()
   readonly rounds: Rounds
   heardRound = 0
@@ -125,7 +130,7 @@ export class NodeLiveness {
   /** A follower accepts its leader's offer. Returns the session to send with the answer. */
   acceptQuiescence (member: MemberId, peerSession: number, partition: PartitionId, term: Term, nowMs: number): number {
     this.#enterSession(member, this.#open(member, nowMs), peerSession, nowMs)
-    // A wake-up from an earlier session is older than this offer, and no longer applies to the group.
+    // Drops pending wake-ups of this group by this member: they come from an earlier session, so this offer supersedes them.
     this.#wakeUps = this.#wakeUps.filter((each) => each.member !== member || each.partition !== partition)
     return this.offerQuiescence(member, partition, term, nowMs)
   }
@@ -139,10 +144,11 @@ export class NodeLiveness {
   }
 
   /**
-   * To be called for every answer that accepts an offer of quiescence, after the group has handled it. Call it even if the local replica has stopped.
-   * The offer may have reached the peer only after the heartbeats that listed the group as woken, so the peer may wrongly consider the group
-   * quiescent. If this node no longer vouches for the group, the next heartbeats therefore list it as woken again. A follower calls this when
-   * it wakes, to take back its own acceptance.
+   * Makes the next heartbeats list the group as woken, unless this node still vouches for it. This corrects a peer that wrongly considers the group
+   * quiescent. That can happen if an offer of quiescence is delayed, and arrives after the heartbeats that listed the group as woken.
+   *
+   * There are two uses. The node that made an offer calls this for every acceptance that it receives, after its replica has handled the message, and
+   * even if that replica has stopped. A follower calls this when it wakes, to take back its own acceptance.
    */
   checkAcceptance (member: MemberId, partition: PartitionId, term: Term): void {
     const link = this.#links.get(member)
@@ -151,8 +157,8 @@ export class NodeLiveness {
   }
 
   /**
-   * If the peer's session is new, voids everything that was agreed in the previous one. Woken groups stay listed, because the peer may have accepted
-   * earlier offers for them.
+   * If the peer's session is new, voids everything that was agreed in the previous one. `link.woken` is kept: the peer may have accepted earlier
+   * offers of quiescence for those groups, and must still learn that they have woken.
    */
   #enterSession (member: MemberId, link: Link, peerSession: number, nowMs: number): void {
     if (link.peerSession === peerSession) return
@@ -197,7 +203,7 @@ export class NodeLiveness {
     for (const [partition, { round }] of link.woken) if (round <= heartbeat.echo) link.woken.delete(partition)
     link.heardMs = nowMs
     link.contactMs = Math.max(link.contactMs, link.rounds.beganMs(heartbeat.echo))
-    // Replies now instead of sending the next heartbeat on a timer, so that an idle process runs once per interval and not twice.
+    // Sends the next heartbeat now, as a reply. An idle process then wakes once per interval, not once to receive and again for its own timer.
     if (link.isNeeded && nowMs - link.sentMs >= this.#intervalMs / 2) this.#send(from, link, nowMs)
   }
 

@@ -33,8 +33,8 @@ export interface GroupTuning {
    */
   readonly transferBackAfterMs: number
   /**
-   * The most by which one member's clock may run slower than another's, in percent. The default, 0, means that no bound is known. If there is a
-   * bound, followers promise not to elect another leader for a certain time. During that time, the leader answers reads without asking a quorum
+   * An upper bound on how much slower one member's clock runs than another's, in percent. The default, 0, means that no bound is known. If there is
+   * a bound, followers promise not to elect another leader for a certain time. During that time, the leader answers reads without asking a quorum
    * (DESIGN.md, "Leases"). If clocks differ by more than the bound, reads may be stale. A higher value is safe with worse clocks; with a lower one,
    * leases last a little longer.
    */
@@ -112,7 +112,7 @@ export function assertGroupOptions (options: GroupOptions): void {
   assert(options.leaderLostDelayMsMax >= 0 && options.transferBackAfterMs >= 0, 'delays are not negative')
   assert(options.clockDriftPercentMax >= 0 && options.clockDriftPercentMax < 100, 'clockDriftPercentMax is at least 0 and below 100')
   assert(options.thriftyDelayMs >= 0 && options.thriftyDelayMs <= options.heartbeatMs, 'entries are held back for a heartbeat at most')
-  assert(options.inflightAppendsMax >= 1 && options.inflightBytesMax >= 1, 'an append may be under way')
+  assert(options.inflightAppendsMax >= 1 && options.inflightBytesMax >= 1, 'the in-flight limits allow at least one append')
   assert(options.appendBytesMax >= 1 && options.appendEntriesMax >= 1, 'an append has room for an entry')
   assert(options.uncommittedBytesMax >= 1 && options.snapshotTimeoutMs > 0, 'limits are positive')
 }

@@ -74,7 +74,10 @@ export class Progress {
   isUnfit = false
   /** The free space on the follower's disk, as last reported. */
   room: DiskRoom = 'ample'
-  /** Whether the follower reports that its log has reached its size limit. A follower that lacks the state machine's data cannot compact its log. */
+  /**
+   * Whether the follower reports that its log has reached its size limit. It reports this only while it lacks the state machine's data, because it
+   * cannot compact its log then.
+   */
   isLogFull = false
   /** Whether the follower's log or votes are damaged, as it has reported or its answers have shown. */
   hasLostLog = false
@@ -210,8 +213,9 @@ export class Progress {
   }
 
   /**
-   * Whether only a snapshot can bring the follower up to date. That includes a follower with a full disk: if the state has shrunk, the disk may
-   * have room for a snapshot, but not for all the entries that the follower has missed.
+   * Whether only a snapshot can bring the follower up to date. This is also true of a follower that is sent no entries because its disk or log is
+   * full (`isSkipped`). Its disk may have no room for all the entries that it has missed, but enough for a snapshot, if the
+   * partition's data has shrunk in the meantime.
    */
   get needsSnapshot (): boolean {
     return this.#mode === 'snapshot' || this.wantsSnapshot || this.isSkipped
@@ -232,7 +236,7 @@ export class Progress {
   }
 
   sent (lastIndex: LogIndex, bytes: number): void {
-    assert(this.#mode === 'replicate' && lastIndex >= this.#nextIndex, 'only replication sends ahead')
+    assert(this.#mode === 'replicate' && lastIndex >= this.#nextIndex, 'sent() requires replicate mode and an append with new entries')
     this.inflight.add(lastIndex, bytes)
     this.#nextIndex = toLogIndex(lastIndex + 1)
   }

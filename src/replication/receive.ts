@@ -19,7 +19,7 @@ export function receive (state: ReplicaState, roles: Roles, from: MemberId, mess
     const { log, installing } = state
     // The notice says that the group has removed this replica. Before the replica is deleted, it applies the entries that the notice shows to be
     // committed. One of them may split the partition, which creates a replica of a new partition on this node. The new partition may need that
-    // replica for its quorum (simulator, --scaling 50095).
+    // replica for its quorum (found by the simulator with `--scaling`, seed 50095).
     if (roles.current.role !== 'leader' && !installing && log.has(message.agreedIndex, message.agreedTerm)) state.commitTo(message.agreedIndex)
     state.learnRemoval(message.index)
     return
@@ -29,7 +29,8 @@ export function receive (state: ReplicaState, roles: Roles, from: MemberId, mess
     const { effects, log } = state
     effects.sendAfter(from, state.removalNoticeTo(message.lastIndex))
     // The candidate was either removed, or added by a configuration that is not committed here yet. Its log shows which. A removed member never gets
-    // the entry that removes it, so its log is behind this replica's. Any other candidate must have been added, and its request is handled as usual.
+    // the entry that removes it, so its log is behind this replica's. A candidate whose log is not behind must have been added, and its request is
+    // handled as usual.
     if (!log.isCoveredBy(message)) return
   }
   if (message.term > state.term && !enterNewerTerm(roles, message)) return

@@ -29,8 +29,8 @@ export const isRecoveryTerm = (term: Term): boolean => term <= ReplicaState.term
 
 /**
  * The position at which the log starts again when a group continues after its quorum was permanently lost. No replica acknowledged anything at or
- * after this position before the recovery. So a replica with an older log has to install a snapshot. That brings its log past any vote floor from
- * before the recovery (`GroupBoot.voteFloor`, the index that a replica must reach before it votes), so the replica is allowed to vote.
+ * after this position before the recovery. So a replica with an older log has to install a snapshot. A replica may not vote until its log reaches
+ * the index `GroupBoot.voteFloor`. The snapshot takes the log past any `voteFloor` set before the recovery, so the replica can then vote.
  * @param term the result of `recoveryTerm`
  */
 export const recoveredStart = (term: Term): LogPosition => ({ index: toLogIndex(term * INDEXES_PER_TERM), term })

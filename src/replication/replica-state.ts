@@ -133,15 +133,16 @@ export class ReplicaState {
   /**
    * The committed log position at which the group has removed this replica, or undefined if this replica knows of no removal.
    *
-   * A removal notice is ignored if the configuration in force here has a higher index than the notice, because the group may have added this replica
-   * again. Otherwise the notice counts, even if that configuration contains this replica. In that case, the group has either superseded that
-   * configuration or never committed it.
+   * A removal notice says that, as of a committed index, this replica is not a member. The notice is ignored if the newest configuration in this
+   * replica's log has a higher index, because the group may have added the replica again. Otherwise the replica is removed, even if its newest
+   * configuration still lists it: the group must have replaced that configuration since, or never committed it.
    *
-   * A learner that has not caught up may act on an old notice. That is safe: the learner is deleted and created again, and cannot vote before it has
-   * confirmed the configuration that added it.
+   * A learner that was removed and then added again may obey the old notice, if its log does not yet contain the configuration that added it again.
+   * That is safe: the learner is just deleted and created again, and it is never promoted to voter before it has stored that configuration.
    *
-   * The result becomes the vote floor of the next replica on this node, which is the index that its log must reach before it may vote. That floor
-   * must cover everything that earlier replicas acknowledged, so the result is never below this replica's own floor.
+   * If this node later gets a new replica of the partition, the returned index becomes its vote floor: the new replica may not vote until its log
+   * reaches that index. The floor must cover everything that earlier replicas on this node acknowledged, so the returned index is never below this
+   * replica's own floor.
    */
   get retiredIndex (): LogIndex | undefined {
     const index = this.#removalIndex
@@ -254,7 +255,7 @@ export class ReplicaState {
   /** Installs a snapshot as of `lastIndex`. Later entries are kept if the log contains that position with the same term (Raft paper, figure 13). */
   install (lastIndex: LogIndex, lastTerm: Term, configuration: LoggedConfiguration): void {
     assert(this.installing, 'a snapshot is installed after it was offered')
-    assert(lastIndex >= this.#appliedIndex && lastIndex >= this.log.startIndex, 'a snapshot never takes the state back')
+    assert(lastIndex >= this.#appliedIndex && lastIndex >= this.log.startIndex, 'a snapshot is never older than the applied state or the start of the log')
     if (this.log.has(lastIndex, lastTerm)) {
       this.log.compact(lastIndex)
       this.configurations.compactedTo(lastIndex)
@@ -337,9 +338,9 @@ export class ReplicaState {
   }
 
   /**
-   * No correct group ever reaches this term. Messages with a higher one are ignored, so that a single hostile message cannot use up all terms. A
-   * group that recovers from a lost quorum computes its new log index from its term (`recoveredStart`). Even at this term, that index is a safe
-   * integer.
+   * The upper limit for terms, which no correct group ever reaches. Messages with a higher term are ignored, so that a single hostile message cannot
+   * use up all terms. The limit is low enough that `recoveredStart` always returns a safe integer as the index. (That function computes, from a term,
+   * where the log restarts after a group has lost its quorum.)
    */
   static readonly termMax = toTerm(2 ** 40)
 }

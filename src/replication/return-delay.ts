@@ -28,8 +28,8 @@ export class ReturnDelay {
   #delayed: MemberId | 0 = 0
   #delayMs = 0
   /**
-   * The last time at which the leader changed or the delayed voter was unreachable. A new leader cannot know of earlier interruptions, so the change
-   * of leader counts as one.
+   * The time of the last interruption, from which the delay runs. An interruption is any moment at which the delayed voter is unreachable. A change
+   * of leader also counts as an interruption, because the new leader cannot know whether that voter was reachable before.
    */
   #interruptedMs = -Infinity
 
@@ -37,7 +37,10 @@ export class ReturnDelay {
     this.#options = options
   }
 
-  /** To be called when the leader of a new term is known, and when a return begins or fails. A failed return thus counts as a brief leadership. */
+  /**
+   * To be called when the leader of a new term is known. Also to be called with the preferred voter as `leader` when a return begins, and with this
+   * replica as `leader` if the return fails. A failed return thus looks as if the preferred voter had led briefly.
+   */
   ledBy (leader: MemberId, preferred: MemberId | undefined, nowMs: number): void {
     if (leader === this.#leader) return
     if (preferred !== undefined && preferred === this.#leader) this.#lost(preferred, nowMs)

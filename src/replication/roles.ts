@@ -105,8 +105,7 @@ export class Roles {
     this.forwarded.refuseAll()
     if (term > this.#state.term) this.#state.enterTerm(term)
     const following = new Following(this.#state, this.forwarded, before.role === 'leader' ? 0 : before.electionMs)
-    // A follower that only learns of a newer term keeps its election timer. Otherwise a candidate that cannot win would delay the campaigns of
-    // others.
+    // A newer term alone does not reset a follower's election timer. If it did, a candidate that cannot win would delay the campaigns of others.
     if (before.role !== 'follower') following.resetElectionTimer()
     this.#current = following
     return following
@@ -160,7 +159,7 @@ export class Roles {
 
   #lead (): void {
     this.#campaigns = 0
-    this.#state.isContradicted = false // from now on, this log is the group's log
+    this.#state.isContradicted = false // this replica's log is now the leader's log, so the two cannot contradict each other
     this.#state.leaderKnown(this.#state.self)
     this.#current = new Leadership(this.#state)
     this.#state.effects.becameLeader = true
@@ -209,7 +208,7 @@ export class Roles {
 
   /**
    * Steps down after this leader has committed a configuration in which it is not a voter, and tells a successor to campaign (thesis section 4.2.2).
-   * If this replica remains a learner, it does not count as removed, because the group may need the entries that it has.
+   * If this replica stays in the group as a learner, it does not count as removed, because the group may need the entries that it has.
    */
   retire (leadership: Leadership): void {
     const { effects, partition, term, commitIndex, self } = this.#state
@@ -232,7 +231,8 @@ export class Roles {
       if (granted && !this.#hasYielded) this.#yieldTo(from, request)
       return
     }
-    if (this.#state.isBoundByPromise && !request.transfer) return // no reply: after a refusal, the candidate would not ask again in this term
+    // Stay silent instead of refusing, so that the candidate asks again. It would take a refusal as final for this term.
+    if (this.#state.isBoundByPromise && !request.transfer) return
     if (this.#current.role === 'candidate') this.#current.onRival()
     const isFree = vote === from || (vote === 0 && this.#current.leader === 0)
     const granted = isUpToDate && isFree

@@ -16,8 +16,8 @@ const GIVEN_UP_MS = 300
 const OUTDATED_MS = 1000
 /**
  * There are two streams to each member: a regular one, and an urgent one for messages that must not wait behind entries. The regular stream counts as
- * backed up when `BYTES_MIN` bytes are in flight, or when a heartbeat is overdue while `SLOW_SHARE` of that amount is in flight. It then stays backed
- * up for this many ms, so that messages do not constantly switch streams.
+ * backed up when at least `BYTES_MIN` bytes are in flight. If the answer to a heartbeat is overdue, `SLOW_SHARE * BYTES_MIN` bytes are enough.
+ * The stream then counts as backed up for this many ms, so that messages do not constantly switch streams.
  */
 const BACKED_UP_MS = 5000
 /**
@@ -174,9 +174,11 @@ export class SendWindows {
   }
 
   /**
-   * Whether a message to this member takes the urgent stream. Appends must stay in order, so they take it only if their group asks for that. Append
-   * replies, read requests and read replies are frequent, and take it once the regular stream is backed up. Votes and node heartbeats are rare, and a
-   * single late one can cost a leader its leadership. So they take the urgent stream as soon as a delay is possible (`mayDelay`).
+   * Whether a message to this member is sent on the urgent stream.
+   * - Appends: no, because they must stay in order. (A group can bypass this check with `sendUrgent`.)
+   * - Append replies, read requests and read replies, which are frequent: only while the regular stream is backed up.
+   * - Votes and node heartbeats: also as soon as a delay is possible (`mayDelay`). They are rare, and a single late one can cost a leader its
+   *   leadership.
    */
   isUrgent (member: MemberId, kind: (ReplicationMessage | NodeHeartbeat)['kind'], nowMs: number): boolean {
     const window = kind === 'append' ? undefined : this.#windows.get(member)

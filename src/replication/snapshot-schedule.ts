@@ -36,7 +36,7 @@ export class SnapshotSchedule {
     return nowMs < this.#needsLogUntilMs
   }
 
-  /** The follower will need the log after this position once the snapshot is installed. Undefined if no snapshot was sent recently. */
+  /** The index after which the leader must keep its log entries for this follower. Undefined if no snapshot was sent recently. */
   neededFrom (nowMs: number): LogIndex | undefined {
     return this.needsLog(nowMs) ? this.#fromIndex : undefined
   }

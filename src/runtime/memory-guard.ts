@@ -97,7 +97,8 @@ export class MemoryGuard implements MemoryGauge {
 export function guardMemory (limits: HeapLimits): MemoryGauge {
   setFlagsFromString('--expose-gc')
   setFlagsFromString('--no-concurrent-array-buffer-sweeping') // otherwise dead buffers are still counted when a collection returns
-  if (limits.budgetBytes < YOUNG_GROWS_FROM_BYTES) setFlagsFromString('--semi-space-growth-factor=1') // V8 reads the size limit only at startup
+  // V8 reads the young generation's size limit only at startup. So a growth factor of 1 is used instead to keep the young generation small.
+  if (limits.budgetBytes < YOUNG_GROWS_FROM_BYTES) setFlagsFromString('--semi-space-growth-factor=1')
   const collect = runInNewContext('gc') as (options?: { readonly type: 'minor' }) => void
   const guard = new MemoryGuard({
     usedBytes: () => {

@@ -3,7 +3,8 @@ import type { Database } from './level-entries.js'
 const MEBIBYTE = 1024 * 1024
 
 /**
- * LevelDB compacts its first level once it has this many tables, and its second level once it exceeds this many MiB. Both are constants of LevelDB.
+ * LevelDB compacts its first level once that level has `FIRST_TABLES_MIN` tables, and its second level once that level exceeds
+ * `SECOND_MEBIBYTES_MIN` MiB. Both values are fixed in LevelDB.
  */
 const FIRST_TABLES_MIN = 4
 const SECOND_MEBIBYTES_MIN = 10

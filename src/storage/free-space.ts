@@ -9,8 +9,9 @@ const REFRESH_INTERVAL_MS = 1000
 const REFRESH_IDLE_INTERVAL_MS = 10_000
 
 /**
- * The reserve is space that is kept free for compactions and restarts. Space is short if the free space above the reserve is less than both
- * `SHORT_SHARE` of the file system and `SHORT_BYTES`. While space is short, the space of deleted data is freed more eagerly.
+ * The reserve is space that is kept free for compactions and restarts. `FreeSpace.isShort` is true if the free space above the reserve is less than
+ * both `SHORT_SHARE` of the file system and `SHORT_BYTES`. The space of deleted data is then freed more eagerly. This happens before `FreeSpace.room`
+ * returns `short`.
  */
 const SHORT_SHARE = 1 / 8
 const SHORT_BYTES = 2 * 1024 ** 3
@@ -54,7 +55,7 @@ export interface Reserve {
 /**
  * Tracks how much of a file system the node may still use. The free space is measured in the background, once a second while it is queried. Bytes
  * written since the last measurement are subtracted, so that a second of writing cannot use up the reserve unnoticed. If a measurement fails, the
- * last one remains in use. When space gets short, a part of the reserve is held as ballast.
+ * last one remains in use. When free space falls below `BALLAST_BELOW` times the reserve, the ballast file is written to occupy part of the reserve.
  */
 export class FreeSpace {
   readonly #path: string

@@ -108,7 +108,7 @@ export class LevelDisk implements Disk {
     return this.#opened.backlog.isLarge
   }
 
-  /** Returns all entries of a range, read in bounded chunks, for data that has to be in memory. @throws {DiskError} */
+  /** Reads a range in bounded chunks, and returns all its entries at once. Meant for data that has to be in memory anyway. @throws {DiskError} */
   async scan (range: KeyRange): Promise<DiskEntry[]> {
     const found: DiskEntry[] = []
     for await (const chunk of readChunks(this.#database, range, SCAN_CHUNK_BYTES)) {

@@ -77,8 +77,8 @@ export class LevelTarget implements WriteTarget {
   }
 
   /**
-   * @param isRepeated whether the batch is written again after the database was reopened. If so, it does not wait for a compaction to free space,
-   * because that compaction might fail like the previous one
+   * @param isRepeated whether the batch is written again after the database was reopened. If so, the write does not wait for a compaction to free
+   * space: the disk has just been full, so the compaction might fail too
    */
   async #write (operations: readonly DiskOperation[], isRepeated: boolean): Promise<void> {
     let sizeBytes = 0

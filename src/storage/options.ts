@@ -16,9 +16,10 @@ export interface LevelDiskOptions {
    */
   readonly cacheBytes: number
   /**
-   * This many bytes are collected in memory and in one log file before they are written to a table. A higher value means fewer compactions, and
-   * records that are soon deleted, such as Raft log entries, never reach a table. (Going from 8 to 24 MiB gave a sixth more writes per second with
-   * values of 1 KiB, and a quarter more with 4 KiB.) With a lower value, the two buffers take less memory, and a start after a crash is faster.
+   * This many bytes are collected in memory and in one log file before they are written to a table. With a higher value, there are fewer compactions,
+   * and short-lived records, such as Raft log entries, are deleted before they reach a table. (Going from 8 to 24 MiB gave a sixth more writes per
+   * second with values of 1 KiB, and a quarter more with 4 KiB.) With a lower value, LevelDB's two write buffers take less memory, and a start after
+   * a crash is faster.
    */
   readonly writeBufferBytes: number
   /**
@@ -51,8 +52,8 @@ const BUFFERS_PER_DISK = 256
 const TABLES_PER_DISK = 512
 
 /**
- * An upper bound of the size of LevelDB's second level when the first level is compacted. It allows for large values, which make the level's tables
- * larger than usual.
+ * An upper bound on the size of LevelDB's second level at the time the first level is compacted into it. The bound allows for records with large
+ * values, which make tables larger than usual.
  */
 const SECOND_LEVEL_BYTES = 16 * MEBIBYTE
 
@@ -70,8 +71,8 @@ export const startBytesOf = ({ writeBufferBytes }: LevelDiskOptions): number => 
 const compactionBytesOf = (options: LevelDiskOptions): number => 8 * options.writeBufferBytes + SECOND_LEVEL_BYTES + startBytesOf(options)
 
 /**
- * The share of the reserve that is held as ballast (a file that keeps other programs from taking the space). It is enough for a start and one
- * compaction. The same amount is kept free for the next compaction.
+ * The share of the reserve that is held as ballast (a file that keeps other programs from taking the space). This share is enough for a start after a
+ * crash and one compaction. A second, equal share of the reserve is kept free for the next compaction.
  */
 export const BALLAST_SHARE = 0.4
 

@@ -48,9 +48,10 @@ const REST_FACTOR_SHORT = 0.5
 const REST_MS_MAX = 10_000
 
 /**
- * Frees the space of deleted and overwritten data. LevelDB compacts a range of keys when much is written to it. But deletions are small, so the files
- * of a database from which everything was deleted would keep their size. Therefore this class regularly compares the space that each range takes with
- * the size of the data that should be in it. Ranges with a large difference are compacted in LevelDB's own thread, one slice at a time.
+ * Frees the space of deleted and overwritten data. LevelDB compacts a range of keys when much is written to it. Deletions write too few bytes to
+ * trigger that, so the database's files would keep their size even if every key were deleted. Therefore this class regularly compares the space that
+ * each range takes with the size of the data that should be in it. Ranges with a large difference are compacted in LevelDB's own thread, one slice at
+ * a time.
  */
 export class Reclaimer {
   readonly #database: Database

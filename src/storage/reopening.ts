@@ -11,7 +11,7 @@ const CHECK_INTERVAL_MS = 100
 /**
  * If the disk is full again within `SOON_MS` of a recovery, the next recovery first waits until the whole reserve (the space set aside for
  * compactions and restarts) is free. This wait has a time limit, which grows by `PATIENCE_MS` with each such recovery, up to `PATIENCE_MS_MAX`. Once
- * the limit has passed, the recovery only waits for enough space to open the database.
+ * the limit has passed, the recovery no longer needs the whole reserve, just enough space to open the database.
  */
 const SOON_MS = 60_000
 const PATIENCE_MS = 250
@@ -19,9 +19,9 @@ const PATIENCE_MS_MAX = 5000
 
 /**
  * Recovers a database after the disk had no space for one of its files (a log, a table or the manifest). LevelDB then either refuses all writes,
- * or appends after a torn record. The remedy is to reopen the database. As after a crash, it then contains all data that were durable: LevelDB
- * writes the contents of its logs to new tables, syncs them, and deletes incomplete tables. Until there is space for these new tables, the database
- * stays open for reads.
+ * or appends after a torn record. The remedy is to reopen the database. Reopening keeps all data that were durable, just like a restart after a
+ * crash: LevelDB writes the contents of its logs to new tables, syncs them, and deletes incomplete tables. Until there is space for these new tables,
+ * the database stays open for reads.
  *
  * If a compaction needs more space than there is, the disk is soon full again. Recovering still helps: some writes succeed after each
  * recovery, and the deletions among them make the next compaction smaller.

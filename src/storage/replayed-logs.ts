@@ -27,8 +27,8 @@ export async function measureOpeningBytes (directory: string): Promise<number> {
 
 /**
  * The write-ahead logs that LevelDB replays and deletes when it opens a database. If a log is damaged, LevelDB skips batches and continues with later
- * ones. Acknowledged keys and Raft votes would then be missing. So each log gets a hard link, which preserves it until it has
- * been checked. Only the last batch may be incomplete: a power failure can interrupt a batch that was never acknowledged.
+ * ones. Acknowledged keys and Raft votes would then be missing. So each log gets a hard link, which preserves it until it has been checked. The check
+ * tolerates damage only in the last batch, because a power failure may have interrupted that batch before it was acknowledged.
  */
 export class ReplayedLogs {
   readonly #directory: string

@@ -3,15 +3,16 @@ import type { DiskError, DiskOperation, KeyRange } from '../ports/index.js'
 import { toDiskError } from './disk-errors.js'
 
 /**
- * At most this many calls may wait at the same time. A node has one batch in progress, and a few more while it installs snapshots. Thousands of calls
- * would be a bug.
+ * At most this many calls of `write` and `clear` may wait at the same time. A node has one batch in progress, and a few more while it installs
+ * snapshots. Thousands of calls would be a bug.
  */
 const JOBS_WAITING_MAX = 4096
 
 /**
- * A clear deletes a range of keys in chunks. After each chunk it pauses for the chunk's duration multiplied by this factor, unless something waits
- * for the clear. Most clears delete the data of a replica that has moved to another node. This is not urgent, and clients' requests need the disk and
- * the processor. With a higher value, the space is freed later. With a lower one, latencies rise while replicas move.
+ * A clear (a call of `WriteQueue.clear`) deletes a range of keys in chunks. After each chunk it pauses for the chunk's duration multiplied by this
+ * factor, unless something waits for the clear. Most clears delete the data of a replica that has moved to another node. This is not urgent, and
+ * clients' requests need the disk and the processor. With a higher value, the space is freed later. With a lower one, latencies rise while replicas
+ * move.
  */
 const REST_PER_CHUNK = 8
 /**
@@ -57,8 +58,8 @@ interface RunningClear {
  * run if none of its keys are in the range. So the deletion of a large replica does not delay writes of other replicas. After each chunk the clear
  * pauses, unless a write or the caller waits for the clear to end.
  *
- * After the first failure, all waiting and all later calls fail with the same error, because LevelDB itself would keep appending to its log after a
- * torn record.
+ * A failed write may leave a torn record in LevelDB's log, and LevelDB itself would keep appending after that record. So after the first failure, all
+ * waiting and all later calls fail with the same error.
  */
 export class WriteQueue {
   readonly #target: WriteTarget
@@ -94,7 +95,7 @@ export class WriteQueue {
 
   /**
    * Refuses all later calls. Earlier writes are still completed, but clears are abandoned unless a write waits for them. A clear may take minutes,
-   * and the next process will continue it. Resolves once nothing is running.
+   * and the node will continue it after a restart. Resolves once nothing is running.
    */
   async close (refusal: DiskError): Promise<void> {
     this.#refusal ??= refusal

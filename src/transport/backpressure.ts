@@ -22,8 +22,8 @@ const READ_HIGH_BYTES = 256 * 1024
 const READ_LOW_BYTES = 64 * 1024
 
 /**
- * Whether a writer should wait before it sends more. The writer then waits for the stream's event `drain`. With an `unsentBytesMax` of 0, it waits
- * for `idle`, which means that all bytes are sent.
+ * Whether a writer should wait for the stream's `drain` event before sending more. A writer that passes 0 as `unsentBytesMax` should wait for the
+ * `idle` event instead, which means that all bytes are sent.
  */
 export const isFull = (stream: Stream, unsentBytesMax = UNSENT_BYTES_MAX): boolean => stream.writableNeedsDrain || stream.writeBufferLength > unsentBytesMax
 

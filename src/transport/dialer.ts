@@ -124,8 +124,8 @@ export class Dialer {
 
   /**
    * Dials the first address. If that takes too long, the other addresses are probed with plain TCP connections (`ReachableAddresses`). When one of
-   * them accepts, the dial to the first address is aborted and the reachable address is dialled. Given all the addresses, libp2p would try them
-   * one by one.
+   * them accepts, the dial to the first address is aborted and the reachable address is dialled. The addresses are not passed to libp2p in one
+   * call, because libp2p would try them one by one.
    */
   async #connect ([first, ...others]: readonly Libp2pMultiaddr[], signal: AbortSignal): Promise<Connection> {
     if (first === undefined) throw new Error('there is no address to dial')
@@ -160,7 +160,10 @@ export class Dialer {
     }
   }
 
-  /** If the peer rejects the cluster secret and this node has a fallback secret, redials immediately: `encrypter` then uses the other secret. */
+  /**
+   * If the peer rejects the cluster secret and this node has a fallback secret, redials immediately. The handshake (`encrypter.ts`) switches to the
+   * other secret by itself.
+   */
   async #dialAddress (address: Libp2pMultiaddr, signal: AbortSignal): Promise<Connection> {
     try {
       return await this.#node.dial(address, { signal })

@@ -20,7 +20,7 @@ export interface DiscoveryHost {
   storedAddresses (peer: PeerId): Promise<Libp2pMultiaddr[]>
 }
 
-/** Maximum number of peers for which the last lookup is remembered, so that it is not repeated too soon. */
+/** The time of each peer's last address lookup is remembered, to avoid repeating the lookup too soon. At most this many peers are remembered. */
 const LOOKUPS_REMEMBERED_MAX = 1024
 /** Maximum number of answers for one `findAddresses`. More would only come from faulty or malicious peers. */
 const ANSWERS_MAX = 8

@@ -5,7 +5,7 @@ import { isWrongSecret } from './dial-errors.js'
 
 /** A node's Noise handshake prologues, each derived from a cluster secret (`derivePrologue`). An empty prologue means "no secret". */
 export interface Prologues {
-  /** Used for every inbound connection, and first for outbound ones. */
+  /** Used for every inbound connection. Outbound connections try it before `fallback`. */
   readonly own: Uint8Array
   /** Used for outbound connections to addresses at which `own` was refused. Undefined unless the secret is being changed. */
   readonly fallback: Uint8Array | undefined

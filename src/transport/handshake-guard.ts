@@ -8,7 +8,7 @@ const HANDSHAKE_START = Buffer.from('\x13/multistream/1.0.0\n\x07/noise\n')
  * Rejects connections that do not start like those of a libp2p node. libp2p's own reader parses a length prefix one byte at a time, without yielding
  * to the event loop (@libp2p/utils 7.4.1, `lpStream`). In a measurement here, one megabyte of 0xff from an unknown client blocked the process for
  * five seconds, and no timeout could fire. After the 28 bytes of `HANDSHAKE_START`, the noise layer takes over. Its length prefixes always have two
- * bytes, so they cannot block the process. libp2p calls this hook a protector, because it is meant for pre-shared keys.
+ * bytes, so they cannot block the process. This class plugs into libp2p as a `ConnectionProtector`, a hook that is meant for pre-shared keys.
  */
 export class HandshakeGuard implements ConnectionProtector {
   /** @throws {Error} if the first bytes differ, or do not arrive in time; libp2p then closes the connection */

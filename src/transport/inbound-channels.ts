@@ -7,8 +7,8 @@ import { messageOf, toError } from './errors.js'
 import { FrameDecoder, FrameTooLongError } from './frame-decoder.js'
 
 /**
- * The buffer space for partly received long frames (over 64 KiB), shared by all peers that are trusted but are not cluster members. It is large
- * enough for any frame that such a peer needs to send.
+ * The buffer space for partly received long frames (over 64 KiB), shared by all peers that are allowed to send such frames (see `trust`) but are not
+ * listed in the cluster map. It is large enough for any frame that such a peer needs to send.
  */
 export const NON_MEMBER_FRAME_BYTES_MAX = 8 * 1024 * 1024
 

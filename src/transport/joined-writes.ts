@@ -14,12 +14,14 @@ const NOISE_LENGTH_BYTES = 2
 const JOINED_BYTES_MAX = 65_519
 /**
  * Window updates are held back until another frame is sent, or until they grant the peer this many bytes in total. This is a quarter of a stream's
- * window. A peer that has sent this much can stop and wait for an update (`WireLimit`), so the value must never be raised.
+ * window. The value must never be raised: a peer that still uses the old value may stop after sending that many bytes (`WireLimit`), and wait for an
+ * update that this node is still holding back.
  */
 export const HELD_WINDOW_BYTES_MAX = 64 * 1024
 /**
- * A connection is closed if yamux sends this many frames while the socket is full. Streams wait for the socket, but yamux answers each ping and each
- * new stream at once. Without this limit, a peer that keeps sending those and never reads would make this node buffer all the answers.
+ * A connection is closed if yamux sends this many frames while the socket is full. The data of streams wait until the socket has room, but yamux
+ * immediately answers each ping and each request to open a stream. Without this limit, a peer that keeps sending pings or such requests and never
+ * reads would make this node buffer all the answers.
  */
 export const FRAMES_WHILE_FULL_MAX = 4096
 
@@ -57,7 +59,8 @@ export function avoidLengthErrors (connection: MessageStream): void {
 /**
  * Joins everything that yamux sends within one microtask into one noise message, including window updates. Yamux 8 answers each data frame with an
  * immediate window update, which costs both sides a message, its encryption and a wake-up. At low rates, the updates cost as much as the data
- * (measured here: a Raft leader wrote to its sockets 14 times for one client request to set a value, 10 of them for window updates and lengths).
+ * (measured here: a Raft leader wrote to its sockets 14 times for one client request to set a value, 10 of them for window updates and the length
+ * prefixes of noise messages).
  */
 export function joinFrames (connection: MessageStream): void {
   const send = connection.send.bind(connection)

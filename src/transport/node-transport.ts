@@ -44,7 +44,7 @@ export interface Libp2pTransport extends Transport {
 const CHANNEL_STREAMS_MAX = 4
 /** How long, in ms, a stopping node waits for its peers to read its last frames. */
 const FLUSH_TIMEOUT_MS = 500
-/** The tag by which the DHT makes libp2p dial a peer again. */
+/** The DHT puts this tag on peers in libp2p's peer store. When a tagged peer disconnects, libp2p dials it again. */
 const DHT_KEEP_ALIVE_TAG = 'keep-alive-kad-dht'
 
 /** Implements the `Transport` interface with libp2p. `start` must be called first. */
@@ -249,8 +249,8 @@ export class NodeTransport implements Libp2pTransport {
   }
 
   /**
-   * Accepts a stream as soon as its connection is in use. A second connection to a peer is not used until this node knows which process is at the
-   * other end, since several processes can have the same peer id. Streams of connections that are never used are reset.
+   * Accepts a stream, but may have to wait first. Several processes can have the same peer id, so this node does not use a second connection to a
+   * peer until it knows which process is at the other end. That connection's streams wait until then, and are reset if it is never used.
    */
   #accept (stream: Stream, connection: Connection, accept: (link: PeerLink) => void): void {
     const link = this.#links.get(connection.remotePeer.toString())

@@ -75,8 +75,8 @@ export interface TransportLimits {
   /** Maximum number of inbound snapshot streams of all peers together. */
   readonly snapshotsMax: number
   /**
-   * The delay in ms between a new connection and the publication of this node's provider record in the DHT. Other members find this node through that
-   * record. The delay lets the new peer enter the DHT's routing table first.
+   * How long this node waits after a new connection, in ms, before it publishes its provider record (the DHT entry through which other members find
+   * this node). The delay lets the newly connected peer enter the DHT's routing table first.
    */
   readonly discoveryDelayMs: number
   /** How long to wait before publishing the provider record again if no peer accepted it, in ms. */
@@ -87,7 +87,7 @@ export interface TransportLimits {
   readonly discoveryIntervalMs: number
   /** Timeout of one DHT lookup. */
   readonly lookupTimeoutMs: number
-  /** Minimum ms between two lookups of one peer, and between two searches for members. */
+  /** Minimum ms between two lookups of one peer. Also the minimum between two searches for members when `discoverySpacingMs` does not apply. */
   readonly lookupSpacingMs: number
   /**
    * Maximum unsent bytes per peer and channel (kind of traffic). If the channel's own limit (`ChannelLimit.queueBytesMax`) is lower, that applies.

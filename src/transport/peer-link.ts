@@ -45,7 +45,7 @@ const STABLE_AFTER_MS = 1000
 
 /**
  * The state of one peer: its connections (two if both sides dialled at the same time), its addresses, its channels, and when it may be dialled again.
- * All connections in use lead to the same process. There can be a second process with the same peer id, if it runs on a copy of the peer's disk.
+ * Two processes can have the same peer id, if one runs on a copy of the other's disk. The link uses connections to only one process at a time.
  */
 export class PeerLink implements ChannelHost {
   readonly peer: PeerId
@@ -58,7 +58,10 @@ export class PeerLink implements ChannelHost {
   readonly #host: LinkHost
   /** The connections in use, the oldest first. */
   readonly #connections = new Set<Connection>()
-  /** Connections that are not in use yet, because they might lead to a second process with this peer id. Each has callbacks to run once in use. */
+  /**
+   * Connections that are not in use yet, because they might lead to a second process with this peer id. Each has callbacks that run when it is taken
+   * into use.
+   */
   readonly #waiting = new Map<Connection, Array<() => void>>()
   readonly #channels = new Map<ChannelName, OutboundChannel>()
   readonly #backoff: Backoff

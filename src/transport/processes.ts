@@ -67,7 +67,7 @@ export class Processes {
     return this.#identities.get(connection)?.listening ?? toMultiaddr(connection.remoteAddr)
   }
 
-  /** Sends one frame of the cluster channel on a connection that is otherwise not used, and closes it. */
+  /** Refuses a new connection: sends `frame`, which gives the reason, on the cluster channel, and then closes the connection without further use. */
   async refuse (connection: Connection, frame: Uint8Array): Promise<void> {
     const { protocol } = channelTable.cluster
     try {

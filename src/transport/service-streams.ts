@@ -48,7 +48,7 @@ function limited (stream: Stream, bytesMax: number): Stream {
     }
     bytes += data.byteLength + CHUNK_OVERHEAD_BYTES
     if (bytes > bytesMax) stream.abort(new Error(`more than ${bytesMax} bytes were sent to a service`))
-    else onData.call(stream, new Uint8Array(data.subarray())) // a copy, because a view would keep its whole noise message in memory
+    else onData.call(stream, new Uint8Array(data.subarray())) // a copy, because a view would keep the whole decrypted message in memory
   }
   return stream
 }

@@ -44,6 +44,9 @@ export async function createTransport (options: TransportOptions, onInput: (inpu
   return transport
 }
 
-/** All addresses of the listeners. By default, libp2p withholds public addresses that AutoNAT has not verified. */
+/**
+ * The addresses to announce, taken directly from the listeners. libp2p's own list is not used, because it omits public addresses that AutoNAT
+ * (libp2p's reachability check) has not verified.
+ */
 const listeningAt = (listeners: ReadonlySet<Listener>, self: string): Libp2pMultiaddr[] =>
   addressesToAnnounce([...listeners].flatMap((listener) => listener.getAddrs())).map((address) => address.encapsulate(`/p2p/${self}`))

@@ -3,7 +3,7 @@ import { HELD_WINDOW_BYTES_MAX } from './joined-writes.js'
 
 /**
  * How much queueing delay the bytes in flight may add to a round trip, in ms. With a higher value, votes, heartbeats and probes wait longer on a slow
- * link. With a lower one, short stalls of either node lower the limit.
+ * link. With a lower value, even a short stall of either node reduces the number of bytes that may be in flight (`WireLimit`).
  */
 const QUEUE_MS = 150
 /**
@@ -78,7 +78,7 @@ interface YamuxStream {
   handleWindowUpdate (frame: { readonly header: { readonly length: number } }): void
 }
 
-/** The internals of its muxer, which calls `ping` when it starts and from time to time after that. */
+/** The internals of a yamux muxer. The muxer calls `ping` when it starts and from time to time after that. */
 interface YamuxMuxer {
   _newStream (...args: unknown[]): YamuxStream
   ping (options?: unknown): Promise<number>

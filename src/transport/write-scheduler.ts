@@ -50,7 +50,7 @@ export class WriteScheduler {
       const writers = this.#writers[priority]
       for (let idle = 0; idle < writers.length;) {
         const writer = writers.shift()
-        assert(writer !== undefined, 'a writer is left')
+        assert(writer !== undefined, 'the list of writers is not empty')
         writers.push(writer)
         idle = writer.write() ? 0 : idle + 1
       }

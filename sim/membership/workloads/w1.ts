@@ -25,7 +25,10 @@ const published: Record<ModeName, { readonly first: readonly [number, number], r
   'lifeguard': { first: [12.45, 17.90], full: [12.91, 18.05] },
   'gokeydb': undefined
 }
-/** Table VII of the same paper, at α = 4 and β = 6: 83.12 % of SWIM's 12.44 s, and 84.42 % of its 12.90 s. */
+/**
+ * Lifeguard's median seconds until first detection and until full dissemination, with the suspicion timeout's multipliers at α = 4 and β = 6.
+ * Table VII of the same paper gives them relative to plain SWIM: 83.12 % of 12.44 s, and 84.42 % of 12.90 s.
+ */
 const ALPHA_4_FIRST_S = 10.34
 const ALPHA_4_FULL_S = 10.89
 
@@ -43,7 +46,7 @@ export function measureThreshold (name: ModeName, request: WorkloadRequest): Lat
   return latencies
 }
 
-/** Detection latency of members that block once, all at the same time. */
+/** Measures how soon blocked members (which neither send nor handle messages) are declared dead. In each run, several block at the same time. */
 export const w1: Workload = {
   id: 'W1',
   title: 'threshold: C of 128 block for D',

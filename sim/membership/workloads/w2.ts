@@ -52,8 +52,8 @@ export function measureInterval (name: ModeName, request: WorkloadRequest, deal 
 }
 
 /**
- * Counts false positives (healthy members declared dead) caused by members that stall repeatedly, relative to our own implementation configured as
- * plain SWIM.
+ * Counts false positives (healthy members declared dead) while some members stall repeatedly. Each count is given as a percentage of a baseline:
+ * the count that our own implementation produces when it is configured as plain SWIM.
  */
 export const w2: Workload = {
   id: 'W2',

@@ -8,8 +8,8 @@ import type { Workload } from '../workload.js'
 
 const SIZES = [8, 40, 128, 512]
 /**
- * This workload reports two results. Result (a) is the number of probe rounds until a crashed member is probed. These are the expected means of (a)
- * for the cluster sizes in `SIZES`, if probe targets are random.
+ * This workload reports two results, (a) and (b). Result (a) is the round in which a crashed member is first probed. Each round lasts one probe
+ * period, and round 1 starts at the crash. This array holds the expected mean of (a) for each cluster size in `SIZES`, if probe targets are random.
  */
 const ROUNDS = [1.47, 1.55, 1.56, 1.58]
 /** Likewise for result (b): the time from the crash until that probe begins, in probe periods. */
@@ -22,7 +22,7 @@ const TOLERANCE = 0.05
 const PERIODS = 40
 /** The simulation then runs for this many more periods, so that the last crashes can still be detected. */
 const PERIODS_AFTER = 20
-/** Number of processes that are really killed, one after another. Their connections close, which gives the other members a hint of the crash. */
+/** Number of processes that `hintedWaits` kills, one after another. Their connections close, which gives the other members a hint of the crash. */
 const HINTED = 5
 const HINTED_SIZE_MAX = 128
 const HINTED_GAP_MS = 30_000

@@ -28,7 +28,10 @@ export function isNameByte (byte: number): boolean {
   return classes[byte] === (NAME | TEXT)
 }
 
-/** Whether this is a plain host name or IPv4 address, with an optional port. All others are left to node:http, and the router checks them. */
+/**
+ * Whether the bytes are a plain host name or IPv4 address, with an optional port. A request with any other host is left to node:http, and the router
+ * checks its host.
+ */
 export function isPlainHost (bytes: Buffer, start: number, end: number): boolean {
   let at = start
   while (at < end && (bytes[at] === DOT || isNameByte(bytes[at] as number))) at++

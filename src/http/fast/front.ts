@@ -63,7 +63,7 @@ export class FastFront implements FastConnections {
   #tick (): void {
     const { connections, options } = this.shared
     // This check must come before `connection.tick`, which schedules idle connections for closing and removes them from the count at once. Such a
-    // connection stays open if a request has just arrived on it, and then still needs the timer.
+    // connection stays open if a request has just arrived on it. Checking afterwards could stop the timer while that connection still needs it.
     if (connections.count === 0) {
       clearInterval(this.#checkTimer)
       this.#checkTimer = undefined

@@ -22,9 +22,9 @@ const VERSION = Buffer.from(' HTTP/1.')
 const LINE_END = Buffer.from('\r\n')
 
 /**
- * The headers that are read by node:http, by the handlers of `/get` and `/set`, or by middleware. All other headers are ignored, so every header that
- * is read anywhere needs a line here. A `text` header may have any value. A request is left to node:http if it has an `unsupported` header, or has
- * any of these headers twice.
+ * How this parser treats each header. It ignores headers that are not listed, so the list must include every header that is read by node:http, by
+ * the handlers of `/get` and `/set`, or by middleware. A header marked `text` may have any value. A request is left to node:http if it has a header
+ * marked `unsupported`, or has any listed header twice.
  */
 const meanings = {
   host: 'host',
@@ -37,7 +37,7 @@ const meanings = {
   'content-length': 'length',
   'content-encoding': 'unsupported',
   'content-range': 'unsupported',
-  // Browsers' requests are rare, and their answers need other headers.
+  // Requests from browsers are left to node:http: they are rare, and their answers need extra headers (CORS).
   origin: 'unsupported',
   'access-control-request-headers': 'unsupported',
   'access-control-request-method': 'unsupported',
@@ -122,7 +122,8 @@ export class HeadReader {
   readonly #ends = new Uint32Array(Object.keys(meanings).length)
 
   /**
-   * @param sizeBytesMax heads of this size or larger are left to node:http. That parser counts slightly fewer bytes, so it might still accept them
+   * @param sizeBytesMax heads of this size or larger are left to node:http. It might still accept them, because it measures a head as slightly
+   * smaller than this parser does
    */
   constructor (sizeBytesMax: number) {
     this.#sizeBytesMax = sizeBytesMax
@@ -224,7 +225,7 @@ export class HeadReader {
           this.#connection = connectionOptionOf(bytes.toString('latin1', start, end).toLowerCase())
           return this.#connection !== undefined
         }
-        // Java's client offers this with each request, and node:http ignores it.
+        // Java's HTTP client sends `Upgrade: h2c` (an offer to switch to HTTP/2) with each request, and node:http ignores the offer.
         case 'upgrade': return end - start === 3 && bytes.toString('latin1', start, end) === 'h2c'
         case 'length': {
           this.#bodySizeBytes = readLength(bytes, start, end)

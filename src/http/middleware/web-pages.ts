@@ -30,7 +30,7 @@ export class WebPages implements Middleware {
   onRequest (request: ArrivingRequest): KvErrorDetail | undefined {
     if (!isFromBrowser(request)) return undefined
     const origin = request.header('origin')
-    // If `Origin` names an allowed page, `Host` need not be checked, because the browser sets `Origin` and no page can forge it.
+    // `#refusal` checks `Host`. A request whose `Origin` is allowed may skip that check, because the browser sets `Origin` and no page can forge it.
     if (!this.#isAllowed(origin)) return this.#refusal(request, origin)
     if (origin !== undefined) this.#addCorsHeaders(request, origin)
     return undefined
@@ -57,9 +57,9 @@ export class WebPages implements Middleware {
   #refusal (request: ArrivingRequest, origin: string | undefined): KvErrorDetail | undefined {
     const host = request.header('host') ?? ''
     if (!this.#isOwnHost(host)) return { code: 'host_unknown', host: quote(host) }
-    // Browsers send no `Origin` for links and pictures, so only `Referer` names the page. Even an allowed `Referer` does not replace the check of
-    // `Host` above. An allowed page could link to a host name that another site has pointed at this node, and that site's pages could then read the
-    // answer.
+    // Browsers send no `Origin` for links and pictures, so only `Referer` names the page. `Host` is checked above even if `Referer` is allowed,
+    // because an allowed page could link to an attacker's host name that resolves to this node. The browser would treat the answer as part of the
+    // attacker's site, and let that site's pages read it.
     const referer = originOf(request.header('referer'))
     if (isFromOwnPage(request, host, origin) || (origin === undefined && this.#isAllowed(referer))) return undefined
     const from = origin ?? referer ?? 'null' // browsers send the text `null` for a page that hides its origin

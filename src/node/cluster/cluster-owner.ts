@@ -14,7 +14,7 @@ export interface ClusterOwner {
   memberMarked (peer: PeerId): void
   /** This cluster map is now durable on this node. There may be a newer map that is not durable yet. */
   mapStored (map: ClusterMap): void
-  /** A peer sent these changes of the map, which follow the map's version `after`. This node may know some or all of them already. */
+  /** A peer sent these changes of the map. `after` is the map's version before the first change. This node may know some or all of them already. */
   changesHeard (after: Epoch, commands: readonly MapCommand[]): void
   /** A message has arrived about replica placement, a cluster change, a plan (to change the partition count) or a survey (a status query). */
   rebalancingMessage (from: PeerId, message: RebalancingMessage): void

@@ -102,12 +102,15 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     return this.#copy.map
   }
 
-  /** Whether this node's map might be outdated: the map had no quorum, and a peer outside it has recently claimed to have a newer one. */
+  /**
+   * Whether this node's map might be outdated. True if a peer that the map does not list has recently claimed to have a newer map, at a time when no
+   * majority of the members that vote on map changes was present.
+   */
   get mayLackNewerMap (): boolean {
     return this.#trust.hasDoubted(this.#nowMs)
   }
 
-  /** Asks some connected peers for the changes after an epoch (version) that `history` no longer covers. */
+  /** Asks some connected peers for the map changes since epoch (version) `after`. Used when `history` no longer goes back that far. */
   requestOldChanges (after: Epoch): void {
     this.#exchange.requestOldChanges(after)
   }
@@ -176,12 +179,12 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     return { connected: this.#handshakes.linkCount, knownDisks: this.knownDisks.size, askedForChanges: this.#exchange.askedCount }
   }
 
-  /** Peers about whose disks this node remembers something. */
+  /** Peers for which this node keeps information about the peer's disk, such as the values of `heardBatch` and `markOf`. */
   get knownDisks (): ReadonlySet<PeerId> {
     return this.#handshakes.knownDisks
   }
 
-  /** Forgets the disk of a peer that is no longer in the gossip membership list, unless the cluster map still lists the peer. */
+  /** To be called when gossip no longer lists a peer. Drops the information about that peer's disk, unless the peer is still in the cluster map. */
   forget (peer: PeerId): void {
     if (!this.isMember(peer)) this.#handshakes.forget(peer)
   }
@@ -256,14 +259,18 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   }
 
   /**
-   * A second process with this node's identity has connected to another node. From now on, a new mark distinguishes this node's disk from the copy.
+   * A second process with this node's identity has connected to another node, so it must be running on a copy of this node's disk. This node writes a
+   * new mark to its own disk, so that the two disks can be told apart.
    */
   heardOfCopy (by: string, multiaddr: Multiaddr): void {
     this.#notices.selfDuplicated(by, multiaddr)
     this.#identity.copied(this.#nowMs)
   }
 
-  /** Members have accepted a copy of this node, with generation (start count) `announced`. This node moves to a higher one to supersede it. */
+  /**
+   * Members have accepted a copy of this node whose generation (start count) is `announced`. This node raises its own generation above `announced`,
+   * so that the members accept it instead of the copy.
+   */
   supersedeCopy (announced: Generation, begin: (generation: Generation) => void): void {
     this.#identity.supersedeCopy(announced, begin, this.#nowMs)
   }
@@ -297,17 +304,17 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     return false
   }
 
-  /** Whether this node joined an existing cluster, and still waits until the coordinator reports that all partitions have their copies. */
+  /** Whether this node joined an existing cluster, and is still waiting for the coordinator to report that no partition lacks replicas. */
   get isNewcomer (): boolean {
     return this.#record.now.isNewcomer
   }
 
-  /** All partitions have their copies, so this node is no longer a newcomer. */
+  /** No partition lacks replicas any more, so this node is no longer a newcomer. */
   endNewcomerPhase (): void {
     this.#record.update({ isNewcomer: false })
   }
 
-  /** Stores the edits to this node's configuration file that the cluster has neither applied nor discarded yet. */
+  /** Persists the pending edits: changes that were made in this node's configuration file, and that the cluster has not yet applied or discarded. */
   storeEdits (edits: readonly SettingEdit[]): void {
     this.#record.update({ edits })
   }

@@ -26,7 +26,8 @@ export interface FounderParts {
 
 /**
  * Founds a cluster, or joins one. Functions without I/O (`../../cluster-map/founding.ts`) make the decisions and return effects, which this class
- * carries out. Messages are sent only when all earlier records are durable, so that this node keeps its promises even after a crash.
+ * carries out. A message is sent only when everything that earlier effects wrote to disk is durable. That way, even after a crash, this node
+ * remembers what it has promised its peers, such as accepting a proposed cluster id.
  */
 export class Founder {
   readonly #parts: FounderParts

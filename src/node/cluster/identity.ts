@@ -40,7 +40,7 @@ export class Identity {
    * Whether an earlier process of this node announced the same lineage. If the disk was copied since then, the copy could announce this lineage too.
    */
   readonly #isLineageInherited: boolean
-  /** The frozen value of `announcedBatch`: the number of a storage batch (group commit). Undefined once a member has accepted this process. */
+  /** Until a member accepts this process, the node keeps announcing this storage batch (group commit) as its newest one. Undefined after that. */
   #unrecognisedSince: BatchNumber | undefined
   /** The time at which this process last added a mark because a copy was seen. */
   #markedMs = -Infinity
@@ -57,8 +57,8 @@ export class Identity {
     this.#startedMs = nowMs
     this.#lineage = lineage
     this.#unrecognisedSince = unrecognisedSince
-    // `durableBatch` is this process's first batch, written by `claimDisk`. If no member accepted the previous process, `claimDisk` has kept that
-    // process's lineage and `unrecognisedSince`. Otherwise, it has added a mark and set `unrecognisedSince` to the batch before `durableBatch`.
+    // At startup, `claimDisk` wrote this process's first batch, `durableBatch`. Normally it also added a mark and set `unrecognisedSince` to
+    // `durableBatch - 1`. But if no member accepted the previous process, it left both the lineage and `unrecognisedSince` unchanged.
     this.#isLineageInherited = unrecognisedSince !== durableBatch - 1
   }
 

@@ -4,9 +4,9 @@ import type { Handshakes } from '../connections/handshakes.js'
 import type { Outbox } from '../connections/outbox.js'
 import type { MapCopy, MapEpoch } from './map-copy.js'
 
-/** Minimum time between two requests to a peer whose map changes could not be applied, in ms. Keeps a faulty peer from causing an endless loop. */
+/** If a peer's changes cannot be applied, the peer is asked again at most once in this many ms. Keeps a faulty peer from causing an endless loop. */
 const ASK_AGAIN_MS = 100
-/** How many peers are asked at one time for map changes that are older than this node's history. */
+/** How many peers `requestOldChanges` asks at one time. */
 const OLD_CHANGES_PEERS_MAX = 5
 
 /**
@@ -37,7 +37,7 @@ export class MapExchange {
     this.#askedMs.delete(peer)
   }
 
-  /** Asks some peers, different ones each time, for the changes after an epoch (version) that is older than this node's history. */
+  /** Asks some peers, different ones each time, for the changes after an epoch (map version). Used if this node does not remember that far back. */
   requestOldChanges (after: Epoch): void {
     const peers = this.#handshakes.accepted()
     for (let count = 0; count < Math.min(OLD_CHANGES_PEERS_MAX, peers.length); count++) {
@@ -46,7 +46,7 @@ export class MapExchange {
     }
   }
 
-  /** Returns the map after each of a peer's changes. If the changes cannot be applied, asks the peer for the missing ones or the whole map. */
+  /** Returns one map for each new change that a peer sent. If the changes cannot be applied, asks the peer for the missing ones or the whole map. */
   follow (from: PeerId, { after, commands }: ClusterMessage & { readonly kind: 'map-changes' }, nowMs: number): readonly MapEpoch[] {
     const epochs = this.#copy.follow(after, commands)
     if (epochs !== undefined) return epochs

@@ -14,8 +14,8 @@ const OUTDATED_MS = 60_000
 /** Milliseconds between two checks whether the map has a quorum. */
 const CHECK_EVERY_MS = 1000
 /**
- * How long this node remembers that a peer not listed in its map has claimed to have a newer map, in ms. A connected peer repeats the claim with
- * every probe.
+ * A peer that this node's map does not list may claim to have a newer map. This node remembers such a claim for this many ms. A connected peer
+ * repeats the claim with every probe.
  */
 const DOUBT_MS = 5000
 /**

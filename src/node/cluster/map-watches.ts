@@ -84,7 +84,7 @@ export class MapWatches {
     this.#nextAtMs = nowMs
   }
 
-  /** Handles changes sent by another node. If a watcher needs old changes, those older than this node's history of changes are prepended to it. */
+  /** Handles changes sent by another node. If a watcher is waiting for old changes, this node uses them to extend its history further back. */
   hear (after: Epoch, commands: readonly MapCommand[], nowMs: number): void {
     const isWanted = [...this.#watchers].some(({ requestUntilMs }) => requestUntilMs !== undefined)
     if (!isWanted || after >= this.#cluster.history.since) return

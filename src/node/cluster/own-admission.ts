@@ -28,8 +28,8 @@ export class OwnAdmission {
   }
 
   /**
-   * The peers to ask: the voters of the system partition. Only the master of that partition, the coordinator, can admit this node. Empty if this node
-   * needs no admission.
+   * The peers to ask: the voters of the system partition. Only that partition's Raft leader, which is called the coordinator, can admit this node.
+   * The list is empty if this node needs no admission.
    */
   admitters (): PeerId[] {
     const { map } = this.#cluster

@@ -4,8 +4,8 @@ import type { ChannelName } from '../../ports/index.js'
 /** How many frames of one peer are kept until its handshake arrives. Further ones are dropped. */
 const FRAMES_PER_PEER_MAX = 8
 /**
- * The maximum number of bytes kept per peer. This is enough for the member list of the largest cluster. The same limit applies to the membership
- * frames that the peer queues while it is still connecting (`waitingBytesMax`).
+ * The maximum number of bytes kept per peer. This is enough for the member list of the largest cluster. It equals the most that a sender queues on
+ * the membership channel while it waits for a connection (`waitingBytesMax`).
  */
 const BYTES_PER_PEER_MAX = 256 * 1024
 /** The maximum number of bytes kept for all peers together. */
@@ -37,7 +37,7 @@ export class EarlyFrames {
 
   /**
    * Keeps a copy of a frame if there is room. The payload is copied because it may be a small view of a 64 KiB buffer, and would keep that whole
-   * buffer in memory. The order across channels does not matter.
+   * buffer in memory. The frames of all channels share one list, since the order of frames from different channels does not matter.
    */
   keep (peer: PeerId, { channel, payload }: EarlyFrame): void {
     const kept = this.#keptByPeer.get(peer) ?? { frames: [], sizeBytes: 0 }

@@ -128,8 +128,8 @@ export class Handshakes {
   readonly #rolledBack = new Map<PeerId, LineageMark>()
   readonly #knownBefore = new Map<PeerId, KnownBefore>()
   /**
-   * Members whose identity was used by a process that connected to this node from another disk. In response, this node announced the genuine disk's
-   * newest mark to the other members. The value is the position of that mark in the member's lineage.
+   * Members whose newest mark this node has announced to the other members, because a process with the member's identity but a different disk
+   * connected here. The value is the position of the announced mark in the member's lineage.
    */
   readonly #copied = new Map<PeerId, number>()
   /** The time at which `tick` next checks the connections, or Infinity if no connection needs a check. */
@@ -243,7 +243,7 @@ export class Handshakes {
   /**
    * Repeats this node's handshake to peers that have sent none, or that belonged to no cluster when they sent theirs. Connections to such peers are
    * closed after `HANDSHAKE_MS_MAX`, and those to members of another cluster after `FOREIGN_MS_MAX`. While this node itself belongs to no cluster, it
-   * leaves peers that have sent a handshake alone.
+   * repeats handshakes and closes connections only for peers that have sent no handshake.
    *
    * Until a member has accepted this process, the handshake is also repeated to accepted peers that have sent no `welcome`. This node's last
    * handshake or the `welcome` may have been lost.
@@ -403,7 +403,7 @@ export class Handshakes {
   }
 
   /**
-   * Another member reports the newest mark of `peer`'s disk. This node might not know the mark, because it is new, or was disconnected when
+   * Another member reports the newest mark of `peer`'s disk. This node might not know the mark if it joined recently, or was disconnected when
    * `peer` last started. If a process with the identity of `peer` is connected here and its disk lacks the mark, the process is refused, and what it
    * has announced is forgotten. But if the process was accepted here at least `UNCONTRADICTED_MS` ago, the report is ignored.
    */

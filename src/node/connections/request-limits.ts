@@ -8,7 +8,7 @@ const PERIOD_MS = 250
  * change of the map, and operators ask one question at a time.
  */
 const MEMBER_REQUESTS_MAX = 32
-/** The same limit for a peer that is not a member. A joining node needs only the cluster map and the member list. */
+/** The lower limit for a peer that is not a member. A joining node needs only the cluster map and the member list. */
 const NON_MEMBER_REQUESTS_MAX = 4
 
 /** Whether a message of a few bytes asks for an answer that may be large, or take long to compute. */

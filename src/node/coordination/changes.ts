@@ -80,7 +80,10 @@ interface Proposed {
   readonly peer: PeerId | undefined
   readonly id: number
   readonly command: MapCommand
-  /** Whether the command is only recorded and changes nothing else. The map's epoch (version) then does not reveal whether it is committed. */
+  /**
+   * Whether this is a `scale` command that is recorded in the map's list of requested settings, but changes nothing else. The map's epoch (version)
+   * then does not reveal whether the command is committed.
+   */
   readonly isOnlyRecorded: boolean
   readonly forgetAtMs: number
 }
@@ -102,7 +105,7 @@ export class Changes {
     this.#nextId = random.uint32()
   }
 
-  /** Number of changes that were requested from or proposed by this node, and are not answered yet. */
+  /** Number of unanswered changes: those that clients of this node have asked for, plus those that this node has proposed as the coordinator. */
   get count (): number {
     return this.#asked.size + this.#proposed.length
   }
@@ -182,8 +185,8 @@ export class Changes {
     if (typeof outcome === 'object') return { kind: 'refused', code: outcome.refused, reason: outcome.reason }
     const objection = outcome === 'changed' ? this.#parts.review.objection(map, complete) : undefined
     if (objection !== undefined) return { kind: 'refused', code: 'placement_impossible', reason: objection }
-    // A `scale` command is recorded in the map even if the cluster already has that number of partitions, because it overrules older edits of
-    // configuration files that have not taken effect yet.
+    // A `scale` command is recorded in the map even if the cluster already has that number of partitions. An operator may earlier have asked for
+    // another number by editing a node's configuration file. If that edit has not taken effect yet, the recorded command overrules it.
     const requests = command.kind === 'scale' ? recordScale(map, peer === undefined ? this.#parts.self : memberByPeer(map, peer)?.name, command, complete) : undefined
     if (outcome === 'unchanged' && requests === undefined) return { kind: 'done' }
     if (requests !== undefined && this.#parts.system.isMapChanging) return undefined

@@ -13,7 +13,8 @@ import { planReport } from './plan-report.js'
 import type { PlanQuestions } from './plan-questions.js'
 
 /**
- * How long to wait for the coordinator's answer to a new node's forwarded request for admission, in ms. The new node repeats it every second.
+ * This node forwards a new node's request for admission to the coordinator, and waits this many ms for the answer. The new node repeats its request
+ * every second.
  */
 const ADMIT_MS = 900
 /** While this many changes are in progress, requests for admission are not forwarded, to leave room for changes that clients request. */
@@ -31,7 +32,7 @@ export interface CoordinatorClientParts {
 
 /**
  * Passes requests of this node's clients on to the coordinator (the leader of the system partition, the Raft group that replicates the
- * cluster map). They are changes to the cluster, and questions about a plan (a change of the number of partitions).
+ * cluster map). A request either changes the cluster, or asks about a plan (a change of the number of partitions).
  */
 export class CoordinatorClient {
   readonly #parts: CoordinatorClientParts
@@ -69,7 +70,8 @@ export class CoordinatorClient {
     else if (names.length === 0) answer({ code: 'bad_request', field: 'lost', reason: 'must name at least one member' })
     else {
       this.#parts.changes.ask({ kind: 'recover', lost: lost.flatMap((member) => member ?? []), groups: [] }, timeoutMs, nowMs, (given) => {
-        // A recovery may take a minute: a node that was away waits that long before it accepts a newer map from a peer that its map does not list.
+        // A recovery may take a minute. A node that was away may have an old cluster map, and at first accepts newer maps only from the peers
+        // listed in that old map. It accepts them from any peer only after its own map has had no quorum for a minute.
         answer(given.kind === 'timeout' && !this.#isWithoutMembers ? { code: 'change_unknown', reason: RECOVERY_OPEN } : this.#failureOf(given))
       })
     }

@@ -3,7 +3,7 @@ import { describeRequest, editTo, followedRequest, newestRequest } from '../../c
 import type { SettingName, SettingRequest } from '../../../protocols/cluster/index.js'
 import type { SettingsAnswer } from './settings-questions.js'
 
-/** The outcome of an edit: a change to a cluster-wide setting in this node's configuration file, which the node proposes to the cluster. */
+/** The outcome of an edit. An edit is a change to a cluster-wide setting in this node's configuration file; the node proposes it to the cluster. */
 export interface EditOutcome {
   /** An edit that is `waiting` is proposed again. One that is `dropped` is not. */
   readonly outcome: 'accepted' | 'waiting' | 'dropped'

@@ -52,7 +52,7 @@ export class FileProposal {
   #edits: readonly SettingEdit[]
   /** The last outcome that was logged for each setting. */
   readonly #outcomes = new Map<SettingName, EditOutcome>()
-  /** The map epoch (version) in the coordinator's last answer. Until this node's map reaches that epoch, it is too old to judge the edits by. */
+  /** The map epoch (version) in the coordinator's last answer. This node checks the edits only once its own map is at least that new. */
   #answeredEpoch = 0
   #askedMs = -Infinity
   /** The last time the coordinator abandoned a plan for an edit: the plan's epoch, and when this node noticed. */
@@ -83,7 +83,10 @@ export class FileProposal {
     return this.#checkAtMs
   }
 
-  /** Why the cluster does not follow an edit of this process's file, as text for operators. Undefined if it does, or has not answered yet. */
+  /**
+   * Why the cluster does not apply an edit of this node's configuration file, as text for operators. Undefined if the cluster applies the edits, or
+   * if the coordinator has not answered yet.
+   */
   get refusal (): string | undefined {
     const { map } = this.#parts.cluster
     const present = this.#outcomes.size === 0 || map === undefined ? undefined : valuesOf(namedShapeOf(map))

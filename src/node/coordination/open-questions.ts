@@ -2,7 +2,7 @@ import type { Prng } from '../../base/index.js'
 
 /** Milliseconds between two attempts to reach the coordinator (the master of the system partition) with a question. */
 const ASK_EVERY_MS = 300
-/** The most questions of one kind that may wait on this node. Operators ask one at a time. */
+/** Maximum number of unanswered questions in one `OpenQuestions`. This is plenty, because operators ask one question at a time. */
 const WAITING_MAX = 64
 
 /** Tries once to get a question answered. The answer must be passed to `OpenQuestions.settle`. If `isOverdue`, this call must settle the question. */

@@ -25,7 +25,7 @@ export interface SettingsQuestionsParts {
 }
 
 /**
- * Sends the coordinator the edits made to this node's configuration file, and questions about the cluster's settings. Only the coordinator has the
+ * Asks the coordinator about the cluster's settings, and tells it about edits to this node's configuration file. Only the coordinator has the
  * complete record of the setting changes that were requested.
  */
 export class SettingsQuestions {

@@ -163,7 +163,10 @@ export class Surveys {
     }
   }
 
-  /** The voters of the system partition (the cluster map's Raft group) know all masters. They come first, to stay within `SURVEY_DIALS_MAX`. */
+  /**
+   * Lists the voters of the system partition (the cluster map's Raft group) first, because they know all masters. Members later in the
+   * list may be cut off by `SURVEY_DIALS_MAX`.
+   */
   #membersToAsk (subject: SurveySubject, map: ClusterMap): MemberId[] {
     const { cluster, health } = this.#parts
     const holders = new Set([...map.systemVoters, ...map.partitions.flatMap(({ replicas }) => replicas)])

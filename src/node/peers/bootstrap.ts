@@ -13,12 +13,15 @@ const DIAL_EVERY_MS = 1000
  */
 const DIAL_AT_START_MS = 200
 const START_MS = 10_000
-/** Timer slack in ms: after `START_MS`, a dial can be this late. An idle node then dials when it wakes up anyway, instead of waking only to dial. */
+/**
+ * Timer slack in ms: once `START_MS` has passed, a dial may be this late. So an idle node need not wake up only to dial: it can dial when something
+ * else wakes it.
+ */
 const PATIENCE_MS = 1000
 /**
  * For this many ms after its start, a node does not dial the nodes that the configuration file lists after it, but waits for them to dial it.
- * Otherwise two nodes that are started together would open two connections to each other, and each takes 10–40 ms (`docs/measured.md`, "What a
- * connection costs").
+ * Otherwise two nodes that are started together would open two connections to each other, and opening a connection takes 10–40 ms
+ * (`docs/measured.md`, "What a connection costs").
  */
 const DIAL_WAIT_MS = 2000
 /** Milliseconds between two attempts to find members whose addresses are unknown, while other members are connected. */
@@ -48,7 +51,7 @@ export class Bootstrap {
   readonly #addresses: readonly Multiaddr[]
   /** The addresses that this node had when it last met a peer of its cluster. Another node may have them now. */
   ownAddresses: readonly Multiaddr[]
-  /** Whether the last attempt used the addresses without peer ids. */
+  /** Whether the last attempt stripped the peer ids from the addresses, so that its dials accepted whichever peer answered. */
   #acceptsAnyPeer = false
   readonly #startedMs: number
   #dialAtMs: number
@@ -90,9 +93,10 @@ export class Bootstrap {
   }
 
   /**
-   * Dials configured nodes that are not connected. Also dials other known addresses while no peer of the cluster is connected, while half of the
-   * members are absent, or while the cluster map lists a member that this node has never heard of: that member may have restarted without knowing any
-   * other node.
+   * Dials configured nodes that are not connected. Also dials other known addresses in any of these cases:
+   * - No peer of the cluster is connected.
+   * - At least half of the members are absent.
+   * - The cluster map lists a member that this node has never heard of. That member may have restarted without knowing any other node.
    */
   #dialMissing (nowMs: number): void {
     const { cluster, transport, membership } = this.#parts
@@ -139,7 +143,7 @@ export class Bootstrap {
     return [...new Set([...this.#addresses, ...this.ownAddresses, ...ofAbsent].map(withoutPeer))].filter((multiaddr) => !own.has(multiaddr))
   }
 
-  /** Whether at most half of the members are present. The others may have found each other, but not this node. */
+  /** Whether at most half of the members are present. The absent ones may have found each other without finding this node. */
   get #isInMinority (): boolean {
     const { cluster: { map }, membership } = this.#parts
     const peers = map?.members.flatMap(({ peer }) => peer ?? []) ?? []

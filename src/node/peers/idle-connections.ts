@@ -9,8 +9,8 @@ export const IDLE_CHECK_EVERY_MS = 10_000
 const IDLE_CONNECTION_MS_MIN = 60_000
 /**
  * In each round of probes, a node's failure detector probes all its neighbours once. A connection must be silent for this many rounds before it is
- * closed. The reason is that a peer may already be probing this node before this node counts the peer as a neighbour. If the connection were closed
- * between two of these probes, the peer would dial again.
+ * closed. The reason: a peer may already count this node as a neighbour, and probe it once per round, while this node still considers the
+ * connection unneeded. If this node closed the connection between two of these probes, the peer would dial again.
  */
 const IDLE_ROUNDS = 3
 /**
@@ -59,7 +59,7 @@ export class IdleConnections {
   check (isNeeded: (peer: PeerId) => boolean): PeerId[] {
     const idle: PeerId[] = []
     for (const [peer, use] of this.#uses) {
-      // the first check may come right after the last frame, so it does not count as an interval without a frame
+      // compare first, then increment: the first check may come right after a frame, so n checks prove only n - 1 intervals of silence
       if (use.quietChecks++ < this.#quietChecksMax || idle.length === HANG_UPS_PER_CHECK_MAX || isNeeded(peer)) continue
       idle.push(peer)
     }

@@ -18,7 +18,7 @@ import { UnreachedMembers } from './unreached-members.js'
 
 /**
  * A probe may be delayed by up to this share of the probe interval, so that it can be sent when the node wakes up for something else. An idle node
- * sends heartbeats more often than that, so it never has to wake up just to probe.
+ * sends heartbeats at intervals shorter than this maximum delay, so it never has to wake up just to probe.
  */
 const PROBE_DELAY_SHARE_MAX = 0.45
 /** The delay of the first DHT search if no peer has connected, in ms. Configured and remembered addresses are tried first, since that is faster. */
@@ -97,8 +97,8 @@ export class PeerManager implements PeerHealth {
   /** Members that were declared dead, and the time at which to close the connection to each. */
   readonly #hangUpAtMs = new Map<PeerId, number>()
   /**
-   * The next warning is logged when this many membership statements have arrived without a valid signature. The threshold doubles each time, so that
-   * a faulty peer cannot fill the log.
+   * The next warning is logged when this many member records have arrived without a valid signature. The threshold doubles each time, so
+   * that a faulty peer cannot fill the log.
    */
   #unsignedLogAt = 1
 
@@ -201,7 +201,7 @@ export class PeerManager implements PeerHealth {
     return record !== undefined && this.#unreached.has(peer, record.generation, nowMs)
   }
 
-  /** Whether a peer is unreached, although it is alive and has kept answering probes through other nodes. */
+  /** Whether dials to a peer keep failing (`isUnreached`), although the peer is alive and has kept answering probes through other nodes. */
   isSeparated (peer: PeerId, nowMs: number): boolean {
     return this.isUnreached(peer, nowMs) && this.#unreached.isConfirmed(peer) && !this.isSuspect(peer)
   }
@@ -222,9 +222,9 @@ export class PeerManager implements PeerHealth {
   }
 
   /**
-   * Called when frames are sent to the peer. This node then expects to hear back, with one exception: the frames only answer the peer's probes, and
-   * this node does not monitor the peer itself. Without that exception, the two would ping each other forever, and their connection would never
-   * become idle.
+   * Called when frames are sent to the peer. This node then expects to hear back, and pings the peer if it does not. But if the frames only answer
+   * probes from a peer that this node does not monitor, no reply is expected. Without that exception, the two would ping each other forever, and
+   * their connection would never become idle.
    */
   sent (to: PeerId, isAnswer: boolean): void {
     this.#idle.used(to)
@@ -247,7 +247,10 @@ export class PeerManager implements PeerHealth {
     this.#carryOut()
   }
 
-  /** Stores this node's own record if its addresses have changed. If two nodes swap addresses, each finds the other only at its own old address. */
+  /**
+   * Stores this node's own record if its addresses have changed. After a restart with new addresses, this node also dials the stored ones: if it has
+   * swapped addresses with another node, that node can only be found at those old addresses.
+   */
   #storeOwnAddresses (): void {
     const record = this.#membership.get(this.#options.peer)?.record
     if (record === undefined || record.multiaddrs.join() === this.#bootstrap.ownAddresses.join()) return
@@ -339,8 +342,9 @@ export class PeerManager implements PeerHealth {
   }
 
   /**
-   * Closes connections that have carried no frame for a long time, and that neither membership nor an election needs. A connection in use is never
-   * idle: requests and snapshots are frames too, waiting requests are sent again every second, and a Raft leader sends to its followers all the time.
+   * Closes connections that have carried no frame for a long time, except those that membership needs or that a future Raft election would need.
+   * A connection in use cannot be mistaken for an idle one: requests and snapshots are frames too, waiting requests are sent again every second, and
+   * a Raft leader sends to its followers all the time.
    */
   #hangUpIdle (): void {
     const { cluster, transport, log } = this.#parts
@@ -458,9 +462,9 @@ export class PeerManager implements PeerHealth {
     if (effects.conflict !== undefined) {
       const { kind, record, from } = effects.conflict
       const [elsewhere] = record.multiaddrs
-      // Another process has announced a newer generation (start count) of this node. If it used one of this node's own addresses, it was an earlier
-      // process of this node, on a disk that is gone. If it used another address, it runs on a copy of this node's disk. Members know which of the
-      // two processes belongs to the cluster, and say so in their handshakes.
+      // Another process has announced a newer generation (start count) of this node. If that process used one of this node's addresses, it was an
+      // earlier run of this node, whose disk has since been lost. If it used another address, it runs on a copy of this node's disk. Members know
+      // whether this process or the copy belongs to the cluster, and say so in their handshakes.
       if (elsewhere === undefined || transport.multiaddrs().map(withoutPeer).some((own) => record.multiaddrs.includes(own))) {
         this.#parts.turn.fatal(`this node lost its newest generation (${kind}: it announced generation ${record.generation}, but its disk has no record of that); a node that has lost its disk must not return under its old identity`)
       } else {

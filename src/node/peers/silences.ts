@@ -3,9 +3,9 @@ import type { PeerId } from '../../base/index.js'
 /** If a connected peer has sent nothing for this many ms after a frame was sent to it, the peer is probed. */
 const PROBE_AFTER_MS = 1000
 /**
- * A connection is closed as dead after this many checks (half a second apart) without an answer. It is closed even if no other node has heard from
- * the peer, because a network outage or a firewall restart kills the other nodes' connections too. The limit is a number of checks, not a timeout,
- * because this node may have been too busy to read an answer.
+ * A connection is closed as dead after this many checks (half a second apart) without an answer. This node does not wait for another node to confirm
+ * that the peer is running, because a network outage or a firewall restart kills the other nodes' connections too. The limit is a number of checks,
+ * not a timeout, because this node may have been too busy to read an answer.
  */
 const CHECKS_MAX = 2
 /**

@@ -1,6 +1,6 @@
 import type { Generation, PeerId } from '../../base/index.js'
 
-/** A member counts as unreached once attempts to connect to it have failed for this many ms. A start or a short outage takes less. */
+/** A member counts as unreached once attempts to connect to it have failed for this many ms: longer than a node's startup or a short outage. */
 export const UNREACHED_AFTER_MS = 10_000
 /**
  * In a large cluster, a member's failed connection attempts are forgotten this many ms after the last one. There, a node dials members only on
@@ -9,7 +9,7 @@ export const UNREACHED_AFTER_MS = 10_000
 const ON_DEMAND_FORGET_MS = 60_000
 
 interface Failures {
-  /** Which start of the member's process was not reached. After the member restarts, these failures no longer count. */
+  /** The member's generation (start count) when the attempts failed. After the member restarts, these failures no longer count. */
   readonly generation: Generation
   readonly firstMs: number
   lastMs: number
@@ -59,7 +59,10 @@ export class UnreachedMembers {
     this.#failures.delete(peer)
   }
 
-  /** Whether attempts to connect to this generation of a member have failed for `UNREACHED_AFTER_MS`. Its process might have exited unnoticed. */
+  /**
+   * Whether attempts to connect to this generation of a member have failed for `UNREACHED_AFTER_MS`. This does not tell whether the member is still
+   * running: its process might have exited unnoticed.
+   */
   has (peer: PeerId, generation: Generation, nowMs: number): boolean {
     const known = this.#current(peer, nowMs)
     return known?.generation === generation && known.lastMs - known.firstMs >= UNREACHED_AFTER_MS

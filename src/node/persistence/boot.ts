@@ -63,7 +63,7 @@ export interface BootState {
    * other side before it replaces the data (`BucketSides`).
    */
   readonly sides: Sides
-  /** The partitions whose data an earlier process was replacing with a snapshot, each with the buckets whose other side has to be emptied. */
+  /** Snapshots that an earlier process left unfinished: for each partition, the buckets whose other side (see `sides`) has to be emptied. */
   readonly drafts: ReadonlyMap<PartitionId, BucketRange>
 }
 
@@ -118,20 +118,20 @@ class PartitionLoader {
     }
     const isRetired = this.retired !== undefined && !this.hasStart
     const range = isRetired ? this.retired?.range : this.installing?.range
-    // An `installing` record with index 0 was written before any snapshot arrived. If a state is stored along with it, that state is old but complete
-    // (`SplitAndMerge.keepSplitOff`).
+    // Index 0 in the `installing` record means that the replica needs a snapshot, but none has begun to arrive. So if the disk has a state for the
+    // replica, that state is outdated but complete (`SplitAndMerge.keepSplitOff`).
     const isOld = !isRetired && this.installing?.index === 0 && this.slice !== undefined
     const slice = range === undefined || isOld ? this.slice : emptySlice(range)
     if (isRetired) {
-      // If the hard state is damaged, a term is derived from the vote floor (the log index that a replica must reach before it votes). That term is
-      // at least the term of the group's last recovery from a lost quorum. With a lower term, this node would take that recovery for a new one and
-      // repeat it (`RecoveredGroups`).
+      // If the hard state is damaged, the term has to be estimated. It must not be below the term of the group's last recovery from a lost quorum,
+      // or this node would repeat that recovery, thinking it new (`RecoveredGroups`). A recovery restarts the log at an index computed from its
+      // term, so a high enough term can be derived from the vote floor (the log index that a replica must reach before it votes).
       const known = this.hardState === noHardState ? { ...noHardState, term: recoveredTermAt(group.voteFloor) } : this.hardState
       return { ...emptyPartition, group: { ...emptyPartition.group, hardState: { ...known, commitIndex: toLogIndex(0) }, voteFloor: group.voteFloor }, slice, isRetired }
     }
     const failure = this.failure ?? findBootProblem(group)
     // A replica whose records are damaged or contradict each other never runs. Only its term and vote are kept, because its group must not rely on
-    // its other records. If the hard state is damaged, the term at the start of the log is used, again so that no recovery is repeated.
+    // its other records. If the hard state is damaged, the term at the start of the log is used. As above, that avoids repeating a recovery.
     const hardState = term > this.hardState.term ? { ...noHardState, term } : { ...this.hardState, commitIndex: toLogIndex(0) }
     if (failure !== undefined) return { ...emptyPartition, group: { ...emptyPartition.group, hardState }, slice, map, failure }
     return { group, records, revision: this.revision, slice, sessions: this.sessions, map, isRetired, failure }
@@ -229,8 +229,8 @@ export function claimDisk (
     ...self, ...withEdits(before, self.configuration), generation: boot.generation, clusterId: before?.clusterId, memberId: before?.memberId,
     // Lease promises of the previous process may still be valid. `OwnRecord` lowers `promiseMs` once they have expired.
     promiseMs: Math.max(before?.promiseMs ?? 0, promiseMsOf(tuning)),
-    // The lineage, a list of random marks, distinguishes a disk from its copies. It gets a new mark only if, since the last mark was added, a
-    // cluster member has accepted a process that ran on this disk.
+    // The lineage, a list of random marks, distinguishes a disk from its copies. Each start adds a mark, unless the previous process on this
+    // disk was never accepted by a cluster member.
     lineage: before?.unrecognisedSince === undefined ? extendLineage(before?.lineage ?? noLineage, mark) : before.lineage,
     unrecognisedSince: before?.unrecognisedSince ?? boot.durableBatch,
     isNewcomer: before?.isNewcomer === true

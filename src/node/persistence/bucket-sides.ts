@@ -74,7 +74,7 @@ export class BucketSides {
    */
   replace (partition: PartitionId, { first, last }: BucketRange, kept: readonly BucketRange[]): void {
     const range = this.#drafts.get(partition)
-    assert(range !== undefined && range.first <= first && range.last >= last, 'only a draft replaces data')
+    assert(range !== undefined && range.first <= first && range.last >= last, 'a draft must cover the buckets to replace')
     for (let bucket: number = first; bucket <= last; bucket++) {
       if (!kept.some((each) => bucket >= each.first && bucket <= each.last)) this.#now[bucket] = this.#now[bucket] !== true
     }

@@ -33,7 +33,7 @@ export function withEdits (before: NodeRecord | undefined, configuration: string
   const edits = SETTING_NAMES.flatMap((setting): SettingEdit[] => {
     const open = before.edits?.find((edit) => edit.setting === setting)
     if (now === undefined || now[setting] === last?.[setting]) return open === undefined ? [] : [open]
-    // If the last edit was never answered, the coordinator may or may not have recorded it.
+    // If the coordinator never answered the previous edit, it may not have recorded that edit. So that edit's `before` values are carried over.
     const earlier = new Set([...open?.before ?? [], last?.[setting] ?? NO_FILE])
     earlier.delete(now[setting])
     return [{ setting, before: [...earlier].slice(-SETTING_NAME_COUNT_MAX) }]

@@ -212,8 +212,9 @@ export class GroupCommit {
   }
 
   /**
-   * Returns a test write, which only stores the number of the newest durable batch again. Other nodes compare batch numbers to detect a disk that
-   * has lost writes. If a test write had a new number and were lost in a power failure, they would distrust a disk that has all its data.
+   * Returns a test write, which only stores the number of the newest durable batch again. It takes no new number, because other nodes compare batch
+   * numbers to detect a disk that has lost writes. If a test write with a new number were lost in a power failure, those nodes would distrust the
+   * disk, although no real data would be missing.
    */
   #proof (): Batch {
     const batch = new Batch(this.#durable)

@@ -27,7 +27,8 @@ const costOf = ({ bytes }: LogRecordSpan): number => bytes + RECORD_OVERHEAD_BYT
 /**
  * One partition's log on disk. The entries of one turn (one pass of the main loop) form one record, whose key contains the index of the first entry.
  * If a conflict truncates the log in the middle of a record, that record stays as it is. The next record begins at the first truncated index, and is
- * empty if there are no new entries yet. When the log is read, each record replaces all earlier entries from the record's first index on.
+ * empty if there are no new entries yet. When the log is read, a record that begins at index i discards the entries at i and above that were read
+ * from previous records.
  */
 export class LogRecords {
   readonly #partition: PartitionId

@@ -8,9 +8,8 @@ const PRESENCE_PER_ABSENCE = 2
  */
 const FLAPPING_COUNT = 3
 /**
- * A member counts as absent for this many ms after each start of its process, because the failure detector does not notice absences of a few seconds.
- * With a higher value, members that crash less often are replaced too. With a lower value, only members that crash all the time are replaced. The
- * value is capped at half of `owedMsMax`.
+ * A member counts as absent for this many ms after each start of its process, because the failure detector misses a restart that takes a few seconds.
+ * The higher this value, the fewer crashes per hour it takes for a member to be replaced. The value is capped at half of `owedMsMax`.
  */
 const STEADY_MS = 10_000
 
@@ -58,8 +57,8 @@ export class Absences {
     const steadyAtMs = isNewProcess ? nowMs + Math.min(STEADY_MS, this.#owedMsMax / 2) : known?.steadyAtMs ?? nowMs
     const countsAsAbsent = isAbsent || nowMs < steadyAtMs
     const owedMs = Math.max(0, Math.min(this.#owedMsMax, (known?.owedMs ?? 0) + (countsAsAbsent ? passedMs : -passedMs / PRESENCE_PER_ABSENCE)))
-    // If an absent member returns with a new process, this still counts as the same absence. If it is absent in two updates in a row, but its process
-    // is newer in the second one, it was present in between, and this is a new absence.
+    // For a member that was absent in the previous update and now has a new process, there are two cases. If the member is present now, the restart
+    // is part of the same absence. If the member is absent now too, it must have been present in between, so a new absence has begun.
     const isNewAbsence = known?.isAbsent === true ? isAbsent && isNewProcess : isAbsent || isNewProcess
     const count = countsAsAbsent || owedMs > 0 ? (known?.count ?? 0) + Number(isNewAbsence) : 0
     return { generation: generation ?? known?.generation, isAbsent, steadyAtMs, owedMs, count }

@@ -2,12 +2,12 @@ import type { MemberId } from '../../base/index.js'
 
 /**
  * How overdue a flush has to be before this node tells the other members that its disk hangs, in ms. There is no hurry: most disks recover sooner,
- * and elections replace this node as master within seconds anyway.
+ * and the Raft groups that this node leads elect new leaders within seconds anyway.
  */
 const REPORT_AFTER_MS = 10_000
 /** Milliseconds between two reports of a node whose disk hangs. */
 const REPORT_EVERY_MS = 1000
-/** How long after the last report a disk counts as working again, in ms. */
+/** A member's disk counts as working again once the member has not reported it as hanging for this many ms. */
 const FORGET_MS = 5000
 
 /**

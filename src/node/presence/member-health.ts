@@ -51,8 +51,8 @@ export class MemberHealth {
   }
 
   /**
-   * Whether this node's own disk hangs. Other members' disks may hang for the same reason, in which case `goneSinceMs` reports those members as gone.
-   * So the time during which this node's disk hangs is not counted as part of any member's absence.
+   * Whether this node's own disk hangs. While it does, this node stops counting how long other members have been absent: the same fault may have
+   * made their disks hang too, which is enough for `goneSinceMs` to report them as gone.
    */
   get isOwnDiskHanging (): boolean {
     return this.#disks.isOwn

@@ -31,7 +31,10 @@ export class ChangeProblems {
     return 2 * voters.filter(this.#attendance.isPresent).length <= voters.length
   }
 
-  /** Whether `member` votes in a partition whose quorum is in doubt: enough voters still count as present, but too few are known to be running. */
+  /**
+   * Whether `member` votes in a partition whose quorum is in doubt: enough voters still count as present, but too few are known to be running. The
+   * two counts can differ because a killed member still counts as present for some seconds.
+   */
   hasDoubtfulQuorum (map: ClusterMap, member: MemberId, isRunning: (voter: MemberId) => boolean): boolean {
     return map.partitions.some((partition) => {
       const voters = this.#reports.votersOf(partition)
@@ -44,7 +47,7 @@ export class ChangeProblems {
     return absentNames(map, this.#reports.votersOf(partition), this.#attendance.isPresent).join(', ')
   }
 
-  /** Which voters a partition without a quorum lacks, as text for operators. */
+  /** A message for operators that names the unreachable voters of a partition that has no quorum. */
   ofQuorum (map: ClusterMap, partition: MapPartition): string {
     return `${this.#absentVoters(map, partition)} cannot be reached, so partition ${map.partitions.findIndex(({ id }) => id === partition.id)} has no quorum`
   }
@@ -83,7 +86,8 @@ export class ChangeProblems {
     if (isInConfiguredGroup(map, member)) return true
     const others = stayingMembers(map).filter(({ id }) => id !== member)
     const awaited = others.filter(({ id }) => this.#attendance.isAwaited(map, id, nowMs))
-    // Members that were declared lost are no longer among `others`. They are counted separately, so that their loss does not lower `neededCount`.
+    // `others` omits members that are marked as leaving. If such a member is also absent, it counts as lost. Lost members are counted separately,
+    // so that their loss does not lower `neededCount`.
     const lostCount = map.members.filter(({ id, leaving }) => leaving && !this.#attendance.isPresent(id)).length
     const neededCount = others.length + lostCount >= map.replicaCount ? map.replicaCount : others.length
     const isIrreplaceable = awaited.length < neededCount || this.#withoutSuccessor(map, member, awaited, (other) => this.#fullDisks.staysFull(other)) !== undefined ||

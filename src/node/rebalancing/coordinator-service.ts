@@ -84,7 +84,8 @@ export class CoordinatorService implements ChangeReview, PlanSource {
       case 'recover': return recovery.complete(map, command)
       case 'leave':
         if (health.isPresent(command.member)) return command
-        // A process that asks to leave while it is being stopped is not lost: it may have the newest copies, and its disk may work again later.
+        // `generation` is set if the member asks to leave because its process is being stopped. Do not declare such a member lost: it may have the
+        // newest copies, and a disk that hangs may work again later.
         if (command.generation !== undefined) return { kind: 'refused', code: 'placement_impossible', reason: 'its disk hangs, or it cannot be reached, so its copies cannot be moved' }
         return { kind: 'lose', member: command.member }
       default: return command

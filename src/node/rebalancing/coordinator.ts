@@ -135,7 +135,7 @@ export class Coordinator {
     this.#checkBy(this.#checkedMs + CHECK_EVERY_MS)
   }
 
-  /** Another member has connected to this node, so a link that was reported as broken is tried again. */
+  /** Another member has connected to this node. If the link between the two was reported as broken, it now counts as working again. */
   memberConnected (member: MemberId, self: MemberId): void {
     this.#links.connected(self, member)
   }
@@ -186,8 +186,8 @@ export class Coordinator {
   }
 
   /**
-   * Whether a leaving member may be removed from the map now. If its process asked to leave because it is shutting down, that process must still be
-   * running. Once it has exited, the request is void, and the member stays (`Departures`).
+   * Whether a leaving member may be removed from the map now. A member that asked to leave while shutting down may only be removed while the process
+   * that asked is still running. Once that process has exited, the request is void, and the member stays (`Departures`).
    */
   #mayRemove (map: ClusterMap, member: MemberId): boolean {
     const { health } = this.#parts
@@ -332,7 +332,8 @@ export class Coordinator {
   #isEmpty (map: ClusterMap, member: MemberId, nowMs: number): boolean {
     const since = this.#undesiredSince.get(member) ?? map.epoch
     this.#undesiredSince.set(member, since)
-    // A member may count as present although it has just failed, or may have returned so recently that its reports are still to come.
+    // Whether the member would have sent a report by now if it were the master of a partition. Being present is not enough: the member may have just
+    // failed, or may have returned so recently that its reports are still to come.
     const wouldHaveReported = this.#parts.health.isRunning(member) && nowMs - (this.#presentSinceMs.get(member) ?? nowMs) >= REPORT_WAIT_MS
     const isFree = (partition: PartitionId, mustReport: boolean): boolean => {
       const placement = this.#reports.of(partition)

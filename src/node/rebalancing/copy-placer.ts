@@ -14,7 +14,10 @@ import { groupAt } from './plan-steps.js'
 import type { CopyPlacement } from './scaling.js'
 import type { Setbacks } from './setbacks.js'
 
-/** Limit per `placeCopies` call on placement changes that create no new copy, such as a new preferred master. Small partitions are not counted. */
+/**
+ * Some placement changes create no new copy (replica), for example a change of the preferred master (the member that should be the Raft leader).
+ * One call of `placeCopies` returns at most this many of them. Changes to small partitions are not counted.
+ */
 const LARGE_CHANGES_MAX = 8
 
 const NO_ROLES: GroupRoles = { voters: [], learners: [] }
@@ -59,17 +62,20 @@ export class CopyPlacer implements CopyPlacement {
     this.#attendance = parts.attendance
   }
 
-  /** Members eligible for replicas: those that are not leaving and are present or expected back. Others are added only if these are too few. */
+  /**
+   * The members that may hold replicas: those that are not leaving, and are present or expected back. If there are too few such members, leaving or
+   * absent members may be added.
+   */
   candidates (map: ClusterMap, nowMs: number): readonly MemberId[] {
     const staying = stayingMembers(map).map(({ id }) => id)
     const candidates = staying.filter((member) => this.#attendance.isAwaited(map, member, nowMs))
-    // If too few staying members are present, leaving members keep their replicas. Either the absent members return soon, or the leaving members have
-    // to stay (`ChangeProblems.isNeeded`).
+    // If too few staying members are present, leaving members keep their replicas for now. If the absent members do not return soon, the leaving
+    // members will have to stay in the cluster (`ChangeProblems.isNeeded`).
     const lackingCount = Math.min(map.replicaCount, staying.length) - staying.filter(this.#attendance.isPresent).length
     if (lackingCount > 0) candidates.push(...map.members.filter(({ id, leaving }) => leaving && this.#attendance.isPresent(id)).slice(0, lackingCount).map(({ id }) => id))
     // With an even number of replicas, the last one does not vote (`rolesOf`). So if there are too few candidates and their number is even, add an
-    // absent member: the number becomes odd, and all replicas vote. The partition still tolerates the same number of failures, and each write is on
-    // more disks.
+    // absent member: the number becomes odd, and all replicas vote. The partition still tolerates the same number of failures. But its quorum is
+    // larger, so each write must reach more disks.
     const [absent] = this.#attendance.missing(map, nowMs).filter((member) => !candidates.includes(member))
     if (absent !== undefined && candidates.length < map.replicaCount && candidates.length % 2 === 0) candidates.push(absent)
     return candidates.sort((a, b) => a - b)
@@ -114,8 +120,8 @@ export class CopyPlacer implements CopyPlacement {
     const repairs = avoided.every((each) => each.length === 0) ? [] : movesOf(true)
     const moves = repairs.length > 0 ? repairs : movesOf(how !== 'balance' || isPair)
     const moved = new Map(moves.map(({ partition, to }) => [partition, to]))
-    // A member that cannot get its copy stays in the placement until its replacement can be named, even if that has to wait for other moves. Dropping
-    // it earlier could leave two desired replicas, of which only one votes. The master would then take the vote away from a working replica.
+    // A member that cannot get its copy stays in the placement until a move replaces it, even if other moves have to finish first. Dropping the
+    // member earlier could leave two desired replicas, of which only one votes. The master would then take the vote away from a working replica.
     const awaitsTurn = (index: number): boolean => {
       const kept = attainable[index] ?? []
       return kept.length < map.replicaCount && present.some((member) => !kept.includes(member) && !avoids(index, member))
@@ -225,9 +231,9 @@ export class CopyPlacer implements CopyPlacement {
   }
 
   /**
-   * Orders an even number of replicas, of which the last one does not vote (`rolesOf`). The last place goes to a member that is not expected back.
-   * Failing that, it goes to a member whose disk is nearly full, but only if all replicas are present and complete, so that another one can take over
-   * the vote.
+   * Chooses which of an even number of replicas does not vote, by putting it last (`rolesOf`). The first choice is a member that is not expected
+   * back. The second choice is a member whose disk is nearly full. Such a member is chosen only if all replicas are present and have their data, so
+   * that another replica can take over its vote.
    * @param soleVoter in a cluster of two members, the only voter of the system partition (which replicates the cluster map). It also gets the only
    * vote in every partition, so that the cluster survives the loss of the other member. If each had some of the votes, the loss of either member
    * would stop the cluster.

@@ -7,8 +7,8 @@ import type { Coordinator } from './coordinator.js'
 /** Milliseconds between two checks. */
 const CHECK_EVERY_MS = 500
 /**
- * How long a new coordinator (the node that decides on placement) waits before it counts an absent leaving member as gone, in ms. If the
- * coordinator's process has just started, it might not have heard from that member yet.
+ * If a member that asked to leave is absent, the coordinator (the node that decides on placement) assumes that the member's process has exited.
+ * A new coordinator waits this many ms before assuming so: if its own process has just started, it might not have heard from the member yet.
  */
 const SETTLE_MS = 2000
 

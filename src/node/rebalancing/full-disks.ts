@@ -11,13 +11,17 @@ const REPORT_VALID_MS = 90_000
  * report that the disk has room could take forever, because no master reports on a member without copies.
  */
 const AVOIDED_MS = 60_000
-/** The cap on the backoff `avoidedMs`. The backoff doubles whenever new copies fill a disk up again, since that moves data there and back. */
+/**
+ * The upper limit of `FullDisk.avoidedMs`, the backoff during which a member gets no new copies. The backoff starts at `AVOIDED_MS`. It doubles
+ * whenever new copies fill the disk up again, because data are then moved onto the disk only to be moved off again.
+ */
 const AVOIDED_MS_MAX = 3_600_000
 /** How long a disk is remembered after its member becomes eligible for new copies again, in ms. The disk might take that long to fill up again. */
 const REMEMBERED_MS = 3_600_000
 /**
- * The time between two rounds of moving copies off a disk that stays full, in ms. It should be long enough for one round's space to be freed. With a
- * lower value, more copies are moved than necessary; with a higher one, the disk stays full for longer, and its other copies fall behind.
+ * The time between two rounds of moving copies off a disk that stays full, in ms. It should be long enough for the copies moved in one round to free
+ * their space. With a lower value, more copies are moved than necessary; with a higher one, the disk stays full for longer, and the copies that
+ * remain on it fall behind.
  */
 const ROUND_MS = 60_000
 
@@ -116,7 +120,10 @@ export class FullDisks {
     return this.isFull(member) && this.#nowMs - (this.#disks.get(member)?.sinceMs ?? this.#nowMs) >= this.#replaceAfterMs
   }
 
-  /** Whether a member's disk is nearly full, or was a short time ago. It may have room now only because a copy that did not fit was deleted. */
+  /**
+   * Whether a member's disk is nearly full, or was a short time ago. The recent past counts because the disk's present free space might just come
+   * from deleting a copy that did not fit.
+   */
   wasFull (member: MemberId): boolean {
     const disk = this.#disks.get(member)
     return disk !== undefined && (disk.reportedMs.size > 0 || this.#nowMs - disk.lastMs < AVOIDED_MS)

@@ -4,10 +4,10 @@ import type { ClusterMap, MapPartition } from '../../../protocols/cluster/index.
 import type { MasterReports } from './master-reports.js'
 
 /**
- * Tracks members that are present but might fail to store what the masters (Raft leaders) send them: their disks are nearly full, or a master does
- * not hear from them. A plan (a change of the number of partitions) has to know these members before it begins a merge. A partition that is being
- * merged is sealed by a log entry, after which it serves no requests. The merge then has to wait until the partition's replicas have stored this
- * seal.
+ * Tracks members that have not died or left, but might fail to store what the masters (Raft leaders) send them: their disks are nearly full, or a
+ * master does not hear from them. A plan (a change of the number of partitions) has to know these members before it begins a merge, because they can
+ * prolong an outage: a partition that is being merged serves no requests after a log entry called the seal, and the merge has to wait until the
+ * partition's replicas have stored that entry.
  */
 export class Laggards {
   readonly #reports: Pick<MasterReports, 'of'>

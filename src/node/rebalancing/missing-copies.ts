@@ -31,9 +31,11 @@ export function missingCopies ({ map, toRepair, reportOf, isAwaited }: MissingCo
     const voters = report.voters.filter(isAwaited)
     // A learner counts even if the map no longer places the partition on it, because it keeps its copy until the new copy is complete.
     const learners = report.learners.filter((member) => isAwaited(member) && !(hasJoined(member) && report.incomplete?.includes(member) === true))
-    // `voterCount` is the number of voters that the group can have without the members that are not expected back. Four replicas are three voters and
-    // a learner (`rolesOf`), so three voters are enough if one of five desired members is gone. If one of four desired members is gone and it was a
-    // voter, two voters are enough, because the learner is not promoted in its place when the configuration file fixes the placement.
+    // `voterCount` is how many voters the group can have, counting only members that are present or expected back. With an even number of replicas,
+    // one is a learner (`rolesOf`). Two examples:
+    // - Five members are desired and one is gone. The other four make three voters and a learner, so three voters are enough.
+    // - Four members are desired (three voters and a learner) and a voter is gone. If the placement comes from the configuration file, the learner is
+    //   not promoted to replace that voter. So two voters are enough.
     const voterCount = Math.min(rolesOf(desired).voters.length, rolesOf(replicas).voters.filter(isAwaited).length)
     return voters.length < voterCount || voters.length + learners.length < desired.length
   }).length

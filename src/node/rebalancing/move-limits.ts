@@ -9,14 +9,15 @@ import type { ClusterMap } from '../../../protocols/cluster/index.js'
 export const MOVES_MAX = 64
 const MOVES_PER_MEMBER_MAX = 16
 /**
- * The most bytes that may move to one member at once, as a multiple of `NodeTuning.smallPartitionBytes`: 32 MiB. This keeps the receiving member
- * working until the coordinator (the node that starts moves) next checks the placement. The limit does not set the speed of moves: the transport
- * throttles snapshots while the sender or receiver is busy. Small partitions do not count towards the limit (`MasterReports.weightOf`). A partition
- * that is larger than the limit may still move to a member if only small partitions are moving there.
+ * The most bytes that may move to one member at once, as a multiple of `NodeTuning.smallPartitionBytes`: 32 MiB. That is enough data to keep the
+ * receiving member occupied until the coordinator (the node that starts moves) next checks the placement and can start more moves.
+ * The limit does not set the speed of moves: the transport throttles snapshots while the sender or receiver is busy. Small partitions do not count
+ * towards the limit (`MasterReports.weightOf`). A partition that is larger than the limit may still move to a member if only small partitions are
+ * moving there.
  */
 const BYTES_PER_MEMBER_FACTOR = 512
 /**
- * The byte limit of the whole cluster is one member's byte limit for every 8 members (rounded up), and at most 8 times one member's limit.
+ * The whole cluster's byte limit is the per-member byte limit times a factor: the number of members divided by 8, rounded up, but at most 8.
  * This way, most members are not slowed down by moves.
  */
 const MEMBERS_PER_RECEIVER = 8

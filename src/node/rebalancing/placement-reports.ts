@@ -10,8 +10,8 @@ const REPORT_TO_ALL_MAX = 32
 
 /**
  * The listeners: the members that masters report to. The voters of the system partition (the cluster map's Raft group) always listen, because any of
- * them can become its leader: the coordinator, which decides on placement. In small clusters, all other members listen too, and use the reports for
- * their `/status`.
+ * them can become that group's leader. That leader is the coordinator, which decides on placement. In small clusters, all other members listen too,
+ * and use the reports for their `/status`.
  */
 export const listenersOf = ({ members, systemVoters }: ClusterMap): readonly MemberId[] =>
   members.filter(({ id, peer }) => peer !== undefined && (members.length <= REPORT_TO_ALL_MAX || systemVoters.includes(id))).map(({ id }) => id)

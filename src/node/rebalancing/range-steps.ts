@@ -33,7 +33,7 @@ export function nextSliceCommand ({ self, partition, slice: { range, sealed, map
   const merge = neighbour?.merge?.sealedAt === undefined ? undefined : neighbour.merge
   const last = merge === undefined || neighbour === undefined ? placed.range.last : neighbour.range.last
   if (range.last > last) {
-    // The rightmost part is split off first. If the map has meanwhile divided the right half further, its parts are split off one by one.
+    // The map may assign this partition's surplus buckets to several other partitions. They are split off one partition at a time, rightmost first.
     const right = partitionAt(map, range.last)
     assert(right.id !== partition, 'the last bucket of a partition that has to split must belong to another one')
     return { kind: 'split', mapEpoch, at: right.range.first, right: right.id, master: self }

@@ -52,7 +52,7 @@ export class Rebalancer {
   readonly service: CoordinatorService
   readonly health: MemberHealth
   readonly reports: PlacementReports
-  /** Asks the other members about themselves, for the reports of this node's clients. */
+  /** Asks the other members about themselves when a client of this node requests a report. */
   readonly surveys: Surveys
   /** Asks the coordinator about the cluster's settings. */
   readonly settings: SettingsQuestions
@@ -70,8 +70,8 @@ export class Rebalancer {
   readonly #relay: MessageRelay
   readonly #hanging = new HangingDisks()
   /**
-   * Whether this node was in the cluster map at the last tick, or might have been added since. While this is false, the reconciler does not run and
-   * so never advances its deadline, which is therefore ignored.
+   * True if this node was in the cluster map at the last tick, or if `checkSoon` was called since then (a new map may include this node).
+   * While it is false, the reconciler does not run and its deadline goes stale, so `nextDeadlineMs` ignores that deadline.
    */
   #isPlaced = false
   #map: ClusterMap | undefined
@@ -104,12 +104,12 @@ export class Rebalancer {
     this.client = new CoordinatorClient({ cluster, health, changes: this.#changes, questions: this.#questions, outbox, replicas }, boot.generation)
   }
 
-  /** Implements `ToleranceView.reported`: how many failures a partition is assumed to tolerate if its master has not reported to this node. */
+  /** Implements `ToleranceView.reported`: the failure tolerance to assume for a partition whose master has sent this node no report. */
   reportedTolerance (nowMs: number): number | undefined {
     return this.reports.isListener ? 0 : this.#tolerance.at(nowMs)
   }
 
-  /** The number of partitions that lacked copies when this new node last asked the coordinator, or undefined if there is no answer yet. */
+  /** A newly joined node asks the coordinator how many partitions lack copies. This is the last answer, or undefined if there is none yet. */
   get missingCopies (): number | undefined {
     return this.#newcomer.missing
   }

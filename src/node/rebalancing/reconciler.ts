@@ -22,8 +22,8 @@ import type { UselessCopies } from './useless-copies.js'
 /** Milliseconds between two checks while some group does not have its desired replicas or buckets (parts of the key space). */
 const STEP_EVERY_MS = 100
 /**
- * When all partitions split, the splits are staggered: in each run of `SPLITS_IN_TURN` neighbouring partitions, one splits after another, this many
- * ms apart. All runs begin at the same time.
+ * Milliseconds between the splits of two neighbouring partitions, when all partitions have to split. The partitions are divided into blocks of
+ * `SPLITS_IN_TURN` neighbours. Within a block, they split one after another. All blocks start at the same time.
  */
 const SPLIT_EVERY_MS = 100
 const SPLITS_IN_TURN = 8
@@ -230,8 +230,8 @@ export class Reconciler {
   }
 
   /**
-   * Live members that this master has not heard from for some seconds, and voters that do not have the partition's state. While there are any, the
-   * next check follows soon.
+   * Live members that this master has not heard from for some seconds, and voters that wait for a snapshot because they lack the partition's data.
+   * While there are any, the next check follows soon.
    */
   #unavailable (followers: Replica['group']['followers'], nowMs: number): readonly MemberId[] {
     const silenceMs = UNHEARD_TIMEOUTS * this.#silenceMsMax
@@ -243,9 +243,9 @@ export class Reconciler {
 
   /**
    * Learners that do not have all data yet: their logs do not reach the group's latest Raft configuration, or they have no state. An absent learner
-   * only counts if its node has never joined, or if it lacked data when it went away. The coordinator must know about such a learner in advance: when
-   * the node joins or returns, the coordinator may hear from it before this master reports again. While a live learner lacks data, the next check
-   * follows soon.
+   * is only listed if its node has never joined, or if it lacked data when it went away. Reporting it only once its node is up would be too late:
+   * the coordinator may hear from that node before this master's next report, and would assume that the learner has all data. While a live learner
+   * lacks data, the next check follows soon.
    * @param known the members that this master has last reported as incomplete
    */
   #incomplete ({ group: { configuration, followers } }: Replica, map: ClusterMap, known: readonly MemberId[], nowMs: number): readonly MemberId[] {
@@ -374,7 +374,8 @@ export class Reconciler {
     const followers = replica.group.followers.map(({ member, matchIndex, isCaughtUp, isUnfit, hasLostLog, hasState, answeredMs, silentSinceMs }) => ({
       member, isUnfit, hasLostLog, hasState, isPresent: nowMs - answeredMs <= this.#silenceMsMax, isSilent: nowMs - silentSinceMs >= UNHEARD_TIMEOUTS * this.#silenceMsMax,
       hasJustAnswered: nowMs - answeredMs <= this.#silenceMsMax * JUST_ANSWERED_SHARE,
-      isCaughtUp: isCaughtUp && matchIndex >= configuration.index // before a new master's first heartbeat, any answer counts as caught up
+      // `isCaughtUp` alone is not enough: until a new master's first heartbeat, it is true for any follower that answers.
+      isCaughtUp: isCaughtUp && matchIndex >= configuration.index
     }))
     const step = nextStep({ self, configuration, followers, desired: rolesOf(desired), spares: spareCopiesOf(map, replica.partition) })
     if (step === undefined) return
@@ -389,9 +390,9 @@ export class Reconciler {
   }
 
   /**
-   * Reports how durable a group's seal is (the log entry that stops the partition for a merge). The report has a log position at or after the seal,
-   * and the replicas that have not stored the log up to that position. Returns undefined until this node and a majority of the voters have the
-   * partition's state and have stored the log that far.
+   * Reports how far a group's seal (the log entry that stops the partition for a merge) is replicated. The report gives a log position at or after
+   * the seal, and lists the replicas that have not stored the log up to that position.
+   * Returns undefined until this node and a majority of the voters have the partition's state and have stored the log that far.
    */
   #sealed ({ group, voterCount }: Replica, epoch: Epoch, nowMs: number): SealReport | undefined {
     const { appliedIndex: index, followers, durableIndex } = group

@@ -9,19 +9,22 @@ import type { MemberHealth } from '../presence/member-health.js'
 import type { ReplicaSet } from '../replicas/replica-set.js'
 import { RemainingCopies } from './remaining-copies.js'
 
-/** How often to ask again the members that have not yet reported their copies (the replicas that they hold), in ms. */
+/** Members that have not yet reported their copies (the replicas that they hold) are asked again at this interval, in ms. */
 const ASK_EVERY_MS = 300
-/** How long an answer stays valid, in ms. A group without a quorum does not change, but the member that answered may restart or lose its disk. */
+/**
+ * How long a member's answer (its list of copies) stays valid, in ms. Although a group without a quorum does not change, answers have to expire,
+ * because the member may restart or lose its disk.
+ */
 const ANSWER_MS = 5000
 /**
- * How long a decision is put off at most, in ms, while the requested recovery seems impossible or a group might still elect a master (Raft leader).
+ * A decision waits for up to this many ms if the requested recovery seems impossible, or if a group might still elect a master (Raft leader).
  * The failure detector needs this time to tell lost members from running ones.
  */
 const SETTLE_MS = 5000
 /**
- * How long after the request, in ms, a member that the operator has declared lost counts as gone, unless it is certainly running. The failure
- * detector alone can take longer: in a large cluster, a node that has lost all other members suspects each of them for half a minute, because nobody
- * confirms their death.
+ * Once this many ms have passed since the operator declared a member lost, that member counts as gone, unless it is certainly running. The failure
+ * detector alone can take longer: in a large cluster, a node that has lost all other members suspects each of them for half a minute, because
+ * nobody confirms their death.
  */
 const SUSPECT_MS_MAX = 10_000
 /** How long an answer stays valid, in ms, while a group without a master might be electing one. */
@@ -150,7 +153,7 @@ export class Recovery {
     return absent.length === 0 ? undefined : `${names(absent)} cannot be reached either, and may have the only copy of some keys: start ${absent.length > 1 ? 'them' : 'it'}, or declare ${absent.length > 1 ? 'them' : 'it'} lost as well`
   }
 
-  /** Adds to a recovery what only the coordinator knows: which groups to recover, and on which member each of them continues. */
+  /** Completes a `recover` command with facts that only the coordinator knows: which groups to recover, and on which member each continues. */
   complete (map: ClusterMap, { lost }: Recover): Recover {
     const groups = this.#remaining(lost).recoveries(map, remainingMembers(map, lost))
     return { kind: 'recover', lost, groups }

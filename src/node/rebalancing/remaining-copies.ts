@@ -51,9 +51,9 @@ export class RemainingCopies {
   }
 
   /**
-   * The term in which the system partition (which replicates the cluster map) continues after a recovery. This term has to be above the terms of
-   * earlier recoveries even if no copy is left, or the new master's reports would be taken for outdated ones. The map does not record these terms,
-   * but its epoch (version) can stand in for them: each recovery raises the epoch as much as the term.
+   * The term in which the system partition (which replicates the cluster map) continues after a recovery. This term must be higher than the terms of
+   * earlier recoveries, even if no copy is left. Otherwise the new master's reports would look outdated. The map does not record the earlier terms,
+   * so its epoch (version) is used instead. That works because each recovery raises the epoch by at least the number of terms that it skips.
    */
   nextSystemTerm ({ epoch }: ClusterMap): Term {
     return recoveryTerm(this.#byPartition.get(SYSTEM_PARTITION) ?? [], toTerm(epoch))
@@ -61,14 +61,15 @@ export class RemainingCopies {
 
   /**
    * The partitions that cannot continue without a recovery, and the member that continues each of them: the one with the newest copy. If no copy of a
-   * partition is left, its keys may be in copies of other partitions, from before a split or a merge. If these copies are on several members, the
-   * partition is divided: it keeps its first buckets (parts of the key space), and new partitions get the others. The new partitions have the next
-   * free ids, and follow the divided one in the result.
+   * partition is left, its keys may be in copies of other partitions, from before a split or a merge. If the copies needed are spread over several
+   * members, the partition is divided: it keeps the start of its range of buckets (parts of the key space), and new partitions get the rest. The new
+   * partitions get the next free ids, and are listed in the result after the divided partition.
    * @param remaining the members that can take over a partition that has no surviving copy
    */
   recoveries ({ partitions, partitionIdMax }: ClusterMap, remaining: readonly MapMember[]): RecoveredGroup[] {
     const continuing = new Set(partitions.flatMap(({ id }) => this.canContinue(id) ? [id] : []))
-    // Copies of a group that needs no recovery are not used as sources, unless they predate a split and so have more buckets than the group has now.
+    // Keys are not restored from the copies of a group that needs no recovery. The exception is a copy that predates a split: it still has buckets
+    // that its group no longer has.
     const isOlder = ({ partition, range }: Found): boolean => (range?.last ?? 0) > (this.#newest.get(partition)?.range?.last ?? 0)
     const sources = [...this.#byPartition.values()].flatMap((copies) => copies.filter((copy) => copy.hasState && (!continuing.has(copy.partition) || isOlder(copy))))
     let idMax = partitionIdMax
@@ -109,9 +110,11 @@ export class RemainingCopies {
 
   /**
    * Whether a group's remaining voters can elect a master without the lost ones. A voter that reports no copy does not count: it has lost its log, or
-   * it was removed from the group by a log entry that only the lost members have. A voter without the partition's state cannot become master, but
-   * votes for a candidate whose log is not older than its own. The same applies to a voter that has only old keys and no log
-   * (`SplitAndMerge.keepSplitOff`). A voter that was removed and added again cannot vote yet (`isBarred`).
+   * it was removed from the group by a log entry that only the lost members have. A voter that was removed and added again cannot vote
+   * yet (`isBarred`).
+   *
+   * Two kinds of voter cannot become master: one without the partition's state, and one with old keys but no log (`SplitAndMerge.keepSplitOff`).
+   * Such a voter still votes for a candidate whose log is at least as new as the voter's.
    */
   #hasQuorum ({ partition, voters }: GroupCopy): boolean {
     const remaining = this.#votersOf(partition, voters)
@@ -140,7 +143,10 @@ function bestSource (copies: readonly Found[], range: BucketRange): Found | unde
 const bucketCount = ({ first, last }: BucketRange): number => last - first + 1
 const sharedCount = (a: BucketRange, b: BucketRange): number => Math.max(0, Math.min(a.last, b.last) - Math.max(a.first, b.first) + 1)
 
-/** Whether a copy could not carry out a merge that another copy has carried out. Even if its log is the newest, it lacks half of the keys. */
+/**
+ * Whether a copy was unable to carry out a merge that another copy has carried out. A copy that missed the merge lacks half of the merged partition's
+ * keys, even if its log is the newest.
+ */
 const lacksHalf = ({ isBarred, mapEpoch }: GroupCopy, others: readonly GroupCopy[]): boolean => isBarred && others.some((other) => other.hasState && other.mapEpoch > mapEpoch)
 
 /** Sorts the copy with the newer log first. */

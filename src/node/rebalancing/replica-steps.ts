@@ -52,17 +52,17 @@ export type Step =
  *   the cluster keeps its copy only until it falls silent, or until the desired copies are complete.
  * - A learner that is neither desired nor needed for its copy is removed at once if it does not answer or has not caught up. If the group has reached
  *   its limit of learners and a new member has to be added, a learner that is not desired is removed in any case.
- * - A voter that has to be removed and does not answer is removed before a new member votes. Otherwise a group of three would have four voters, one
- *   of them unreachable, and could not tolerate another failure. If the group tolerates more failures without the unreachable voter, that voter is
- *   removed without waiting for the new member, which may never catch up.
+ * - A voter that has to be removed and does not answer is removed before a new member becomes a voter. Otherwise a group of three would have four
+ *   voters, one of them unreachable, and could not tolerate another failure. If removing the unreachable voter lets the group tolerate more failures,
+ *   that voter is removed without waiting for the new member, which may never catch up.
  * - A voter is removed only if a quorum of the others answered a moment ago. Otherwise the removal might reach only this master's own log. If
  *   this master then restarted, the group could never elect a master: the restarted member would no longer count the removed voter's vote, and would
  *   refuse to vote for the removed voter, whose log is shorter.
  * - The quorum that answered must also have caught up. A member with a full disk answers, but may need a snapshot that does not fit on that disk. The
  *   group could then commit nothing more, not even the removal.
  * - A step that makes the number of voters even is taken only if the next step can follow at once. Between the two steps the group might tolerate one
- *   failure fewer, and with two voters it tolerates none. So if the group has a single voter, the member that replaces that voter gets its vote last,
- *   when all desired copies are complete.
+ *   failure fewer, and with two voters it tolerates none. So if the group has a single voter, its replacement is not made a voter until all desired
+ *   copies are complete.
  */
 export function nextStep (view: StepView): Step | undefined {
   const { self, configuration: { voters, learners }, followers, desired, spares: { copyCount, mayKeep } } = view

@@ -133,8 +133,8 @@ export class Scaling {
   }
 
   /**
-   * The coordinator's usual changes of the placement. While the plan is being cancelled, it may give up on a member (see `#isAwaited`). Changes that
-   * need such a member are left out, because the plan would undo them immediately.
+   * The placement changes that the coordinator would also make without a plan. A plan that is being cancelled may give up on a member (see
+   * `#isAwaited`). Changes that need such a member are left out, because the plan would undo them immediately.
    */
   #placeCopies (map: ClusterMap, plan: ScalePlan, how: 'repair' | 'balance', nowMs: number): readonly MapCommand[] {
     const { placement } = this.#parts
@@ -177,7 +177,8 @@ export class Scaling {
       const reachableOf = (members: readonly MemberId[]): readonly MemberId[] => this.#reachable(map, plan, members, [partition], nowMs)
       const refusedBy = (members: readonly MemberId[]): MemberId | undefined => findRefusing(partition, members) ?? members.find((member) => !reachableOf(members).includes(member))
       const kept = placement.keepingVotes(map, partition, reachableOf(partition.replicas), nowMs)
-      // The voter that was to be replaced may be leaving, or removed already. The move is then redirected to another member. It is already under way,
+      // The partition may be in the middle of a move that replaces one of its voters. If the new member is dropped, `kept` falls back on the old
+      // voter, unless that voter is leaving or already removed. In that case the move is redirected to another member. The move is already under way,
       // so it is not throttled again.
       const to = repairs === undefined || kept.length === partition.replicas.length ? kept : placement.keepingVotes(map, partition, reachableOf(this.#common([partition, partition], candidates, refusedBy)), nowMs)
       return hasSameReplicas(to, partition.replicas) ? [] : [{ kind: 'place', partition: partition.id, from: partition.replicas, to }]
@@ -247,8 +248,8 @@ export class Scaling {
   /**
    * The members that should hold two partitions before they are merged: those of the left one or, if it has fewer copies, those of the right one. A
    * member is replaced if its new copy would be withdrawn immediately, or if the plan does not wait for it. The replacement is preferably a member
-   * that has a copy of the other partition. Dropping the member without a replacement would cost both partitions a copy, and a partition with three
-   * copies would lose two of its three votes.
+   * that already holds one of the two partitions. Dropping the member without a replacement would cost both partitions a copy. A partition with three
+   * copies would then go from three voters to one, because only one of two copies votes.
    */
   #common ([left, right]: readonly [MapPartition, MapPartition], candidates: readonly MemberId[], refusedBy: (to: readonly MemberId[]) => MemberId | undefined): readonly MemberId[] {
     const [{ replicas: first }, { replicas: second }] = right.replicas.length > left.replicas.length ? [right, left] : [left, right]
@@ -330,7 +331,7 @@ export class Scaling {
     const isDone = (member: MemberId): boolean => partitions.every(({ id, replicas }) => {
       const desired = rolesOf(replicas)
       const roles = this.#parts.reports.of(id) ?? desired
-      // A master removes no member before the desired learners have all data, so a move also waits for a learner that already has its role.
+      // A learner is done only when the whole move is: the master removes old members only once the desired learners have all data.
       return hasDesiredRole(roles, desired, member) && (roles.voters.includes(member) || hasSameRoles(roles, desired))
     })
     const reachable = target.filter((member) => isDone(member) || this.#isAwaited(map, plan, member, nowMs))

@@ -33,7 +33,7 @@ export function spareCopiesOf (map: ClusterMap, partition: PartitionId): SpareCo
 /**
  * A Raft group's voters and learners, for comparison with the desired ones. Learners that only hold spare copies are left out: they stay for as long
  * as the desired placement has too few copies, and the group must still count as matching that placement.
- * @param lostCount the number of desired members that are absent and had no copy when they last answered
+ * @param lostCount how many members of `desired` do not count as copies: they have stopped answering the master, and had no copy before they stopped
  */
 export function withoutSpares ({ voters, learners }: GroupRoles, desired: readonly MemberId[], { copyCount, mayKeep }: SpareCopies, lostCount: number): GroupRoles {
   return desired.length - lostCount >= copyCount ? { voters, learners } : { voters, learners: learners.filter((member) => desired.includes(member) || !mayKeep(member)) }

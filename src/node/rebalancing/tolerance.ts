@@ -8,7 +8,10 @@ import type { ReportedPlacement } from './master-reports.js'
 
 /** After this many ms without a master (Raft leader), a partition's failure tolerance counts as 0. Elections and hand-overs take less time. */
 const ELECTION_MS_MAX = 5000
-/** How long a master's report proves that it is still the master, in ms. A master that cannot reach all group members reports once a second. */
+/**
+ * For this many ms after a master's report on its partition arrives, the sender is assumed to still be the master. While a master cannot reach all
+ * members of its group, it sends a new report every second.
+ */
 const REPORT_PROVES_MS = 4000
 
 export interface ToleranceView {
@@ -25,7 +28,7 @@ export interface ToleranceView {
    */
   isPresent (member: MemberId): boolean
   /**
-   * The tolerance to assume for a partition without a report. If this node is one that masters report to, a missing report counts as 0. Other nodes
+   * The tolerance to assume for a partition without a report. The nodes to which masters send their reports assume 0. Other nodes
    * use the figure that the coordinator has computed from all reports. Undefined if that figure has not arrived yet.
    */
   reported (): number | undefined
@@ -87,7 +90,8 @@ export interface MastersView extends Pick<ToleranceView, 'nowMs' | 'map' | 'repl
  */
 export function masterlessCount (view: MastersView): number {
   const { map, replicas, reportOf, isPresent } = view
-  // `local` includes replicas that have lost their log. A master removes those, so if one is still here, its partition probably has no master.
+  // `local` includes replicas that have lost their log. A master would remove such a replica from its group, so if the replica is still here,
+  // its partition probably has no master.
   const local = new Map(replicas.filter(({ failure, isDamaged }) => failure === undefined || isDamaged).map((replica) => [replica.partition, replica]))
   return map === undefined ? 0 : map.partitions.filter(({ id, replicas: desired }) => {
     const replica = local.get(id)
@@ -105,7 +109,7 @@ function isLedElsewhere ({ nowMs, self, reportOf, isRunning }: MastersView, { pa
   const { voters, learners, unavailable = [], receivedMs } = report
   if (spareOf(voters, (member) => isRunning(member) && !unavailable.includes(member)) < 0) return false
   if (!voters.includes(self) && !learners.includes(self)) return true
-  // A recent report proves that its sender is still the master. An old report is accepted too if this replica has heard from a master recently:
-  // after a master loses contact with a member, it takes some seconds to start reporting frequently.
+  // A recent report proves that its sender is still the master. An old report is accepted too if this replica lost contact with its master only
+  // recently, because a master starts to report frequently only some seconds after it loses contact with a member.
   return nowMs - receivedMs < REPORT_PROVES_MS || nowMs - lastLeaderContactMs < ELECTION_MS_MAX
 }

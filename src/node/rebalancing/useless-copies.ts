@@ -7,8 +7,8 @@ export interface UselessCopies {
 }
 
 /**
- * For each copy that is useless now, adds the time that has passed since the last call. For every other copy, subtracts the same amount. A copy's
- * total is not simply reset, so that a copy that fails again soon after each repair is noticed too.
+ * For each copy that is useless now, adds the time that has passed since the last call. For every other copy, subtracts the same amount. Subtracting
+ * instead of resetting the total to zero means that a copy that fails again soon after each repair is noticed too.
  * @param msMax the cap on each copy's total, in ms
  */
 export function addUseless (known: UselessCopies | undefined, useless: readonly MemberId[], { nowMs, msMax }: { readonly nowMs: number, readonly msMax: number }): UselessCopies {

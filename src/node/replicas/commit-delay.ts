@@ -22,8 +22,8 @@ const FLUSH_WAIT_MS_MAX = 100
  * A batch of writes costs all replicas a few wake-ups, frames and fsyncs, whether it holds one write or hundreds. This fixed cost is 1.6 ms of
  * processor time (measured), the same as the cost of adding twenty or more writes to a batch. Clients that are answered together tend to
  * send their next writes together. So if there are many concurrent writes, the next batch begins when the previous one is committed and most of its
- * clients have written again. The first write of a batch is delayed by at most `delayMsMax` (like `commit_delay` and `commit_siblings` in Postgres),
- * or until the flush in progress ends, if that is later.
+ * clients have written again. The first write of a batch is delayed by at most `delayMsMax`, or until the disk flush in progress ends, if that is
+ * later. Postgres does something similar with `commit_delay` and `commit_siblings`.
  */
 export class CommitDelay {
   readonly #delayMsMax: number

@@ -17,7 +17,7 @@ interface Entry<Item> {
  */
 export class DeadlineHeap<Item extends Due> {
   readonly #heap = new BinaryHeap<Entry<Item>>((one, other) => one.atMs < other.atMs)
-  /** The time of each item's valid heap entry. Its other entries are ignored. */
+  /** An item can have several entries in the heap. Only the entry with the time stored here is valid, and the others are ignored. */
   readonly #atMs = new Map<Item, number>()
 
   /** Adds an item to the heap, or updates its position after its deadline has changed. */

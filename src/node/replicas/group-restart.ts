@@ -17,8 +17,8 @@ export interface GroupRestart {
   readonly self: MemberId
   readonly term: Term
   /**
-   * What is kept of an earlier replica on this node: its term, its vote, and its vote floor (the log index that a replica must reach before it
-   * votes). Undefined if there was no earlier replica.
+   * What this node still remembers of its earlier replica of the partition: the term, the vote, and the vote floor (the log index that a replica
+   * must reach before it votes). The restart keeps the vote floor, but replaces the term and the vote. Undefined if there was no earlier replica.
    */
   readonly before: PartitionBoot | undefined
 }

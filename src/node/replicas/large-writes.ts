@@ -22,7 +22,7 @@ export class LargeWrites {
     this.#memory = memory
   }
 
-  /** Whether a value may go into a log now. If so, a throttled value counts against the rate limit. */
+  /** Whether a value may go into a log now. A large value that is admitted while memory is short counts against the rate limit. */
   admits (valueBytes: number, nowMs: number): boolean {
     if (valueBytes <= SMALL_BYTES || this.#memory?.isShort !== true) return true
     if (nowMs < this.#nextAtMs) return false

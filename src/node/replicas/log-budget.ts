@@ -24,8 +24,9 @@ export class LogBudget {
   }
 
   /**
-   * How many bytes of log a replica keeps even if no slave needs them. This is its share, capped so that all replicas together keep at most half of
-   * the space. Without the cap, the old entries of idle partitions would eventually fill the whole space, and leave nothing for a busy partition.
+   * How many bytes of log a replica keeps even if no follower needs them. This is `shareBytes`, capped so that all replicas together keep at most
+   * half of the space. Without the cap, the old entries of idle partitions would eventually fill the whole space, and leave nothing for a busy
+   * partition.
    */
   get spareBytes (): number {
     const { shareBytes } = this

@@ -10,9 +10,9 @@ const TURN_MS_MAX = 30_000
  */
 const WAIT_MS_MAX = 1000
 /**
- * Writes are held back once the log exceeds a share of its maximum size. This share is `SHARE_BEFORE` when a snapshot for a slave begins, and rises
- * with the bytes sent. The share is `SHARE_AFTER` when the whole snapshot has been sent, or if no slave needs one. The rest of the log's space is for
- * writes that have waited for `WAIT_MS_MAX`.
+ * Writes are held back once the log exceeds a threshold, given as a share of the log's maximum size. While a snapshot is sent to a slave, the
+ * threshold rises with the bytes sent, from `SHARE_BEFORE` to `SHARE_AFTER`. If no snapshot is being sent, the threshold is `SHARE_AFTER`. The space
+ * above the threshold is needed because writes that are held back are still let through after `WAIT_MS_MAX`.
  */
 const SHARE_BEFORE = 0.25
 const SHARE_AFTER = 0.9

@@ -6,11 +6,14 @@ import type { LogBudget } from './log-budget.js'
 import { LogPace } from './log-pace.js'
 import type { SnapshotProgress } from './log-pace.js'
 
-/** While a slave receives a snapshot, the master's log may grow to this many times its share of the node's log budget, even if that is used up. */
+/**
+ * Each log has a share of the node's log budget. While a slave receives a snapshot, the master's log may grow to this many times its share, even if
+ * the whole budget is used up.
+ */
 const SNAPSHOT_LOG_FACTOR = 8
 /** Sending snapshots to slaves becomes urgent once the log exceeds this many times its share. */
 const URGENT_LOG_FACTOR = 2
-/** The state machine has to be written to disk once applied entries that it has not stored yet take up more than this fraction of a log's share. */
+/** A replica has to store its state once the changes that are applied but not stored yet exceed this fraction of the log's share. */
 const UNSTORED_LOG_SHARE = 0.5
 
 /**

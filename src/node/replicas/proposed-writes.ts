@@ -55,7 +55,7 @@ export class ProposedWrites {
   #settle (work: WriteWork, result: WorkResult): void {
     const works = this.#byPeer.get(work.peer)
     const isPresent = works?.delete(work.sequence) === true
-    assert(isPresent, 'only what waits is settled')
+    assert(isPresent, 'a write that is being settled must still be waiting')
     if (works?.size === 0) this.#byPeer.delete(work.peer)
     work.settle(result)
   }

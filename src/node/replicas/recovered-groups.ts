@@ -17,9 +17,9 @@ export interface RecoveredGroupsParts extends SplitAndMergeParts {
 }
 
 /**
- * Revives Raft groups on this node after they have permanently lost their quorums (`GroupRecovery`). A partition is a range of hash buckets. It
- * continues from its own replica on this node, or from replicas of other partitions that still hold its buckets because they predate a split or
- * merge. If there are neither, it starts without keys.
+ * Revives Raft groups on this node after they have permanently lost their quorums (`GroupRecovery`). A partition is a range of hash buckets. A
+ * recovered partition gets its keys from its own replica on this node, or from replicas of other partitions. Those can still hold its buckets if they
+ * predate a split or merge. If no replica has the buckets, the partition starts without keys.
  *
  * Each recovery is carried out only once: it raises the group's term to at least `GroupRecovery.term`, and that term marks it as done. If a partition
  * cannot continue yet, it is tried again after a replica's data has been deleted, or after a split has created a replica (`ReplicaSet.start`).
@@ -28,8 +28,8 @@ export class RecoveredGroups {
   readonly #parts: RecoveredGroupsParts
   #self: MemberId | undefined
   /**
-   * Replicas that predate a split and will never get that split in their logs. A snapshot for them was refused, because they may hold the last copy
-   * of the keys of the partition that was split off.
+   * Replicas that missed a split and will never receive its log entry. This node has refused to replace them with snapshots, because they may hold
+   * the last copy of the keys of the partition that was split off.
    */
   readonly #outdated = new Set<Replica>()
   /** Outdated replicas that have just given up some of their hash buckets to a recovered partition. */
@@ -51,8 +51,8 @@ export class RecoveredGroups {
       const replica = this.#parts.replicas.get(id)
       if (replica?.isReadable === true) this.#settle(replica)
     }
-    // Then the partitions are recovered, from right to left. The order matters because a partition's keys may be in a copy of a partition further
-    // left, and taking them also removes all higher buckets from that copy.
+    // Then the partitions are recovered, from right to left. An old replica may hold the buckets of several partitions. When one partition takes
+    // its buckets, that replica also loses all higher buckets. So the partitions with the higher buckets must take theirs first.
     for (const placed of pending.reverse()) if (placed.recovery !== undefined) this.#recover(map, placed, placed.recovery, nowMs)
     // The copies that gave up buckets match no state that their groups ever had. So they are deleted, and this node gets snapshots instead.
     for (const giver of this.#givers) if (this.#parts.replicas.get(giver.partition) === giver) this.#parts.replicas.retire(giver, giver.group.lastIndex)
@@ -60,10 +60,9 @@ export class RecoveredGroups {
   }
 
   /**
-   * Whether the log and the client sessions of an earlier replica of this partition are still being deleted, although its buckets are free. This
+   * Whether an earlier replica of this partition no longer holds its buckets, but its log and client sessions are still being deleted. This
    * happens briefly after each start of the process. If a new replica were created now, the deletion would take away the new replica's sessions and
-   * buckets. The recoveries of other partitions wait too, because they would delete keys that this partition can still take from those partitions'
-   * replicas.
+   * buckets. All other recoveries wait too: the replicas that they recover may still hold keys of this partition, and those keys would be deleted.
    */
   #isForgetting ({ id, range }: MapPartition): boolean {
     const { replicas, retired, buckets } = this.#parts
@@ -71,9 +70,9 @@ export class RecoveredGroups {
   }
 
   /**
-   * Whether this node still has to carry out the recovery of a partition. If a merge of the partition into its left neighbour is decided
-   * (`sealedAt`), the recovery was completed before the merge began. This node might no longer have a record of the recovery, because the merge
-   * deletes the replica.
+   * Whether this node still has to carry out the recovery of a partition. Normally, the term of the partition's replica shows this. But a merge into
+   * the left neighbour deletes that replica. So the result is false once such a merge is decided (`sealedAt`): the recovery was completed before the
+   * merge began.
    */
   isPending ({ id, recovery, merge }: MapPartition, self: MemberId): boolean {
     const { replicas, retired } = this.#parts
@@ -89,7 +88,7 @@ export class RecoveredGroups {
     if (!hasState || slice === undefined || map === undefined) return false
     const others = map.partitions.filter(({ id, range }) => id !== partition && range.first <= slice.range.last && range.last >= slice.range.first)
     const isTaking = others.some((placed) => this.#self !== undefined && this.isPending(placed, this.#self))
-    if (isTaking) replicas.startAgain() // the recovery can take these keys now, because this replica's own group does not need them
+    if (isTaking) replicas.startAgain() // retry the recovery: it may take these keys now, as this replica is due to be deleted or replaced
     return isTaking || others.some(({ replicas: desired }) => !owner.isMajorityPresent(rolesOf(desired).voters))
   }
 
@@ -130,7 +129,7 @@ export class RecoveredGroups {
     if (replica !== undefined) {
       replicas.queue(id)?.machine.continueWith(range.last, pieces)
       replica.recover(term, nowMs)
-      commit.delete(installingKey(id)) // an old state that waited for a snapshot is the partition's state now
+      commit.delete(installingKey(id)) // if a snapshot was going to replace the replica's old state, that state is now kept
       return
     }
     if (pieces.length === 0) log.warn('no copy of a partition is left: it starts again, without keys', { partition: id })

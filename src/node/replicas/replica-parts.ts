@@ -9,7 +9,10 @@ import type { ReplicaSetOwner } from './replica-set-owner.js'
 export interface ReplicaOwner {
   /** The replica was given an input: its effects have to be carried out in this turn of the main loop, and its deadline may have changed. */
   touched (replica: ScheduledReplica): void
-  /** Calls `ReplicaSet.start` again in the next turn, to retry any recovery (of a group that lost its quorum) that had to wait for a replica. */
+  /**
+   * Calls `ReplicaSet.start` again in the next turn. The recovery of a group that lost its quorum may have to wait for a replica on this node;
+   * `start` retries such recoveries.
+   */
   startAgain (): void
 }
 

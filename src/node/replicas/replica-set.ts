@@ -56,7 +56,7 @@ export interface ReplicaSetParts {
 
 export interface ReplicaSetOptions {
   readonly tuning: NodeTuning
-  /** How long after startup, in ms, a promise not to elect another master (a lease) can still hold, if an earlier process on this disk made one. */
+  /** Before a restart, this node may have promised not to elect another master (a lease). That promise can hold for this many ms after startup. */
   readonly promisedMs: number
 }
 
@@ -85,12 +85,12 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   map: ClusterMap | undefined
   /** The term in which the system partition has to start again on this node, or undefined if no restart is pending. */
   #mapRestartTerm: Term | undefined
-  /** Whether `ReplicaSetOwner.replicasMayStart` has to call `start` again: a new replica or a recovery that had to wait may be possible now. */
+  /** Whether the next `tick` has to run `start` again (via `ReplicaSetOwner.replicasMayStart`), to retry postponed replica starts and recoveries. */
   #isStartDue = false
   #sweepAtMs = Infinity // the time of the next check of replicas that `#sweep` has kept
   /** Merged partitions whose replicas stay on this node until the replica that absorbs them has received a snapshot. */
   readonly #oldHalves = new Set<PartitionId>()
-  /** Whether this node is no longer a member. Any replicas still here were left behind by a recovery, and get no requests even with a quorum. */
+  /** Whether this node has left the cluster. Its remaining replicas get no requests, even if they have a quorum: a recovery has superseded them. */
   hasLeft = false
   #nowMs = 0
   /** Whether this node's disk and event loop are fast enough for it to be a master, as last reported to the groups. */
@@ -221,8 +221,8 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   }
 
   /**
-   * Returns the boot state of a replica that is new on this node. If the cluster has never split a partition, and nothing was ever merged into this
-   * one, the replica begins with the same empty state as its group did. Otherwise it waits for a snapshot: the group may have begun with keys
+   * Returns the boot state of a replica that is new on this node. The replica begins empty, as its group once did, if the cluster has never
+   * had a split and nothing was ever merged into this partition. Otherwise it waits for a snapshot: the group may have begun with keys
    * from a split, or its log may contain splits and merges that must not be carried out again.
    */
   #newcomer (map: ClusterMap, { id, range }: MapPartition): KeysBoot {
@@ -259,7 +259,8 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
         if (!absorbing.serves) this.#oldHalves.add(partition)
         continue
       }
-      // Even if the map shows a later split, the left neighbour may still have to apply the merge from its log (simulator, `--edits 7100044`).
+      // The map may show that these buckets were split off again after the merge. Even then, the local replica of the buckets just below them
+      // may still have to apply the merge from its log, and needs this state for that (simulator, `--edits 7100044`).
       const { first } = machine.slice.range
       const mayBeAbsorbed = !replica.isDamaged && this.#replicas.some(({ machine: { slice }, group, failure: stopped }) =>
         slice?.range.last === first - 1 && stopped === undefined && !group.isInstalling && group.appliedIndex < group.lastIndex)
@@ -438,7 +439,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     for (const replica of this.#replicas) replica.transfer(undefined, nowMs)
   }
 
-  /** Tells all replicas whether this node is fast enough to be a master. 'unfit' is resent on each call, as another node might now take over. */
+  /** Tells all replicas whether this node is fast enough to be a master. 'unfit' is passed on even if unchanged, so that masters retry handovers. */
   setFitness (fitness: Fitness, nowMs: number): void {
     if (fitness === this.#fitness && fitness !== 'unfit') return
     this.#fitness = fitness

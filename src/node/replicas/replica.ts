@@ -43,7 +43,7 @@ export class Replica {
   readonly #silenceMsMax: number
   /** When to retry reading the damaged state from this disk. Infinity if the state is intact, or if only a snapshot can replace it. */
   #rereadAtMs = Infinity
-  /** If this replica is stuck before a split or merge that it cannot carry out, the index of the last applied entry. Otherwise undefined. */
+  /** The index of the last applied entry, if the next entry is a split or merge that this replica cannot carry out. Otherwise undefined. */
   #heldIndex: LogIndex | undefined
   #warnAtMs = -Infinity
   #anomalyAtMs = -Infinity
@@ -68,7 +68,8 @@ export class Replica {
     this.#recordsBatch = parts.commit.durable
     this.#stateBatch = parts.commit.durable
     this.#durableApplied = boot.appliedIndex
-    if (boot.installing && machine.keyCount > 0) this.#heldIndex = boot.appliedIndex // split-off keys without a log (`SplitAndMerge.keepSplitOff`)
+    // A replica can start with keys but no log: the keys were kept on this node after it missed a split (`SplitAndMerge.keepSplitOff`).
+    if (boot.installing && machine.keyCount > 0) this.#heldIndex = boot.appliedIndex
     this.#group = new ReplicationGroup(options, boot, parts.random, nowMs, parts.liveness, parts.windows)
     parts.replicas.touched(this)
   }
@@ -111,7 +112,7 @@ export class Replica {
     return this.#failure === undefined && !this.#group.isInstalling && !this.#group.isContradicted
   }
 
-  /** Whether a group that lost its quorum could recover from this replica. True even if the state is unreadable for now or contradicts a master. */
+  /** Whether a group that lost its quorum could recover from this replica. Temporary read errors or conflicts with a master's log are ignored. */
   get hasState (): boolean {
     return this.isReadable || (this.#failure === undefined && this.#rereadAtMs < Infinity)
   }
@@ -159,7 +160,7 @@ export class Replica {
 
   /** Commits, applies and stores the whole log, even entries that may never have had a quorum. Used when a recovery continues from this copy. */
   settle (): void {
-    if (this.#heldIndex !== undefined) this.#touch().restoreState(this.#heldIndex, this.#nowMs) // retry or skip the merge (`KvMachine.isLastCopy`)
+    if (this.#heldIndex !== undefined) this.#touch().restoreState(this.#heldIndex, this.#nowMs) // retry or skip a blocked split or merge
     this.#heldIndex = undefined
     const { lastIndex } = this.#group
     if (this.#learnCommitted(lastIndex, this.#group.termAt(lastIndex) ?? toTerm(0)) && this.#failure === undefined && !this.#group.isInstalling) this.storeAll()
@@ -267,7 +268,7 @@ export class Replica {
     return this.#damaged !== undefined
   }
 
-  /** A committed log index at which this replica no longer belongs to the group, or undefined if no removal is known. */
+  /** A committed log index by which the group had removed this replica, or undefined if no removal is known. */
   get retiredIndex (): LogIndex | undefined {
     return this.#damaged === undefined ? this.#group.retiredIndex : this.#damaged.retiredIndex
   }
@@ -473,7 +474,7 @@ export class Replica {
     this.store()
     this.#heldIndex = toLogIndex(index - 1)
     this.#touch().discardState(this.#nowMs)
-    this.#parts.replicas.startAgain() // a stale replica of the other partition on this node must get no more requests
+    this.#parts.replicas.startAgain() // so that `ReplicaSet` stops sending requests to this node's stale replica of the other partition
   }
 
   /** Applies all entries up to the given one, which must be committed. @returns false if this replica lacks that entry, or has no usable state */

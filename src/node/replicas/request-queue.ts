@@ -29,9 +29,9 @@ const NO_STATE = 'this replica is being installed or has stopped'
  */
 const READ_WAIT_MS_MAX = 1000
 /**
- * Reads wait at this replica only if its state is at most this many ms old. The value has a second use: once a read has given up after
- * `READ_WAIT_MS_MAX`, all reads go to the master for this many ms. The value has to exceed two seconds, because the state of a quiescent (unused)
- * group may be that old.
+ * Linearizable reads go to the master if this replica's state was last known to be up to date more than this many ms ago. The value has a second use:
+ * once a read has given up after `READ_WAIT_MS_MAX`, all linearizable reads go to the master for this many ms. The value has to exceed two seconds,
+ * because the state of a quiescent (idle) group may be that old.
  */
 const READ_AGE_MS_MAX = 5000
 
@@ -139,9 +139,10 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /**
-   * Whether this replica may be far behind, and does not know yet how old its state is. This applies to a new learner. It also applies to a replica
-   * that was removed from this node and added again: until it has caught up, it must not vote, even if the group's initial Raft configuration
-   * lists it as a voter. A learner that has restarted does not count as new while there is no master, because it may hold the last copy of the data.
+   * Whether this replica is new: it may be far behind and does not know yet how old its state is, so it answers no local reads. This applies to a
+   * learner that was just added. It also applies to a replica that was removed from this node and added again, which like a learner must not vote
+   * until it has caught up, even if the group's initial Raft configuration lists it as a voter. A restarted learner does not count as new while
+   * there is no master, because it may hold the last copy of the data.
    */
   isNew (nowMs: number): boolean {
     const { isVoter, mayVote, lastIndex, lastLeaderContactMs } = this.replica.group
@@ -161,7 +162,10 @@ export class RequestQueue implements ReplicaListener {
     this.#owner.busy(this)
   }
 
-  /** Answers as many postponed reads as this turn has room for. If the state has been replaced by an older one, a read needs a new read index. */
+  /**
+   * Answers as many postponed reads as this turn has room for. A linearizable read needs a new read index if, while it was postponed, the replica's
+   * state was replaced by one with a lower applied index.
+   */
   answerPostponed (nowMs: number): void {
     while (this.#owner.readRoomBytes > 0) {
       const read = this.#postponed.shift()
@@ -175,7 +179,7 @@ export class RequestQueue implements ReplicaListener {
 
   /**
    * An upper bound on the age of this replica's applied state, in ms, or `Number.MAX_SAFE_INTEGER` if that is unknown. The age is computed once per
-   * turn, and again if the role changes. Later in the turn, the state may be newer than this, but never older.
+   * turn, and again if the role changes. The result remains an upper bound for the rest of the turn.
    */
   ageMsMax (nowMs: number): number {
     const { role } = this.replica.group

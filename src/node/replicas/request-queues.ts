@@ -129,7 +129,7 @@ export class RequestQueues implements RequestQueueOwner {
     for (const queue of this.#queues.values()) queue.expireProposed(nowMs)
   }
 
-  /** How many requests wait for partitions here, and how many queues are handled each turn because of them. */
+  /** The number of requests that wait in this node's queues, and the number of queues that are busy and so are visited in every turn. */
   get underWay (): Readonly<Record<string, number>> {
     let work = 0
     for (const queue of this.#queues.values()) work += queue.workCount

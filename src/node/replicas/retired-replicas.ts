@@ -19,8 +19,8 @@ export interface RetiredReplicasParts {
   readonly turn: Pick<Turn, 'input' | 'diskFailed'>
   readonly owner: Pick<ReplicaSetOwner, 'replicasMayStart'>
   /**
-   * Whether the cluster map places a replica of the partition on this node. After a retirement, the new replica waits for the deletion of the old
-   * data.
+   * Whether the cluster map places a replica of the partition on this node. If so, a new replica is waiting for the retired one's data to be
+   * deleted, so the deletion runs without pauses.
    */
   readonly isPlacedHere: (partition: PartitionId) => boolean
 }

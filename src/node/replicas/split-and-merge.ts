@@ -16,7 +16,9 @@ import type { AppliedPosition } from '../state-machines/machine.js'
 import type { Replica } from './replica.js'
 import type { RequestQueue } from './request-queue.js'
 
-/** A group that was created by a split begins with a state as of entry 1 of term 1. Its first master leads term 2. */
+/**
+ * A group that was created by a split begins as if it had applied a log entry with index 1 and term 1. Its first master (Raft leader) leads term 2.
+ */
 const FIRST_POSITION: AppliedPosition = { index: toLogIndex(1), term: toTerm(1) }
 const FIRST_TERM = toTerm(2)
 
@@ -79,7 +81,8 @@ export class SplitAndMerge implements Neighbours {
   }
 
   /**
-   * Whether it is too late to start a replica of the split-off partition `right`: it has already had one on this node, or has since been merged away.
+   * Whether it is too late to start a replica of the split-off partition `right`. True if this node has already had a replica of `right`, or if
+   * `right` has since been merged into another partition.
    */
   #isObsolete (right: PartitionId): boolean {
     const { retired, replicas: { map } } = this.#parts
@@ -105,7 +108,7 @@ export class SplitAndMerge implements Neighbours {
       return
     }
     const parent = replicas.get(left)
-    assert(parent !== undefined, 'a partition splits by its replica')
+    assert(parent !== undefined, 'a partition that splits has a replica on this node')
     const configuration = { ...parent.group.configurationAt(index), index: toLogIndex(0) }
     const hardState = { term: FIRST_TERM, vote: master, commitIndex: FIRST_POSITION.index }
     commit.put(hardStateKey(right), withChecksum(hardStateKey(right), encodeHardState(hardState)))
@@ -157,8 +160,8 @@ export class SplitAndMerge implements Neighbours {
   }
 
   /**
-   * Returns why a snapshot with these buckets cannot be installed for the partition `receiver`, or undefined if it can. It cannot be installed if
-   * some of the buckets belong to another partition here that may still exist.
+   * Returns why a snapshot with these buckets cannot be installed for the partition `receiver`, or undefined if it can. It cannot be installed if, on
+   * this node, some of the buckets belong to another partition, and the cluster may still be using that partition.
    */
   bucketConflict (receiver: PartitionId, range: BucketRange): string | undefined {
     const { map } = this.#parts.replicas
@@ -186,9 +189,9 @@ export class SplitAndMerge implements Neighbours {
   }
 
   /**
-   * Called when a snapshot replaces a state that is older than a split. The keys after the bucket `last` belong to partitions that were split off. If
-   * the map places such a partition on this node, its keys are kept as a stale copy. Until that partition gets a snapshot of its own, a recovery from
-   * the loss of its quorum can fall back on the copy.
+   * Called when a snapshot replaces the state of `left`, and the local replica has missed a split. The snapshot ends at the bucket `last`; the old
+   * state's keys in later buckets belong to partitions that were split off. If the map places such a partition on this node, its keys are kept as a
+   * stale copy until it gets a snapshot of its own. If that partition loses its quorum in the meantime, a recovery can fall back on the copy.
    * @returns the buckets of these copies
    */
   keepSplitOff (left: PartitionId, last: Bucket, self: MemberId): readonly BucketRange[] {

@@ -14,7 +14,8 @@ export interface SystemPartition {
   readonly isMapOutdated: boolean
   /**
    * Proposes a change of the map. Returns false if this node is not the coordinator.
-   * @param requests replaces the map's history of operators' requests to change cluster settings; pass it only while `isMapChanging` is false
+   * @param requests a new value for `ClusterMap.requests`, the list of changes to cluster settings that operators have asked for. Pass it only while
+   * `isMapChanging` is false
    */
   proposeMap (command: MapCommand, requests?: readonly SettingRequest[]): boolean
   /**

@@ -1,7 +1,7 @@
 import type { PartitionId } from '../../base/index.js'
 import type { AppliedPosition } from '../state-machines/machine.js'
 
-/** Once a replica's state shrinks below this share of its peak size, a snapshot is offered again to slaves (followers) that had no room for it. */
+/** A slave (follower) may have no room for a snapshot. The master offers one again once its state shrinks below this fraction of its peak size. */
 const SHRUNK_SHARE = 3 / 4
 /** The fractional parts of the first n multiples of this number are spread evenly between 0 and 1, for any n. */
 const GOLDEN_RATIO = 0.618034

@@ -41,7 +41,7 @@ export class ClientRequest implements ReadWork, WriteWork {
   /** For a forwarded read that has had no answer for a while, the receiver's `Transport.arrivedValueBytes` at the first and the latest check. */
   arrived: { readonly firstBytes: number, readonly lastBytes: number } | undefined
   retryAtMs = 0
-  /** Whether the request is only waiting for other large values to be sent. See `Unrouted.isHeldBack`. */
+  /** Whether the request waits only because large values of other requests are still being sent to the master. See `Unrouted.isHeldBack`. */
   isHeldBack = false
   attempts = 0
   redirects = 0
@@ -56,7 +56,7 @@ export class ClientRequest implements ReadWork, WriteWork {
   /** Whether the request was last sent to a node that should pass it on to the master. */
   isDetour = false
   /**
-   * If this node cannot reach the master, the node that should relay the request on the next attempt. Undefined if the request is routed as usual.
+   * The node that should relay the request on the next attempt, because this node cannot reach the master. Undefined for the usual routing.
    */
   via: PeerId | undefined
   /** The time at which the request is sent through another node if no master has been found by then. */

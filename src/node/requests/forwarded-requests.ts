@@ -11,8 +11,9 @@ const READ_CHECK_MS = RESEND_AFTER_MS / 2
 /** The most bytes that can arrive before an answer with a large value is complete: its sender's queue, and the frame that was being sent. */
 const AHEAD_BYTES_MAX = channelLimits.values.queueBytesMax + channelLimits.values.frameBytesMax
 /**
- * `RESEND_AFTER_MS` is extended by the time needed to transfer the values in flight to the same node at this rate (512 kbit/s). On a slow link, a
- * request that is sent again too early only makes the queue longer, until every answer is late.
+ * The assumed speed of a slow link (512 kbit/s). Before a request is sent again, it waits `RESEND_AFTER_MS` plus the time that such a link needs for
+ * the values of all unanswered requests to its receiver. On a slow link, a request that is sent again too early only makes the queue longer, until
+ * every answer is late.
  */
 const RESEND_BYTES_PER_MS = 64
 /**

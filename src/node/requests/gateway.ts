@@ -25,14 +25,14 @@ const RETRY_DELAY_MS = 20
 const OVERLOAD_RETRY_DELAY_MS = 100
 /**
  * A replica that is not the master (Raft leader) can redirect a request to another node, which is then tried immediately. But two replicas might keep
- * redirecting to each other. So each time a request has been redirected this many more times, it first waits for `RETRY_DELAY_MS`.
+ * redirecting to each other. So a request pauses for `RETRY_DELAY_MS` after every Nth redirect, where N is this constant.
  */
 const REDIRECTS_AT_ONCE_MAX = 4
 /** Milliseconds between two attempts to reach a master through another node. */
 const DETOUR_EVERY_MS = 1000
 /** At most this many peers are remembered as unreachable. No cluster has that many members. */
 const UNREACHED_MAX = 1024
-/** Milliseconds between two checks for forwarded requests that wait at a former master. */
+/** Milliseconds between two checks for requests that were forwarded to a node that is no longer the master. */
 const CHECK_EVERY_MS = 100
 
 /** Tells which nodes have a partition's replicas. `ReplicaDirectory` implements this interface. */
@@ -83,8 +83,8 @@ export class Gateway implements RequestOwner {
   /** For each partition without a replica here, the peer that last answered a request or was named as the master. */
   readonly #hints = new Map<PartitionId, PeerId>()
   /**
-   * For each partition whose replica here knows no master, the peer that last relayed a request to the master (a detour). Without this, every request
-   * would first wait for an election to end.
+   * For each partition whose replica here knows no master, the peer that last relayed a request to the master (a detour). Later requests go
+   * straight to that peer. Otherwise each would first wait, in case an election is under way, before it tried a detour.
    */
   readonly #detours = new Map<PartitionId, PeerId>()
   /** Peers that could not be reached when a request was last sent to them, and that have not connected since that attempt. */
@@ -393,7 +393,7 @@ export class Gateway implements RequestOwner {
           this.#again(request, reason, ++request.redirects % REDIRECTS_AT_ONCE_MAX === 0 ? this.#nowMs + RETRY_DELAY_MS : 0)
         } else {
           this.#hints.delete(request.partition)
-          // This longer delay only holds back the next detour. If the replica here hears of a new master, the request goes there without that delay.
+          // `DETOUR_EVERY_MS` delays only the next detour. If this node's replica hears of a master sooner, the request is sent to that master.
           if (request.isDetour) request.detourAtMs = this.#nowMs + DETOUR_EVERY_MS
           this.#again(request, reason, this.#nowMs + RETRY_DELAY_MS)
         }
@@ -463,7 +463,7 @@ export class Gateway implements RequestOwner {
       const detail: KvErrorDetail = request.stage === 'idle' ? this.#withoutQuorum(partition, reason) : { code: 'read_timeout', reason: 'the deadline passed' }
       this.#finish(request, { kind: 'failed', detail })
     } else if (request.uncertain || request.stage !== 'idle') {
-      // This is also the answer if the request still waits for a dial: the transport has the frame, and may send it later.
+      // The outcome is unknown even if the peer is still being dialled: the transport has queued the request, and may send it later.
       this.#finish(request, { kind: 'failed', detail: { code: 'write_unknown', reason: 'the deadline passed while the write was being replicated' } })
     } else {
       this.#finish(request, { kind: 'failed', detail: this.#withoutQuorum(partition, reason) })
@@ -487,7 +487,7 @@ export class Gateway implements RequestOwner {
   }
 }
 
-/** Remembers a peer for a partition. Entries of merged partitions are never removed, so `peers` is cleared when it grows too large. */
+/** Remembers a peer for a partition. Entries stay behind when a merge removes their partition, so `peers` is cleared when it grows too large. */
 function remember (peers: Map<PartitionId, PeerId>, partition: PartitionId, peer: PeerId): void {
   if (peers.size >= 2 * PARTITION_COUNT_MAX && !peers.has(partition)) peers.clear()
   peers.set(partition, peer)

@@ -14,8 +14,8 @@ interface WaitingWrite {
 }
 
 /**
- * Writes that this node relays to the master, for nodes that cannot reach the master. Each write keeps its origin and sequence number, so that it is
- * applied only once, even if it reaches the master several times and through several nodes.
+ * Writes that this node relays to the master, for nodes that cannot reach the master. Each write keeps its origin (the process that received it from
+ * a client) and its sequence number. So the write is applied only once, even if it reaches the master several times and through several nodes.
  */
 export class RelayedWrites {
   readonly #outbox: Pick<Outbox, 'kv'>

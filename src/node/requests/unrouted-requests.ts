@@ -8,8 +8,8 @@ import type { PartitionId } from '../../base/index.js'
 const CHECKS_PER_MS = 64
 
 /**
- * Once unrouted requests make up this share of the node's request limit, new requests for the same partitions are refused. The rest of the limit is
- * reserved for partitions that have a master.
+ * Once unrouted requests make up this share of the node's request limit, a new request is refused if its partition already has unrouted requests.
+ * The rest of the limit is reserved for partitions that have a master.
  */
 const SHARE_MAX = 7 / 8
 

@@ -23,7 +23,7 @@ const MORE_ROOM = 5 / 4
  */
 const REPLACED_SHARE = 3 / 4
 
-/** A state of up to this many times `NodeTuning.smallPartitionBytes` (1 MiB in total) is accepted even if the disk is full. */
+/** A small state is accepted even if the disk is full. Its size limit is this factor times `NodeTuning.smallPartitionBytes`, by default 1 MiB. */
 const ALWAYS_FITS_FACTOR = 16
 
 /**
@@ -197,8 +197,8 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Whether a snapshot does not fit on the disk even if the old state is deleted first (its space becomes free a little later). If the old state can
-   * still serve requests, only `REPLACED_SHARE` of its space counts.
+   * Whether a snapshot does not fit on the disk even if the old state is deleted first. The old state's space counts as free, although it is only
+   * freed a little later. If the replica can still serve requests from the old state, only `REPLACED_SHARE` of that space counts as free.
    */
   #lacksRoom ({ machine: { storedBytes }, serves }: Replica, sizeBytes: number): boolean {
     return sizeBytes > Math.max(this.#alwaysFitsBytes, this.#roomBytes + (serves ? REPLACED_SHARE * storedBytes : storedBytes))
@@ -224,8 +224,10 @@ export class SnapshotReceiver {
 
   /**
    * Requests the next records. If this node's disk has no free space, the stream is ended instead of paused, because an open stream prevents the
-   * sender from reclaiming disk space. The check uses `freeBytes`, because `GroupCommit.room` can still report `short` after space has been freed. If
-   * the ended stream was writing a draft, the next attempt deletes the old state first, unless more space is free by then (`MORE_ROOM`).
+   * sender from reclaiming disk space. If the ended stream was writing a draft, the next attempt deletes the old state first, unless more space is
+   * free by then (`MORE_ROOM`).
+   *
+   * The check uses `freeBytes` and not `GroupCommit.room`, which can still report `short` (nearly full) after space has been freed.
    */
   #next (install: Install): void {
     const { commit } = this.#parts
@@ -282,8 +284,9 @@ export class SnapshotReceiver {
     let bytes = 0
     for (const { key, value } of frame.records) {
       install.replica?.machine.installRecord(key, value)
+      // Data records and the system partition's record are stored now. All other records are client sessions, stored once the state is complete.
       if (isDataKey(key)) commit.put(sides.keyOf(key, install.draft !== undefined), value)
-      else if (install.replica?.partition === SYSTEM_PARTITION) commit.put(key, value) // client sessions are stored later, once the state is complete
+      else if (install.replica?.partition === SYSTEM_PARTITION) commit.put(key, value)
       bytes += key.length + value.length
     }
     install.recordCount += frame.records.length

@@ -33,7 +33,7 @@ const READ_BYTES_TARGET = 128 * 1024
  * @param configurationAt returns the group's configuration as of a log index
  * @param problem returns why the rest of the snapshot must not be sent, or undefined if it may be sent
  * @param unreadable called with the reason if the state on this disk is damaged, so that it cannot be sent to any replica
- * @throws {DiskError | DecodeError} while iterating, and {Error} with the result of `problem`
+ * @throws {DiskError | DecodeError} while iterating. If `problem` returns a reason, an `Error` with that message is thrown.
  */
 export async function * snapshotFrames (
   open: () => DiskSnapshot,
@@ -45,7 +45,7 @@ export async function * snapshotFrames (
   const disk = open()
   try {
     const record = disk.get(replicaStateKey(from.partition))
-    if (record === undefined) return // no state was ever stored, so the log is complete and the slave gets its entries instead
+    if (record === undefined) return // no state was ever stored, so the log is complete and the slave gets log entries instead
     const state = decodeReplicaState(from.partition, record)
     const { slice } = state
     const header: SnapshotHeader = {
@@ -175,8 +175,8 @@ export class SnapshotSender {
   }
 
   /**
-   * Called when a snapshot for a member has ended. Retries the smallest waiting snapshots at once, by telling their replicas that the member has
-   * just connected.
+   * Called when a snapshot for a member has ended. Retries the smallest waiting snapshots at once. It uses `memberConnected` for this, although
+   * there is no new connection, because that call makes a replica retry its snapshot.
    */
   #sendNext (to: MemberId, nowMs: number): void {
     const replicas = [...this.#waiting.get(to) ?? []].map((partition) => this.#parts.replicas.get(partition))
@@ -188,9 +188,9 @@ export class SnapshotSender {
   }
 
   /**
-   * Whether the snapshot for `to` has to wait while another member is receiving one. It waits if `to` has an outdated copy of the
-   * partition and no other follower has caught up. A member without disk space for two copies deletes the old one before it receives the new one. If
-   * all members did so at the same time, and this node were then lost, no copy would be left.
+   * Whether the snapshot for `to` has to wait. That is the case if another member is receiving a snapshot of the partition, `to` has an outdated
+   * copy, and no other follower has caught up. The reason: a member without disk space for two copies deletes its old copy before it receives the
+   * new one. If all followers deleted their copies at the same time, and this node were then lost, no copy would be left.
    */
   #isLastOldCopy ({ partition, group: { followers } }: Replica, to: MemberId): boolean {
     const receivers = this.#receivers.get(partition)

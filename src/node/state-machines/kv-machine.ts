@@ -37,10 +37,11 @@ export interface ResultListener {
 export interface Neighbours {
   /** Called when a partition's buckets (hash slots) have changed, or when it was sealed (closed to requests before a merge) or unsealed. */
   resliced (machine: KvMachine): void
-  /** Creates, in the next disk batch, a replica of the partition that the log entry at `position` has split off from `left`. */
+  /** The log entry at `position` has split a new partition off from `left`. Creates this node's replica of that partition in the next disk batch. */
   splitOff (left: PartitionId, position: AppliedPosition, command: SplitCommand, state: KvState): void
   /**
-   * Deletes buckets that a machine has given up, because their partitions continue on other nodes. The deletion is recorded in the next disk batch.
+   * Deletes buckets that a machine has given up because they now belong to partitions on other nodes. The deletion is recorded in the next disk
+   * batch.
    */
   dropBuckets (range: BucketRange): void
   /** Whether a split may create this partition here. False if it already has a replica here. A correct leader never proposes such a split. */
@@ -92,8 +93,8 @@ export class KvMachine implements Machine {
 
   /**
    * Set while the rest of this replica's log is applied in a recovery, which restores a lost partition from a surviving copy. A split or merge that
-   * cannot be carried out on this node is then skipped. Otherwise this replica would give up its state and wait for a snapshot, which no other node
-   * could send.
+   * cannot be carried out on this node is then skipped. Without this flag, the replica would give up its state and wait for a snapshot, which no
+   * other node could send.
    */
   isLastCopy = false
   #state: KvState
@@ -384,12 +385,12 @@ export class KvMachine implements Machine {
   }
 
   beginInstall ({ slice: arriving }: SnapshotHeader, keepsState: boolean): void {
-    assert(arriving !== undefined, 'a snapshot of a partition without buckets is refused at its beginning')
+    assert(arriving !== undefined, 'the snapshot receiver has already refused any header that lacks the buckets of this partition')
     this.#arriving = { keyCounts: [...emptySlice(arriving.range).keyCounts], sessions: [], bytes: 0, state: undefined }
     if (keepsState) return
     this.discard()
     this.#forgetAbsorbed() // the absorbed partitions have ended, even if the state that absorbed them is dropped here
-    // The old state and the new one begin with the same bucket. The slice covers the buckets of both, because both ranges have to be cleared.
+    // The old state and the snapshot begin with the same bucket. The empty state created here covers the buckets of both, as all must be cleared.
     const { first, last } = this.slice.range
     this.#state = new KvState({ revision: toRevision(0), slice: emptySlice({ first, last: toBucket(Math.max(last, arriving.range.last)) }), sessions: [], bucketOf })
     this.#resliced()

@@ -44,9 +44,15 @@ export interface Machine {
   discard (): void
   /** To be called after `discard`: returns to the state that was stored last. @returns its applied index @throws {DiskError | DecodeError} */
   reread (): LogIndex
-  /** A snapshot begins. @param keepsState whether the old state is used until the snapshot is complete; otherwise nothing may be read or applied */
+  /**
+   * Begins to install a received snapshot.
+   * @param keepsState if true, the old state stays in use until the snapshot is complete. If false, nothing may be read or applied until then.
+   */
   beginInstall (header: SnapshotHeader, keepsState: boolean): void
-  /** Checks and counts one record of a snapshot. The caller writes clients' data to the disk. @throws {DecodeError} */
+  /**
+   * Checks and counts one record of a snapshot. If the record holds a client's key and value, the caller writes it to the disk.
+   * @throws {DecodeError}
+   */
   installRecord (key: Uint8Array, value: Uint8Array): void
   /** Prepares the new state after the last record. The old one does not change yet. @throws {DecodeError} if header and records disagree */
   checkInstall (header: SnapshotHeader): void

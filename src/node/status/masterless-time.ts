@@ -7,8 +7,8 @@ import type { NodeView } from './reports.js'
 const CHECK_EVERY_MS = 1000
 
 /**
- * Measures how long this node has been unable to reach the master (Raft leader) of any partition at all. It checks periodically, because the result
- * must not depend on how often clients ask for it.
+ * Measures for how long this node has had no partition whose master (Raft leader) it can reach. The check runs periodically, because the result must
+ * not depend on how often clients ask for it.
  */
 export class MasterlessTime {
   /** Undefined while this node can reach a master, and -Infinity if it never could. */

@@ -12,9 +12,12 @@ const ELECTION_MS_MAX = 5000
 const ROLLED_BACK = `The disks of other members that had these writes were rolled back. The copies here are kept, but not read. ${START_AS_NEW_NODE}`
 
 /**
- * A node is ready if it has a cluster map and is a member, the cluster accepts this process as that member (not as a clone on a copy of its disk),
- * its storage works, it is not stopping, and some partition has a master (Raft leader). A new node also waits until no partition lacks copies. If
- * only some partitions have no master, the report says so, but the node is ready.
+ * A node is ready if all of these hold:
+ * - It has a cluster map and is a member.
+ * - This process is accepted as the original node, rather than a clone that was started from a copy of the node's disk.
+ * - Its storage works, and it is not stopping.
+ * - At least one partition has a master (Raft leader). If others have none, the report says so, but the node is ready.
+ * - If the node is new: no partition lacks copies.
  */
 export function readinessReport (view: NodeView): ReadinessReport {
   const { cluster, replicas, commit } = view
@@ -71,8 +74,8 @@ const newcomerText = (missing: number | undefined): string => missing === undefi
   : `this node is new, and the cluster is still making missing copies (of ${missing} ${missing === 1 ? 'partition' : 'partitions'}; the cluster map counts as one): if another node was replaced now, data could be lost with it`
 
 /**
- * On its first start, a node does not ask the cluster to adopt its configuration file, because the file may be out of date. So this text tells the
- * operator to restart a running member with the file.
+ * The text for when this node's configuration file places copies here, but the cluster still follows an older file. A node that starts for the first
+ * time does not ask the cluster to adopt the node's file, which may be out of date. So the operator must restart an existing member with that file.
  */
 function olderFileText ({ cluster: { map, selfMember }, peerManager }: NodeView): string {
   const name = map?.members.find(({ id, leaving }) => id !== selfMember && !leaving && peerManager.isPresent(id))?.name ?? 'NAME'

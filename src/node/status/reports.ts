@@ -30,7 +30,7 @@ export interface NodeView {
   readonly failed: string | undefined
   readonly startedMs: number
   readonly nowMs: number
-  /** Measures how long all partitions have been without a master (Raft leader), in ms. Implemented by `MasterlessTime`. */
+  /** Measures how long this node has known of no master (Raft leader) for any partition, in ms. Implemented by `MasterlessTime`. */
   readonly masterlessTime: { measure (view: NodeView): number }
   counts (): NodeCounts
 }
@@ -100,7 +100,7 @@ export function memberReports ({ options, cluster, peerManager, nowMs }: NodeVie
   return [...reports.values()].sort((a, b) => Number(b.self) - Number(a.self) || (a.name < b.name ? -1 : 1))
 }
 
-/** Reports about all partitions of the map, as far as this node knows their replicas. */
+/** One report for each partition in the cluster map, based on what this node knows about the partition's replicas. */
 export function partitionReports ({ cluster, peerManager, replicas, gateway, rebalancer }: NodeView): PartitionReport[] {
   const { map } = cluster
   if (map === undefined) return []
