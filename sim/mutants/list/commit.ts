@@ -39,11 +39,11 @@ export const commitMutants: readonly Mutant[] = [
     area: 'commit',
     about: 'A set is acknowledged as soon as it is in the master\'s log.',
     breaks: 'an acknowledged write survives',
-    file: 'src/node/replicas/request-queue.ts',
+    file: 'src/node/replicas/write-proposer.ts',
     find: 'for (const work of taken) this.#proposed.add(work)',
     replace: lines(
       'for (const work of taken) {',
-      "        if (work.operation.op === 'set') work.settle({ kind: 'result', result: { kind: 'set', revision: this.machine.revision } })",
+      "        if (work.operation.op === 'set') work.settle({ kind: 'result', result: { kind: 'set', revision: this.#queue.machine.revision } })",
       '        else this.#proposed.add(work)',
       '      }'
     ),
@@ -54,7 +54,7 @@ export const commitMutants: readonly Mutant[] = [
     area: 'commit',
     about: 'A request that waits for an entry is answered with the result of the entry at the same index, even if that is a later master\'s.',
     breaks: 'an acknowledged write takes effect',
-    file: 'src/node/replicas/proposed-writes.ts',
+    file: 'src/node/replicas/awaited-results.ts',
     find: lines('const work = this.#byPeer.get(peer)?.get(sequence)', '    if (work?.generation === generation) this.#settle(work,'),
     replace: lines(
       'const waiting = [...this.#byPeer.values()].flatMap((works) => [...works.values()])',
@@ -63,8 +63,8 @@ export const commitMutants: readonly Mutant[] = [
     ),
     more: [{
       file: 'src/node/replicas/request-queue.ts',
-      find: "this.#proposed.settleAll(failed('mastership_lost'",
-      replace: "if (this.#replica?.failure !== undefined) this.#proposed.settleAll(failed('mastership_lost'"
+      find: "this.#writes.settleProposed(failed('mastership_lost'",
+      replace: "if (this.#replica?.failure !== undefined) this.#writes.settleProposed(failed('mastership_lost'"
     }],
     seedsMax: 300
   },

@@ -72,7 +72,7 @@ export const routingMutants: readonly Mutant[] = [
     find: lines('const owner = this.#owners.at(bucket)', '    return owner === undefined'),
     replace: lines('const owner = this.#self === 2 ? this.#owners.at((bucket >> 1) as Bucket) : this.#owners.at(bucket)', '    return owner === undefined'),
     more: [
-      { file: 'src/node/replicas/request-queue.ts', find: lines('if (!this.machine.owns(work.bucket)) {', "      work.settle(failed('misrouted', MOVED))", '      return true'), replace: lines('if (work.bucket < 0) {', "      work.settle(failed('misrouted', MOVED))", '      return true') },
+      { file: 'src/node/replicas/write-proposer.ts', find: lines('if (!this.#queue.machine.owns(work.bucket)) {', "      work.settle(failed('misrouted', MOVED))", '      return true'), replace: lines('if (work.bucket < 0) {', "      work.settle(failed('misrouted', MOVED))", '      return true') },
       { file: 'src/kv/state.ts', find: 'if (!this.owns(bucket)) return MISROUTED', replace: 'if (this.sealed !== 0) return MISROUTED' },
       { file: 'src/kv/state.ts', find: 'const count = (this.#keyCounts[at] as number) + change', replace: 'const count = (this.#keyCounts[at] ?? 1) + change' }
     ],
@@ -117,7 +117,7 @@ export const routingMutants: readonly Mutant[] = [
     area: 'routing',
     about: 'A forwarded write that is sent again replaces the earlier request, which then never gets an answer.',
     breaks: 'an idle node keeps no data of finished requests',
-    file: 'src/node/replicas/proposed-writes.ts',
+    file: 'src/node/replicas/awaited-results.ts',
     find: 'earlier?.settle(ASKED_AGAIN)',
     replace: 'if (earlier?.generation !== work.generation) earlier?.settle(ASKED_AGAIN)',
     scenario: 'forwarded-writes-let-go',

@@ -43,7 +43,7 @@ export const scalingMutants: readonly Mutant[] = [
     seedsMax: 200,
     more: [
       { file: 'src/kv/state.ts', find: 'if (this.#sealed !== 0) {', replace: 'if (this.#sealed < 0) {' },
-      { file: 'src/node/replicas/request-queue.ts', find: lines('if (!this.machine.owns(work.bucket)) {', '      work.settle(failed(\'misrouted\', MOVED))', '      return true'), replace: lines('if (work.bucket < 0) {', '      work.settle(failed(\'misrouted\', MOVED))', '      return true') }
+      { file: 'src/node/replicas/write-proposer.ts', find: lines('if (!this.#queue.machine.owns(work.bucket)) {', '      work.settle(failed(\'misrouted\', MOVED))', '      return true'), replace: lines('if (work.bucket < 0) {', '      work.settle(failed(\'misrouted\', MOVED))', '      return true') }
     ]
   },
   {

@@ -135,7 +135,7 @@ export const storageMutants: readonly Mutant[] = [
     about: 'A key that cannot be read is answered as missing.',
     breaks: 'a failed read never means "missing"',
     file: 'src/node/replicas/request-queue.ts',
-    find: lines('this.#failRead(work, error)', '    }'),
+    find: lines('failUnreadable(work, error, this.replica)', '    }'),
     replace: lines("work.settle({ kind: 'missing', revision: this.machine.revision, ageMsMax })", '    }'),
     scenario: 'read-error',
     seedsMax: 50

@@ -1,5 +1,7 @@
 import type { Bucket, Generation, MemberId, PeerId, Revision } from '../../base/index.js'
+import { DecodeError } from '../../base/index.js'
 import type { CommandResult, KvFailureCode, WriteOperation } from '../../../protocols/kv/index.js'
+import { DiskError } from '../../ports/index.js'
 
 /** A replica's answer to a request. `ageMsMax` is an upper bound on how stale the value is, in ms. */
 export type WorkResult =
@@ -33,4 +35,17 @@ export interface ReadWork {
 
 export function failed (code: KvFailureCode, reason: string, master: MemberId | 0 = 0): WorkResult {
   return { kind: 'failed', code, master, reason }
+}
+
+/** The reason that is given for a request whose key does not belong to the partition that got the request. */
+export const MOVED = 'the key has moved to another partition, or is about to move'
+
+/**
+ * Fails a request whose key cannot be read from the disk, and reports the damage to the replica.
+ * @throws `error` itself, unless it comes from the disk or from a damaged record
+ */
+export function failUnreadable (work: WriteWork | ReadWork, error: unknown, replica: { readFailed (reason: string): void }): void {
+  if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error
+  work.settle(failed('storage_failed', error.message))
+  replica.readFailed(error.message)
 }

@@ -1,26 +1,13 @@
-import type { Generation, LogIndex, PeerId } from '../../base/index.js'
-import { DecodeError } from '../../base/index.js'
+import type { LogIndex } from '../../base/index.js'
 import type { AppliedCommand } from '../../kv/index.js'
-import { encodeOriginCommands } from '../../../protocols/kv/index.js'
-import type { Command } from '../../../protocols/kv/index.js'
-import { DiskError } from '../../ports/index.js'
 import type { KvMachine } from '../state-machines/kv-machine.js'
 import type { LargeWrites } from './large-writes.js'
-import { ProposedWrites } from './proposed-writes.js'
 import type { Replica } from './replica.js'
 import type { ReplicaListener } from './replica-listener.js'
-import { failed } from './pending-request.js'
+import { failed, failUnreadable, MOVED } from './pending-request.js'
 import type { ReadWork, WorkResult, WriteWork } from './pending-request.js'
+import { WriteProposer } from './write-proposer.js'
 
-/** The maximum number of commands in one log entry. */
-const ENTRY_COMMANDS_MAX = 1024
-/**
- * No more commands are added to a log entry once its commands take this many bytes. Heartbeats have to wait while an entry is sent, so large values
- * are sent one by one.
- */
-const ENTRY_BYTES_MAX = 256 * 1024
-
-const MOVED = 'the key has moved to another partition, or is about to move'
 const NO_STATE = 'this replica is being installed or has stopped'
 
 /**
@@ -68,10 +55,9 @@ export class RequestQueue implements ReplicaListener {
   readonly machine: KvMachine
   #replica: Replica | undefined
   readonly #owner: RequestQueueOwner
-  #writes: WriteWork[] = []
+  readonly #writes: WriteProposer
   #reads: ReadWork[] = []
   readonly #postponed: PostponedRead[] = []
-  readonly #proposed = new ProposedWrites()
   /**
    * Oldest first, which is also the order of their answers. This is not a Map: when V8 rehashes a Map, it links the old hash table to the new one,
    * and that chain keeps answered requests in memory until the next full garbage collection.
@@ -86,6 +72,7 @@ export class RequestQueue implements ReplicaListener {
   constructor (owner: RequestQueueOwner, machine: KvMachine) {
     this.#owner = owner
     this.machine = machine
+    this.#writes = new WriteProposer(this, owner)
   }
 
   attach (replica: Replica): void {
@@ -99,17 +86,17 @@ export class RequestQueue implements ReplicaListener {
 
   /** Whether there are waiting requests, which `submitWrites`, `submitReads` or `expire` have to handle. */
   get isBusy (): boolean {
-    return this.#writes.length > 0 || this.readsWaiting > 0 || this.#pendingReads.length > 0
+    return this.#writes.waitingCount > 0 || this.readsWaiting > 0 || this.#pendingReads.length > 0
   }
 
   /** All requests that wait here: gathered writes and reads, proposed writes, and requested read indexes. */
   get workCount (): number {
-    return this.#writes.length + this.readsWaiting + this.#proposed.count + this.#pendingReads.length
+    return this.#writes.waitingCount + this.readsWaiting + this.#writes.proposedCount + this.#pendingReads.length
   }
 
   /** The number of writes that are not in the log yet. */
   get writesWaiting (): number {
-    return this.#writes.length
+    return this.#writes.waitingCount
   }
 
   /** Number of reads for which no read index has been requested yet, and of postponed reads. */
@@ -119,7 +106,7 @@ export class RequestQueue implements ReplicaListener {
 
   /** Queues a write. If this replica is not the master, the write is refused at the end of the turn. */
   write (work: WriteWork): void {
-    this.#writes.push(work)
+    this.#writes.add(work)
     this.#owner.busy(this)
   }
 
@@ -194,134 +181,12 @@ export class RequestQueue implements ReplicaListener {
 
   /** Whether writes are held back here while slaves (followers) catch up. */
   holdsWrites (nowMs: number): boolean {
-    return this.#writes.length > 0 && this.replica.holdsWrites(nowMs)
+    return this.#writes.waitingCount > 0 && this.replica.holdsWrites(nowMs)
   }
 
   /** Proposes the gathered writes to the group, in as few log entries as possible. */
   submitWrites (nowMs: number): void {
-    if (this.#writes.length === 0) return
-    const { replica } = this
-    if (!replica.isMaster) {
-      const writes = this.#writes
-      this.#writes = []
-      for (const work of writes) work.settle(failed('not_master', 'this replica is not the master', replica.master))
-      return
-    }
-    while (this.#writes.length > 0 && !replica.holdsWrites(nowMs)) {
-      const accepted = this.#proposeSome(nowMs)
-      if (!accepted) return
-    }
-  }
-
-  /** Proposes one log entry of waiting writes. @returns false if the writes have to wait, because mastership is being handed over */
-  #proposeSome (nowMs: number): boolean {
-    const { replica } = this
-    const taken: WriteWork[] = []
-    const origins = new Map<PeerId, { peer: PeerId, generation: Generation, floor: number, commands: Command[] }>()
-    const { hasRoom, needsFullLog } = replica.group
-    let bytes = 0
-    let used = 0
-    for (const work of this.#writes) {
-      if (taken.length === ENTRY_COMMANDS_MAX || bytes >= ENTRY_BYTES_MAX) break
-      const known = origins.get(work.peer)
-      if (known !== undefined && known.generation !== work.generation) break
-      used++
-      if (this.#settledEarly(work, hasRoom, needsFullLog)) continue
-      if (work.operation.op === 'set' && !this.#owner.largeWrites.admits(work.operation.value.length, nowMs)) {
-        work.settle(failed('overloaded', 'the master is short of memory, and takes only a few large values'))
-        continue
-      }
-      bytes += work.operation.key.length + (work.operation.op === 'set' ? work.operation.value.length : 0)
-      taken.push(work)
-      const command = { sequence: work.sequence, write: work.operation }
-      if (known === undefined) origins.set(work.peer, { peer: work.peer, generation: work.generation, floor: work.floor, commands: [command] })
-      else {
-        known.commands.push(command)
-        if (work.floor > known.floor) known.floor = work.floor
-      }
-    }
-    if (taken.length > 0) {
-      const proposal = replica.propose('commands', encodeOriginCommands([...origins.values()]))
-      if (proposal.kind === 'refused') {
-        if (proposal.reason === 'transferring') {
-          this.#writes = [...taken, ...this.#writes.slice(used)]
-          return false
-        }
-        this.#writes.splice(0, used)
-        const answer = proposal.reason === 'overloaded'
-          ? failed('overloaded', 'too many bytes wait for a quorum')
-          : failed('not_master', 'this replica is not the master', replica.master)
-        for (const work of taken) work.settle(answer)
-        return true
-      }
-      for (const work of taken) this.#proposed.add(work)
-    }
-    this.#writes.splice(0, used)
-    return true
-  }
-
-  /**
-   * Handles a write that needs no log entry, or cannot have one. If the same command is already in the log, the write waits for its result. The write
-   * is answered immediately if it is a retry whose result is still stored, its key is in another partition, a disk or a slave's log is full, or the
-   * key's old value cannot be read.
-   * @returns false if the write needs a log entry
-   */
-  #settledEarly (work: WriteWork, hasRoom: boolean, needsFullLog: boolean): boolean {
-    const result = this.machine.lookup(work.peer, work.generation, work.sequence)
-    if (result !== undefined) {
-      work.settle({ kind: 'result', result })
-      return true
-    }
-    if (!this.machine.owns(work.bucket)) {
-      work.settle(failed('misrouted', MOVED))
-      return true
-    }
-    if (this.#proposed.has(work)) {
-      this.#proposed.add(work)
-      return true
-    }
-    if (work.operation.op === 'set' && !hasRoom) {
-      work.settle(failed('disk_full', 'that of the master, or those of most replicas'))
-      return true
-    }
-    if (needsFullLog && !this.#shrinksState(work)) {
-      work.settle(failed('overloaded', 'a slave that the quorum needs is waiting for a snapshot, and its log is full'))
-      return true
-    }
-    return this.replica.voterCount === 1 && this.#failedUnread(work)
-  }
-
-  /**
-   * Whether a write deletes a stored key. Such writes are let through even if a slave's log is full. They may be the only way to make a snapshot fit
-   * on that slave's disk, and there can only be as many of them as there are keys.
-   */
-  #shrinksState ({ bucket, operation }: WriteWork): boolean {
-    try {
-      return operation.op === 'delete' && this.machine.read(bucket, operation.key) !== undefined
-    } catch (error) {
-      if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error
-      return false
-    }
-  }
-
-  /**
-   * Reads the old value before a write is proposed, and fails the write if the disk cannot read it. Called only if this replica is the only voter. No
-   * other replica could then repair it with a snapshot, so a logged write that cannot be applied would stop the whole partition.
-   */
-  #failedUnread (work: WriteWork): boolean {
-    try {
-      this.machine.prepare(work.bucket, work.operation.key)
-      return false
-    } catch (error) {
-      this.#failRead(work, error)
-      return true
-    }
-  }
-
-  #failRead (work: WriteWork | ReadWork, error: unknown): void {
-    if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error
-    work.settle(failed('storage_failed', error.message))
-    this.replica.readFailed(error.message)
+    this.#writes.submit(nowMs)
   }
 
   /** Requests one read index for all gathered reads. */
@@ -342,12 +207,12 @@ export class RequestQueue implements ReplicaListener {
 
   /** A command was applied. If a write waits here for this command, the write gets the result. */
   applied (result: AppliedCommand): void {
-    this.#proposed.applied(result, MOVED)
+    this.#writes.applied(result)
   }
 
   /** Settles writes in the log whose deadline has passed. */
   expireProposed (nowMs: number): void {
-    this.#proposed.expire(nowMs)
+    this.#writes.expireProposed(nowMs)
   }
 
   /** Settles requests that have waited too long: reads that wait for a read index, and writes that are not in the log yet. */
@@ -365,13 +230,7 @@ export class RequestQueue implements ReplicaListener {
       })
       if (pending.reads.length === 0) this.#takeReads(pending.id)
     }
-    if (this.#writes.length > 0) {
-      this.#writes = this.#writes.filter((work) => {
-        if (work.deadlineMs > nowMs) return true
-        work.settle(failed('not_master', 'the mastership was being handed over, or the log was kept for a slave that catches up', this.replica.master))
-        return false
-      })
-    }
+    this.#writes.expireWaiting(nowMs)
   }
 
   readReady (id: number): void {
@@ -394,7 +253,7 @@ export class RequestQueue implements ReplicaListener {
   }
 
   mastershipLost (): void {
-    this.#proposed.settleAll(failed('mastership_lost', 'the mastership ended before the write was committed', this.#replica?.master))
+    this.#writes.settleProposed(failed('mastership_lost', 'the mastership ended before the write was committed', this.#replica?.master))
   }
 
   stopped (reason: string): void {
@@ -407,9 +266,8 @@ export class RequestQueue implements ReplicaListener {
 
   #settleAll (answer: WorkResult): void {
     const reads = [...this.#reads, ...this.#postponed.splice(0).map(({ work }) => work), ...this.#pendingReads.flatMap(({ reads }) => reads)]
-    const writes = this.#writes
+    const writes = this.#writes.takeWaiting()
     this.#reads = []
-    this.#writes = []
     this.#pendingReads = []
     for (const work of reads) work.settle(answer)
     for (const work of writes) work.settle(answer)
@@ -434,7 +292,7 @@ export class RequestQueue implements ReplicaListener {
         work.settle({ kind: 'value', value: stored.value, revision: stored.revision, ageMsMax })
       }
     } catch (error) {
-      this.#failRead(work, error)
+      failUnreadable(work, error, this.replica)
     }
   }
 }

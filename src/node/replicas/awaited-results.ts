@@ -12,7 +12,7 @@ const LATE = failed('mastership_lost', 'the deadline passed before a quorum had 
  * write stays here until it is settled (answered). This happens when its result arrives, the same command is sent again, its deadline passes, or this
  * replica stops being the partition's master (Raft leader).
  */
-export class ProposedWrites {
+export class AwaitedResults {
   readonly #byPeer = new Map<PeerId, Map<number, WriteWork>>()
 
   /** How many writes wait for their results. */

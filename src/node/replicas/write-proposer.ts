@@ -1,0 +1,212 @@
+import type { Generation, PeerId } from '../../base/index.js'
+import { DecodeError } from '../../base/index.js'
+import type { AppliedCommand } from '../../kv/index.js'
+import { encodeOriginCommands } from '../../../protocols/kv/index.js'
+import type { Command } from '../../../protocols/kv/index.js'
+import { DiskError } from '../../ports/index.js'
+import type { KvMachine } from '../state-machines/kv-machine.js'
+import { AwaitedResults } from './awaited-results.js'
+import type { LargeWrites } from './large-writes.js'
+import { failed, failUnreadable, MOVED } from './pending-request.js'
+import type { WorkResult, WriteWork } from './pending-request.js'
+import type { Replica } from './replica.js'
+
+/** The maximum number of commands in one log entry. */
+const ENTRY_COMMANDS_MAX = 1024
+/**
+ * No more commands are added to a log entry once its commands take this many bytes. Heartbeats have to wait while an entry is sent, so large values
+ * are sent one by one.
+ */
+const ENTRY_BYTES_MAX = 256 * 1024
+
+/** The replica that proposes the writes, and its state machine. `RequestQueue` implements this interface. */
+interface ProposingQueue {
+  readonly replica: Replica
+  readonly machine: KvMachine
+}
+
+/** The limit on large values that all partitions of the node share. */
+interface WriteLimits {
+  readonly largeWrites: Pick<LargeWrites, 'admits'>
+}
+
+/**
+ * Turns clients' writes to one partition into log entries. This is the only place where such entries are built. Writes wait here until `submit`
+ * proposes them, many in one entry. They then wait in `AwaitedResults` until the entry is applied.
+ */
+export class WriteProposer {
+  readonly #queue: ProposingQueue
+  readonly #limits: WriteLimits
+  #writes: WriteWork[] = []
+  readonly #proposed = new AwaitedResults()
+
+  constructor (queue: ProposingQueue, limits: WriteLimits) {
+    this.#queue = queue
+    this.#limits = limits
+  }
+
+  /** The number of writes that are not in the log yet. */
+  get waitingCount (): number {
+    return this.#writes.length
+  }
+
+  /** The number of writes that are in the log and have no result yet. */
+  get proposedCount (): number {
+    return this.#proposed.count
+  }
+
+  add (work: WriteWork): void {
+    this.#writes.push(work)
+  }
+
+  /** Removes and returns the writes that are not in the log yet. The caller has to answer them. */
+  takeWaiting (): readonly WriteWork[] {
+    const writes = this.#writes
+    this.#writes = []
+    return writes
+  }
+
+  /** Proposes the waiting writes, in as few log entries as possible. Refuses them if the replica is not the master (the Raft leader). */
+  submit (nowMs: number): void {
+    if (this.#writes.length === 0) return
+    const { replica } = this.#queue
+    if (!replica.isMaster) {
+      for (const work of this.takeWaiting()) work.settle(failed('not_master', 'this replica is not the master', replica.master))
+      return
+    }
+    while (this.#writes.length > 0 && !replica.holdsWrites(nowMs)) {
+      const accepted = this.#proposeSome(nowMs)
+      if (!accepted) return
+    }
+  }
+
+  /** Proposes one log entry of waiting writes. @returns false if the writes have to wait, because mastership is being handed over */
+  #proposeSome (nowMs: number): boolean {
+    const { replica } = this.#queue
+    const taken: WriteWork[] = []
+    const origins = new Map<PeerId, { peer: PeerId, generation: Generation, floor: number, commands: Command[] }>()
+    const { hasRoom, needsFullLog } = replica.group
+    let bytes = 0
+    let used = 0
+    for (const work of this.#writes) {
+      if (taken.length === ENTRY_COMMANDS_MAX || bytes >= ENTRY_BYTES_MAX) break
+      const known = origins.get(work.peer)
+      if (known !== undefined && known.generation !== work.generation) break
+      used++
+      if (this.#settledEarly(work, hasRoom, needsFullLog)) continue
+      if (work.operation.op === 'set' && !this.#limits.largeWrites.admits(work.operation.value.length, nowMs)) {
+        work.settle(failed('overloaded', 'the master is short of memory, and takes only a few large values'))
+        continue
+      }
+      bytes += work.operation.key.length + (work.operation.op === 'set' ? work.operation.value.length : 0)
+      taken.push(work)
+      const command = { sequence: work.sequence, write: work.operation }
+      if (known === undefined) origins.set(work.peer, { peer: work.peer, generation: work.generation, floor: work.floor, commands: [command] })
+      else {
+        known.commands.push(command)
+        if (work.floor > known.floor) known.floor = work.floor
+      }
+    }
+    if (taken.length > 0) {
+      const proposal = replica.propose('commands', encodeOriginCommands([...origins.values()]))
+      if (proposal.kind === 'refused') {
+        if (proposal.reason === 'transferring') {
+          this.#writes = [...taken, ...this.#writes.slice(used)]
+          return false
+        }
+        this.#writes.splice(0, used)
+        const answer = proposal.reason === 'overloaded'
+          ? failed('overloaded', 'too many bytes wait for a quorum')
+          : failed('not_master', 'this replica is not the master', replica.master)
+        for (const work of taken) work.settle(answer)
+        return true
+      }
+      for (const work of taken) this.#proposed.add(work)
+    }
+    this.#writes.splice(0, used)
+    return true
+  }
+
+  /**
+   * Handles a write that needs no log entry, or cannot have one. If the same command is already in the log, the write waits for its result. The write
+   * is answered immediately if it is a retry whose result is still stored, its key is in another partition, a disk or a slave's log is full, or the
+   * key's old value cannot be read.
+   * @returns false if the write needs a log entry
+   */
+  #settledEarly (work: WriteWork, hasRoom: boolean, needsFullLog: boolean): boolean {
+    const result = this.#queue.machine.lookup(work.peer, work.generation, work.sequence)
+    if (result !== undefined) {
+      work.settle({ kind: 'result', result })
+      return true
+    }
+    if (!this.#queue.machine.owns(work.bucket)) {
+      work.settle(failed('misrouted', MOVED))
+      return true
+    }
+    if (this.#proposed.has(work)) {
+      this.#proposed.add(work)
+      return true
+    }
+    if (work.operation.op === 'set' && !hasRoom) {
+      work.settle(failed('disk_full', 'that of the master, or those of most replicas'))
+      return true
+    }
+    if (needsFullLog && !this.#shrinksState(work)) {
+      work.settle(failed('overloaded', 'a slave that the quorum needs is waiting for a snapshot, and its log is full'))
+      return true
+    }
+    return this.#queue.replica.voterCount === 1 && this.#failedUnread(work)
+  }
+
+  /**
+   * Whether a write deletes a stored key. Such writes are let through even if a slave's log is full. They may be the only way to make a snapshot fit
+   * on that slave's disk, and there can only be as many of them as there are keys.
+   */
+  #shrinksState ({ bucket, operation }: WriteWork): boolean {
+    try {
+      return operation.op === 'delete' && this.#queue.machine.read(bucket, operation.key) !== undefined
+    } catch (error) {
+      if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error
+      return false
+    }
+  }
+
+  /**
+   * Reads the old value before a write is proposed, and fails the write if the disk cannot read it. Called only if this replica is the only voter. No
+   * other replica could then repair it with a snapshot, so a logged write that cannot be applied would stop the whole partition.
+   */
+  #failedUnread (work: WriteWork): boolean {
+    try {
+      this.#queue.machine.prepare(work.bucket, work.operation.key)
+      return false
+    } catch (error) {
+      failUnreadable(work, error, this.#queue.replica)
+      return true
+    }
+  }
+
+  /** Passes the result of an applied command to the write that waits for it, if there is one. */
+  applied (result: AppliedCommand): void {
+    this.#proposed.applied(result, MOVED)
+  }
+
+  /** Fails the writes whose deadline has passed before they got into the log. */
+  expireWaiting (nowMs: number): void {
+    if (this.#writes.length === 0) return
+    this.#writes = this.#writes.filter((work) => {
+      if (work.deadlineMs > nowMs) return true
+      work.settle(failed('not_master', 'the mastership was being handed over, or the log was kept for a slave that catches up', this.#queue.replica.master))
+      return false
+    })
+  }
+
+  /** Fails the writes in the log whose deadline has passed. */
+  expireProposed (nowMs: number): void {
+    this.#proposed.expire(nowMs)
+  }
+
+  /** Gives this answer to all writes that are in the log and have no result yet. */
+  settleProposed (answer: WorkResult): void {
+    this.#proposed.settleAll(answer)
+  }
+}
