@@ -17,7 +17,7 @@ import { clusterSignature } from './signature.js'
 
 /** The settings of one node, merged from file, environment, flags and defaults. */
 export interface NodeSettings extends CommonSettings {
-  /** If undefined, the node keeps its stored name, or is named after the last characters of its peer id (`src/data-directory.ts`). */
+  /** If undefined, the node keeps its stored name, or is named after the last characters of its peer id (`src/open-storage.ts`). */
   readonly name: NodeName | undefined
   /** An absolute path. */
   readonly dataDirectory: string

@@ -61,7 +61,8 @@ export interface DiskSnapshot {
 
 /**
  * An ordered store of keys and values with atomic, durable batches. This interface contains only what a node needs. The main program opens the store
- * in `src/data-directory.ts`, and additionally uses `scan`, `close`, `reclaim` and `reopenWhenFull` of `LevelDisk` (src/storage).
+ * in `src/open-storage.ts`, and additionally uses these members of `LevelDisk` (src/storage): `scan`, `close`, `reclaim`, `reopenWhenFull`,
+ * `isBehind` and `stopWaitingForSpace`.
  */
 export interface Disk {
   /**

@@ -1,5 +1,5 @@
 export { damaged } from './disk-errors.js'
-export { openLevelDisk } from './open.js'
+export { openLevelDisk } from './open-level-disk.js'
 export type { LevelDisk } from './level-disk.js'
 export { defaultLevelDiskOptions } from './options.js'
 export type { LevelDiskOptions } from './options.js'
