@@ -2,24 +2,9 @@ import type { KvErrorDetail, PartitionId, Revision } from '../base/index.js'
 import type { PlanStage, PlanState, PlanStepKind } from '../../protocols/cluster/messages.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import type { DiskRoom } from '../../protocols/replication/messages.js'
+import type { Counters } from './counters.js'
 
 export type { PlanStage }
-
-/**
- * Counts of a node's in-memory state for requests and connections, which must be released when the request or connection ends. The simulator checks
- * these counts after each run, so every new kind of such state has to be added here.
- */
-export interface NodeCounts {
-  /**
-   * Counts of requests and other work in progress, keyed by where they wait. Also counts leftover state for peers that the node has otherwise
-   * forgotten (those not counted in `peers` below). All counts are 0 when the node is idle.
-   */
-  readonly underWay: Readonly<Record<string, number>>
-  /** For each kind of state, the number of peers for which it is kept; never above `peers`. */
-  readonly perPeer: Readonly<Record<string, number>>
-  /** Peers that are connected, listed by the membership protocol or the cluster map, or remembered for their addresses. */
-  readonly peers: number
-}
 
 /** After leaving its cluster, a node keeps answering for at least this many ms, so that the client that requested the leave can see the result. */
 export const DEPARTED_MS = 2000
@@ -38,7 +23,7 @@ export type AnswerCallback = (answer: KvAnswer) => void
 /** `failure` says why a change to the cluster was not made. It is undefined if the change is in effect. */
 export type ChangeCallback = (failure: KvErrorDetail | undefined) => void
 
-export interface StatusReport {
+export interface StatusReport extends Counters {
   readonly name: string
   readonly peer: string
   readonly version: string
@@ -64,20 +49,6 @@ export interface StatusReport {
   readonly reasons: readonly string[]
   /** `memoryBytes`: the limit of the container or of `--memory`, or undefined if there is none. */
   readonly limits: { readonly keyBytesMax: number, readonly valueBytesMax: number, readonly timeoutMsMax: number, readonly requestsMax: number, readonly memoryBytes: number | undefined }
-  readonly requests: { readonly waiting: number, readonly answered: number, readonly failed: number }
-  /** What the node keeps in memory for pending requests and other nodes. If these counts keep growing, there is a memory leak. */
-  readonly remembered: NodeCounts
-  /**
-   * `durableBatch`: the number of the newest disk batch that is durable. `unstoredBytes`: bytes of applied keys and values that so far are on disk
-   * only in the log; they reach the stored state within seconds. `logBytes`: approximate size of the logs, in memory and on disk. Up to 64 MiB
-   * of logs are kept so that slaves can catch up after an absence.
-   */
-  readonly storage: { readonly healthy: boolean, readonly durableBatch: number, readonly freeBytes: number, readonly room: DiskRoom, readonly unstoredBytes: number, readonly logBytes: number }
-  /**
-   * `count`: partitions in the cluster. `replicas`, `masters`: how many replicas and masters of partitions are on this node. `masterless`: how many
-   * partitions have no master at the moment, as far as this node knows.
-   */
-  readonly partitions: { readonly count: number, readonly replicas: number, readonly masters: number, readonly masterless: number }
   /**
    * How many more nodes can fail, in any combination, while all data and the cluster map can still be read and written. The number lags a little when
    * nodes join or disks fill up. It is undefined while it is not known yet. In a cluster with more than 32 members, a node asks the coordinator for

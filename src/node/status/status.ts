@@ -2,19 +2,16 @@ import { SYSTEM_PARTITION } from '../../base/index.js'
 import { memberById } from '../../cluster-map/index.js'
 import type { StatusReport } from '../../ports/index.js'
 import { KEY_BYTES_MAX, TIMEOUT_MS_MAX, VALUE_BYTES_MAX } from '../../ports/index.js'
+import { countersOf } from './counters.js'
 import { readinessReport } from './readiness.js'
 import { failureTolerance } from '../rebalancing/tolerance.js'
-import { masterless, toleranceView } from './reports.js'
+import { toleranceView } from './reports.js'
 import type { NodeView } from './reports.js'
 
-/**
- * The state of this node, as `GET /status` returns it. To add a counter, add a field to `StatusReport` (`src/ports/node-api.ts`), and keep the count
- * in the component where the event happens, as `Gateway.counts` does.
- */
+/** The state of this node, as `GET /status` returns it. */
 export function statusReport (view: NodeView): StatusReport {
-  const { options, cluster, replicas } = view
+  const { options, cluster } = view
   const readiness = readinessReport(view)
-  const partitionCount = cluster.map?.partitions.length ?? 0
   return {
     name: options.name,
     peer: options.peer,
@@ -32,10 +29,7 @@ export function statusReport (view: NodeView): StatusReport {
     ready: readiness.ready,
     reasons: readiness.checks.filter((check) => !check.ok).map((check) => `${check.name}: ${check.detail}`),
     limits: { keyBytesMax: KEY_BYTES_MAX, valueBytesMax: VALUE_BYTES_MAX, timeoutMsMax: TIMEOUT_MS_MAX, requestsMax: options.tuning.requestsMax, memoryBytes: options.memoryBytes },
-    requests: view.gateway.counts,
-    remembered: view.counts(),
-    storage: { healthy: view.commit.failure === undefined, durableBatch: view.commit.durable, freeBytes: view.commit.freeBytes, room: view.commit.room, unstoredBytes: view.unstoredBytes, logBytes: view.logBytes },
-    partitions: { count: partitionCount, replicas: replicas.queues.size, masters: replicas.masteredCount, masterless: masterless(view) },
+    ...countersOf(view),
     failureTolerance: failureTolerance(toleranceView(view))
   }
 }
