@@ -2,7 +2,7 @@ import './runtime/polyfill.js'
 import { toClusterId } from './base/index.js'
 import type { Logger, Multiaddr, NodeName, PeerId } from './base/index.js'
 import type { StartSettings } from './cli/index.js'
-import { AccessLog, createHttpServer, httpOptionsDefault, WebPages } from './http/index.js'
+import { createHttpServer, httpOptionsDefault, middlewareOf } from './http/index.js'
 import type { HttpOptions, HttpServer } from './http/index.js'
 import { openDataDirectory } from './open-storage.js'
 import { memoryBudgetsOf, nodeTuningOf } from './ports/index.js'
@@ -77,7 +77,7 @@ async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 
   }
   const api = lateApi(() => driver)
   const connections = connectionLimits(budgets, log)
-  const httpServer = createHttpServer(api, httpOptionsOf(settings, connections.clients, budgets), log, [new WebPages(settings.origins, [settings.advertisedHost]), ...(settings.logLevel === 'debug' ? [new AccessLog(log)] : [])])
+  const httpServer = createHttpServer(api, httpOptionsOf(settings, connections.clients, budgets), log, middlewareOf(settings, log))
   const listening = await httpServer.listen(settings.httpHost, settings.httpPort)
   undo.push(() => httpServer.stop(0))
   const http = `http://${formatHost(settings.advertisedHost)}:${listening.port}`

@@ -1,5 +1,5 @@
 export { statusByCode } from './error-status.js'
 export { type HttpOptions, httpOptionsDefault } from './options.js'
-export { AccessLog } from './middleware/access-log.js'
+export { middlewareOf } from './middleware/middleware.js'
 export { WebPages } from './middleware/web-pages.js'
 export { type HttpAddress, HttpListenError, HttpServer, createHttpServer } from './server.js'

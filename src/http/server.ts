@@ -11,7 +11,7 @@ import { type HttpOptions, assertHttpOptions } from './options.js'
 import { paths, route } from './router.js'
 import type { HttpShared } from './shared.js'
 import { answerSocketError, endWithError } from './socket-errors.js'
-import { type Middleware, MiddlewareChain } from './middleware/middleware.js'
+import { type Middleware, MiddlewareChain } from './middleware/hooks.js'
 import { RequestCounts } from './middleware/request-counts.js'
 import { WebPages } from './middleware/web-pages.js'
 

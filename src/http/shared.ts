@@ -4,7 +4,7 @@ import type { BodyQueue } from './body-queue.js'
 import type { ByteBudget } from './budget.js'
 import type { Connections } from './connections.js'
 import type { HttpOptions } from './options.js'
-import type { MiddlewareChain } from './middleware/middleware.js'
+import type { MiddlewareChain } from './middleware/hooks.js'
 import type { RequestCounts } from './middleware/request-counts.js'
 
 /** What all requests of one server share. */

@@ -1,7 +1,7 @@
 import type { KvErrorDetail } from '../../src/base/index.js'
 import { WebPages, createHttpServer, httpOptionsDefault } from '../../src/http/index.js'
 import { AccessLog } from '../../src/http/middleware/access-log.js'
-import type { AnsweredRequest, ArrivingRequest, Middleware } from '../../src/http/middleware/middleware.js'
+import type { AnsweredRequest, ArrivingRequest, Middleware } from '../../src/http/middleware/hooks.js'
 import { expect, suite } from '../harness.js'
 import { FakeNode } from './fake-node.js'
 import { RawClient, post } from './fixture.js'

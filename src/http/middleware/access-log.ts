@@ -1,6 +1,6 @@
 import type { Logger } from '../../base/index.js'
 import { quote } from '../refusal.js'
-import type { AnsweredRequest, Middleware } from './middleware.js'
+import type { AnsweredRequest, Middleware } from './hooks.js'
 
 /** Logs a line for each request, without its key and value. */
 export class AccessLog implements Middleware {

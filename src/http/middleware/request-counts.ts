@@ -1,4 +1,4 @@
-import type { AnsweredRequest, Middleware } from './middleware.js'
+import type { AnsweredRequest, Middleware } from './hooks.js'
 
 /** Counters for the answers (HTTP responses) to requests for one path, since the server started. */
 interface PathCounts {

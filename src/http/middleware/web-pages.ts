@@ -1,7 +1,7 @@
 import { isIP } from 'node:net'
 import type { KvErrorDetail } from '../../base/index.js'
 import { quote } from '../refusal.js'
-import type { ArrivingRequest, Middleware } from './middleware.js'
+import type { ArrivingRequest, Middleware } from './hooks.js'
 
 /** Names of the response headers that an allowed page's script may read. */
 const READABLE_HEADERS = 'ETag, Retry-After, X-Max-Age-Ms'
