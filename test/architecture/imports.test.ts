@@ -51,6 +51,8 @@ const PLANTED: ReadonlyArray<{ name: string, path: string, source: string, rule:
   { name: 'a room of the node importing one above it', path: 'src/node/persistence/boot.ts', source: "import type { R } from '../replicas/replica.js'", rule: 'layer' },
   { name: 'a room of the node importing the driver', path: 'src/node/replicas/replica.ts', source: "import { turn } from '../driver.js'", rule: 'layer' },
   { name: 'a new room of the node without a rule', path: 'src/node/cellar/wine.ts', source: "import { boot } from '../persistence/boot.js'", rule: 'unknown-room' },
+  { name: 'a new room of the node that imports nothing', path: 'src/node/cellar/wine.ts', source: 'export {}', rule: 'unknown-room' },
+  { name: 'a folder within a room of the node importing a room above it', path: 'src/node/persistence/logs/log.ts', source: "import { other } from '../../replicas/replica-set.js'", rule: 'layer' },
   { name: 'a core importing the ports', path: 'src/kv/state.ts', source: "import type { Disk } from '../ports/index.js'", rule: 'layer' },
   { name: 'the ports importing a core', path: 'src/ports/disk.ts', source: "import { y } from '../kv/index.js'", rule: 'layer' },
   { name: 'the ports importing the node', path: 'src/ports/disk.ts', source: "import { place } from '../node/index.js'", rule: 'layer' },

@@ -39,6 +39,9 @@ function checkFile (path: string, source: string, files: ReadonlyMap<string, str
     report(1, 'unknown-room', `lies in no known room; put it into one, or add the room "${room ?? ''}" to test/architecture/layers.ts`)
     return violations
   }
+  if (room === 'node' && floorOf(path) === undefined) {
+    report(1, 'unknown-room', 'lies in no known room of src/node; put it into one, or add the room to NODE_ROOMS in test/architecture/layers.ts')
+  }
   const tokens = tokenize(source)
   for (const specifier of specifiersOf(tokens)) checkSpecifier(path, specifier, rules, files, report)
   if (rules?.pure === true) checkPurity(tokens, IMPURE_EXCEPTIONS[path] ?? [], report)
@@ -74,8 +77,7 @@ function checkSpecifier (path: string, { text, line }: Specifier, rules: RoomRul
 function checkFloor (path: string, target: string, line: number, report: Report): void {
   const from = floorOf(path)
   const to = floorOf(target)
-  if (from === undefined) report(1, 'unknown-room', 'lies in no known room of src/node; put it into one, or add the room to NODE_ROOMS in test/architecture/layers.ts')
-  else if (to === undefined || to > from) report(line, 'layer', `${path} may not import ${target}, which lies above it`)
+  if (from !== undefined && (to === undefined || to > from)) report(line, 'layer', `${path} may not import ${target}, which lies above it`)
 }
 
 function checkPackage (path: string, text: string, line: number, rules: RoomRules | undefined, report: Report): void {

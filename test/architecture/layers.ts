@@ -69,7 +69,7 @@ export const NODE_ROOMS: readonly string[] = [
 
 /** The level of a file in src/node: higher levels may import lower ones. Undefined if the file is in an unknown room there. */
 export function floorOf (path: string): number | undefined {
-  const [, room = '', file] = /^src\/node\/([^/]+)(?:\/([^/]+))?$/.exec(path) ?? []
+  const [, room = '', file] = /^src\/node\/([^/]+)(?:\/(.+))?$/.exec(path) ?? []
   if (file === undefined) return NODE_ROOMS.length
   const floor = NODE_ROOMS.indexOf(room)
   return floor === -1 ? undefined : floor
