@@ -1,5 +1,5 @@
 import { expect, suite } from '../harness.js'
-import { wrongCitations } from './citations.js'
+import { missingSources, wrongCitations } from './citations.js'
 import { readTexts } from './sources.js'
 
 /** This file cites missing documents on purpose. */
@@ -27,5 +27,16 @@ suite('documents that comments and other documents cite', ({ test }) => {
       ['src/room/renamed.ts', '/**\n * Why (`DESIGN.md`, "Two\n * turns").\n */']
     ])
     expect.equal(wrongCitations(planted), ['src/room/gone.ts: PLAN.md is not there', 'src/room/renamed.ts: DESIGN.md has no heading "Two turns"'])
+  })
+})
+
+suite('source files that comments and documents name', ({ test }) => {
+  test('exist', () => {
+    expect.equal(missingSources(new Map([...readTexts()].filter(([path]) => path !== SELF))), [])
+  })
+
+  test('are reported if they are missing', () => {
+    const planted = new Map([['src/room/here.ts', ''], ['src/hall/DESIGN.md', '`src/room/here.ts`, `here.ts`, `../room/here.ts`, `hall/here.ts`, `ere.ts`']])
+    expect.equal(missingSources(planted), ['src/hall/DESIGN.md: hall/here.ts is not there', 'src/hall/DESIGN.md: ere.ts is not there'])
   })
 })

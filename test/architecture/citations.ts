@@ -23,8 +23,19 @@ export function wrongCitations (texts: ReadonlyMap<string, string>): string[] {
   return wrong
 }
 
+/** A source file that is named in backquotes, such as `src/node/driver.ts` or `driver.ts`. */
+const SOURCE_FILE = /`([\w.][\w./-]*\.(?:ts|proto))`/g
+
+/** All source files that the texts name but that do not exist, one line for each. A name is a path from the text's directory, or the end of a path. */
+export function missingSources (texts: ReadonlyMap<string, string>): string[] {
+  const endings = new Set([...texts.keys()].flatMap((path) => path.split('/').map((_, index, parts) => parts.slice(index).join('/'))))
+  return [...texts].flatMap(([path, text]) => [...text.matchAll(SOURCE_FILE)]
+    .filter(([, file = '']) => !endings.has(file) && !texts.has(posix.join(posix.dirname(path), file)))
+    .map(([, file = '']) => `${path}: ${file} is not there`))
+}
+
 /** Joins the lines of a text, because a citation may continue on a comment's next line. Also removes web addresses. */
-const inOneLine = (text: string): string => text.replaceAll(/https?:\/\/\S+/g, '').replaceAll(/\s*\n\s*(?:\* |\/\/ )?/g, ' ')
+const inOneLine = (text: string): string => text.replaceAll(/https?:\/\/\S+/g, '').replaceAll(/\s*\n\s*(?:\* |\/\/ |# +)?/g, ' ')
 
 /** Headings, and words in bold or italics at the beginning of a paragraph or list item. */
 function headingsOf (document: string): string[] {
