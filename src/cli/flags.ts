@@ -1,3 +1,4 @@
+import { PARTITION_COUNT_MAX } from '../base/index.js'
 import { OVERRIDABLE_KEYS, SETTINGS } from '../config/index.js'
 import type { SettingKey } from '../config/index.js'
 import { COMMAND_NAMES } from './commands.js'
@@ -37,7 +38,7 @@ export const FLAGS = {
   listen: { commands: ['start'], value: 'MULTIADDR', key: 'network.listen', help: `where libp2p listens; repeats (/ip4/<bind>/tcp/${SETTINGS['network.p2p_port'].default})` },
   join: { commands: ['start'], value: 'MULTIADDR', key: 'network.join', help: 'a node of the cluster to join, with or without /p2p/ID; repeats' },
   announce: { commands: ['start'], value: 'MULTIADDR', key: 'network.announce', help: 'the address told to other nodes, if not where libp2p listens; repeats' },
-  partitions: { commands: NODE_COMMANDS, value: 'COUNT', key: 'cluster.nodes', help: `partitions of a cluster founded here, a power of two from 1 to 1024 (${SETTINGS['cluster.nodes'].default})` },
+  partitions: { commands: NODE_COMMANDS, value: 'COUNT', key: 'cluster.nodes', help: `partitions of a cluster founded here, a power of two from 1 to ${PARTITION_COUNT_MAX} (${SETTINGS['cluster.nodes'].default})` },
   'secret-file': { commands: NODE_COMMANDS, value: 'FILE', key: 'cluster.secret_file', help: 'the file with the cluster\'s secret; without one the ports trust the network' },
   origin: { commands: ['start'], value: 'ORIGIN', key: 'network.origins', help: 'lets web pages of this origin (https://shop.example) use the node; repeats' },
   drain: { commands: ['start'], value: 'TIME', key: 'network.drain', help: `how long a stopping node still serves while /readyz says 503 (${SETTINGS['network.drain'].default / 1000}s; at a terminal 0)` },
