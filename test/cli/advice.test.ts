@@ -1,5 +1,6 @@
 import { adviceOf, OTHER_NAME_ADVICE } from '../../src/cli/advice.js'
 import type { AdvisedMember, AdvisedStatus } from '../../src/cli/advice.js'
+import { newcomerText } from '../../src/node/status/readiness.js'
 import { expect, suite } from '../harness.js'
 
 const members = (...healths: string[]): AdvisedMember[] => healths.map((health, at) => ({ name: 'abcde'[at] as string, health: health === 'awaited' ? 'unknown' : health, peer: health === 'awaited' ? '' : `P${at}`, memberId: at + 1, leaving: false }))
@@ -15,9 +16,11 @@ suite('advice below the table of members', ({ test }) => {
   })
 
   test('does not say that a node may be lost below a new node\'s warning that copies are missing', () => {
-    const reasons = ['copies: this node is new, and the cluster is still making missing copies']
-    expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 1, reasons }).slice(1), ['wait until a is ready before you stop or replace another node'])
-    expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 0, reasons }).slice(1), [NOT_YET])
+    for (const missingCopies of [undefined, 2]) {
+      const reasons = [`copies: ${newcomerText(missingCopies)}`] // the node's own text, because the advice recognises it by its first words
+      expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 1, reasons }).slice(1), ['wait until a is ready before you stop or replace another node'])
+      expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 0, reasons }).slice(1), [NOT_YET])
+    }
   })
 
   test('names each missing member, and the command to use if that member is lost for good', () => {

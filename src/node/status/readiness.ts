@@ -69,7 +69,7 @@ export function readinessReport (view: NodeView): ReadinessReport {
   return { ready: checks.every((check) => check.ok), checks }
 }
 
-const newcomerText = (missing: number | undefined): string => missing === undefined || missing === 0
+export const newcomerText = (missing: number | undefined): string => missing === undefined || missing === 0
   ? 'this node is new, and waits until the coordinator reports that no copies are missing'
   : `this node is new, and the cluster is still making missing copies (of ${missing} ${missing === 1 ? 'partition' : 'partitions'}; the cluster map counts as one): if another node was replaced now, data could be lost with it`
 
