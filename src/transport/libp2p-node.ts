@@ -106,7 +106,7 @@ export async function createNode (options: NodeOptions): Promise<Node> {
 }
 
 /** Starts the node. @throws {TransportError} if it cannot listen on an address; the message names the address and the reason */
-export async function startNode (node: Node): Promise<void> {
+export async function startLibp2p (node: Node): Promise<void> {
   try {
     await node.start()
   } catch (cause) {

@@ -14,15 +14,15 @@ import { Dialer } from './dialer.js'
 import { Discovery } from './discovery.js'
 import { messageOf } from './errors.js'
 import { IdleTurns } from './idle-turns.js'
-import { startNode } from './libp2p-node.js'
+import { startLibp2p } from './libp2p-node.js'
 import type { Node } from './libp2p-node.js'
 import type { TransportLimits, TransportOptions } from './options.js'
 import type { PeerLink } from './peer-link.js'
 import { PeerLinks } from './peer-links.js'
 import { SnapshotPace } from './snapshot-pace.js'
-import { SnapshotReceiver } from './snapshot-receiver.js'
+import { InboundSnapshots } from './snapshot-receiver.js'
 import { sendSnapshot } from './snapshot-sender.js'
-import { awaitPeersRead, closeConnection, stopNode } from './stop-node.js'
+import { awaitPeersRead, closeConnection, stopLibp2p } from './stop-node.js'
 
 /** While the disk has a backlog, an incoming snapshot pauses for at most this fraction of `snapshotStallMs`. Then a few more frames are read. */
 const DISK_WAIT_SHARE = 1 / 30
@@ -57,7 +57,7 @@ export class NodeTransport implements Libp2pTransport {
   readonly #counters = createCounters()
   readonly #dialer: Dialer
   readonly #links: PeerLinks
-  readonly #snapshots: SnapshotReceiver
+  readonly #snapshots: InboundSnapshots
   readonly #sendingPace: SnapshotPace
   readonly #discovery: Discovery
   /** Addresses that are being dialled. Another call of `dial` for one of them does nothing. */
@@ -83,7 +83,7 @@ export class NodeTransport implements Libp2pTransport {
     const idleTurns = new IdleTurns()
     this.#sendingPace = new SnapshotPace(idleTurns)
     const receivingPace = new SnapshotPace(idleTurns, { isBehind: isDiskBehind, waitMsMax: limits.snapshotStallMs * DISK_WAIT_SHARE })
-    this.#snapshots = new SnapshotReceiver(limits, this.#counters, receivingPace, deliver)
+    this.#snapshots = new InboundSnapshots(limits, this.#counters, receivingPace, deliver)
     this.#discovery = new Discovery({
       node,
       limits,
@@ -105,7 +105,7 @@ export class NodeTransport implements Libp2pTransport {
       this.#accept(stream, connection, (link) => { this.#snapshots.accept(stream, link.peer, link.inbound.isTrusted) })
     }, { maxInboundStreams: snapshotsPerPeerMax, maxOutboundStreams: snapshotsPerPeerMax })
     this.#node.addEventListener('connection:open', ({ detail }) => { this.#connected(detail) })
-    await startNode(this.#node)
+    await startLibp2p(this.#node)
     setImmediate(() => { this.#deliverEarlyInputs() })
   }
 
@@ -197,7 +197,7 @@ export class NodeTransport implements Libp2pTransport {
     const deadlineMs = performance.now() + FLUSH_TIMEOUT_MS
     await this.#links.flush(FLUSH_TIMEOUT_MS)
     await awaitPeersRead(this.#node.getConnections(), Math.max(0, deadlineMs - performance.now()))
-    await stopNode(this.#node)
+    await stopLibp2p(this.#node)
     this.#links.drop()
   }
 

@@ -30,7 +30,7 @@ const CLOSE_GRACE_MS = 5000
  * Receives snapshots on streams that peers have opened. Each call of `next` delivers one frame. This side buffers only a bounded amount of
  * unrequested data; back-pressure holds the rest at the sender. Calls for streams that have ended are ignored.
  */
-export class SnapshotReceiver {
+export class InboundSnapshots {
   readonly #limits: TransportLimits
   readonly #counters: Counters
   readonly #pace: SnapshotPace

@@ -14,7 +14,7 @@ const ANSWER_CHECK_INTERVAL_MS = 100
  * Closes every connection and stops the node within `CLOSE_TIMEOUT_MS + STOP_TIMEOUT_MS`, even if peers do not respond. Connections are closed first,
  * because `node.stop()` destroys inbound sockets even if they have unsent bytes.
  */
-export async function stopNode (node: Node): Promise<void> {
+export async function stopLibp2p (node: Node): Promise<void> {
   await Promise.all(node.getConnections().map(closeConnection))
   await within(STOP_TIMEOUT_MS, node.stop())
   for (const connection of node.getConnections()) connection.abort(new Error('this node is stopping'))
