@@ -15,7 +15,7 @@ export interface UnflushedWrite extends KvWrite {
  * database. The state machines look here before they read the database. This class limits only the size of the cache. The state machines must flush
  * the unwritten values to the database before `sizeBytes` grows too large.
  */
-export class Overlay {
+export class ValueOverlay {
   readonly #writes = new Map<string, UnflushedWrite>()
   /** The writes of each storage batch, oldest batch first. A key that was written again later occurs several times. */
   readonly #batches: Array<{ readonly batch: BatchNumber, readonly writes: readonly UnflushedWrite[] }> = []

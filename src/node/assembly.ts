@@ -1,6 +1,6 @@
 import { Prng } from '../base/index.js'
 import type { Epoch, Logger, MemberId, NodeName, PartitionId, PeerId, Signatures } from '../base/index.js'
-import { Overlay } from '../kv/index.js'
+import { ValueOverlay } from '../kv/index.js'
 import type { AppliedCommand } from '../kv/index.js'
 import { batchKey, encodeBatchNumber } from '../disk-format/index.js'
 import type { NodeRecord } from '../disk-format/index.js'
@@ -56,7 +56,7 @@ const REMOTE_REQUESTS_FACTOR = 4
  */
 export class NodeParts implements ClusterOwner, ReplicaSetOwner {
   readonly fitnessMonitor: FitnessMonitor
-  readonly overlay: Overlay
+  readonly overlay: ValueOverlay
   readonly commit: GroupCommit
   readonly outbox: Outbox
   readonly cluster: Cluster
@@ -80,7 +80,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     const random = new Prng(options.seed)
     const [peersRandom, replicasRandom, rebalancerRandom] = [new Prng(random.uint32()), new Prng(random.uint32()), new Prng(random.uint32())]
     this.fitnessMonitor = new FitnessMonitor(options.tuning, nowMs)
-    this.overlay = new Overlay(options.tuning.valueCacheBytes)
+    this.overlay = new ValueOverlay(options.tuning.valueCacheBytes)
     this.commit = new GroupCommit(disk, boot.durableBatch, (number) => ({ kind: 'put', key: batchKey(), value: encodeBatchNumber(number) }), (error) => { turn.input({ kind: 'flushed', error }) }, options.tuning.lazyFlushMs)
     this.outbox = new Outbox(transport, (peer, isAnswer) => { this.peerManager.sent(peer, isAnswer) })
     const { commit, outbox, overlay } = this

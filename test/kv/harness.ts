@@ -1,5 +1,5 @@
 import { emptySlice, toBatchNumber, toBucket, toGeneration, toPeerId, toRevision, type Bucket, type PeerId } from '../../src/base/index.js'
-import { KvState, type Overlay, type AppliedCommands, type AppliedResult, type SessionLimits, type StoredValue, type ValueReader } from '../../src/kv/index.js'
+import { KvState, type ValueOverlay, type AppliedCommands, type AppliedResult, type SessionLimits, type StoredValue, type ValueReader } from '../../src/kv/index.js'
 import type { Command, OriginCommands } from '../../protocols/kv/index.js'
 
 export const peerId = (number: number): PeerId => toPeerId(`12D3KooWTestPeer${'ABCDEFGHJKLMNPQRSTUVWXYZ'[Math.floor(number / 24)]}${'ABCDEFGHJKLMNPQRSTUVWXYZ'[number % 24]}aa`)
@@ -11,7 +11,7 @@ export const del = (sequence: number, name: string): Command => ({ sequence, wri
 export const bucketOf = (bytes: Uint8Array): Bucket => (bytes[0] === 0x78 ? 1 : 0) as Bucket
 
 /** Puts a write into the overlay (applied values that are not in the database yet), and at once marks it as stored by disk batch `batch`. */
-export function putStored (overlay: Overlay, name: Uint8Array, value: StoredValue | undefined, batch: number): void {
+export function putStored (overlay: ValueOverlay, name: Uint8Array, value: StoredValue | undefined, batch: number): void {
   const write = overlay.put({ bucket: toBucket(0), key: name, text: Buffer.from(name).toString('latin1'), value })
   if (write !== undefined) overlay.store([write], toBatchNumber(batch))
 }

@@ -1,5 +1,5 @@
 import { Prng, toBatchNumber, toBucket, toRevision } from '../../src/base/index.js'
-import { Overlay, type StoredValue, type UnflushedWrite } from '../../src/kv/index.js'
+import { ValueOverlay, type StoredValue, type UnflushedWrite } from '../../src/kv/index.js'
 import { expect, suite } from '../harness.js'
 import { slowness } from '../slowness.js'
 import { key, putStored } from './harness.js'
@@ -9,7 +9,7 @@ const batch = toBatchNumber
 
 suite('overlay', ({ test }) => {
   test('contains written values and deletions, and nothing about other keys', () => {
-    const overlay = new Overlay()
+    const overlay = new ValueOverlay()
     expect.is(overlay.get(key('a')), undefined)
     putStored(overlay, key('a'), value('1'), 1)
     putStored(overlay, key('b'), undefined, 1)
@@ -19,14 +19,14 @@ suite('overlay', ({ test }) => {
   })
 
   test('compares keys byte by byte', () => {
-    const overlay = new Overlay()
+    const overlay = new ValueOverlay()
     putStored(overlay, Buffer.from([0xc3, 0xa9]), value('two bytes'), 1)
     expect.is(overlay.get(Buffer.from([0xe9])), undefined)
     expect.ok(overlay.get(new Uint8Array([9, 0xc3, 0xa9]).subarray(1)) !== undefined)
   })
 
   test('keeps a key whose newest write is not flushed yet', () => {
-    const overlay = new Overlay()
+    const overlay = new ValueOverlay()
     putStored(overlay, key('a'), value('1'), 1)
     putStored(overlay, key('b'), value('1'), 1)
     putStored(overlay, key('a'), value('2'), 2)
@@ -38,7 +38,7 @@ suite('overlay', ({ test }) => {
   })
 
   test('counts the bytes of its entries', () => {
-    const overlay = new Overlay()
+    const overlay = new ValueOverlay()
     putStored(overlay, key('key'), value('12345'), 1)
     expect.is(overlay.sizeBytes, 8)
     putStored(overlay, key('key'), value('1'), 2)
@@ -50,13 +50,13 @@ suite('overlay', ({ test }) => {
   })
 
   test('accepts batches only in order', () => {
-    const overlay = new Overlay()
+    const overlay = new ValueOverlay()
     putStored(overlay, key('a'), value('1'), 2)
     expect.throws(() => { putStored(overlay, key('a'), value('1'), 1) }, /comes after/)
   })
 
   test('keeps entries that are in no batch yet, and has one pending write for each key', () => {
-    const overlay = new Overlay()
+    const overlay = new ValueOverlay()
     const write = (text: string): UnflushedWrite | undefined => overlay.put({ bucket: toBucket(3), key: key('a'), text: 'a', value: value(text) })
     const first = write('1')
     expect.is(write('2'), undefined, 'it replaced the first one')
@@ -73,7 +73,7 @@ suite('overlay', ({ test }) => {
   })
 
   test('releases an entry once, even if it was stored twice in one batch', () => {
-    const overlay = new Overlay()
+    const overlay = new ValueOverlay()
     putStored(overlay, key('a'), value('1'), 1)
     putStored(overlay, key('a'), value('22'), 1)
     overlay.release(batch(1))
@@ -83,7 +83,7 @@ suite('overlay', ({ test }) => {
   test('agrees with a simple model for random puts, stores, drops and releases', () => {
     for (let seed = 0; seed < 200; seed++) {
       const random = new Prng(seed)
-      const overlay = new Overlay()
+      const overlay = new ValueOverlay()
       const model = new Map<string, { value: StoredValue | undefined, batch: number | undefined }>()
       let waiting: UnflushedWrite[] = []
       let newest = 1
@@ -119,9 +119,9 @@ suite('overlay', ({ test }) => {
   })
 
   test('releases entries in time proportional to their number', () => {
-    const overlay = new Overlay()
+    const overlay = new ValueOverlay()
     for (let at = 0; at < 50_000; at++) putStored(overlay, key(`kept ${at}`), value('v'), 2 ** 40 + at)
-    const small = new Overlay()
+    const small = new ValueOverlay()
     const before = process.cpuUsage()
     for (let round = 1; round <= 50_000; round++) {
       putStored(small, key('a'), value('v'), round)

@@ -1,5 +1,5 @@
 import { Prng, toBatchNumber, toRevision } from '../../src/base/index.js'
-import { Overlay, type StoredValue } from '../../src/kv/index.js'
+import { ValueOverlay, type StoredValue } from '../../src/kv/index.js'
 import { ValueCache } from '../../src/kv/value-cache.js'
 import { expect, suite } from '../harness.js'
 import { key, putStored } from './harness.js'
@@ -56,7 +56,7 @@ suite('cache of values', ({ test }) => {
   })
 
   test('keeps values that an overlay releases, and forgets them if the database is replaced', () => {
-    const overlay = new Overlay(10_000)
+    const overlay = new ValueOverlay(10_000)
     putStored(overlay, key('a'), value('1'), 1)
     overlay.release(toBatchNumber(1))
     expect.is(overlay.count, 0)

@@ -2,7 +2,7 @@ import { emptySlice, Prng, silentLogger, SYSTEM_PARTITION, toBatchNumber, toBuck
 import type { PartitionId } from '../../src/base/index.js'
 import { foundMap } from '../../src/cluster-map/index.js'
 import { ALL_BUCKETS, ALL_FRONT, batchKey, encodeBatchNumber } from '../../src/disk-format/index.js'
-import { Overlay } from '../../src/kv/index.js'
+import { ValueOverlay } from '../../src/kv/index.js'
 import { GroupCommit } from '../../src/node/index.js'
 import { emptyPartition } from '../../src/node/persistence/boot.js'
 import type { PartitionBoot } from '../../src/node/persistence/boot.js'
@@ -37,7 +37,7 @@ class Started {
     const owner = { sendToMember () {}, snapshotWanted () {}, applied () {}, mapApplied () {}, resliced () {}, replicasMayStart: start, isMajorityPresent: () => true }
     const turn = { input: (input: { readonly kind: string, readonly proceed?: (nowMs: number) => void }) => { input.proceed?.(0) }, diskFailed () {} }
     this.#commit = commit
-    this.replicas = new ReplicaSet({ commit, disk, sides: new BucketSides({ commit, disk, turn }, { sides: ALL_FRONT, drafts: new Map() }), overlay: new Overlay(), log: silentLogger, turn }, owner, { tuning: defaultTuning, promisedMs: 0 }, new Prng('recovered groups'))
+    this.replicas = new ReplicaSet({ commit, disk, sides: new BucketSides({ commit, disk, turn }, { sides: ALL_FRONT, drafts: new Map() }), overlay: new ValueOverlay(), log: silentLogger, turn }, owner, { tuning: defaultTuning, promisedMs: 0 }, new Prng('recovered groups'))
     start()
     commit.flush(0)
   }

@@ -1,5 +1,5 @@
 import { Prng, silentLogger, SYSTEM_PARTITION, toBatchNumber, toClusterId, toEpoch, toLogIndex, toMemberId, toNodeName } from '../../src/base/index.js'
-import { Overlay } from '../../src/kv/index.js'
+import { ValueOverlay } from '../../src/kv/index.js'
 import { foundMap } from '../../src/cluster-map/index.js'
 import { ALL_FRONT, decodeReplicaState, installingKey, replicaStateKey, systemMapKey, verifiedPayload } from '../../src/disk-format/index.js'
 import { BucketSides } from '../../src/node/persistence/bucket-sides.js'
@@ -32,7 +32,7 @@ function start (map: ClusterMap, boot: PartitionBoot | undefined) {
   const commit = new GroupCommit(disk, toBatchNumber(1), () => ({ kind: 'put', key: Buffer.from('stamp'), value: Buffer.from('1') }), () => {}, 0)
   const owner = { sendToMember () {}, snapshotWanted () {}, applied () {}, mapApplied () {}, resliced () {}, replicasMayStart () {}, isMajorityPresent: () => true }
   const turn = { input () {}, diskFailed () {} }
-  const replicas = new ReplicaSet({ commit, disk, sides: new BucketSides({ commit, disk, turn }, { sides: ALL_FRONT, drafts: new Map() }), overlay: new Overlay(), log: silentLogger, turn }, owner, { tuning: defaultTuning, promisedMs: 0 }, new Prng('system replica'))
+  const replicas = new ReplicaSet({ commit, disk, sides: new BucketSides({ commit, disk, turn }, { sides: ALL_FRONT, drafts: new Map() }), overlay: new ValueOverlay(), log: silentLogger, turn }, owner, { tuning: defaultTuning, promisedMs: 0 }, new Prng('system replica'))
   replicas.start(map, SELF, new Map(boot === undefined ? [] : [[SYSTEM_PARTITION, boot]]), 0)
   commit.afterUrgentFlush(() => {})
   commit.flush(0)

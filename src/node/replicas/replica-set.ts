@@ -1,7 +1,7 @@
 import { assert, emptySlice, SYSTEM_PARTITION, toLogIndex, toMemberId } from '../../base/index.js'
 import type { Bucket, BucketRange, Logger, LogIndex, MemberId, PartitionId, Prng, Term } from '../../base/index.js'
 import { isMergedAway, partitionAt, partitionById } from '../../cluster-map/index.js'
-import type { Overlay } from '../../kv/index.js'
+import type { ValueOverlay } from '../../kv/index.js'
 import { encodeInstalling, encodeLogStart, installingKey, logRange, logStartKey, recordRanges } from '../../disk-format/index.js'
 import { bucketRange } from '../../placement/index.js'
 import { SendWindows } from '../../replication/index.js'
@@ -48,7 +48,7 @@ export interface ReplicaSetParts {
   readonly commit: GroupCommit
   readonly disk: Disk
   readonly sides: BucketSides
-  readonly overlay: Overlay
+  readonly overlay: ValueOverlay
   readonly memory?: MemoryGauge | undefined
   readonly log: Logger
   readonly turn: Pick<Turn, 'input' | 'diskFailed'>

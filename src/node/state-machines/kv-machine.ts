@@ -1,7 +1,7 @@
 import { assert, DecodeError, emptySlice, toBucket, toLogIndex, toRevision, unreachable } from '../../base/index.js'
 import type { Bucket, BucketRange, Epoch, Generation, Logger, LogIndex, PartitionId, PeerId, Revision, Slice } from '../../base/index.js'
 import { decodeSession, encodeSession, KvState } from '../../kv/index.js'
-import type { AppliedCommand, Overlay, Session, StoredValue, UnflushedWrite } from '../../kv/index.js'
+import type { AppliedCommand, ValueOverlay, Session, StoredValue, UnflushedWrite } from '../../kv/index.js'
 import {
   decodeReplicaState, decodeValueRecord, encodeReplicaState, encodeValueRecord, isDataKey, parseDataKey, parseMetaKey, replicaStateKey, sessionKey, verifiedPayload, withChecksum
 } from '../../disk-format/index.js'
@@ -61,7 +61,7 @@ export interface KvMachineParts {
   readonly commit: GroupCommit
   readonly sides: Pick<BucketSides, 'dataKey'>
   readonly disk: Disk
-  readonly overlay: Overlay
+  readonly overlay: ValueOverlay
   readonly log: Logger
   readonly results: ResultListener
   readonly neighbours: Neighbours
