@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { expect, suite } from '../harness.js'
 import { checkImports, formatViolations } from './imports.js'
 import type { Violation } from './imports.js'
@@ -141,6 +142,11 @@ suite('the import rules', ({ test }) => {
   test('allow at most seven files directly in src/node: all others are in its subfolders', () => {
     const own = [...readSources().keys()].filter((path) => /^src\/node\/[^/]+$/.test(path))
     expect.ok(own.length <= 7, own.join(', '))
+  })
+
+  test('keep the main loop, src/node/driver.ts, below 300 lines', () => {
+    const lineCount = readFileSync('src/node/driver.ts', 'utf8').trimEnd().split('\n').length
+    expect.ok(lineCount < 300, `it has ${lineCount} lines`)
   })
 })
 
