@@ -7,7 +7,7 @@ const KIB = 1024
 
 /** Bytes of a cluster's name, which is text for people. */
 export const CLUSTER_NAME_SIZE_BYTES_MAX = 256
-/** Bytes of the configuration text that nodes compare when they found a cluster: enough for hundreds of named nodes in their groups. */
+/** Bytes of the configuration text that nodes compare when they form a new cluster: enough to list hundreds of nodes by name. */
 export const CONFIGURATION_SIZE_BYTES_MAX = 64 * KIB
 /** Members in the cluster map (the replicated list of nodes and partitions). The map and the failure detector are designed for hundreds of nodes. */
 export const MAP_MEMBER_COUNT_MAX = 512
@@ -22,21 +22,24 @@ export const GROUP_VOTER_COUNT_MAX = 2 * PARTITION_REPLICA_COUNT_MAX
 /** Partitions of a map, a power of two. */
 export const MAP_PARTITION_COUNT_MAX = PARTITION_COUNT_MAX
 
-/** Recipients of one forwarded message. The longest lists are those of placement reports, which masters send to at most this many members. */
+/**
+ * Recipients of one forwarded message. The messages with the most recipients are placement reports, in which a master (Raft leader) says which
+ * members hold its partition's replicas. A master sends a report to at most this many members.
+ */
 export const FORWARD_MEMBER_COUNT_MAX = 32
 
 /** Replica groups listed in a configuration file (`master_slaves`). With more groups than partitions, some would have no partition. */
 export const MAP_GROUP_COUNT_MAX = MAP_PARTITION_COUNT_MAX
 /**
- * Steps of a plan (a change of the number of partitions) in one reply. A plan that splits or merges each partition once, and moves it once, needs
- * half this many.
+ * Plan steps in one reply. A plan is the list of steps that change the number of partitions or their placement. A plan that splits or merges each
+ * partition once, and moves it once, needs half this many steps.
  */
 export const PLAN_STEP_COUNT_MAX = 4 * MAP_PARTITION_COUNT_MAX
 /** Stages of a plan: one for each of the three kinds of step, plus room for kinds that newer versions might add. */
 export const PLAN_STAGE_COUNT_MAX = 8
 
 /**
- * How many requests to change a setting the map remembers: 16 for each of the two settings (partition count and placement). An edit of one node's
+ * The map remembers at most this many requests to change a setting: 16 for each of the two settings (partition count and placement). Editing a node's
  * configuration file makes such a request. The same edit on further nodes is recognised as a repeat only while the map remembers that request.
  */
 export const SETTING_REQUEST_COUNT_MAX = 32

@@ -29,11 +29,11 @@ export interface SettingRequest {
   /** The node whose file was edited, or through which the command was given. */
   readonly node: NodeName | undefined
   /**
-   * - `waiting`: the edit cannot be carried out yet, or its plan (the steps that take the cluster to the new value) was given up. A newer request
-   *   for the setting voids the edit.
+   * - `waiting`: only for file edits. The request cannot be carried out yet, or the coordinator gave up its plan (the steps that take the cluster to
+   *   the new value). Once there is a newer request for the same setting, the waiting one is never carried out.
    * - `accepted`: the cluster has the value, or began a plan for it.
    * - `cancelled`: its plan was cancelled, and is not begun again.
-   * - `overruled`: while the edit waited, a member in the requested groups was asked to leave.
+   * - `overruled`: the request was for a placement with `groups`, and while it waited, a node in one of these groups was asked to leave the cluster.
    */
   readonly state: 'waiting' | 'accepted' | 'cancelled' | 'overruled'
   /** The epoch (version) of the cluster map when the request was accepted. If it was never accepted, the epoch when it was recorded. */
@@ -53,7 +53,8 @@ export interface SettingEdit {
   /**
    * The setting's earlier values in this file: more than one if the file was edited again before the coordinator answered.
    * The coordinator uses them to decide whether the edit is a new request, and never treats an edit with an empty list as new.
-   * The node empties the list once it has an answer, so that it can safely send the edit again.
+   * The node empties the list once it has an answer. So if it sends the edit again, for example because the edit had to wait, the coordinator does
+   * not mistake it for a new request.
    */
   readonly before: readonly string[]
 }
@@ -81,7 +82,7 @@ export interface SettingsReply {
   readonly id: number
   /** The epoch of the coordinator's map. */
   readonly epoch: Epoch
-  /** The oldest comes first. The last accepted one of each setting has the value that the cluster follows. */
+  /** The recorded requests, oldest first. For each setting, the cluster follows the value of the last accepted request. */
   readonly requests: readonly SettingRequest[]
   /** Why the file's edits have to wait; empty if they do not. */
   readonly refusal: string

@@ -4,7 +4,7 @@ import { memberFrom, markSeen } from '../fields.js'
 import { CONFIGURATION_LEARNER_COUNT_MAX, CONFIGURATION_VOTER_COUNT_MAX } from './limits.js'
 import type { Configuration } from './messages.js'
 
-/** Returns why a configuration is invalid, as the end of a sentence that begins with "a configuration". Returns undefined if it is valid. */
+/** Returns why a configuration is invalid, such as "has 0 voters", or undefined if it is valid. */
 export function findConfigurationProblem ({ voters, learners }: Configuration): string | undefined {
   if (voters.length < 1 || voters.length > CONFIGURATION_VOTER_COUNT_MAX) return `has ${voters.length} voters`
   if (learners.length > CONFIGURATION_LEARNER_COUNT_MAX) return `has ${learners.length} learners`

@@ -13,5 +13,8 @@ export const SNAPSHOT_KEY_SIZE_BYTES_MAX = 2 * KIB
 export const SNAPSHOT_VALUE_SIZE_BYTES_MAX = MIB + 64 * KIB
 /** The maximum size of a frame: enough for 256 KiB of records plus one record of the maximum size. Senders end a frame after about 48 KiB. */
 export const SNAPSHOT_FRAME_SIZE_BYTES_MAX = 1.5 * MIB
-/** The most records in one frame. The smallest records have 16 bytes (prefix, key, checksum, revision), so this many take at least 1 MiB. */
+/**
+ * The maximum number of records in a frame. Senders stay far below it: even the smallest records have 16 bytes (prefix, key, checksum, revision),
+ * so a frame would need at least 1 MiB of records to reach this limit.
+ */
 export const SNAPSHOT_RECORD_COUNT_MAX = 65_536

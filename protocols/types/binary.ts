@@ -16,7 +16,7 @@ export class DecodeError extends Error {
 const FIELD_MAX = 0x1fffffff
 /** Bytes of the longest valid varint: a 64-bit number with its top bit set. */
 const VARINT_SIZE_BYTES_MAX = 10
-/** Bytes of the longest varint that is written: 2^53 - 1 in groups of seven bits. */
+/** Size of the longest varint that `Writer` produces. The greatest value, 2^53 - 1, takes eight bytes, at seven bits per byte. */
 const VARINT_WRITTEN_SIZE_BYTES_MAX = 8
 
 /** The place value of a varint's eighth byte. `Reader.varint` refuses a ninth byte, because numbers up to 2^53 - 1 need at most eight. */
@@ -249,7 +249,7 @@ export class Reader {
     return this.#bytes.subarray(start, this.#at)
   }
 
-  /** Returns a view of text as bytes, after checking that it is valid UTF-8. Text that is only compared and stored need not be decoded. */
+  /** Like `bytes`, but checks that the bytes are valid UTF-8. Use it for text that is only compared and stored, and so need not be decoded. */
   utf8 (sizeMax: number): Uint8Array {
     const bytes = this.bytes(sizeMax)
     if (!isUtf8(bytes)) throw new DecodeError('malformed UTF-8')

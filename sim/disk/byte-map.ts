@@ -1,7 +1,7 @@
 import type { DiskEntry, DiskOperation, KeyRange } from '../../src/ports/index.js'
 
 interface Table {
-  /** The entries by the id of their key (`idOf`). */
+  /** The entries, indexed by id. An id is the entry's key converted to a string (`idOf`). */
   readonly entries: Map<string, DiskEntry>
   /**
    * The ids in byte order. Reset to undefined when a key is added or removed, and rebuilt when a range is next read. The array itself is never
@@ -44,7 +44,7 @@ export class ByteMap implements ByteImage {
   /** The entries of a range in byte order of the keys. */
   entries ({ from, to }: KeyRange): DiskEntry[] {
     const table = this.#table
-    // UTF-16 code units of latin1 text are the bytes: the default order of strings is byte order
+    // Each character of an id is one byte of the key, so the default string sort puts the ids in byte order.
     const order = table.order ??= [...table.entries.keys()].sort()
     const found: DiskEntry[] = []
     const end = lowerBound(order, idOf(to))

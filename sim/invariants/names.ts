@@ -33,7 +33,10 @@ export const INVARIANTS = {
   'copy-kept': 'an old copy stays until the new one is complete',
   /** On one disk, a bucket (hash slot) belongs to a single replica: splits and merges move the bucket in one atomic write (a batch). */
   'one-holder': 'a bucket belongs to one replica of a disk',
-  /** In a split, all members create the new partition (the right half) with the same state, the same voters, and a vote for the same first master. */
+  /**
+   * A split moves the right half of a partition's buckets to a new partition. Every replica of the new partition starts with the same state and
+   * the same voters, and with its vote already cast for the same first master.
+   */
   'born-alike': 'a split creates the same partition on every node',
   /** A partition is sealed (closed for reads and writes) before a merge. From then on nothing is written to it, unless the seal is removed. */
   'sealed-untouched': 'a sealed partition does not change',
@@ -53,13 +56,13 @@ export const RUN_PROMISES = {
   linearizability: 'every operation takes effect at one moment between its call and its answer',
   /** Even if partitions split, merge and move, a later operation on a key never gets an earlier revision. */
   'revision-order': 'the revision of a key never falls',
-  /** A local read reports its maximum staleness (age). Its result must reflect every write that was acknowledged more than that age ago. */
+  /** A local read reports an age: an upper bound on its staleness. If the age is 2 s, it must reflect every write acknowledged more than 2 s ago. */
   'stated-age': 'no answer is older than the node reported',
-  /** In a healed cluster, a local read that reports an unknown age is a failure, because every slave is in contact with its master. */
+  /** In a healed cluster every slave is in contact with its master, so no node may answer a local read with "age unknown". */
   'vague-age': 'in a healed cluster every node reports a maximum age for its local reads',
   /** A plan (a change to the number of partitions) is completed or reverted, and every node has the replicas that the cluster map assigns to it. */
   plan: 'a healed cluster completes or reverts its plans',
-  /** The remaining nodes replace lost machines as replicas and voters, both in the data partitions and in the cluster map's Raft group. */
+  /** The remaining nodes take over the replica and voter roles of lost machines, in the data partitions and in the cluster map's Raft group. */
   safety: 'a healed cluster tolerates as many further losses as its members allow',
   /** Every command to change the cluster is answered in time and truthfully, and its effect lasts. */
   commands: 'a command that was answered "done" has taken effect',
@@ -68,7 +71,7 @@ export const RUN_PROMISES = {
    * as one request. This check also requires each node to log the outcome of every edit of its file.
    */
   'newest-request': 'the cluster follows the newest file edit or command for each setting',
-  /** Covers the number of nodes that may be lost, the masters and the plan. */
+  /** Each node must correctly report how many node failures the cluster tolerates, who each partition's master is, and that no plan is running. */
   status: 'the status that a node reports for a healed cluster is correct',
   /** Requests are answered, and all keys can be read and written again. */
   liveness: 'a healed cluster makes progress',

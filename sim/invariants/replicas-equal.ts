@@ -81,8 +81,9 @@ function sidesOf (read: ReadDisk): Sides {
 }
 
 /**
- * The data of these buckets. On disk, each bucket has two key ranges, its front and back sides, and only one of them holds the current data. By
- * default, that side is read. All keys are converted to front-side keys, so that replicas that use different sides can be compared.
+ * The data of the buckets in `range`. On disk, each bucket has two key ranges, called its front side and its back side. Only one of them holds the
+ * current data. All keys are converted to front-side keys, so that replicas that use different sides can be compared.
+ * @param sides which side to read for each bucket; by default, the side that holds the current data
  */
 const dataOf = (read: ReadDisk, range: BucketRange, sides = sidesOf(read)): DiskEntry[] =>
   sideRuns(range, sides).flatMap((run) => read(dataRange(run, run.isBack)).map(({ key, value }) => ({ key: dataKeyOn(false, key), value })))

@@ -34,10 +34,10 @@ function finish (word: number): number {
   return (word ^ (word >>> 16)) >>> 0
 }
 
-/** Size of the table of quantiles, and the bits that select an entry. */
+/** The table `EXPONENTIAL` below has `STEPS` entries, so it takes `STEP_BITS` random bits to select one. */
 const STEPS = 256
 const STEP_BITS = 8
-/** The fixed-point representation of 1, in the table and in the fraction between two entries. */
+/** 1.0 in fixed-point form. The table's entries use this scale, and so does the fraction used to interpolate between two entries. */
 const UNIT = 65_536
 
 /** -ln(1 - i / 256) in units of 2^-16, up to i = 255: the quantiles of the exponential distribution. */
@@ -84,8 +84,9 @@ function quantiles (): Int32Array {
 }
 
 /**
- * ln(above / below) for integers: the sum of ln(k / (k - 1)), each computed by its series in 1 / (2k - 1). It uses only
- * basic arithmetic, which every engine rounds in the same way, unlike `Math.log`.
+ * Computes ln(above / below) for integers, as the sum of ln(k / (k - 1)) for k from `below` + 1 to `above`. Each term is computed by the series
+ * 2 * (x + x^3 / 3 + x^5 / 5 + …) with x = 1 / (2k - 1). This needs only basic arithmetic, which every engine rounds in the same way, unlike
+ * `Math.log`.
  */
 function logOfRatio (above: number, below: number): number {
   let sum = 0

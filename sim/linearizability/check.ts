@@ -47,7 +47,10 @@ export function checkByKey (histories: ReadonlyMap<string, readonly RegisterOper
   return searchInRounds(histories, decided, limits, searchRegister)
 }
 
-/** Whether the history of every part of an object is linearizable. Searches in rounds until one history is found to be illegal. */
+/**
+ * Like `checkByKey`, but for any `model`, not just registers. Each history belongs to one independent part of the system under test, such as one key.
+ * Searches in rounds until one history is found to be illegal.
+ */
 export function checkParts<State extends string | number | undefined, Operation extends Interval> (
   model: Model<State, Operation>, histories: ReadonlyMap<string, readonly Operation[]>, limits: CheckLimits = DEFAULT_CHECK_LIMITS
 ): KeysResult {

@@ -5,7 +5,7 @@ import type { Interval, Model } from './model.js'
 export type CasOperation = Interval & (
   | { readonly kind: 'read', /** Undefined if never written. */ readonly value: number | undefined }
   | { readonly kind: 'write', readonly value: number }
-  | { readonly kind: 'cas', readonly from: number, readonly to: number, /** False only if the register certainly did not hold `from`. */ readonly swapped: boolean }
+  | { readonly kind: 'cas', readonly from: number, readonly to: number, /** True also if the outcome is unknown. */ readonly swapped: boolean }
 )
 
 /** A compare-and-set register, which is unwritten at first. */

@@ -75,8 +75,8 @@ class BlockQueue {
 
   nextValue (): Block | undefined {
     if (this.#isReady(this.#values[this.#valueIndex])) return this.#values[this.#valueIndex++]
-    // `#values` omits blocks in which one operation returned before another was called (the paper's "forward zone"). Such a block can come next
-    // only if no operation of another unplaced block returned before this block's last call.
+    // The other candidates are blocks in which one operation returned before another was called (the paper's "forward zone"); `#values` omits them.
+    // Such a block can come next only if its last call is no later than every return in the other unplaced blocks.
     const block = this.#byReturn[this.#first]
     return block?.kind === 'value' && block.isPossible && block.lastCall <= this.#returnAt(this.#second) ? block : undefined
   }

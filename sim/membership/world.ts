@@ -86,8 +86,8 @@ export class MembershipWorld {
   }
 
   /**
-   * Ends a process. `killed`: its connections are closed, and its port refuses new ones. `silent`: its host is gone, so other members
-   * only notice when their streams to it are reset.
+   * Ends a member's process. If `manner` is `killed`, its connections are closed, and its port refuses new ones. If it is `silent`, the whole host
+   * is gone, so other members are not notified. A stream to that host is only reset after a message sent on it has timed out.
    */
   crash (node: MemberNode, manner: 'killed' | 'silent'): void {
     node.core = undefined
@@ -97,7 +97,7 @@ export class MembershipWorld {
     if (node.isHostUp) for (const other of this.nodes) this.#streams.close(node, other)
   }
 
-  /** Blocks a member until `release`: it neither sends nor handles messages (`Anomaly`). */
+  /** Blocks a member until `release` is called: it neither sends nor handles messages. `Anomaly` describes this fault. */
   block (node: MemberNode): void {
     node.anomaly ??= new Anomaly()
   }

@@ -21,7 +21,7 @@ export interface Mutant extends Edit {
   readonly area: MutantArea
   /** What the changed program does wrong, in one sentence. */
   readonly about: string
-  /** The promise that the bug breaks. */
+  /** The guarantee that the bug violates. */
   readonly breaks: string
   /**
    * The simulator must find the bug with at least one seed from 1 to this number. Bugs that show up in few scenarios need a higher number. The lower
@@ -34,7 +34,9 @@ export interface Mutant extends Edit {
   readonly liveness?: true
   /** The file `NAME.yaml` in sim/scenarios or sim/mutants/scenarios that shows the bug. It is run before any random scenario. */
   readonly scenario?: string
-  /** Set for determinism bugs that need not fail any run. The same seeds are run twice, in two processes; different traces reveal the bug. */
+  /**
+   * Set for determinism bugs that may go unnoticed in a single run. The same seeds are run twice, in two processes; different traces reveal the bug.
+   */
   readonly twice?: true
   /** Further changes that disable assertions or redundant checks, which would otherwise catch the bug. */
   readonly more?: readonly Edit[]

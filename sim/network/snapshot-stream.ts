@@ -78,7 +78,7 @@ export class SnapshotStream implements EndStream {
     this.#forgetIfOver()
   }
 
-  /** Ends the stream only at this end of the connection. The other side will notice the closed connection on its own. */
+  /** Called when the connection has closed at `end`. Ends the stream for that side only: the other side will notice the closure on its own. */
   endClosed (end: End): void {
     const reason = 'the connection closed before the end'
     if (end === this.sender) this.#endSender(reason)

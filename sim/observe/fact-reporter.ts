@@ -47,8 +47,8 @@ export class FactReporter {
   }
 
   /**
-   * A replica's state was passed to the disk. The change from the previous state shows which command was applied: either the bucket range changed,
-   * or the partition was sealed (closed for reads and writes before a merge) or unsealed.
+   * A replica's state was passed to the disk. Compares it with the previous state to detect an applied command: `split` shrinks the bucket range,
+   * `absorb` extends it, `seal` closes the partition for reads and writes before a merge, and `unseal` opens it again.
    */
   replicaState (atUs: number, replica: ReplicaModel, { range, sealed }: ScannedState): void {
     const { node, partition, submittedSlice: before } = replica

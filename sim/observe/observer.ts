@@ -89,8 +89,8 @@ export class Observer implements Watcher {
     this.#replace(found)
     this.#disks.set(node, entries)
     this.#submitted.delete(node)
-    // Copy the set of replicas now: below, `found.replica()` adds an empty model to `found.replicas` for each replica that is gone from the disk.
-    // `checks.begin` must skip these empty models, because they have no state to check.
+    // Remember which replicas are really on the disk: only they have state for `checks.begin` to check. Below, `found.replica()` also adds an empty
+    // model to `found.replicas` for each replica that is gone from the disk.
     const onDisk = new Set(found.replicas.values())
     for (const [partition, log] of before.lostLogs) found.lostLogs.set(partition, log)
     for (const [partition, known] of before.replicas) {
@@ -166,7 +166,8 @@ export class Observer implements Watcher {
         this.#unreadable(error)
       }
     }
-    // A torn batch, of which only a part reached the disk, is not checked: the disk is to blame. The next start shows if the node notices the tear.
+    // If `operations` is not in `submitted`, it counts as a torn batch, of which only a part reached the disk. Skip the checks below, because
+    // the disk is to blame. Whether the node notices the damage becomes clear at its next start.
     if (submitted?.delete(operations) === true) {
       if (batch.numbered !== 1) this.#reporter.report('batch-sequence', node, undefined, `a batch of ${operations.length} operations has ${batch.numbered} numbers, after batch ${model.batch}`)
       for (const replica of batch.touched) this.#checks.settle(model, replica)
@@ -238,8 +239,8 @@ export class Observer implements Watcher {
   }
 
   /**
-   * To be called when a node's disk gets too full to hold a replica's old state and a new one side by side. The node is then allowed to delete the
-   * old state before it has the new one.
+   * To be called when a node's disk gets too full to hold both a replica's old state and an incoming snapshot. The node is then allowed to delete
+   * the old state before it has the whole snapshot.
    */
   lacksRoom (node: string): void {
     this.#checks.shortOfRoom.add(node)
@@ -277,8 +278,8 @@ export class Observer implements Watcher {
   }
 
   /**
-   * The voters of a partition's Raft group, by peer id. An id is undefined if the member's node has not joined yet. The first list has the voters of
-   * the committed configuration. Each further list has the voters of the latest configuration in the log of one of `nodes`.
+   * The voters of a partition's Raft group, as one list of peer ids per configuration. The committed configuration comes first, followed by the
+   * latest configuration in each node's log. An id is undefined if the voter's node has not joined yet.
    */
   votersOf (partition: number, nodes: readonly string[]): ReadonlyArray<ReadonlyArray<PeerId | undefined>> {
     return this.#checks.votersOf(partition, nodes).map((voters) => voters.map((member) => this.#checks.memberNames.peerOf(member)))

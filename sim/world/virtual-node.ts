@@ -191,7 +191,7 @@ export class VirtualNode implements Machine {
     this.#surroundings.watcher?.turned(this.#surroundings.events.nowUs, this.name, () => driver.partitions())
   }
 
-  /** Ends the process. `disk.crash` decides which unflushed writes are lost. */
+  /** Ends the process, but leaves the disk unchanged. The caller then calls `disk.crash`, which decides which unflushed writes are lost. */
   end (): void {
     this.processNumber++
     this.#process?.transport.kill()

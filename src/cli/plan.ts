@@ -92,7 +92,7 @@ export function headlineOf (plan: Plan): string {
     case 'proposed': return summaryOf(plan)
     case 'running': return `scaling from ${from} to ${countText(to, 'partition')}: ${[progressOf(plan), waitOf(plan)].filter(Boolean).join('; ')}`
     case 'cancelling': return `cancelling, back to ${countText(from, 'partition')}: ${progressOf(plan)}${because(reason)}`
-    case 'done': return `${stateText(now)}: the plan from ${from} to ${to} is done` // no byte count: only an estimate is known
+    case 'done': return `${stateText(now)}: the plan from ${from} to ${to} is done` // omits the bytes copied, since that figure is only an estimate
     case 'cancelled': return `${stateText(now)}: the plan from ${from} to ${to} was cancelled${because(reason)}`
   }
 }

@@ -113,8 +113,8 @@ function foundOrWait (setup: FoundingSetup, state: FoundingState, phase: Proposi
 }
 
 /**
- * Records that a rival cluster exists or was proposed, which happens if this node has lost its disk or started too late. This node joins the rival if
- * it receives the rival's cluster map. Otherwise it founds its own cluster, but not before all other nodes have accepted its proposal.
+ * Records that a rival cluster exists or was proposed. This node can come across a rival after losing its disk or starting too late. It joins the
+ * rival if it receives the rival's cluster map. Otherwise it founds its own cluster, but not before all other nodes have accepted its proposal.
  */
 function contend (state: FoundingState, peer: PeerId, contender: ClusterId): FoundingStep {
   const { phase } = state

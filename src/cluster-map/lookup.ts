@@ -53,7 +53,7 @@ export const memberByPeer = (map: ClusterMap, peer: PeerId): MapMember | undefin
 /** The partition with this id, or undefined if it was merged into another, or does not exist yet. */
 export const partitionById = (map: ClusterMap, id: PartitionId): PlacedPartition | undefined => partitionsOf(map.partitions).get(id)
 
-/** Like `partitionById`, but builds no index. Use it if a map only serves to compute the next epoch, so that an index would not pay off. */
+/** Like `partitionById`, but builds no index. An index does not pay off for a map that is only read to compute the next epoch. */
 export function findPartition ({ partitions }: ClusterMap, id: PartitionId): PlacedPartition | undefined {
   const position = partitions.findIndex((partition) => partition.id === id)
   const partition = partitions[position]

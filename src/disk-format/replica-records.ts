@@ -54,7 +54,9 @@ export function decodeLogStart (partition: PartitionId, record: Uint8Array): Log
   })
 }
 
-/** Written when a replica begins to install a snapshot taken at this log position. Its state is invalid until the installation is complete. */
+/**
+ * Written when a replica begins to install a snapshot taken at this log position. The replica's state is invalid until the installation is complete.
+ */
 export interface InstallingRecord extends LogPosition {
   /**
    * A range that covers the hash buckets of both the replica's old state and the snapshot, or undefined if neither has any. No other replica on this

@@ -45,7 +45,9 @@ export function route (exchange: Exchange): void {
   if (problem !== undefined) {
     exchange.fail(problem)
   } else if (isPreflight(request)) {
-    exchange.succeedEmpty([]) // even for a wrong path or method: a web page can read the error of the real request, but not of a preflight
+    // A preflight succeeds even if the path or method is wrong. Browsers hide a preflight's error from the web page, so the error is left to the
+    // real request that follows.
+    exchange.succeedEmpty([])
   } else if (path === '/set' && method === 'POST') {
     set(exchange, query)
   } else if (path === '/get' && method === 'GET') {
@@ -77,8 +79,9 @@ function hostProblem ({ headers: { host }, httpVersion, rawHeaders }: IncomingMe
 const badHost = (reason: string): KvErrorDetail => ({ code: 'bad_request', field: 'Host', reason })
 
 /**
- * Headers that must not be ignored, because they change what a write means. If they were ignored, a conditional write would take effect at any
- * revision (RFC 9110 section 13.1), and the last piece of a file sent in pieces would replace the whole value (section 14.5).
+ * Headers that change what a write means, and are not implemented. A write that has one is refused. If they were ignored, a conditional write would
+ * succeed whatever the key's current revision is (RFC 9110 section 13.1), and the last piece of a file sent in pieces would replace the whole value
+ * (section 14.5).
  */
 const writeHeaders = ['If-Match', 'If-None-Match', 'Content-Range']
 

@@ -18,9 +18,9 @@ export interface MembershipEvent {
 }
 
 /**
- * A peer has a statement about this node that is signed with this node's key, but was not made by this process. The statement either names a later
- * generation (count of process starts), or names this generation with contents that this process never announced. Either another process runs with
- * the same peer id, or the stored generation was lost. The statement is not accepted. The caller should stop the node and report the reason.
+ * A peer has sent a member record about this node that is signed with this node's key, but was not made by this process. The record has a later
+ * generation (count of process starts), or the same generation with contents that this process never announced. Either another process runs with
+ * the same peer id, or the stored generation was lost. The record is not accepted. The caller should stop the node and report the reason.
  */
 export interface IdentityConflict {
   readonly kind: 'later-generation' | 'same-generation'
@@ -117,7 +117,10 @@ export class EffectCollector {
   }
 }
 
-/** The events caused by a change from `previous` to `record`. They include the events of intermediate changes that this node evidently missed. */
+/**
+ * The events caused by a change from `previous` to `record`. There can be several, if this node missed a step in between: for example, a member that
+ * is already `suspect` when it is first listed causes both `joined` and `suspected`.
+ */
 export function eventsOfChange (previous: MemberRecord | undefined, record: MemberRecord): readonly MembershipEventKind[] {
   const kinds: MembershipEventKind[] = []
   const present = isPresent(record.health)

@@ -44,8 +44,8 @@ export class Overlay {
 
   /**
    * Whether connections to members that are not neighbours may be closed. They must stay open while the number of members is between 90 and 100 % of
-   * `meshMembersMax`. In that range, a node that was started after the overlay was switched on here may still use the mesh, that is, watch all
-   * members. It would reopen such connections at once.
+   * `meshMembersMax`. In that range, this node's overlay may still be on, but a node that started later may never have switched its own on. That node
+   * watches all members, so it would reopen a closed connection at once.
    */
   get isSparse (): boolean {
     return this.#isOn && this.#count > this.#meshMembersMax

@@ -6,7 +6,7 @@ import type { MemberRecord } from '../../protocols/membership/index.js'
 export const signed = (record: Omit<MemberRecord, 'signature'>, signatures: Signatures): MemberRecord =>
   ({ ...record, signature: signatures.sign(encodeSelfStatement(record)) })
 
-/** Whether a record contains a valid signature of the member that it is about. A member signs its announcements, and signs again when it leaves. */
+/** Whether a record is validly signed by the member that it is about. A member signs its record when it announces itself and when it leaves. */
 export function isSigned (record: MemberRecord, signatures: Signatures): boolean {
   return record.signature.length === SIGNATURE_SIZE_BYTES && signatures.verify(record.peer, encodeSelfStatement(record), record.signature)
 }

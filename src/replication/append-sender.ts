@@ -66,7 +66,8 @@ export class AppendSender {
     if (progress.mode === 'probe' && !progress.isProbeSent) {
       const entries = this.#batch(progress)
       const isLarge = bytesOf(entries) > PROBE_BYTES_MAX
-      if (isLarge) this.#rounds.begin() // the empty append needs a new round number (see `Rounds`), or the follower would not answer it
+      // If the entries are too large, the probe is sent empty. It then needs a new round number (see `Rounds`), or the follower would not answer it.
+      if (isLarge) this.#rounds.begin()
       this.#append(progress, toLogIndex(progress.nextIndex - 1), isLarge ? noEntries : entries)
       progress.isProbeSent = true
       return false
@@ -98,7 +99,7 @@ export class AppendSender {
 
   /**
    * If the regular heartbeats are stuck behind large entries, sends an additional heartbeat on a separate stream, where it may overtake this group's
-   * entries. Its `prevIndex` must therefore be a position that the follower is certain to have, or the follower would refuse the heartbeat.
+   * entries. So the heartbeat's `prevIndex` must be a position that the follower is certain to have, or the follower would refuse the heartbeat.
    */
   #overtakeIfLate (progress: Progress, window: SendWindow): void {
     const { effects, log, nowMs } = this.#state
@@ -123,7 +124,7 @@ export class AppendSender {
   #append (progress: Progress, prevIndex: LogIndex, entries: readonly LogEntry[]): void {
     const { effects, commitIndex, log } = this.#state
     const prevTerm = log.termAt(prevIndex)
-    assert(prevTerm !== undefined, 'an append follows an entry that the leader knows')
+    assert(prevTerm !== undefined, 'the leader must know the term of the entry at prevIndex')
     effects.sendNow(progress.member, this.#message(progress, { index: prevIndex, term: prevTerm }, entries))
     const commitSent = Math.min(commitIndex, prevIndex + entries.length)
     if (commitSent > progress.commitSent) progress.commitSent = commitSent

@@ -46,9 +46,9 @@ export class CheckQuorum {
 
   /**
    * Whether the leader of a quiescent group stays in office although no quorum has acknowledged a recent heartbeat. Such a group relies on
-   * node-to-node heartbeats (`NodeLiveness`). These are infrequent, and their acknowledgements are slow on a busy link. So it is enough that the
-   * quorum's own heartbeats keep arriving. But the leader's process may have been paused, and may now be reading old heartbeats. To guard against
-   * that, `contactMs` must also be less than two election timeouts ago.
+   * node-to-node heartbeats (`NodeLiveness`). These are infrequent, and their acknowledgements are slow on a busy link. So it is enough that
+   * heartbeats keep arriving from a quorum of nodes. But if the leader's process was paused, the heartbeats that it receives now may have been sent
+   * long ago. To guard against that, `contactMs` must also be less than two election timeouts ago.
    * @param heardMs the time at which messages from a quorum last arrived
    * @param contactMs the time at which the leader sent the newest heartbeat that a quorum has acknowledged
    */

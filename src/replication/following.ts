@@ -35,7 +35,7 @@ export class Following {
   #refusal: { readonly index: LogIndex, readonly hintTerm: Term } | undefined
   /** Whether to answer even if `#matchedIndex` and `#round` are the same as in the last answer. */
   #mustAnswer = false
-  /** The highest commit index with which the leader has confirmed a read. */
+  /** The highest read index that the leader has returned for a read. The log is committed at least up to this index. */
   #confirmedIndex = toLogIndex(0)
   /** The index and the round in the last answer to the leader. */
   #answeredIndex = toLogIndex(0)
@@ -110,8 +110,8 @@ export class Following {
   woken (heardMs: number, contactMs: number): void {
     if (!this.#isQuiescent) return
     const { options, random, freshness, liveness, partition, term } = this.#state
-    // The leader's node may have sent the heartbeat that woke this replica before it offered quiescence. The leader then still counts this replica as
-    // quiescent, so tell the leader that it has woken.
+    // This replica may have been woken by a node heartbeat that is older than the leader's offer of quiescence. In that case, the leader still counts
+    // this replica as quiescent, and must be told that the replica is awake.
     if (this.#leader !== 0) liveness.checkAcceptance(this.#leader, partition, term)
     freshness.reached(this.#quiescentAsOfMs(contactMs))
     this.#isQuiescent = false
@@ -176,7 +176,7 @@ export class Following {
     }
     if (message.round > this.#round) this.#round = message.round
     this.#state.freshness.heard(message.term, message.heardRound, message.commitIndex, message.quorumAgeMs, this.#state.appliedIndex)
-    // An append without a quiescence offer wakes this replica, unless it is from an old round: it may then have been sent before the offer.
+    // An append without a quiescence offer wakes this replica. An append from an old round does not, because it may be older than the offer.
     if (message.quiesceSession === 0 && message.round === this.#round) this.wake()
     this.#offeredSession = 0
     if (outcome.kind === 'refused') {
@@ -208,7 +208,7 @@ export class Following {
     this.#commitConfirmed()
   }
 
-  /** Commits up to the leader's read index, but not past `#matchedIndex`, so that the read need not wait for the next append. */
+  /** Commits up to the leader's read index, so that the read need not wait for the next append. Never commits past `#matchedIndex`. */
   #commitConfirmed (): void {
     const index = this.#confirmedIndex < this.#matchedIndex ? this.#confirmedIndex : this.#matchedIndex
     if (!this.#state.installing) this.#state.commitTo(index)

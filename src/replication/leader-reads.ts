@@ -5,9 +5,11 @@ import type { ReplicaState } from './replica-state.js'
 /** Maximum number of waiting read requests from followers. Further requests are dropped, and the followers repeat them. */
 const FOLLOWER_REQUESTS_MAX = 4096
 /**
- * To confirm its leadership for reads, the leader runs a round: it sends appends that carry the round's number, and a quorum must answer them. New
- * reads that arrive during a round are collected for at most this many ms. On a fast network, the round ends within this time, and all collected
- * reads share the next round. On a slow network, the next round begins before the current one has ended.
+ * The longest time that a read waits for its round to begin. A round is how the leader confirms its leadership for reads: it sends appends that carry
+ * the round's number, and a quorum must answer them.
+ *
+ * Reads that arrive during a round are collected and share the next round. That round begins when the current one ends (on a fast network), or
+ * `GATHER_MS` after the current one began (on a slow network, where rounds therefore overlap).
  */
 const GATHER_MS = 2
 /** Maximum number of batches that wait for their rounds. Further reads join the newest batch. */
@@ -68,7 +70,8 @@ export class LeaderReads {
       batch = { round: Infinity, index: undefined, ids: [], requests: [] }
       this.#batches.push(batch)
     }
-    batch.round = Infinity // if the queue is full, the newest batch waits for a newer round, together with the reads that join it
+    // At `BATCHES_MAX`, the read may join a batch whose round has already begun. That round cannot confirm it, so the whole batch waits for the next.
+    batch.round = Infinity
     batch.index = isReady ? this.#state.commitIndex : undefined
     return batch
   }

@@ -24,14 +24,14 @@ export interface LivenessEffects {
 
 /**
  * How many node-to-node heartbeats (see `NodeLiveness`) are sent per minimum election timeout; fewer if `heartbeatMs` is too long for that. At this
- * rate, a single late heartbeat or a brief stall of an event loop does not wake any group. Also, a leader always gets the echo (acknowledgement) of
- * one of its last two heartbeats within the timeout.
+ * rate, a single late heartbeat or a brief stall of an event loop does not wake any group. Also, a leader's last two heartbeats are normally both
+ * less than an election timeout old, so an echo (acknowledgement) of either one proves recent contact with the follower.
  */
 const NODE_HEARTBEATS_PER_TIMEOUT = 2.5
 
 /**
- * The shortest gap from one heartbeat to the timer for the next, as a share of the interval. The timer is set to the first multiple of the interval
- * after this gap. With a share of 1, a heartbeat that was sent a little late would make the timer skip a multiple.
+ * Heartbeats are scheduled for times that are multiples of the heartbeat interval. After a heartbeat is sent, the timer is set to the first such time
+ * that is more than `LATE_BEAT` intervals away. If this were 1, sending one heartbeat a little late would skip the next scheduled time.
  *
  * In each pair of nodes, one sends first and the other answers. The answering node adds half an interval to its timer. So its answer, which counts as
  * a heartbeat, usually goes out before the timer fires.
@@ -89,7 +89,7 @@ class Link {
  * term that it had when the group became quiescent. A node that wakes a group lists the group in its heartbeats until the peer has echoed one of
  * them. If a peer is silent for an election timeout, every group that depends on the peer wakes.
  *
- * Votes, commits and read indexes never depend on these heartbeats. Only timers and the reported age of local reads do.
+ * Votes, commits and read indexes never depend on these heartbeats. They affect only timers, and how stale a replica reports its own data to be.
  */
 export class NodeLiveness {
   readonly #intervalMs: number
@@ -130,7 +130,7 @@ export class NodeLiveness {
   /** A follower accepts its leader's offer. Returns the session to send with the answer. */
   acceptQuiescence (member: MemberId, peerSession: number, partition: PartitionId, term: Term, nowMs: number): number {
     this.#enterSession(member, this.#open(member, nowMs), peerSession, nowMs)
-    // Drops pending wake-ups of this group by this member: they come from an earlier session, so this offer supersedes them.
+    // If a wake-up is still queued for this group and member, it comes from an earlier session. This offer supersedes it, so drop it.
     this.#wakeUps = this.#wakeUps.filter((each) => each.member !== member || each.partition !== partition)
     return this.offerQuiescence(member, partition, term, nowMs)
   }
@@ -144,8 +144,8 @@ export class NodeLiveness {
   }
 
   /**
-   * Makes the next heartbeats list the group as woken, unless this node still vouches for it. This corrects a peer that wrongly considers the group
-   * quiescent. That can happen if an offer of quiescence is delayed, and arrives after the heartbeats that listed the group as woken.
+   * Makes the next heartbeats list the group as woken, unless this node still counts the group as quiescent. This corrects a peer that has missed
+   * the wake-up. That can happen if an offer of quiescence is delayed, and arrives after the heartbeats that listed the group as woken.
    *
    * There are two uses. The node that made an offer calls this for every acceptance that it receives, after its replica has handled the message, and
    * even if that replica has stopped. A follower calls this when it wakes, to take back its own acceptance.
@@ -203,7 +203,7 @@ export class NodeLiveness {
     for (const [partition, { round }] of link.woken) if (round <= heartbeat.echo) link.woken.delete(partition)
     link.heardMs = nowMs
     link.contactMs = Math.max(link.contactMs, link.rounds.beganMs(heartbeat.echo))
-    // Sends the next heartbeat now, as a reply. An idle process then wakes once per interval, not once to receive and again for its own timer.
+    // Sends the next heartbeat now, as a reply. An idle process then runs only once per interval, not once to receive and again to send.
     if (link.isNeeded && nowMs - link.sentMs >= this.#intervalMs / 2) this.#send(from, link, nowMs)
   }
 

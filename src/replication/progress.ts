@@ -34,7 +34,10 @@ export class Progress {
   #mode: ProgressMode = 'probe'
   /** The follower's log is durable and agrees with the leader's up to this index. */
   #matchIndex = toLogIndex(0)
-  /** The round of the newest answer that accepted an append. The leader numbers its rounds of appends, and followers echo the number. */
+  /**
+   * The leader stamps its appends with a growing number, called the round, and followers echo it in their answers. This is the newest round in which
+   * the follower accepted an append.
+   */
   #acceptedRound = 0
   /** The next entry to send. */
   #nextIndex: LogIndex
@@ -75,8 +78,8 @@ export class Progress {
   /** The free space on the follower's disk, as last reported. */
   room: DiskRoom = 'ample'
   /**
-   * Whether the follower reports that its log has reached its size limit. It reports this only while it lacks the state machine's data, because it
-   * cannot compact its log then.
+   * Whether the follower reports that its log has reached its size limit. A follower that lacks the state machine's data cannot compact its log,
+   * and only such a follower reports a full log.
    */
   isLogFull = false
   /** Whether the follower's log or votes are damaged, as it has reported or its answers have shown. */
@@ -175,7 +178,8 @@ export class Progress {
       this.inflight.freeUpTo(index)
     }
     if (this.#matchIndex >= this.#nextIndex) this.#nextIndex = toLogIndex(this.#matchIndex + 1)
-    // An accepted probe shows that the logs agree up to the probed position, even if `index` is lower because not everything is durable yet.
+    // An accepted probe shows that the logs agree up to the probed position, so probing ends. This holds even if `index` is below the probed
+    // position, because `index` only counts the entries that are already durable on the follower.
     if (this.#mode === 'probe' || (this.#mode === 'snapshot' && this.#matchIndex >= startIndex)) this.#enter('replicate')
     return isNews
   }
@@ -192,8 +196,8 @@ export class Progress {
   }
 
   /**
-   * Whether a refusal shows that the follower has lost entries that it had confirmed. Such a refusal names a position before those entries, and a
-   * later round than the confirmation. A refusal that was only delayed names an earlier round.
+   * Whether a refusal shows that the follower has lost entries that it had confirmed. A position below `#matchIndex` is not enough to show this,
+   * because the refusal may be an old one that was delayed. So its round must also be newer than any round in which the follower accepted an append.
    */
   hasRegressed (agreedIndex: LogIndex, round: number): boolean {
     return agreedIndex < this.#matchIndex && round > this.#acceptedRound
@@ -213,9 +217,8 @@ export class Progress {
   }
 
   /**
-   * Whether only a snapshot can bring the follower up to date. This is also true of a follower that is sent no entries because its disk or log is
-   * full (`isSkipped`). Its disk may have no room for all the entries that it has missed, but enough for a snapshot, if the
-   * partition's data has shrunk in the meantime.
+   * Whether only a snapshot can bring the follower up to date. A follower that gets no entries because its disk or log is full (`isSkipped`) also
+   * counts as needing one. The reason: if the partition's data has shrunk, a snapshot may fit on its disk even though the missed entries do not.
    */
   get needsSnapshot (): boolean {
     return this.#mode === 'snapshot' || this.wantsSnapshot || this.isSkipped
@@ -256,7 +259,7 @@ export interface FollowerView {
   /** The follower's log is durable up to this index. */
   readonly matchIndex: LogIndex
   readonly mode: ProgressMode
-  /** The time of the follower's newest answer, or -Infinity if it has never answered this leader and may be lost. */
+  /** The time of the follower's newest answer, or -Infinity if the follower has never answered this leader (its node may be gone). */
   readonly answeredMs: number
   /** The time of the follower's newest answer or, if there is none, the time at which this leader began to wait. */
   readonly silentSinceMs: number
@@ -266,8 +269,8 @@ export interface FollowerView {
   /** Whether the follower has the partition's state, as last reported. Otherwise it waits for a snapshot. */
   readonly hasState: boolean
   /**
-   * Whether the follower has an old copy of the state, which a snapshot would delete. This is false if its copy is up to date, if it has no copy, or
-   * if it has not answered.
+   * Whether the follower has an outdated copy of the state, which it would have to give up for a snapshot. False if the follower is up to date, has
+   * no copy, or has not answered.
    */
   readonly hasOldCopy: boolean
   /** Whether the follower is being sent the partition's state. */

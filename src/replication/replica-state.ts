@@ -67,7 +67,7 @@ export class ReplicaState {
   fitness: Fitness = 'fit'
   /** The voter that leadership returns to. */
   preferred: MemberId | undefined
-  /** The index in the newest notice that this replica was removed. The configuration at this committed index does not contain this replica. */
+  /** A committed index at which this replica is not a member of the group. It comes from the newest removal notice that this replica received. */
   #removalIndex: LogIndex | undefined
   #term: Term
   #vote: MemberId | 0
@@ -189,7 +189,7 @@ export class ReplicaState {
     return this.#commitIndex
   }
 
-  /** The last index that was handed to the caller to apply. While `installing`, it keeps the value that it had before the state was lost. */
+  /** The last index that was handed to the caller to apply. While `installing`, the applied state is gone, but this index keeps its last value. */
   get appliedIndex (): LogIndex {
     return this.#appliedIndex
   }
@@ -243,7 +243,7 @@ export class ReplicaState {
     this.durability.commitChanged()
   }
 
-  /** Drops log entries up to `to`, which must be applied. Has no effect if they were dropped before, or while there is no state. */
+  /** Drops log entries up to `to`, which must already be applied. Has no effect if they were dropped before, or while `installing`. */
   compact (to: LogIndex): void {
     assert(to <= this.#appliedIndex, 'only applied entries are compacted')
     if (this.installing || to <= this.log.startIndex) return
@@ -274,7 +274,7 @@ export class ReplicaState {
 
   /** Replaces the log by an empty one that starts at a later position. The applied state must contain the whole old log. */
   rebase (start: LogPosition, configuration: LoggedConfiguration): void {
-    assert(!this.installing && this.#appliedIndex === this.log.lastIndex && start.index > this.log.lastIndex, 'no entry of the log is skipped')
+    assert(!this.installing && this.#appliedIndex === this.log.lastIndex && start.index > this.log.lastIndex, 'a rebase starts past the end of a fully applied log')
     this.log.reset(start)
     this.configurations.reset(configuration)
     this.#voters = undefined
@@ -339,8 +339,8 @@ export class ReplicaState {
 
   /**
    * The upper limit for terms, which no correct group ever reaches. Messages with a higher term are ignored, so that a single hostile message cannot
-   * use up all terms. The limit is low enough that `recoveredStart` always returns a safe integer as the index. (That function computes, from a term,
-   * where the log restarts after a group has lost its quorum.)
+   * use up all terms. When a group recovers from the permanent loss of its quorum, its log restarts at an index computed from the term
+   * (`recoveredStart`). The limit is low enough that this index is always a safe integer.
    */
   static readonly termMax = toTerm(2 ** 40)
 }

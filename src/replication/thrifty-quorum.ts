@@ -2,8 +2,8 @@ import type { Progress } from './progress.js'
 import type { ReplicaState } from './replica-state.js'
 
 /**
- * Followers count as equally quick if their reply time is at most `2 * quickestMs + ALIKE_MS`. Because small differences are ignored, all Raft groups
- * that a node leads usually choose the same followers.
+ * Followers count as equally quick if their reply time is at most twice that of the quickest follower, plus `ALIKE_MS`. So small differences in
+ * reply time do not affect which followers are chosen, and all Raft groups that a node leads usually choose the same ones.
  */
 const ALIKE_MS = 2
 

@@ -5,8 +5,8 @@ import { createClock } from './clock.js'
 export const nowMs = createClock()
 
 /**
- * Returns a random number, called a mark. At every start, a node appends a new mark to a list on its disk (`Lineage`). This list tells the disk apart
- * from a copy or an older backup of it.
+ * Returns a random number, called a mark. When a node starts, it normally appends a new mark to a list on its disk (see `Lineage`). A copy or an
+ * older backup of the disk lacks the marks that were added later, so peers can distinguish it from the original.
  */
 export const randomMark = (): number => randomBytes(6).readUIntBE(0, 6)
 

@@ -31,8 +31,8 @@ export class Backlog {
   /** Whether further bulk writes would soon make LevelDB stall. False while the database is closed. */
   get isLarge (): boolean {
     if (this.#database.status !== 'open') return false
-    // LevelDB reports only the total of its cache and its buffers. If that is more than a cache and one buffer can take, a second buffer is filling
-    // while the first one is still being written to a table.
+    // LevelDB reports only the total memory of its cache and write buffers. If that total exceeds the size of a full cache plus one full buffer, a
+    // second buffer is filling while the first one is still being written to a table.
     return this.#number('approximate-memory-usage') > this.#fullBytes + this.#lastBatchBytes || this.#number('num-files-at-level0') >= FIRST_TABLES_MAX
   }
 

@@ -73,7 +73,7 @@ export class Reclaimer {
   /**
    * @param uses returns the key ranges that should contain data; all other ranges should be empty
    * @param writeSomething makes a dummy write, and resolves once it has completed. It is called before compacting while space is short. If an earlier
-   * compaction failed for lack of space, LevelDB reports that only to the next write, so a write is needed to trigger the recovery of the database.
+   * compaction failed for lack of space, the error only shows when the next write fails. The dummy write thus triggers the recovery of the database.
    */
   constructor ({ database, free, firstLevels, reclaimIntervalMs }: OpenedDirectory, uses: () => readonly DiskUse[], writeSomething: () => Promise<void>) {
     this.#writeSomething = writeSomething

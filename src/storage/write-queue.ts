@@ -9,15 +9,15 @@ import { toDiskError } from './disk-errors.js'
 const JOBS_WAITING_MAX = 4096
 
 /**
- * A clear (a call of `WriteQueue.clear`) deletes a range of keys in chunks. After each chunk it pauses for the chunk's duration multiplied by this
- * factor, unless something waits for the clear. Most clears delete the data of a replica that has moved to another node. This is not urgent, and
- * clients' requests need the disk and the processor. With a higher value, the space is freed later. With a lower one, latencies rise while replicas
- * move.
+ * A clear (a call of `WriteQueue.clear`) deletes a range of keys in chunks. It pauses after each chunk, unless something waits for the clear to end.
+ * The pause lasts `REST_PER_CHUNK` times as long as the chunk took. Most clears delete the data of a replica that has moved to another node. This is
+ * not urgent, and clients' requests need the disk and the processor. With a higher value, the space is freed later. With a lower one, latencies rise
+ * while replicas move.
  */
 const REST_PER_CHUNK = 8
 /**
  * The longest pause in ms. Without a limit, the pauses on a busy node would be long, because a chunk takes longer there. Long pauses hurt, because
- * the node cannot accept a new copy of the same keys until the clear has ended.
+ * the node cannot take on a new replica for a range of keys until it has finished clearing that range.
  */
 const REST_MS_MAX = 50
 
@@ -122,8 +122,8 @@ export class WriteQueue {
     while (this.#waiting[0]?.kind === 'clear') this.#clears.push({ job: this.#waiting.shift() as ClearJob, after: undefined, hasBegun: false })
     const head = this.#waiting[0]
     const blocking = head === undefined ? undefined : this.#clears.find(({ job }) => touches(head.operations, job.range))
-    // A clear that has not begun goes first. The reason: installing a Raft snapshot begins with a clear, usually of an empty range, which should not
-    // wait behind the clear of a large range.
+    // A clear that has not begun goes before those that have. The reason: installing a Raft snapshot starts with a clear, usually of an empty range,
+    // and the installation should not have to wait until a large range has been cleared.
     const clear = blocking ?? (this.#refusal === undefined ? this.#clears.find(({ hasBegun }) => !hasBegun) ?? this.#clears.find(({ job }) => job.isAwaited()) ?? this.#clears[0] : undefined)
     const isResting = this.#rest !== undefined && clear?.hasBegun === true && blocking === undefined && !clear.job.isAwaited()
     if (head !== undefined && blocking === undefined && (clear === undefined || this.#hasCleared || isResting)) {

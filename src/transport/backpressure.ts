@@ -3,8 +3,8 @@ import type { Chunks } from './frame-decoder.js'
 
 /**
  * js-libp2p 3's own back-pressure is incomplete (`docs/measured.md`, "Back-pressure on streams"): `stream.onDrain()` stays resolved after its first
- * use, async iteration buffers without limit, and `pause()` inside `resume()` un-pauses the muxer. So the transport waits for events (`drain`,
- * `idle`, `message`) instead, and never calls `pause()` or `resume()` while a call to `resume()` is in progress.
+ * use, async iteration buffers without limit, and the muxer goes on reading if `pause()` is called during `resume()`. So the transport waits for
+ * events (`drain`, `idle`, `message`) instead, and never calls `pause()` or `resume()` while a call to `resume()` is in progress.
  */
 
 /**

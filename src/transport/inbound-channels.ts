@@ -100,12 +100,12 @@ export class InboundChannels {
     return this.#isTrusted
   }
 
-  /** Whether the peer is trusted as a member. */
+  /** Whether the peer is both trusted and listed in the cluster map. */
   get isMember (): boolean {
     return this.#isMember
   }
 
-  /** From now on, snapshots and frames above the size limit for untrusted peers are accepted too. */
+  /** From now on, this peer may also send snapshots and long frames (over 64 KiB). */
   trust (isMember: boolean): void {
     this.#isTrusted = true
     this.#isMember = isMember

@@ -24,7 +24,10 @@ import { InboundSnapshots } from './snapshot-receiver.js'
 import { sendSnapshot } from './snapshot-sender.js'
 import { awaitPeersRead, closeConnection, stopLibp2p } from './stop-node.js'
 
-/** While the disk has a backlog, an incoming snapshot pauses for at most this fraction of `snapshotStallMs`. Then a few more frames are read. */
+/**
+ * An incoming snapshot pauses while the disk has a backlog. But a stream that makes no progress for `snapshotStallMs` is aborted, so each pause lasts
+ * at most this fraction of that time. After it, a few more frames are read even if the backlog remains.
+ */
 const DISK_WAIT_SHARE = 1 / 30
 
 /** The connections between nodes, over libp2p: TCP, noise, yamux, a private DHT. */
@@ -249,8 +252,9 @@ export class NodeTransport implements Libp2pTransport {
   }
 
   /**
-   * Accepts a stream, but may have to wait first. Several processes can have the same peer id, so this node does not use a second connection to a
-   * peer until it knows which process is at the other end. That connection's streams wait until then, and are reset if it is never used.
+   * Accepts a stream as soon as its connection is in use. If a peer is already connected, a second connection with its peer id may come from another
+   * process, so this node does not use the new connection until it knows which process is at the other end. If the connection is closed instead, its
+   * waiting streams are reset.
    */
   #accept (stream: Stream, connection: Connection, accept: (link: PeerLink) => void): void {
     const link = this.#links.get(connection.remotePeer.toString())

@@ -6,7 +6,10 @@ import type { Mode } from '../modes.js'
 import { MembershipWorld } from '../world.js'
 import type { Workload } from '../workload.js'
 
-/** For each cluster size: how many distinct sizes the members saw while bootstrapping with the memberlist library (Rapid paper, Table 1). */
+/**
+ * Results for the memberlist library (Rapid paper, Table 1). Key: the number of members started. Value: how many different cluster sizes they
+ * reported during the bootstrap.
+ */
 const PUBLISHED_SIZES: ReadonlyMap<number, number> = new Map([[1000, 901], [1500, 1383], [2000, 1858]])
 const SEED_ALONE_MS = 10_000
 const LIMIT_MS = 200_000

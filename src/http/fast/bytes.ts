@@ -7,7 +7,7 @@ export type ParseResult = 'plain' | 'unfinished' | 'unsupported'
 const ZERO = 0x30
 const DOT = 0x2e
 const COLON = 0x3a
-/** The bit that is set in lower-case letters, and in the hyphen. */
+/** Setting this bit turns an ASCII letter into lower case. It leaves a hyphen unchanged. */
 const LOWER_CASE = 0x20
 /** Maximum number of digits in a `Content-Length`. A longer body cannot arrive in one read, and is left to node:http. */
 const LENGTH_DIGITS_MAX = 7
@@ -29,8 +29,8 @@ export function isNameByte (byte: number): boolean {
 }
 
 /**
- * Whether the bytes are a plain host name or IPv4 address, with an optional port. A request with any other host is left to node:http, and the router
- * checks its host.
+ * Whether the bytes are a plain host name or IPv4 address, with an optional port. A request with any other host is left to node:http, and its `Host`
+ * header is then validated in ../router.ts.
  */
 export function isPlainHost (bytes: Buffer, start: number, end: number): boolean {
   let at = start
@@ -57,7 +57,7 @@ export function match (bytes: Buffer, start: number, expected: Buffer): ParseRes
   return size === expected.length ? 'plain' : 'unfinished'
 }
 
-/** Whether the bytes at `start` are this name, without regard to case. The bytes must be valid in a header name. */
+/** Whether the bytes at `start` spell the name `lowerCase`, ignoring case. The caller must already have checked them with `isNameByte`. */
 export function isNameAt (bytes: Buffer, start: number, lowerCase: Buffer): boolean {
   for (let at = 0; at < lowerCase.length; at++) if (((bytes[start + at] as number) | LOWER_CASE) !== lowerCase[at]) return false
   return true

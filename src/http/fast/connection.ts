@@ -118,7 +118,7 @@ export class FastConnection {
     this.#front.forget(this)
   }
 
-  /** Begins the requests in `bytes`, whose first byte is the start of a request. */
+  /** Parses the requests in `bytes` and starts to handle them. `bytes` must not start in the middle of a request. */
   #read (bytes: Buffer): void {
     const { headReader, shared } = this.#front
     this.#unread = undefined

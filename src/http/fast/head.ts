@@ -91,8 +91,8 @@ const knownByLength: Array<KnownHeader[] | undefined> = Array.from({ length: 64 
 for (const [index, [name, meaning]] of Object.entries(meanings).entries()) (knownByLength[name.length] ??= []).push({ name: Buffer.from(name), meaning, index })
 
 /**
- * An incomplete request up to this size is `unfinished`, since many clients send the head and a small body separately. A larger one is `unsupported`,
- * because node:http has the timeouts for slow clients.
+ * If a request of up to this size is incomplete, it is worth waiting for the rest (`unfinished`): many clients send the head and a small body
+ * separately. A larger incomplete request is left to node:http (`unsupported`), which has timeouts for slow clients.
  */
 const UNFINISHED_BYTES_MAX = 4096
 
@@ -156,7 +156,8 @@ export class HeadReader {
     if (headers !== 'plain') return headers
     if ((!this.#has(HOST) && !this.#isHttp10) || this.bodyStart - start >= this.#sizeBytesMax) return 'unsupported'
     if (this.isSet ? this.#bodySizeBytes < 0 : this.#bodySizeBytes > 0) return 'unsupported'
-    if (this.#has(LANGUAGE) && !this.#has(MODE)) return 'unsupported' // probably a browser, whose answer needs other headers
+    // Probably a browser, whose answer needs extra headers. The fetch of Node.js also sends `Accept-Language`, but with `Sec-Fetch-Mode`.
+    if (this.#has(LANGUAGE) && !this.#has(MODE)) return 'unsupported'
     this.isLast = this.#isHttp10 ? this.#connection !== 'keep' : this.#connection === 'close'
     this.bodyEnd = this.isSet ? this.bodyStart + this.#bodySizeBytes : this.bodyStart
     return this.bodyEnd <= bytes.length ? 'plain' : 'unfinished'
@@ -220,7 +221,7 @@ export class HeadReader {
         case 'unsupported': return false
         case 'text': return true
         case 'host': return isPlainHost(bytes, start, end)
-        case 'type': return ((bytes[start] as number) | LOWER_CASE) !== M // multipart/form-data
+        case 'type': return ((bytes[start] as number) | LOWER_CASE) !== M // a type that starts with "m" may be multipart/form-data
         case 'connection': {
           this.#connection = connectionOptionOf(bytes.toString('latin1', start, end).toLowerCase())
           return this.#connection !== undefined

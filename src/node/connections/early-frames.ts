@@ -22,9 +22,9 @@ interface Kept {
 }
 
 /**
- * Holds frames that arrived before their sender's handshake. This can happen because each channel is a separate stream. A connection is usually
- * opened to send a ping or a client's request. If that first frame were dropped, the peer would suspect this node of having failed, or the client
- * would wait a second longer.
+ * Holds frames that arrived before their sender's handshake. Each channel is a separate stream, so frames on other channels can overtake the
+ * handshake. Such a frame is usually the ping or client request for which the peer opened the connection. If the frame were dropped, the peer would
+ * suspect this node of having failed, or the client would wait a second longer.
  */
 export class EarlyFrames {
   readonly #keptByPeer = new Map<PeerId, Kept>()

@@ -18,8 +18,8 @@ const CHECK_EVERY_MS = 1000
 /** How long to wait before proposing a postponed edit again, in ms. A change of the map ends the wait early. */
 const RETRY_MS = 10_000
 /**
- * How long to wait before proposing an edit again after the coordinator abandoned its plan (the steps that carry it out), in ms. Only one plan can
- * run at a time, so the pause gives operators a chance to start another.
+ * How long to wait before proposing an edit again after the coordinator abandoned the edit's plan, in ms. A plan is the series of steps that carries
+ * out a change. Only one plan can run at a time, so the pause gives operators a chance to start another.
  */
 const RETRY_GIVEN_UP_MS = 60_000
 
@@ -52,7 +52,7 @@ export class FileProposal {
   #edits: readonly SettingEdit[]
   /** The last outcome that was logged for each setting. */
   readonly #outcomes = new Map<SettingName, EditOutcome>()
-  /** The map epoch (version) in the coordinator's last answer. This node checks the edits only once its own map is at least that new. */
+  /** The map epoch (version) in the coordinator's last answer. Until this node's map is that new, no edit is marked completed or proposed again. */
   #answeredEpoch = 0
   #askedMs = -Infinity
   /** The last time the coordinator abandoned a plan for an edit: the plan's epoch, and when this node noticed. */

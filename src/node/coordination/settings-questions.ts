@@ -5,7 +5,7 @@ import type { ClusterView } from '../cluster/cluster-view.js'
 import type { MessageRelay } from './message-relay.js'
 import { OpenQuestions } from './open-questions.js'
 
-/** What the coordinator (the node that manages the cluster map) says about the cluster's settings: its number of partitions and their placement. */
+/** What the coordinator (the node that manages the cluster map) says about the cluster's settings: the number of partitions and their placement. */
 export type SettingsAnswer = Omit<SettingsReply, 'kind' | 'id'>
 
 /** Answers questions about settings, if this node is the coordinator. `SettingsService` implements it. */

@@ -8,9 +8,9 @@ export const IDLE_CHECK_EVERY_MS = 10_000
 /** The minimum time without a frame before an unneeded connection is closed, in ms. */
 const IDLE_CONNECTION_MS_MIN = 60_000
 /**
- * In each round of probes, a node's failure detector probes all its neighbours once. A connection must be silent for this many rounds before it is
- * closed. The reason: a peer may already count this node as a neighbour, and probe it once per round, while this node still considers the
- * connection unneeded. If this node closed the connection between two of these probes, the peer would dial again.
+ * A connection must be silent for this many rounds of probes before it is closed. In one round, a node's failure detector probes each of its
+ * neighbours (the members that it watches) once. A peer may already count this node as a neighbour while this node does not know that yet, and so
+ * considers the connection unneeded. If this node closed the connection between two of the peer's probes, the peer would dial again.
  */
 const IDLE_ROUNDS = 3
 /**

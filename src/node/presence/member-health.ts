@@ -51,8 +51,8 @@ export class MemberHealth {
   }
 
   /**
-   * Whether this node's own disk hangs. While it does, this node stops counting how long other members have been absent: the same fault may have
-   * made their disks hang too, which is enough for `goneSinceMs` to report them as gone.
+   * Whether this node's own disk hangs. While it does, this node stops counting how long other members have been absent. The reason: `goneSinceMs`
+   * reports a member with a hanging disk as gone, so one fault that affects many disks, including this node's, would make many members look gone.
    */
   get isOwnDiskHanging (): boolean {
     return this.#disks.isOwn

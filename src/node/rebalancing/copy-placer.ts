@@ -83,8 +83,8 @@ export class CopyPlacer implements CopyPlacement {
 
   /**
    * The next changes of the desired placement. In the lists and maps here, partitions are referred to by their index in `partitions`.
-   * @param how `repair` only replaces missing copies. `repair-all` also includes the repairs that have to wait for moves in progress. `balance`
-   * repairs and balances.
+   * @param how `repair` only replaces missing copies, as far as the limits on concurrent moves allow. `repair-all` does the same, but ignores those
+   * limits. `balance` repairs and balances.
    */
   placeCopies (map: ClusterMap, members: readonly MemberId[], how: 'repair' | 'repair-all' | 'balance', nowMs: number): readonly MapCommand[] {
     const present = members.filter(this.#attendance.isPresent)
@@ -98,14 +98,16 @@ export class CopyPlacer implements CopyPlacement {
     // replacement, the partition keeps them.
     const surplus = this.#surplus(map, present)
     const current = partitions.map((partition, index) => (attainable[index] ?? []).filter((member) => !this.#isToBeReplaced(partition, member, avoided[index] ?? [], surplus)))
-    // `busy`: partitions that are still moving to an attainable placement. `arriving`: for each member, the busy partitions moving to it.
+    // `busy` holds the partitions that are still moving, unless a desired replica would probably never be complete (`#attainable`). `arriving` lists,
+    // for each member, the busy partitions that are moving to that member.
     const busy = new Set<number>()
     const arriving = new Map<MemberId, number[]>()
     partitions.forEach((partition, index) => {
       if (this.#reports.isSettled(partition) || attainable[index]?.length !== partition.replicas.length) return
       busy.add(index)
       const placement = this.#reports.of(partition.id) ?? NO_ROLES
-      if (this.#lacksAbleVoters(partition.id)) return // the new member is not what delays this move, so it may get other partitions meanwhile
+      // This move waits for working voters, not for the new member. So it is left out of `arriving`, and that member may receive other partitions.
+      if (this.#lacksAbleVoters(partition.id)) return
       for (const member of partition.replicas) if (!hasDesiredRole(placement, rolesOf(partition.replicas), member)) arriving.set(member, [...arriving.get(member) ?? [], index])
     })
     const stalled = new Set(partitions.flatMap((partition, index) => busy.has(index) && this.#isStalled(partition) ? [index] : []))
@@ -141,9 +143,9 @@ export class CopyPlacer implements CopyPlacement {
   }
 
   /**
-   * Returns the `chosen` placement, padded with the partition's current voters if it is smaller than the old placement. Of two desired replicas
-   * only one votes, so dropping a third member without a replacement would leave every write on a single disk. A voter that is not expected back is
-   * kept only to make the number odd. The partition then tolerates as many failures as it would without that voter.
+   * Returns the `chosen` placement, padded with the partition's current voters if it is smaller than the old placement. A placement of two replicas
+   * has only one voter, so going from three members to two would leave every write on a single disk. A voter that is not expected back is kept only
+   * if that makes the number of replicas odd. Keeping such a voter does not reduce the number of further failures that the partition tolerates.
    */
   keepingVotes (map: ClusterMap, partition: MapPartition, chosen: readonly MemberId[], nowMs: number): readonly MemberId[] {
     const count = Math.min(map.replicaCount, partition.replicas.length)
@@ -234,9 +236,9 @@ export class CopyPlacer implements CopyPlacement {
    * Chooses which of an even number of replicas does not vote, by putting it last (`rolesOf`). The first choice is a member that is not expected
    * back. The second choice is a member whose disk is nearly full. Such a member is chosen only if all replicas are present and have their data, so
    * that another replica can take over its vote.
-   * @param soleVoter in a cluster of two members, the only voter of the system partition (which replicates the cluster map). It also gets the only
-   * vote in every partition, so that the cluster survives the loss of the other member. If each had some of the votes, the loss of either member
-   * would stop the cluster.
+   * @param soleVoter in a cluster of two members, the only voter of the system partition (which replicates the cluster map). This member is made the
+   * only voter of every other partition too, so that the cluster survives the loss of the other member. If each member were the voter of some
+   * partitions, the loss of either member would stop the cluster.
    */
   #inOrderOfRoles (map: ClusterMap, id: PartitionId, replicas: readonly MemberId[], soleVoter: MemberId | undefined, nowMs: number): readonly MemberId[] {
     const mayYield = replicas.every((member) => this.#attendance.isPresent(member) && this.#reports.hasData(id, member))
@@ -264,8 +266,8 @@ export class CopyPlacer implements CopyPlacement {
 
   /**
    * The next moves if the configuration file determines where replicas are. A member that was absent at the end of the last plan (a change of the
-   * number of partitions) gets its copies once it is present. If none of a partition's configured members was present, its copies are on other
-   * members. The copies stay there until enough configured members are present to take them all over.
+   * number of partitions) gets its copies once it is present. If all members that the file names for a partition were absent at that time, other
+   * members hold the partition's copies. The copies stay there until enough of the named members are present to take them all over.
    */
   completeGroups (map: ClusterMap): MapCommand[] {
     const goal = map.plan === undefined ? undefined : goalOf(map.plan)
@@ -310,8 +312,8 @@ export class CopyPlacer implements CopyPlacement {
   }
 
   /**
-   * Whether a partition's move is waiting for something other than the transfer of data. Either each desired member already has the data or cannot
-   * accept it, or the group has too few working voters. Such a move may last indefinitely, so it must not keep other partitions from moving.
+   * Whether a partition's move is waiting for something other than the transfer of data. That is so if the group has too few working voters, or if
+   * no desired member both lacks the data and can accept it. Such a move may last indefinitely, so it must not keep other partitions from moving.
    */
   #isStalled ({ id, replicas }: MapPartition): boolean {
     const placement = this.#reports.of(id)

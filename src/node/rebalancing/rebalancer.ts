@@ -46,7 +46,7 @@ export interface RebalancerParts {
  * Every node has a `Rebalancer`, whatever its role.
  */
 export class Rebalancer {
-  /** Passes requests of this node's clients on to the coordinator, the master of the system partition. */
+  /** Passes requests of this node's clients on to the coordinator: the master (Raft leader) of the system partition, which holds the cluster map. */
   readonly client: CoordinatorClient
   /** Answers requests if this node is the coordinator. */
   readonly service: CoordinatorService
@@ -104,7 +104,10 @@ export class Rebalancer {
     this.client = new CoordinatorClient({ cluster, health, changes: this.#changes, questions: this.#questions, outbox, replicas }, boot.generation)
   }
 
-  /** Implements `ToleranceView.reported`: the failure tolerance to assume for a partition whose master has sent this node no report. */
+  /**
+   * The failure tolerance (how many nodes can fail while the data stays available) to assume for a partition if its master has not reported the
+   * state of its replicas to this node. Implements `ToleranceView.reported`.
+   */
   reportedTolerance (nowMs: number): number | undefined {
     return this.reports.isListener ? 0 : this.#tolerance.at(nowMs)
   }
@@ -114,7 +117,10 @@ export class Rebalancer {
     return this.#newcomer.missing
   }
 
-  /** Why the cluster does not follow the configuration file that this node started with. Undefined if it does, or has not answered yet. */
+  /**
+   * Why the cluster does not apply an edit of the configuration file that this node started with. Undefined if the cluster applies the edits, or if
+   * the coordinator has not answered yet.
+   */
   get fileRefusal (): string | undefined {
     return this.#file.refusal
   }

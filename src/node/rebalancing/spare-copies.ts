@@ -11,7 +11,10 @@ import { groupAt } from './plan-steps.js'
  * keeps existing copies on other members as spares. This interface says how many copies are needed, and which members can keep a spare.
  */
 export interface SpareCopies {
-  /** How many copies the partition should have. The desired placement has fewer if too few members are present or expected back. */
+  /**
+   * How many copies the partition should have. The desired placement may list fewer members than this, if too few members of the cluster are present
+   * or expected to return.
+   */
   readonly copyCount: number
   /** Whether a member is allowed to keep a copy: the member is in the cluster map, and is not leaving. */
   mayKeep (member: MemberId): boolean

@@ -28,14 +28,15 @@ export interface ToleranceView {
    */
   isPresent (member: MemberId): boolean
   /**
-   * The tolerance to assume for a partition without a report. The nodes to which masters send their reports assume 0. Other nodes
-   * use the figure that the coordinator has computed from all reports. Undefined if that figure has not arrived yet.
+   * The tolerance to assume for a partition whose master has not reported to this node. In a large cluster, masters report only to some nodes. If
+   * masters report to this node, the result is 0. Otherwise it is the tolerance that the coordinator (the master of the system partition) has
+   * computed from all reports, or undefined until the coordinator has sent that number.
    */
   reported (): number | undefined
 }
 
 /**
- * The failure tolerance: how many nodes, whichever they are, can fail with all data still readable and writable. This is the minimum over all
+ * The failure tolerance: the largest N such that all data stays readable and writable if any N nodes fail. This is the minimum over all
  * partitions, including the system partition, which holds the cluster map. Returns undefined if it is not known yet.
  *
  * - If this node has a usable replica of a partition, the tolerance is computed for both the committed and the latest Raft configuration, and the
@@ -84,9 +85,11 @@ export interface MastersView extends Pick<ToleranceView, 'nowMs' | 'map' | 'repl
 }
 
 /**
- * How many partitions have no master. A partition with a replica on this node counts if the replica knows no master, and no other node seems to be
- * its master (`isLedElsewhere`). Any other partition counts if too few of its voters are present for a quorum. The voters are those that its master
- * last reported or, without a report, the desired ones.
+ * How many partitions have no master. A partition is counted as having none in two cases:
+ *
+ * - This node has a replica of it, the replica knows no master, and no other node seems to be the master (`isLedElsewhere`).
+ * - This node has no replica of it, and too few of its voters are present for a quorum. The voters are taken from the master's last report or, if
+ *   there is no report, from the cluster map.
  */
 export function masterlessCount (view: MastersView): number {
   const { map, replicas, reportOf, isPresent } = view
@@ -109,7 +112,7 @@ function isLedElsewhere ({ nowMs, self, reportOf, isRunning }: MastersView, { pa
   const { voters, learners, unavailable = [], receivedMs } = report
   if (spareOf(voters, (member) => isRunning(member) && !unavailable.includes(member)) < 0) return false
   if (!voters.includes(self) && !learners.includes(self)) return true
-  // A recent report proves that its sender is still the master. An old report is accepted too if this replica lost contact with its master only
-  // recently, because a master starts to report frequently only some seconds after it loses contact with a member.
+  // A recent report proves that its sender is still the master. But a master starts to report every second only some seconds after it loses
+  // contact with a member. So if this replica has only just lost contact, no recent report can be expected yet, and an old one is enough.
   return nowMs - receivedMs < REPORT_PROVES_MS || nowMs - lastLeaderContactMs < ELECTION_MS_MAX
 }

@@ -25,8 +25,8 @@ export interface GroupRestart {
 
 /**
  * Writes the initial disk records of a partition that has lost all its copies.
- * @param state the keys with which the partition starts again. They come from other partitions' replicas that still hold them from before a split or
- * merge. If there are no such replicas, the state is empty
+ * @param state the keys with which the partition starts again. If this node still has replicas of other partitions that owned these keys before a
+ * split or merge, the keys are taken from those replicas. Otherwise the state is empty
  * @returns the replica's boot state
  */
 export function restartedKeys (commit: GroupCommit, id: PartitionId, state: KvState, restart: GroupRestart): KeysBoot {

@@ -1,8 +1,11 @@
 import type { LogIndex, MemberId } from '../../base/index.js'
 
-/** Clients' writes stop waiting for lagging slaves once these have made no progress in any partition for this many ms, since they may never catch up. */
+/** If no lagging slave has made progress in any partition for this many ms, clients' writes stop waiting, since the slaves may never catch up. */
 const STALL_MS = 2000
-/** Partitions take turns on the link to a slave. So as long as other partitions make progress, one may be without progress for this many ms. */
+/**
+ * Partitions take turns on the link to a slave. So a partition's writes keep waiting even if its slaves make no progress, as long as there is
+ * progress in other partitions. They stop waiting once their own partition has made no progress for this many ms.
+ */
 const TURN_MS_MAX = 30_000
 /**
  * A write is held back for at most this many ms. With a higher value, slaves catch up even if clients want to write more; with a lower one, clients
@@ -44,7 +47,7 @@ export class LogPace {
   /** A number that changes whenever the slaves make progress. Undefined until they are first seen to lag. */
   #progress: number | undefined
   #progressMs = -Infinity
-  /** The time at which the writes that wait now were first held back, or Infinity if none were since the last log entry. */
+  /** The time at which writes were first held back after the last call of `proposed()`. Infinity if no write has been held back since that call. */
   #heldMs = Infinity
 
   /** @param node shared by all logs of a node: the time at which a lagging slave last made progress in any of them */
@@ -73,7 +76,7 @@ export class LogPace {
     this.#heldMs = Infinity
   }
 
-  /** No slave that answers needs more than the log keeps anyway. */
+  /** To be called when the log no longer has to keep extra entries for any slave that answers the master. */
   lagEnded (): void {
     this.#progress = undefined
   }
@@ -87,7 +90,8 @@ export class LogPace {
       progress += sentBytes
     }
     if (progress !== this.#progress) {
-      // A lag that has just begun counts as progress, but only in the first partition. Otherwise a slave whose disk hangs would delay each in turn.
+      // The start of a lag counts as progress, so that writes wait for the slave at first. But it updates the node's shared time only if that time is
+      // at least `TURN_MS_MAX` old. Otherwise a slave whose disk hangs would delay writes anew in every partition in which it starts to lag.
       if (this.#progress !== undefined || nowMs - this.#node.progressMs >= TURN_MS_MAX) this.#node.progressMs = nowMs
       this.#progress = progress
       this.#progressMs = nowMs

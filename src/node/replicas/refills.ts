@@ -39,8 +39,8 @@ export class Refills {
 
   /**
    * Whether to accept a new state that another node is offering now.
-   * @param isLogFull whether the replica's log has outgrown its space. A full log ends the delay, because the log cannot be compacted until the
-   * refill
+   * @param isLogFull whether the replica's log has outgrown its space. If so, the refill is due at once, because the log cannot be compacted
+   * until the replica has a new state.
    */
   accepts (nowMs: number, isLogFull: boolean): boolean {
     if (isLogFull && !this.isDue(nowMs)) {
@@ -55,5 +55,6 @@ export class Refills {
 export function canBeRefilled ({ role, isVoter, configuration: { voters }, followers }: Pick<ReplicationGroup, 'role' | 'isVoter' | 'configuration' | 'followers'>): boolean {
   if (role !== 'leader') return !isVoter || voters.length > 1
   const successorCount = followers.filter(({ isLearner, isCaughtUp }) => !isLearner && isCaughtUp).length
-  return successorCount > 0 && 2 * (successorCount + Number(isVoter)) > voters.length // counts this replica, which can still vote for a successor
+  // A successor needs a majority of the votes. If this replica is a voter, it counts towards that majority: it can still vote without its state.
+  return successorCount > 0 && 2 * (successorCount + Number(isVoter)) > voters.length
 }

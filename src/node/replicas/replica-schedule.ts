@@ -36,7 +36,7 @@ export class ReplicaSchedule {
     this.liveness = new NodeLiveness(tuning, random)
   }
 
-  /** Schedules a replica for the end of this turn. */
+  /** Notes that a replica has something to do. `carryOut` and `apply` do that work at the end of this turn. */
   touch (replica: ScheduledReplica): void {
     this.#touched.add(replica)
     this.activity++

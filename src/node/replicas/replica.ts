@@ -68,7 +68,7 @@ export class Replica {
     this.#recordsBatch = parts.commit.durable
     this.#stateBatch = parts.commit.durable
     this.#durableApplied = boot.appliedIndex
-    // A replica can start with keys but no log: the keys were kept on this node after it missed a split (`SplitAndMerge.keepSplitOff`).
+    // A replica can start with keys but no log. It inherits them from another local replica that missed a split (`SplitAndMerge.keepSplitOff`).
     if (boot.installing && machine.keyCount > 0) this.#heldIndex = boot.appliedIndex
     this.#group = new ReplicationGroup(options, boot, parts.random, nowMs, parts.liveness, parts.windows)
     parts.replicas.touched(this)
@@ -112,7 +112,7 @@ export class Replica {
     return this.#failure === undefined && !this.#group.isInstalling && !this.#group.isContradicted
   }
 
-  /** Whether a group that lost its quorum could recover from this replica. Temporary read errors or conflicts with a master's log are ignored. */
+  /** Whether a group that lost its quorum could recover from this replica, even if its log conflicts with a master's or reads fail temporarily. */
   get hasState (): boolean {
     return this.isReadable || (this.#failure === undefined && this.#rereadAtMs < Infinity)
   }
@@ -142,7 +142,7 @@ export class Replica {
     if (nowMs >= this.#rereadAtMs) this.#reread()
   }
 
-  /** Called when another member wakes this quiescent (idle) group or falls silent. The group then stops relying on node-level heartbeats. */
+  /** Called when another member falls silent or wakes this quiescent (idle) group. The group then stops relying on node-level heartbeats. */
   woken (wakeUp: WakeUp, nowMs: number): void {
     if (this.#failure === undefined) this.#touch().woken(wakeUp, nowMs)
   }
@@ -268,7 +268,7 @@ export class Replica {
     return this.#damaged !== undefined
   }
 
-  /** A committed log index by which the group had removed this replica, or undefined if no removal is known. */
+  /** The group removed this replica at or before this committed log index. Undefined if no removal is known. */
   get retiredIndex (): LogIndex | undefined {
     return this.#damaged === undefined ? this.#group.retiredIndex : this.#damaged.retiredIndex
   }
@@ -432,7 +432,7 @@ export class Replica {
   }
 
   /**
-   * Called if the state on this disk cannot be read. This replica keeps its log and votes, which are intact in memory, and gets a new state from its
+   * Called if the state on this disk cannot be read. This replica's log and vote are intact in memory, so it keeps them. It gets a new state from its
    * master. Until then, the old state stays on the disk, and the replica retries reading it if no master is heard from.
    */
   #failState (reason: string): void {

@@ -16,9 +16,9 @@ const NO_STATE = 'this replica is being installed or has stopped'
  */
 const READ_WAIT_MS_MAX = 1000
 /**
- * Linearizable reads go to the master if this replica's state was last known to be up to date more than this many ms ago. The value has a second use:
- * once a read has given up after `READ_WAIT_MS_MAX`, all linearizable reads go to the master for this many ms. The value has to exceed two seconds,
- * because the state of a quiescent (idle) group may be that old.
+ * Linearizable reads go to the master if this replica's state was last known to be up to date more than this many ms ago. The limit has to exceed two
+ * seconds, because a replica of a quiescent (idle) group may go that long without confirmation that it is up to date.
+ * Also, once a read has given up after `READ_WAIT_MS_MAX`, all linearizable reads go to the master for this many ms.
  */
 const READ_AGE_MS_MAX = 5000
 
@@ -32,7 +32,7 @@ interface PendingReads {
 /** A read that is ready, but waits for a later turn (pass of the main loop) because this turn's byte budget for reads is used up. */
 interface PostponedRead {
   readonly work: ReadWork
-  /** For a linearizable read, an applied index that covers its read index. Undefined for a local read. */
+  /** For a linearizable read, the replica's applied index when the read was postponed: at least the read index. Undefined for a local read. */
   readonly appliedIndex: LogIndex | undefined
 }
 
@@ -127,9 +127,9 @@ export class RequestQueue implements ReplicaListener {
 
   /**
    * Whether this replica is new: it may be far behind and does not know yet how old its state is, so it answers no local reads. This applies to a
-   * learner that was just added. It also applies to a replica that was removed from this node and added again, which like a learner must not vote
-   * until it has caught up, even if the group's initial Raft configuration lists it as a voter. A restarted learner does not count as new while
-   * there is no master, because it may hold the last copy of the data.
+   * learner that was just added, and to a replica that was removed from this node and added again. The group's initial Raft configuration may list
+   * the latter as a voter, but like a learner it must not vote until it has caught up. A restarted learner does not count as new while there is no
+   * master, because it may hold the last copy of the data.
    */
   isNew (nowMs: number): boolean {
     const { isVoter, mayVote, lastIndex, lastLeaderContactMs } = this.replica.group

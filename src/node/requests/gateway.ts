@@ -63,8 +63,8 @@ export interface GatewayOptions {
 }
 
 /**
- * Each process (generation) of a node has a range of request ids of its own, so that answers to an earlier process are ignored. The ranges are used
- * again after `ID_GENERATIONS` processes.
+ * Each time a node starts (a new generation), it uses a different range of request ids, so that it ignores answers to requests from before the
+ * restart. The ranges repeat after `ID_GENERATIONS` starts.
  */
 const ID_GENERATIONS = 2 ** 20
 const IDS_PER_GENERATION = 2 ** 32
@@ -84,7 +84,7 @@ export class Gateway implements RequestOwner {
   readonly #hints = new Map<PartitionId, PeerId>()
   /**
    * For each partition whose replica here knows no master, the peer that last relayed a request to the master (a detour). Later requests go
-   * straight to that peer. Otherwise each would first wait, in case an election is under way, before it tried a detour.
+   * straight to that peer. Without this map, every request would wait for a possible election to end before trying a detour.
    */
   readonly #detours = new Map<PartitionId, PeerId>()
   /** Peers that could not be reached when a request was last sent to them, and that have not connected since that attempt. */
@@ -223,8 +223,8 @@ export class Gateway implements RequestOwner {
     request.partition = this.#partitionAt(request.bucket) ?? request.partition
     request.isHeldBack = false
     const queue = this.#parts.replicas.queueAt(request.bucket)
-    // A replica that its Raft group has not added yet is skipped: it does not even know the master. Reads with consistency `local` go to other nodes
-    // until this replica knows how stale its state is.
+    // The replica on this node is skipped in two cases. If it is not a member of its Raft group yet, it does not even know the master, so all
+    // requests go to other nodes. If it is new and does not know yet how stale its state is, reads with consistency `local` go to other nodes.
     if (queue !== undefined && queue.replica.serves && queue.replica.group.isMember && !(request.consistency === 'local' && queue.isNew(nowMs))) {
       if (this.#detours.size > 0 && queue.replica.master !== 0) this.#detours.delete(request.partition)
       if (request.write === undefined) {
@@ -272,8 +272,9 @@ export class Gateway implements RequestOwner {
   }
 
   /**
-   * Chooses a peer for a request whose partition has no replica on this node. The peer that last answered or was named as the master comes first,
-   * even if the map no longer places the partition there. Otherwise all replicas are tried in turn, or only the connected ones if there are any.
+   * Chooses a peer for a request whose partition has no replica on this node. The first choice is the peer that last answered or was named as the
+   * master, even if the map no longer places the partition there. If that peer is unknown, disconnected or has just failed this request, the
+   * connected replicas are tried in turn. If none is connected, all replicas are tried in turn.
    */
   #pick (request: ClientRequest): PeerId | undefined {
     const hint = this.#hints.get(request.partition)
@@ -305,7 +306,7 @@ export class Gateway implements RequestOwner {
     return true
   }
 
-  /** Each field is written out: V8 takes 4 µs to copy an object with `...` and add fields to the copy. */
+  /** Both object literals repeat the common fields, because V8 takes 4 µs to copy a shared object with `...` and add fields to the copy. */
   #messageFor ({ id, partition, deadlineMs, key, write, consistency, sequence, isDetour }: ClientRequest, nowMs: number): KvRequestMessage {
     const { epoch } = this.#parts.cluster
     const timeoutMs = Math.max(1, Math.ceil(deadlineMs - nowMs))
@@ -393,7 +394,8 @@ export class Gateway implements RequestOwner {
           this.#again(request, reason, ++request.redirects % REDIRECTS_AT_ONCE_MAX === 0 ? this.#nowMs + RETRY_DELAY_MS : 0)
         } else {
           this.#hints.delete(request.partition)
-          // `DETOUR_EVERY_MS` delays only the next detour. If this node's replica hears of a master sooner, the request is sent to that master.
+          // After a failed detour, the next detour waits `DETOUR_EVERY_MS`. If this node's replica hears of a master during that wait, the request
+          // is sent directly to that master.
           if (request.isDetour) request.detourAtMs = this.#nowMs + DETOUR_EVERY_MS
           this.#again(request, reason, this.#nowMs + RETRY_DELAY_MS)
         }

@@ -87,12 +87,14 @@ export class ReceivedRequests {
         return
       }
       const { generation, floor, command, origin = from } = request
-      // With a high generation, a write in another node's name would make the partition reject all later writes of that node.
+      // A non-member could forge a write in another node's name and give it a high generation (the count of that node's process starts). The
+      // partition would then reject that node's real writes, because their generation is lower.
       if (origin !== from && !this.#parts.cluster.isMember(from)) {
         settle(failed('misrouted', 'only members may pass on the writes of other nodes'))
         return
       }
-      // A sender that cannot reach the master sets `origin` to itself. This node then passes the write on to the master.
+      // A sender that cannot reach the master asks this node to relay the write there. It asks by putting its own id in `request.origin`, instead of
+      // leaving that field unset.
       if (request.origin === from && !queue.replica.isMaster && queue.replica.master !== 0) {
         const master = this.#parts.cluster.peerOf(queue.replica.master)
         if (master !== undefined) {
