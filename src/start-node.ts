@@ -5,7 +5,7 @@ import type { StartSettings } from './cli/index.js'
 import { createHttpServer, httpOptionsDefault, middlewareOf } from './http/index.js'
 import type { HttpOptions, HttpServer } from './http/index.js'
 import { openDataDirectory } from './open-storage.js'
-import { memoryBudgetsOf, nodeTuningOf } from './ports/index.js'
+import { EffectRunner, memoryBudgetsOf, nodeTuningOf } from './ports/index.js'
 import { NodeDriver, Shutdown, SHUTDOWN_CHECK_MS } from './node/index.js'
 import type { MemoryBudgets, MemoryGauge, NodeApi, NodeInput, NodeOptions, NodeOrigin } from './ports/index.js'
 import type { NodePorts } from './node/index.js'
@@ -98,7 +98,8 @@ async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 
   const options = nodeOptionsOf(settings, { peer: identity.peer, name, http, tuning, origin: originOf(settings, configurationBefore) })
   const scheduler = createScheduler(() => { driver?.turn(nowMs()) })
   undo.push(() => { scheduler.stop(); return Promise.resolve() })
-  const started = new NodeDriver(options, boot, { disk, transport, scheduler, log, memory: settings.memory, signatures: createSignatures(identity.privateKey), fatal: ends.fatal, departed: ends.departed }, nowMs())
+  const effects = new EffectRunner({ disk, transport }, (result) => { started.input(result) })
+  const started: NodeDriver = new NodeDriver(options, boot, { disk, transport, effects, scheduler, log, memory: settings.memory, signatures: createSignatures(identity.privateKey), fatal: ends.fatal, departed: ends.departed }, nowMs())
   driver = started
   for (const each of early) started.input(each)
   disk.reclaim(() => started.diskUses)

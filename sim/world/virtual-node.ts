@@ -2,7 +2,7 @@ import { DecodeError, Prng, silentLogger, toClusterId, toNodeName } from '../../
 import type { Logger, Multiaddr, PeerId } from '../../src/base/index.js'
 import { metaRange } from '../../src/disk-format/index.js'
 import { claimDisk, loadBoot, NodeDriver, Shutdown, SHUTDOWN_CHECK_MS } from '../../src/node/index.js'
-import { defaultTuning, DiskError } from '../../src/ports/index.js'
+import { defaultTuning, DiskError, EffectRunner } from '../../src/ports/index.js'
 import type { AnswerCallback, NodeOptions, NodeOrigin, NodeTuning } from '../../src/ports/index.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import type { VirtualDisk } from '../disk/virtual-disk.js'
@@ -61,6 +61,8 @@ export class VirtualNode implements Machine {
   clusterName = 'simulated'
   /** Memory is not simulated, but a test can set `isShort` to signal a shortage. */
   readonly memory = { isShort: false }
+  /** The class of the next process's main loop. A test may replace it with a subclass, for example to record the inputs. */
+  Driver = NodeDriver
   join: readonly Multiaddr[]
   peer: PeerId
   slowness = 1
@@ -156,9 +158,13 @@ export class VirtualNode implements Machine {
     const budget = new EffectBudget(() => { events.after(0, () => { if (this.processNumber === processNumber) this.#surroundings.ended(this) }) })
     const transport = new VirtualTransport(network, this.peer, this.address, (input) => { if (!isOver()) running?.driver.input(input) }, this.unreachable)
     const timing = new ProcessTiming(events, this, this.#surroundings.turnUs, (nowMs) => { if (!isOver()) this.#turn(nowMs) })
-    const driver = new NodeDriver(options, boot, {
+    const adapters = {
       disk: new ProcessDisk(this.disk, budget, (operations) => { this.#surroundings.watcher?.submitted(events.nowUs, this.name, operations) }),
-      transport: new ProcessTransport(transport, budget),
+      transport: new ProcessTransport(transport, budget)
+    }
+    const driver: NodeDriver = new this.Driver(options, boot, {
+      ...adapters,
+      effects: new EffectRunner(adapters, (result) => { driver.input(result) }),
       log,
       memory: this.memory,
       scheduler: timing,

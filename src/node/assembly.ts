@@ -4,7 +4,7 @@ import { ValueOverlay } from '../kv/index.js'
 import type { AppliedCommand } from '../kv/index.js'
 import { batchKey, encodeBatchNumber } from '../disk-format/index.js'
 import type { NodeRecord } from '../disk-format/index.js'
-import type { Disk, MemoryGauge, NodeOptions, Scheduler, Transport, Turn } from '../ports/index.js'
+import type { Completion, DiskReader, Effects, MemoryGauge, NodeOptions, Scheduler, TransportReader, Turn } from '../ports/index.js'
 import type { ClusterMap, MapCommand, RebalancingMessage } from '../../protocols/cluster/index.js'
 import type { NodeHeartbeat, ReplicationMessage } from '../../protocols/replication/index.js'
 import type { Admission } from './cluster/admission.js'
@@ -33,8 +33,9 @@ import { Housekeeping } from './housekeeping.js'
 
 /** The interfaces through which a node uses its disk, network, timers, log and keys, and ends its process. */
 export interface NodePorts {
-  readonly disk: Disk
-  readonly transport: Transport
+  readonly disk: DiskReader
+  readonly transport: TransportReader
+  readonly effects: Effects
   readonly scheduler: Scheduler
   readonly log: Logger
   /** Undefined if the node has no memory limit. */
@@ -70,34 +71,35 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
   readonly receivedRequests: ReceivedRequests
   readonly snapshots: SnapshotReceiver
   readonly early = new EarlyFrames()
+  readonly #sides: BucketSides
   readonly #sender: SnapshotSender
   readonly #given: { readonly options: NodeOptions, readonly boot: BootState & { readonly node: NodeRecord }, readonly ports: NodePorts, readonly turn: Turn }
 
   constructor (options: NodeOptions, boot: BootState & { readonly node: NodeRecord }, ports: NodePorts, turn: Turn & SurveySource) {
     this.#given = { options, boot, ports, turn }
-    const { disk, transport, log, signatures } = ports
+    const { disk, transport, effects, log, signatures } = ports
     const { nowMs } = turn
     const random = new Prng(options.seed)
     const [peersRandom, replicasRandom, rebalancerRandom] = [new Prng(random.uint32()), new Prng(random.uint32()), new Prng(random.uint32())]
     this.fitnessMonitor = new FitnessMonitor(options.tuning, nowMs)
     this.overlay = new ValueOverlay(options.tuning.valueCacheBytes)
-    this.commit = new GroupCommit(disk, boot.durableBatch, (number) => ({ kind: 'put', key: batchKey(), value: encodeBatchNumber(number) }), (error) => { turn.input({ kind: 'flushed', error }) }, options.tuning.lazyFlushMs)
-    this.outbox = new Outbox(transport, (peer, isAnswer) => { this.peerManager.sent(peer, isAnswer) })
+    this.commit = new GroupCommit(disk, effects, boot.durableBatch, (number) => ({ kind: 'put', key: batchKey(), value: encodeBatchNumber(number) }), options.tuning.lazyFlushMs)
+    this.outbox = new Outbox(transport, effects, (peer, isAnswer) => { this.peerManager.sent(peer, isAnswer) })
     const { commit, outbox, overlay } = this
-    const sides = new BucketSides({ commit, disk, turn }, boot)
-    this.replicas = new ReplicaSet({ commit, disk, sides, overlay, log, turn, memory: ports.memory }, this, { tuning: options.tuning, promisedMs: boot.node.promiseMs }, replicasRandom)
+    const sides = this.#sides = new BucketSides({ commit, effects }, boot)
+    this.replicas = new ReplicaSet({ commit, disk, effects, sides, overlay, log, memory: ports.memory }, this, { tuning: options.tuning, promisedMs: boot.node.promiseMs }, replicasRandom)
     const { replicas } = this
-    this.cluster = new Cluster({ system: replicas, commit, outbox, transport, log, turn }, this, options, boot, nowMs)
+    this.cluster = new Cluster({ system: replicas, commit, outbox, transport, effects, log, turn }, this, options, boot, nowMs)
     const { cluster } = this
     this.requestLimits = new RequestLimits(cluster)
     this.watches = new MapWatches(cluster)
-    this.peerManager = new PeerManager({ cluster, commit, outbox, transport, signatures, log, turn }, options, boot, peersRandom, nowMs)
+    this.peerManager = new PeerManager({ cluster, commit, outbox, transport, effects, signatures, log, turn }, options, boot, peersRandom, nowMs)
     this.rebalancer = new Rebalancer({ cluster, replicas, peers: this.peerManager, commit, outbox, log, source: turn }, options, boot, rebalancerRandom, nowMs)
     this.housekeeping = new Housekeeping([cluster, this.peerManager, this.rebalancer, this.watches])
     this.gateway = this.#newGateway()
     this.receivedRequests = new ReceivedRequests({ cluster, replicas, gateway: this.gateway, outbox, turn, mapComparisons: new RequestLimits(cluster) }, REMOTE_REQUESTS_FACTOR * options.tuning.requestsMax)
-    this.snapshots = new SnapshotReceiver({ cluster, replicas, commit, disk, sides, transport, log, turn }, options.tuning)
-    this.#sender = new SnapshotSender({ cluster, replicas, commit, disk, transport, log, turn })
+    this.snapshots = new SnapshotReceiver({ cluster, replicas, commit, sides, effects, log, turn }, options.tuning)
+    this.#sender = new SnapshotSender({ cluster, replicas, commit, disk, effects, log, turn })
   }
 
   #newGateway (): Gateway {
@@ -119,6 +121,17 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     const isAccepted = this.cluster.isAccepted(peer)
     if (isAccepted && (isUrgent || this.replicas.windows.isUrgent(to, message.kind, nowMs))) this.outbox.urgent(peer, message)
     else if (isAccepted || !this.peerManager.waitsForDials(nowMs)) this.outbox.replication(peer, message)
+  }
+
+  /** Passes the end of a step of background work to the part that takes the next step. */
+  completed (completion: Completion, nowMs: number): void {
+    switch (completion.kind) {
+      case 'retired-range-cleared': this.replicas.retired.clearRanges(completion.partition, completion.rest); return
+      case 'draft-range-cleared': this.#sides.rangeCleared(completion.partition, completion.at); return
+      case 'snapshot-unreadable': this.#sender.unreadable(completion.transfer, completion.reason); return
+      case 'snapshot-sent': this.#sender.sent(completion.transfer, completion.error, nowMs); return
+      default: this.snapshots.completed(completion, nowMs)
+    }
   }
 
   snapshotWanted (partition: PartitionId, to: MemberId): void {

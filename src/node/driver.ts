@@ -134,10 +134,11 @@ export class NodeDriver extends LocalApi implements Turn {
         return
       case 'flushed':
         this.parts.commit.complete(input.error)
-        if (input.error !== undefined) this.diskFailed(input.error)
+        if (input.error !== undefined) this.#diskFailed(input.error)
         else this.parts.overlay.release(this.parts.commit.durable)
         return
-      case 'work-done': input.proceed(nowMs); return
+      case 'work-done': this.parts.completed(input.completion, nowMs); return
+      case 'clear-failed': this.#diskFailed(input.error); return
       case 'peer-connected':
         this.parts.cluster.connected(input.peer, nowMs)
         this.parts.gateway.connected(input.peer)
@@ -228,7 +229,7 @@ export class NodeDriver extends LocalApi implements Turn {
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error
       this.#ports.log.warn('a peer sent a frame that cannot be decoded; the connection is closed', { peer, channel, reason: error.message })
-      this.#ports.transport.hangUp(peer)
+      this.#ports.effects.ask({ kind: 'hang-up', peer })
     }
   }
 
@@ -240,7 +241,7 @@ export class NodeDriver extends LocalApi implements Turn {
     this.#ports.fatal(reason)
   }
 
-  diskFailed (error: DiskError): void {
+  #diskFailed (error: DiskError): void {
     this.fatal(`the storage failed: ${error.message}`)
   }
 

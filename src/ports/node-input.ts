@@ -1,7 +1,7 @@
 import type { PartitionId } from '../base/index.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import type { AnswerCallback, ChangeCallback, ChangeMemberOptions, MapCallback, PlanCallback, SettingsCallback, SurveyedMember, SurveyedPartition } from './node-api.js'
-import type { DiskError } from './disk.js'
+import type { DiskError, KeyRange } from './disk.js'
 import type { TransportInput } from './transport.js'
 
 /** All inputs of a node. The node's main loop handles them in the order of arrival. One pass of the loop (a turn) handles all that are waiting. */
@@ -12,30 +12,40 @@ export type NodeInput =
   | { readonly kind: 'flushed', readonly error: DiskError | undefined }
   | { readonly kind: 'get', readonly key: Uint8Array, readonly consistency: Consistency, readonly timeoutMs: number, readonly answer: AnswerCallback }
   | { readonly kind: 'write', readonly operation: WriteOperation, readonly timeoutMs: number, readonly answer: AnswerCallback }
-  /** A piece of work that began in an earlier turn is done; `proceed` continues from there. */
-  | { readonly kind: 'work-done', readonly work: BackgroundWork, readonly partition: PartitionId, readonly proceed: Proceed }
+  /** A step of some background work has ended, so the next step can begin. */
+  | { readonly kind: 'work-done', readonly completion: Completion }
+  /** The disk could not delete a range of keys. */
+  | { readonly kind: 'clear-failed', readonly error: DiskError }
   /** The node begins a graceful stop, and transfers the leadership of its partitions to followers. */
   | { readonly kind: 'hand-over' }
   /** The node accepts no more requests, and tells the other members that it is stopping. */
   | { readonly kind: 'announce-stop' }
 
-export type Proceed = (nowMs: number) => void
+/**
+ * The end of one step of work that takes several turns. Deletions proceed one key range at a time; `at` is the index of the range that was deleted.
+ * `stream` identifies an incoming snapshot, and `transfer` an outgoing one.
+ */
+export type Completion =
+  /** Part of the data of a replica that was removed from its Raft group is deleted. The ranges in `rest` are still to be deleted. */
+  | { readonly kind: 'retired-range-cleared', readonly partition: PartitionId, readonly rest: readonly KeyRange[] }
+  /** Part of an abandoned snapshot, or of the data that a complete snapshot has replaced, is deleted. */
+  | { readonly kind: 'draft-range-cleared', readonly partition: PartitionId, readonly at: number }
+  | InstallCompletion
+  /** The state for an outgoing snapshot could not be read from the disk. */
+  | { readonly kind: 'snapshot-unreadable', readonly transfer: number, readonly reason: string }
+  /** The receiver has the whole snapshot, unless there is an `error`. */
+  | { readonly kind: 'snapshot-sent', readonly transfer: number, readonly error: string | undefined }
 
-/** Disk and stream I/O that runs in the background, between turns. */
-export type BackgroundWork =
-  /** Deleting the records of a replica that was removed from its Raft group, one key range after another. */
-  | 'clear-retired'
-  /** Deleting the old state of a replica that is receiving a snapshot, one key range after another. */
-  | 'clear-replaced'
-  /** Deleting a snapshot that was abandoned, or the data that a snapshot has replaced, one key range after another. */
-  | 'clear-draft'
-  /** Storing the records of a snapshot that has arrived. */
-  | 'store-snapshot'
-  /** Ending the transfer of an incoming snapshot early, because the disk has no room for more records. */
-  | 'abort-snapshot'
-  /** Reading the state for an outgoing snapshot. This work produces a `work-done` input only if it fails. */
-  | 'read-state'
-  | 'send-snapshot'
+/** The end of one step of installing an incoming snapshot. */
+export type InstallCompletion =
+  /** Part of the old state is deleted, to make room for the snapshot. */
+  | { readonly kind: 'old-range-cleared', readonly stream: number, readonly at: number }
+  /** Leftovers of an earlier snapshot are deleted, so it may now be possible to write this one. */
+  | { readonly kind: 'leftovers-cleared', readonly stream: number }
+  /** The disk has no room for more records, so the snapshot has to be aborted. */
+  | { readonly kind: 'disk-filled', readonly stream: number }
+  /** All records of the snapshot are durable. */
+  | { readonly kind: 'records-stored', readonly stream: number }
 
 /** Infrequent requests (a few per minute) from operators and monitoring systems. The fields are the parameters of the methods of `NodeApi`. */
 export type AdminRequest =

@@ -1,4 +1,3 @@
-import type { DiskError } from './disk.js'
 import type { NodeInput } from './node-input.js'
 
 /** The current turn (one pass of the node's main loop), as a node's components see it. The main loop, `NodeDriver`, implements this interface. */
@@ -11,6 +10,4 @@ export interface Turn {
   input (input: NodeInput): void
   /** To be called when the node cannot continue: nothing is sent or answered from now on, and the process must exit. */
   fatal (reason: string): void
-  /** Stops the node as `fatal` does, because after a disk error the node no longer knows what the disk contains. */
-  diskFailed (error: DiskError): void
 }

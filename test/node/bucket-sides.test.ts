@@ -11,6 +11,7 @@ import { openLevelDisk } from '../../src/storage/index.js'
 import type { LevelDisk } from '../../src/storage/index.js'
 import { expect, suite } from '../harness.js'
 import { eventually, temporaryDirectory } from '../process/processes.js'
+import { diskEffects } from './disk-effects.js'
 
 const MEBIBYTE = 1024 * 1024
 const PARTITION = toPartitionId(3)
@@ -34,13 +35,12 @@ class Store {
 
   constructor (disk: LevelDisk, boot: BootState) {
     this.disk = disk
-    this.#commit = new GroupCommit(disk, boot.durableBatch, (number) => ({ kind: 'put', key: batchKey(), value: encodeBatchNumber(number) }), (error) => {
-      this.#turn(() => { this.#commit.complete(error) })
-    }, 0)
-    this.sides = new BucketSides({ commit: this.#commit, disk, turn: {
-      input: (input) => { this.#turn(() => { if (input.kind === 'work-done') input.proceed(0) }) },
-      diskFailed: (error) => { throw error }
-    } }, boot)
+    const effects = diskEffects(disk, {
+      flushed: (error) => { this.#turn(() => { this.#commit.complete(error) }) },
+      completed: (done) => { this.#turn(() => { if (done.kind === 'draft-range-cleared') this.sides.rangeCleared(done.partition, done.at) }) }
+    })
+    this.#commit = new GroupCommit(disk, effects, boot.durableBatch, (number) => ({ kind: 'put', key: batchKey(), value: encodeBatchNumber(number) }), 0)
+    this.sides = new BucketSides({ commit: this.#commit, effects }, boot)
     disk.reclaim(() => {
       const slice = { ...emptySlice(RANGE), keyCounts: BUCKETS.map(() => 1) }
       return [...recordRanges().map((range) => ({ ...range, neededBytes: Infinity })), ...this.sides.usesOf(slice, BUCKETS.length * MEBIBYTE), ...this.sides.drafts]
@@ -93,7 +93,7 @@ suite('the deletion of a draft', ({ test }) => {
   test('is only urgent while the next snapshot waits for it', () => {
     const clears: Array<(() => boolean) | undefined> = []
     const disk = { clear: (_range: unknown, _done: unknown, isAwaited?: () => boolean) => { clears.push(isAwaited) } } as unknown as Disk
-    const sides = new BucketSides({ disk, commit: undefined as unknown as GroupCommit, turn: { input () {}, diskFailed () {} } }, { sides: ALL_FRONT, drafts: new Map([[PARTITION, RANGE]]) })
+    const sides = new BucketSides({ effects: diskEffects(disk), commit: undefined as unknown as GroupCommit }, { sides: ALL_FRONT, drafts: new Map([[PARTITION, RANGE]]) })
     const isAwaited = (): boolean | undefined => clears[0]?.()
     expect.is(isAwaited(), false)
     sides.afterNextDeletion(() => {})

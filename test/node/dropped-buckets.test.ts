@@ -16,7 +16,7 @@ suite('buckets that a recovered copy does not keep', ({ test }) => {
   test('belong to their partitions at once, and the earlier votes and terms of these partitions on this node are not forgotten', () => {
     const commit = { put () {}, afterUrgentFlush () {} } as unknown as GroupCommit
     const buckets = new BucketOwners()
-    const retired = new RetiredReplicas({ commit, disk: undefined as never, sides: undefined as never, buckets, turn: undefined as never, owner: undefined as never, isPlacedHere: () => false })
+    const retired = new RetiredReplicas({ commit, effects: undefined as never, sides: undefined as never, buckets, owner: undefined as never, isPlacedHere: () => false })
     const [third, fourth] = [toPartitionId(2), toPartitionId(3)]
     retired.retire(third, toLogIndex(17), { term: toTerm(4), vote: 0, commitIndex: toLogIndex(0) }, undefined)
     new SplitAndMerge({ replicas: { map: MAP } as ReplicaRegistry, buckets, retired, commit, log: silentLogger }).dropBuckets({ first: toBucket(512), last: toBucket(1023) })

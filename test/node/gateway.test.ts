@@ -31,15 +31,14 @@ class Asked {
     const sent = (frame: Uint8Array): void => {
       for (const message of decodeKvFrame(frame)) if (message.kind === 'request') this.requests.push(message.request)
     }
-    const transport: Pick<Transport, 'send' | 'isConnected' | 'arrivedValueBytes'> = {
-      arrivedValueBytes: () => this.arrivedBytes,
-      isConnected: (peer) => peer === OTHER,
-      send: (peer, _channel, frame) => {
-        this.targets.push(peer)
-        sent(frame)
+    const transport: Pick<Transport, 'isConnected' | 'arrivedValueBytes'> = { arrivedValueBytes: () => this.arrivedBytes, isConnected: (peer) => peer === OTHER }
+    this.#outbox = new Outbox(transport, {
+      ask: (effect) => {
+        if (effect.kind !== 'send') return
+        this.targets.push(effect.peer)
+        sent(effect.frame)
       }
-    }
-    this.#outbox = new Outbox(transport)
+    })
     this.gateway = new Gateway({
       outbox: this.#outbox, transport,
       cluster: { map: MAP, epoch: toEpoch(1), peerOf: (member) => member === masterId ? MASTER : OTHER },

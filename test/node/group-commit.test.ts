@@ -3,6 +3,7 @@ import { DiskError } from '../../src/ports/index.js'
 import { GroupCommit } from '../../src/node/index.js'
 import { expect, suite } from '../harness.js'
 import { NoteDisk } from './note-disk.js'
+import { diskEffects } from './disk-effects.js'
 
 /** Late enough for every delay to have passed. */
 const nowMs = 1000
@@ -12,10 +13,13 @@ const utf8 = (text: string): Buffer => Buffer.from(text)
 function build (): { disk: NoteDisk, commit: GroupCommit, events: string[] } {
   const disk = new NoteDisk()
   const events: string[] = []
-  const commit: GroupCommit = new GroupCommit(disk, toBatchNumber(7), (number) => ({ kind: 'put', key: utf8('stamp'), value: utf8(String(number)) }), (error) => {
-    events.push(`flushed ${error?.code ?? 'well'}`)
-    commit.complete(error)
-  }, 20)
+  const effects = diskEffects(disk, {
+    flushed (error) {
+      events.push(`flushed ${error?.code ?? 'well'}`)
+      commit.complete(error)
+    }
+  })
+  const commit: GroupCommit = new GroupCommit(disk, effects, toBatchNumber(7), (number) => ({ kind: 'put', key: utf8('stamp'), value: utf8(String(number)) }), 20)
   return { disk, commit, events }
 }
 

@@ -16,7 +16,8 @@ class HandshakeNode {
   readonly hungUp: PeerId[] = []
   readonly handshakes = new Handshakes({
     outbox: { cluster: (peer, message) => { this.said.push([peer, message]) } },
-    transport: { self, multiaddrs: () => [], hangUp: (peer) => { this.hungUp.push(peer) }, trust: () => {} },
+    transport: { self, multiaddrs: () => [] },
+    effects: { ask: (effect) => { if (effect.kind === 'hang-up') this.hungUp.push(effect.peer) } },
     cluster: {
       introduction: { clusterName: '', clusterId, generation: toGeneration(1), epoch: toEpoch(1), durableBatch: toBatchNumber(1), lineage: { length: 1, marks: [7] } },
       isMember: (peer) => this.members.has(peer),

@@ -10,6 +10,7 @@ import { clusterIdOf, nodeName, peerOf } from '../cluster-map/harness.js'
 import { expect, suite } from '../harness.js'
 import { NoteDisk } from './note-disk.js'
 import { ask, ends, grown, mapOn } from './scaling-world.js'
+import { diskEffects } from './disk-effects.js'
 
 const first = foundMap({
   clusterId: clusterIdOf(1), clusterName: 'test', names: [nodeName(1), nodeName(2)], bound: new Map([[nodeName(1), peerOf(1)], [nodeName(2), peerOf(2)]]),
@@ -65,7 +66,7 @@ suite('a node\'s copy of the map', ({ test }) => {
   function build (): { copy: MapCopy, commit: GroupCommit, disk: NoteDisk, stored: number[] } {
     const disk = new NoteDisk()
     const stored: number[] = []
-    const commit: GroupCommit = new GroupCommit(disk, toBatchNumber(1), () => ({ kind: 'delete', key: Buffer.from('stamp') }), (error) => { commit.complete(error) }, 20)
+    const commit: GroupCommit = new GroupCommit(disk, diskEffects(disk, { flushed (error) { commit.complete(error) } }), toBatchNumber(1), () => ({ kind: 'delete', key: Buffer.from('stamp') }), 20)
     const copy = new MapCopy(commit, ({ epoch }) => { stored.push(epoch) })
     copy.begin(first)
     return { copy, commit, disk, stored }

@@ -13,13 +13,14 @@ import { decodeLogEntries } from '../../protocols/replication/index.js'
 import type { LogEntry } from '../../protocols/replication/index.js'
 import { expect, suite } from '../harness.js'
 import { NoteDisk } from './note-disk.js'
+import { diskEffects } from './disk-effects.js'
 
 const partition = toPartitionId(0)
 
 /** Stores a log as a replica does, each change in a batch of its own. */
 class StoredLog {
   readonly #disk = new NoteDisk()
-  readonly #commit = new GroupCommit(this.#disk, toBatchNumber(0), (batch) => ({ kind: 'put', key: batchKey(), value: encodeBatchNumber(batch) }), (error) => { this.#commit.complete(error) }, 0)
+  readonly #commit: GroupCommit = new GroupCommit(this.#disk, diskEffects(this.#disk, { flushed: (error) => { this.#commit.complete(error) } }), toBatchNumber(0), (batch) => ({ kind: 'put', key: batchKey(), value: encodeBatchNumber(batch) }), 0)
   readonly #records = new LogRecords(partition, this.#commit, [])
   readonly #content = new ByteMap()
 

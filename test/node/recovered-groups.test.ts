@@ -11,6 +11,7 @@ import { ReplicaSet } from '../../src/node/replicas/replica-set.js'
 import { defaultTuning } from '../../src/ports/index.js'
 import type { ClusterMap } from '../../protocols/cluster/index.js'
 import { expect, suite } from '../harness.js'
+import { diskEffects } from './disk-effects.js'
 
 const SELF = toMemberId(1)
 const PARTITION = toPartitionId(0)
@@ -32,12 +33,15 @@ class Started {
       clear: (_range: unknown, done: (error: undefined) => void) => { this.#deletions.push(() => { done(undefined) }) },
       snapshot: () => { throw new Error('not used') }, freeBytes: () => 1, room: () => 'ample' as const
     }
-    const commit = new GroupCommit(disk, toBatchNumber(1), (batch) => ({ kind: 'put', key: batchKey(), value: encodeBatchNumber(batch) }), (error) => { commit.complete(error) }, 0)
+    const effects = diskEffects(disk, {
+      flushed (error) { commit.complete(error) },
+      completed: (done) => { if (done.kind === 'retired-range-cleared') this.replicas.retired.clearRanges(done.partition, done.rest) }
+    })
+    const commit: GroupCommit = new GroupCommit(disk, effects, toBatchNumber(1), (batch) => ({ kind: 'put', key: batchKey(), value: encodeBatchNumber(batch) }), 0)
     const start = (): void => { this.replicas.start(map, SELF, boots, 0) }
     const owner = { sendToMember () {}, snapshotWanted () {}, applied () {}, mapApplied () {}, resliced () {}, replicasMayStart: start, isMajorityPresent: () => true }
-    const turn = { input: (input: { readonly kind: string, readonly proceed?: (nowMs: number) => void }) => { input.proceed?.(0) }, diskFailed () {} }
     this.#commit = commit
-    this.replicas = new ReplicaSet({ commit, disk, sides: new BucketSides({ commit, disk, turn }, { sides: ALL_FRONT, drafts: new Map() }), overlay: new ValueOverlay(), log: silentLogger, turn }, owner, { tuning: defaultTuning, promisedMs: 0 }, new Prng('recovered groups'))
+    this.replicas = new ReplicaSet({ commit, disk, effects, sides: new BucketSides({ commit, effects }, { sides: ALL_FRONT, drafts: new Map() }), overlay: new ValueOverlay(), log: silentLogger }, owner, { tuning: defaultTuning, promisedMs: 0 }, new Prng('recovered groups'))
     start()
     commit.flush(0)
   }

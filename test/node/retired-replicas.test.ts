@@ -1,10 +1,19 @@
 import { toBucket, toLogIndex, toPartitionId, toTerm } from '../../src/base/index.js'
-import type { KeyRange } from '../../src/disk-format/index.js'
 import { ALL_FRONT, decodeRetired, retiredKey } from '../../src/disk-format/index.js'
 import { BucketOwners } from '../../src/node/replicas/bucket-owners.js'
 import { RetiredReplicas } from '../../src/node/replicas/retired-replicas.js'
 import type { GroupCommit } from '../../src/node/persistence/group-commit.js'
+import type { Effects, KeyRange } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
+
+/** Completes every deletion immediately, and adds its range to `cleared`. */
+const clearingAtOnce = (retired: () => RetiredReplicas, cleared: KeyRange[]): Effects => ({
+  ask (effect) {
+    if (effect.kind !== 'clear-range' || effect.completion.kind !== 'retired-range-cleared') return
+    cleared.push(effect.range)
+    retired().clearRanges(effect.completion.partition, effect.completion.rest)
+  }
+})
 
 suite('replicas that were removed from this node', ({ test }) => {
   test('are deleted only once, even after a restart, because another replica may have their buckets afterwards', () => {
@@ -14,10 +23,10 @@ suite('replicas that were removed from this node', ({ test }) => {
     const cleared: KeyRange[] = []
     const owners = new BucketOwners()
     let flushed = (): void => {}
-    const former = new RetiredReplicas({
+    const former: RetiredReplicas = new RetiredReplicas({
       commit: { put: (key: Uint8Array, value: Uint8Array) => { records.push({ key, value }) }, afterUrgentFlush: (call: () => void) => { flushed = call } } as unknown as GroupCommit,
-      disk: { clear: (each: KeyRange, done: (error: undefined) => void) => { cleared.push(each); done(undefined) } } as never,
-      sides: { now: ALL_FRONT }, buckets: owners, turn: { input: (input) => { if (input.kind === 'work-done') input.proceed(0) }, diskFailed () {} }, owner: { replicasMayStart () {} }, isPlacedHere: () => false
+      effects: clearingAtOnce(() => former, cleared),
+      sides: { now: ALL_FRONT }, buckets: owners, owner: { replicasMayStart () {} }, isPlacedHere: () => false
     })
     const hardState = { term: toTerm(4), vote: 0 as const, commitIndex: toLogIndex(0) }
     former.retire(partition, toLogIndex(17), hardState, range)
@@ -34,10 +43,10 @@ suite('replicas that were removed from this node', ({ test }) => {
     const hardState = { term: toTerm(4), vote: 0 as const, commitIndex: toLogIndex(0) }
     const flushes: Array<() => void> = []
     let startCount = 0
-    const former = new RetiredReplicas({
+    const former: RetiredReplicas = new RetiredReplicas({
       commit: { put () {}, afterUrgentFlush: (call: () => void) => { flushes.push(call) } } as unknown as GroupCommit,
-      disk: { clear: (_range: KeyRange, done: (error: undefined) => void) => { done(undefined) } } as never,
-      sides: { now: ALL_FRONT }, buckets: new BucketOwners(), turn: { input: (input) => { if (input.kind === 'work-done') input.proceed(0) }, diskFailed () {} }, owner: { replicasMayStart () { startCount++ } }, isPlacedHere: () => false
+      effects: clearingAtOnce(() => former, []),
+      sides: { now: ALL_FRONT }, buckets: new BucketOwners(), owner: { replicasMayStart () { startCount++ } }, isPlacedHere: () => false
     })
     former.retire(partition, toLogIndex(0), hardState, undefined)
     former.retire(partition, toLogIndex(0), hardState, { first: toBucket(0), last: toBucket(511) })
@@ -52,10 +61,10 @@ suite('replicas that were removed from this node', ({ test }) => {
   test('are deleted without pauses if a new replica of the same partition has to wait for that', () => {
     const [moved, damaged] = [toPartitionId(3), toPartitionId(4)]
     const awaited: boolean[] = []
-    const former = new RetiredReplicas({
+    const former: RetiredReplicas = new RetiredReplicas({
       commit: { put () {}, afterUrgentFlush: (call: () => void) => { call() } } as unknown as GroupCommit,
-      disk: { clear: (_range: KeyRange, _done: unknown, isAwaited: () => boolean) => { awaited.push(isAwaited()) } } as never,
-      sides: { now: ALL_FRONT }, buckets: new BucketOwners(), turn: { input () {}, diskFailed () {} }, owner: { replicasMayStart () {} }, isPlacedHere: (partition) => partition === damaged
+      effects: { ask (effect) { if (effect.kind === 'clear-range') awaited.push(effect.isAwaited()) } },
+      sides: { now: ALL_FRONT }, buckets: new BucketOwners(), owner: { replicasMayStart () {} }, isPlacedHere: (partition) => partition === damaged
     })
     for (const partition of [moved, damaged]) former.retire(partition, toLogIndex(0), { term: toTerm(4), vote: 0, commitIndex: toLogIndex(0) }, undefined)
     expect.equal(awaited, [false, true])

@@ -1,6 +1,6 @@
 import { DecodeError, silentLogger, SYSTEM_PARTITION, toLogIndex, toMemberId, toPartitionId, toRevision, toTerm } from '../../src/base/index.js'
 import { ALL_BUCKETS, ALL_FRONT } from '../../src/disk-format/index.js'
-import type { Disk, Transport } from '../../src/ports/index.js'
+import type { InstallCompletion, NodeEffect } from '../../src/ports/index.js'
 import type { BucketSides } from '../../src/node/persistence/bucket-sides.js'
 import type { GroupCommit } from '../../src/node/persistence/group-commit.js'
 import type { Replica } from '../../src/node/replicas/replica.js'
@@ -22,8 +22,8 @@ const mapHeader: SnapshotHeader = {
 class Receiving {
   /** Callbacks that wait for a disk write. */
   readonly waiting: Array<() => void> = []
-  /** Callbacks that wait for a later turn of the event loop. */
-  readonly #turns: Array<(nowMs: number) => void> = []
+  /** Completions that wait for a later turn of the event loop. */
+  readonly #turns: InstallCompletion[] = []
   readonly closed: Array<string | undefined> = []
   /** For each deletion on the disk, whether the receiver waits for it. */
   readonly clears: Array<boolean | undefined> = []
@@ -42,14 +42,22 @@ class Receiving {
     } as unknown as Replica
     this.receiver = new SnapshotReceiver({
       commit: { ...disk, put () {}, delete () {}, afterUrgentFlush: (call: () => void) => { this.waiting.push(call) } } as unknown as GroupCommit,
-      sides: { now: ALL_FRONT, isFree: () => true, begin () {} } as unknown as BucketSides, disk: { clear: (_range: unknown, done: (error: undefined) => void, isAwaited?: () => boolean) => { this.clears.push(isAwaited?.()); done(undefined) } } as unknown as Disk,
-      transport: { snapshotNext: () => { this.wanted++ }, snapshotClose: (_stream: number, reason: string | undefined) => { this.closed.push(reason) } } as unknown as Transport,
+      sides: { now: ALL_FRONT, isFree: () => true, begin () {} } as unknown as BucketSides,
+      effects: { ask: (effect) => { this.#carryOut(effect) } },
       log: silentLogger, cluster: { clusterId: clusterIdOf(1), memberOf: () => toMemberId(2), isAccepted: () => this.isAccepted }, replicas: { get: () => replica, bucketConflict: () => undefined, freeBuckets () {}, keepSplitOff: () => [] },
-      turn: { input: (input) => { if (input.kind === 'work-done') this.#turns.push(input.proceed) }, diskFailed () {} }
+      turn: { input: (input) => { if (input.kind === 'work-done') this.#turns.push(input.completion as InstallCompletion) } }
     }, defaultTuning)
     this.receiver.opened(1, peerOf(2))
     this.frame({ kind: 'header', header })
     this.settle()
+  }
+
+  #carryOut (effect: NodeEffect): void {
+    if (effect.kind === 'snapshot-next') this.wanted++
+    if (effect.kind === 'snapshot-close') this.closed.push(effect.error)
+    if (effect.kind !== 'clear-range') return
+    this.clears.push(effect.isAwaited())
+    this.#turns.push(effect.completion as InstallCompletion)
   }
 
   frame (frame: SnapshotFrame): void {
@@ -61,7 +69,8 @@ class Receiving {
   settle (): void {
     while (this.waiting.length + this.#turns.length > 0) {
       this.waiting.shift()?.()
-      this.#turns.shift()?.(0)
+      const completion = this.#turns.shift()
+      if (completion !== undefined) this.receiver.completed(completion, 0)
     }
   }
 }

@@ -12,6 +12,7 @@ import { ReplicaSet } from '../../src/node/replicas/replica-set.js'
 import type { ClusterMap } from '../../protocols/cluster/index.js'
 import { decodeClusterMap } from '../../protocols/cluster/index.js'
 import { expect, suite } from '../harness.js'
+import { diskEffects } from './disk-effects.js'
 
 const SELF = toMemberId(1)
 const NAMES = ['a', 'b', 'c'].map(toNodeName)
@@ -29,10 +30,10 @@ function start (map: ClusterMap, boot: PartitionBoot | undefined) {
     write: (operations: readonly DiskOperation[]) => { for (const operation of operations) if (operation.kind === 'put') written.set(Buffer.from(operation.key).toString('hex'), operation.value) },
     clear () {}, snapshot: () => { throw new Error('not used') }, freeBytes: () => 1, room: () => 'ample' as const
   }
-  const commit = new GroupCommit(disk, toBatchNumber(1), () => ({ kind: 'put', key: Buffer.from('stamp'), value: Buffer.from('1') }), () => {}, 0)
+  const effects = diskEffects(disk)
+  const commit = new GroupCommit(disk, effects, toBatchNumber(1), () => ({ kind: 'put', key: Buffer.from('stamp'), value: Buffer.from('1') }), 0)
   const owner = { sendToMember () {}, snapshotWanted () {}, applied () {}, mapApplied () {}, resliced () {}, replicasMayStart () {}, isMajorityPresent: () => true }
-  const turn = { input () {}, diskFailed () {} }
-  const replicas = new ReplicaSet({ commit, disk, sides: new BucketSides({ commit, disk, turn }, { sides: ALL_FRONT, drafts: new Map() }), overlay: new ValueOverlay(), log: silentLogger, turn }, owner, { tuning: defaultTuning, promisedMs: 0 }, new Prng('system replica'))
+  const replicas = new ReplicaSet({ commit, disk, effects, sides: new BucketSides({ commit, effects }, { sides: ALL_FRONT, drafts: new Map() }), overlay: new ValueOverlay(), log: silentLogger }, owner, { tuning: defaultTuning, promisedMs: 0 }, new Prng('system replica'))
   replicas.start(map, SELF, new Map(boot === undefined ? [] : [[SYSTEM_PARTITION, boot]]), 0)
   commit.afterUrgentFlush(() => {})
   commit.flush(0)

@@ -27,9 +27,9 @@ class Halved {
   readonly #gateway: Gateway
 
   constructor (requestsMax: number) {
-    const transport = { isConnected: () => true, arrivedValueBytes: () => 0, send () {} }
+    const transport = { isConnected: () => true, arrivedValueBytes: () => 0 }
     this.#gateway = new Gateway({
-      outbox: new Outbox(transport), transport,
+      outbox: new Outbox(transport, { ask () {} }), transport,
       cluster: { map: MAP, epoch: toEpoch(1), peerOf: () => OTHER },
       replicas: { queueAt: () => { this.lookups++; return undefined } },
       locations: { peersOf: (partition) => partition === LOST && !this.isFound ? [] : [OTHER], absentNamesOf: () => [] }

@@ -71,7 +71,7 @@ export const storageMutants: readonly Mutant[] = [
     file: 'src/node/driver.ts',
     find: lines(
       'this.parts.commit.complete(input.error)',
-      '        if (input.error !== undefined) this.diskFailed(input.error)',
+      '        if (input.error !== undefined) this.#diskFailed(input.error)',
       '        else this.parts.overlay.release(this.parts.commit.durable)'
     ),
     replace: lines('this.parts.commit.complete(undefined)', '        this.parts.overlay.release(this.parts.commit.durable)'),

@@ -7,7 +7,7 @@ import type { NodeRecord } from '../../disk-format/index.js'
 import { promiseMsOf } from '../../replication/index.js'
 import { encodeClusterFrame, encodeClusterMap } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, ClusterMessage, MapCommand, RefusalCode, SettingEdit } from '../../../protocols/cluster/index.js'
-import type { NodeOptions, Transport, Turn } from '../../ports/index.js'
+import type { Effects, NodeOptions, TransportReader, Turn } from '../../ports/index.js'
 import type { ClusterOwner } from './cluster-owner.js'
 import type { BootState } from '../persistence/boot.js'
 import type { ClusterView } from './cluster-view.js'
@@ -38,7 +38,8 @@ export interface ClusterParts {
   readonly system: SystemPartition
   readonly commit: GroupCommit
   readonly outbox: Outbox
-  readonly transport: Transport
+  readonly transport: TransportReader
+  readonly effects: Effects
   readonly log: Logger
   readonly turn: Turn
 }
@@ -65,7 +66,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   readonly #trust: MapTrust
 
   constructor (parts: ClusterParts, owner: ClusterOwner, options: NodeOptions, boot: BootState & { readonly node: NodeRecord }, nowMs: number) {
-    const { system, commit, outbox, transport, log, turn } = parts
+    const { system, commit, outbox, transport, effects, log, turn } = parts
     this.#parts = parts
     this.#owner = owner
     this.#options = options
@@ -79,7 +80,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     this.#admission = new OwnAdmission(this, outbox, options.name)
     this.#copy = new MapCopy(commit, (map) => { this.#mapStored(map) })
     if (boot.node.clusterId !== undefined && boot.map !== undefined) this.#copy.begin(boot.map)
-    this.#handshakes = new Handshakes({ cluster: this, outbox, transport, turn }, options, boot.knownPeers)
+    this.#handshakes = new Handshakes({ cluster: this, outbox, transport, effects, turn }, options, boot.knownPeers)
     this.#exchange = new MapExchange(this.#copy, outbox, this.#handshakes)
     this.#founder = new Founder({ cluster: this, exchange: this.#exchange, commit, outbox }, this.#setup, boot, boot.node.clusterId, nowMs)
   }
@@ -249,7 +250,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     this.#nowMs = nowMs
     if (!this.isAccepted(peer) && this.#clusterId !== undefined) { // the first process is not accepted yet either: both connections are closed, and both processes may try again
       refuse(encodeClusterFrame([this.#handshakes.introduction(peer)]))
-      this.#parts.transport.hangUp(peer)
+      this.#parts.effects.ask({ kind: 'hang-up', peer })
       return
     }
     const reason = `a process with your identity is connected here and alive; yours is the second one, at ${remote}`

@@ -2,7 +2,7 @@ import { descentOf, newestMark, withoutPeer } from '../../base/index.js'
 import type { BatchNumber, ClusterId, Epoch, Generation, Lineage, LineageMark, NodeName, PeerId } from '../../base/index.js'
 import type { KnownPeerRecord } from '../../disk-format/index.js'
 import type { ClusterMessage, RefusalCode } from '../../../protocols/cluster/index.js'
-import type { NodeOptions, Transport, Turn } from '../../ports/index.js'
+import type { Effects, NodeOptions, TransportReader, Turn } from '../../ports/index.js'
 import type { Outbox } from './outbox.js'
 import { describeStaleDisk } from '../persistence/stale-disk.js'
 
@@ -105,7 +105,8 @@ export interface HandshakesOwner {
 export interface HandshakesParts {
   readonly cluster: HandshakesOwner
   readonly outbox: Pick<Outbox, 'cluster'>
-  readonly transport: Pick<Transport, 'self' | 'multiaddrs' | 'hangUp' | 'trust'>
+  readonly transport: Pick<TransportReader, 'self' | 'multiaddrs'>
+  readonly effects: Effects
   readonly turn: Pick<Turn, 'fatal'>
 }
 
@@ -262,7 +263,7 @@ export class Handshakes {
         continue
       }
       const isForeign = hello?.clusterId !== undefined
-      if (nowMs - sinceMs >= (isForeign ? FOREIGN_MS_MAX : HANDSHAKE_MS_MAX)) this.#parts.transport.hangUp(peer)
+      if (nowMs - sinceMs >= (isForeign ? FOREIGN_MS_MAX : HANDSHAKE_MS_MAX)) this.#parts.effects.ask({ kind: 'hang-up', peer })
       else if (!isForeign) this.#introduce(peer, link, nowMs)
     }
   }
@@ -281,7 +282,7 @@ export class Handshakes {
   mapChanged (nowMs: number): void {
     for (const [peer, { accepted, hello, sinceMs }] of this.#links) {
       if (!accepted || hello === undefined) continue
-      this.#parts.transport.trust(peer, this.#parts.cluster.isMember(peer))
+      this.#parts.effects.ask({ kind: 'trust', peer, isMember: this.#parts.cluster.isMember(peer) })
       this.#remember(peer, hello, nowMs - sinceMs >= UNCONTRADICTED_MS)
     }
   }
@@ -312,7 +313,7 @@ export class Handshakes {
     const isStillForeign = !link.accepted && link.hello?.clusterId !== undefined && hello.clusterId !== this.#parts.cluster.introduction.clusterId
     if (!isStillForeign) link.sinceMs = nowMs
     link.hello = hello
-    if (this.#parts.cluster.introduction.clusterId === undefined) this.#parts.transport.trust(from, false) // the peer may send the map that this node needs to join
+    if (this.#parts.cluster.introduction.clusterId === undefined) this.#parts.effects.ask({ kind: 'trust', peer: from, isMember: false }) // the peer may send the map that this node needs to join
     this.#parts.cluster.peerIntroduced(from, hello)
     this.#acceptIfSameCluster(from, link)
   }
@@ -435,7 +436,7 @@ export class Handshakes {
     link.accepted = accepted
     if (!accepted) return
     const isMember = this.#parts.cluster.isMember(peer)
-    this.#parts.transport.trust(peer, isMember)
+    this.#parts.effects.ask({ kind: 'trust', peer, isMember })
     this.#remember(peer, hello)
     if (hello.lineage === undefined) link.hasWelcomed = true // the peer runs an older version, which sends no `welcome`
     this.#parts.outbox.cluster(peer, { kind: 'welcome' }) // also after a repeated handshake, since the first `welcome` may be lost

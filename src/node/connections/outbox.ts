@@ -7,7 +7,7 @@ import { encodeMembershipFrames } from '../../../protocols/membership/index.js'
 import type { MembershipMessage } from '../../../protocols/membership/index.js'
 import { encodeReplicationFrames } from '../../../protocols/replication/index.js'
 import type { NodeHeartbeat, ReplicationMessage } from '../../../protocols/replication/index.js'
-import type { ChannelName, Transport } from '../../ports/index.js'
+import type { ChannelName, Effects, TransportReader } from '../../ports/index.js'
 
 /**
  * At most this many replication messages are sent per turn (pass of the main loop) to a peer that is still being dialled. The rest are dropped; Raft
@@ -40,13 +40,15 @@ class PeerBox {
  * if the messages are too large for one.
  */
 export class Outbox {
-  readonly #transport: Pick<Transport, 'send' | 'isConnected'>
+  readonly #transport: Pick<TransportReader, 'isConnected'>
+  readonly #effects: Effects
   readonly #sent: (to: PeerId, isAnswer: boolean) => void
   #boxes = new Map<PeerId, PeerBox>()
 
   /** @param sent called for each peer that a flush sends frames to. `isAnswer` is true if the frames only contain answers to the peer's probes */
-  constructor (transport: Pick<Transport, 'send' | 'isConnected'>, sent: (to: PeerId, isAnswer: boolean) => void = () => {}) {
+  constructor (transport: Pick<TransportReader, 'isConnected'>, effects: Effects, sent: (to: PeerId, isAnswer: boolean) => void = () => {}) {
     this.#transport = transport
+    this.#effects = effects
     this.#sent = sent
   }
 
@@ -91,7 +93,7 @@ export class Outbox {
 
   #send<Message> (peer: PeerId, channel: ChannelName, messages: readonly Message[], encode: (messages: readonly Message[]) => Buffer[]): void {
     if (messages.length === 0) return
-    for (const frame of encode(messages)) this.#transport.send(peer, channel, frame)
+    for (const frame of encode(messages)) this.#effects.ask({ kind: 'send', peer, channel, frame })
   }
 
   #box (peer: PeerId): PeerBox {

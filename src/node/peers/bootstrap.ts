@@ -3,7 +3,7 @@ import type { Multiaddr, Prng } from '../../base/index.js'
 import { NEIGHBOURS_MAX } from '../../membership/index.js'
 import type { Membership, MemberView } from '../../membership/index.js'
 import type { MemberRecord } from '../../../protocols/membership/index.js'
-import type { NamedPeer, NodeOptions, Transport } from '../../ports/index.js'
+import type { Effects, NamedPeer, NodeOptions, TransportReader } from '../../ports/index.js'
 import type { Cluster } from '../cluster/cluster.js'
 
 /** Milliseconds between two attempts to dial configured and remembered addresses. */
@@ -35,7 +35,8 @@ const DIALS_AT_ONCE_MAX = NEIGHBOURS_MAX
 /** The parts of the node that `Bootstrap` works with. */
 export interface BootstrapParts {
   readonly cluster: Cluster
-  readonly transport: Transport
+  readonly transport: TransportReader
+  readonly effects: Effects
   readonly membership: Membership
 }
 
@@ -99,14 +100,14 @@ export class Bootstrap {
    * - The cluster map lists a member that this node has never heard of. That member may have restarted without knowing any other node.
    */
   #dialMissing (nowMs: number): void {
-    const { cluster, transport, membership } = this.#parts
+    const { cluster, transport, effects, membership } = this.#parts
     const { origin, name: self } = this.#options
     if (origin.kind === 'named') {
       const present = new Set(cluster.connectedNames())
       const own = origin.peers.findIndex((peer) => peer.name === self)
       const wanted = this.waitsForDials(nowMs) ? origin.peers.slice(0, own) : origin.peers
       const missing = wanted.filter(({ name }) => name !== self && !present.has(name))
-      for (const { multiaddr } of this.#isMesh(origin.peers.length) ? missing : this.#fewAbsent(missing)) transport.dial(multiaddr)
+      for (const { multiaddr } of this.#isMesh(origin.peers.length) ? missing : this.#fewAbsent(missing)) effects.ask({ kind: 'dial', multiaddr })
     }
     if (membership.usesOverlay) this.#dialAdmitters()
     if (this.waitsForDials(nowMs)) return
@@ -119,7 +120,7 @@ export class Bootstrap {
     this.#acceptsAnyPeer = !this.#acceptsAnyPeer && !this.#isStarting(nowMs)
     const connected = new Set(membership.members().flatMap(({ record }) => transport.isConnected(record.peer) ? record.multiaddrs : []))
     const addresses = (this.#acceptsAnyPeer ? this.#addressesWithoutPeer() : this.#addresses).filter((multiaddr) => !connected.has(withoutPeer(multiaddr)))
-    for (const multiaddr of this.#isMesh(addresses.length) ? addresses : this.#few(addresses)) transport.dial(multiaddr)
+    for (const multiaddr of this.#isMesh(addresses.length) ? addresses : this.#few(addresses)) effects.ask({ kind: 'dial', multiaddr })
   }
 
   /**
@@ -127,12 +128,12 @@ export class Bootstrap {
    * address there. Large clusters skip this, because all their nodes would keep dialling the same few addresses.
    */
   #dialJoinAddresses (nowMs: number): void {
-    const { cluster: { map }, transport, membership } = this.#parts
+    const { cluster: { map }, effects, membership } = this.#parts
     if (nowMs < this.#dialJoinAtMs || membership.usesOverlay) return
     this.#dialJoinAtMs = nowMs + DIAL_FOR_UNKNOWN_EVERY_MS
     if (map?.members.some(({ peer }) => peer !== undefined && !isAliveOrSuspect(membership.get(peer))) !== true) return
     const known = new Set(membership.members().flatMap(({ record }) => record.multiaddrs))
-    for (const multiaddr of this.#options.join) if (!known.has(withoutPeer(multiaddr))) transport.dial(multiaddr)
+    for (const multiaddr of this.#options.join) if (!known.has(withoutPeer(multiaddr))) effects.ask({ kind: 'dial', multiaddr })
   }
 
   /** All addresses where a missing node might be running now. The peer ids are stripped, so that a dial accepts whichever peer answers. */
@@ -178,11 +179,11 @@ export class Bootstrap {
 
   /** Dials the nodes that can admit this node to the cluster. Only large clusters need this: in a full mesh, probing already connects to everyone. */
   #dialAdmitters (): void {
-    const { cluster, transport, membership } = this.#parts
+    const { cluster, transport, effects, membership } = this.#parts
     for (const peer of cluster.admitters()) {
       if (transport.isConnected(peer)) continue
       const [multiaddr] = membership.get(peer)?.record.multiaddrs ?? []
-      if (multiaddr !== undefined) transport.dial(withPeer(multiaddr, peer))
+      if (multiaddr !== undefined) effects.ask({ kind: 'dial', multiaddr: withPeer(multiaddr, peer) })
     }
   }
 }

@@ -4,7 +4,7 @@ import { encodeKnownPeer, peerKey } from '../../disk-format/index.js'
 import { defaultMembershipOptions, Membership, noMembershipEffects } from '../../membership/index.js'
 import type { MembershipOptions, MemberView } from '../../membership/index.js'
 import type { MemberRecord, MembershipMessage } from '../../../protocols/membership/index.js'
-import type { NodeOptions, NodeTuning, Transport, Turn } from '../../ports/index.js'
+import type { Effects, NodeOptions, NodeTuning, TransportReader, Turn } from '../../ports/index.js'
 import type { BootState } from '../persistence/boot.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { Hello } from '../connections/handshakes.js'
@@ -56,7 +56,8 @@ export interface PeerManagerParts {
   readonly cluster: Cluster
   readonly commit: GroupCommit
   readonly outbox: Outbox
-  readonly transport: Transport
+  readonly transport: TransportReader
+  readonly effects: Effects
   readonly signatures: Signatures
   readonly log: Logger
   readonly turn: Turn
@@ -105,7 +106,7 @@ export class PeerManager implements PeerHealth {
   constructor (parts: PeerManagerParts, options: NodeOptions, boot: BootState, random: Prng, nowMs: number) {
     this.#parts = parts
     this.#options = options
-    const { cluster, transport, signatures } = parts
+    const { cluster, transport, effects, signatures } = parts
     this.#membership = new Membership({
       peer: options.peer, name: options.name, generation: boot.generation, multiaddrs: transport.multiaddrs().map(withoutPeer), http: options.http
     }, membershipOptionsOf(options.tuning), random, nowMs, signatures)
@@ -114,8 +115,8 @@ export class PeerManager implements PeerHealth {
       return { peer, name, generation, incarnation, health: known.left ? 'left' : 'alive', multiaddrs, http, signature }
     })
     this.#membership.remember(remembered, nowMs)
-    for (const { peer, multiaddrs } of remembered) if (peer !== options.peer) transport.setAddresses(peer, multiaddrs)
-    this.#bootstrap = new Bootstrap({ cluster, transport, membership: this.#membership }, options, remembered, random, nowMs)
+    for (const { peer, multiaddrs } of remembered) if (peer !== options.peer) effects.ask({ kind: 'set-addresses', peer, multiaddrs })
+    this.#bootstrap = new Bootstrap({ cluster, transport, effects, membership: this.#membership }, options, remembered, random, nowMs)
     this.#unreached = new UnreachedMembers(this.#membership)
     this.#nowMs = nowMs
     this.#random = random
@@ -241,7 +242,7 @@ export class PeerManager implements PeerHealth {
   accepted (peer: PeerId, hello: Hello, nowMs: number): void {
     this.#idle.connected(peer)
     this.#unreached.forget(peer)
-    this.#parts.transport.setAddresses(peer, hello.multiaddrs)
+    this.#parts.effects.ask({ kind: 'set-addresses', peer, multiaddrs: hello.multiaddrs })
     this.#membership.connectionOpened(peer, nowMs)
     this.#storeOwnAddresses()
     this.#carryOut()
@@ -276,7 +277,7 @@ export class PeerManager implements PeerHealth {
       this.#membership.updateSelf({ multiaddrs: this.#parts.transport.multiaddrs().map(withoutPeer) }, nowMs)
       for (const peer of this.#silences.unanswered(nowMs)) {
         if (!this.#membership.probeNow(peer, nowMs)) continue // the peer has just answered a probe, and may have had nothing to send since then
-        if ((!this.usesOverlay || cluster.isAccepted(peer)) && this.#silences.countCheck(peer, nowMs)) this.#parts.transport.hangUp(peer)
+        if ((!this.usesOverlay || cluster.isAccepted(peer)) && this.#silences.countCheck(peer, nowMs)) this.#parts.effects.ask({ kind: 'hang-up', peer })
       }
     }
     if (nowMs >= this.#idleCheckAtMs) {
@@ -326,14 +327,14 @@ export class PeerManager implements PeerHealth {
 
   /** Called with the addresses of a peer that a DHT search has found. */
   found (peer: PeerId, multiaddrs: readonly Multiaddr[]): void {
-    const { transport } = this.#parts
+    const { transport, effects } = this.#parts
     if (peer === this.#options.peer || multiaddrs.length === 0 || transport.isConnected(peer)) return
     if (this.usesOverlay && isAliveOrSuspect(this.#membership.get(peer))) return // the peer is known already, and in a large cluster not all nodes need to be connected
     // The DHT's answers are not signed. Their addresses are tried, but do not replace those that the peer itself announced. The first one is the most
     // likely to work. The others are in random order, because the first ones may belong to networks that this node can never reach.
     const [first, ...others] = multiaddrs
     const tried = [first, ...this.#random.shuffle(others)].slice(0, FOUND_ADDRESSES_MAX)
-    for (const multiaddr of tried) if (multiaddr !== undefined) transport.dial(withPeer(multiaddr, peer))
+    for (const multiaddr of tried) if (multiaddr !== undefined) effects.ask({ kind: 'dial', multiaddr: withPeer(multiaddr, peer) })
   }
 
   leave (nowMs: number): void {
@@ -347,10 +348,10 @@ export class PeerManager implements PeerHealth {
    * a Raft leader sends to its followers all the time.
    */
   #hangUpIdle (): void {
-    const { cluster, transport, log } = this.#parts
+    const { cluster, effects, log } = this.#parts
     const replicaPeers = cluster.replicaPeers()
     const idle = this.#idle.check((peer) => this.#membership.needsConnection(peer) || replicaPeers.has(peer))
-    for (const peer of idle) transport.hangUp(peer)
+    for (const peer of idle) effects.ask({ kind: 'hang-up', peer })
     if (idle.length > 0) log.debug('closed idle connections', { count: idle.length })
   }
 
@@ -367,17 +368,17 @@ export class PeerManager implements PeerHealth {
 
   /** Searches the DHT for the cluster, if this node is alone or a regular search is due. Also looks up dead members, since they may have moved. */
   #search (): void {
-    const { cluster, transport } = this.#parts
+    const { cluster, transport, effects } = this.#parts
     if (cluster.clusterId === undefined) return
     if (cluster.acceptedCount === 0 || this.#nowMs >= (this.#areAllPresent ? this.#provideAtMs : this.#searchAtMs)) {
-      transport.discover(cluster.clusterId)
+      effects.ask({ kind: 'discover', rendezvous: cluster.clusterId })
       if (this.#nowMs >= this.#provideAtMs) this.#provideAtMs = Infinity
     }
     let asked = 0
     for (const { record } of this.#membership.members()) {
       if (asked === FIND_MAX) return
       if (record.health !== 'dead' || transport.isConnected(record.peer)) continue
-      transport.findAddresses(record.peer)
+      effects.ask({ kind: 'find-addresses', peer: record.peer })
       asked++
     }
   }
@@ -391,7 +392,7 @@ export class PeerManager implements PeerHealth {
     for (const [peer, atMs] of this.#hangUpAtMs) {
       if (nowMs < atMs) continue
       this.#hangUpAtMs.delete(peer)
-      if (this.#membership.get(peer)?.record.health === 'dead' && this.#parts.transport.isConnected(peer)) this.#parts.transport.hangUp(peer)
+      if (this.#membership.get(peer)?.record.health === 'dead' && this.#parts.transport.isConnected(peer)) this.#parts.effects.ask({ kind: 'hang-up', peer })
     }
   }
 
@@ -401,7 +402,7 @@ export class PeerManager implements PeerHealth {
     this.#silences.forget(peer)
     this.#unreached.forget(peer)
     this.#reachedByOthers.delete(peer)
-    this.#parts.transport.setAddresses(peer, [])
+    this.#parts.effects.ask({ kind: 'set-addresses', peer, multiaddrs: [] })
     this.#parts.cluster.forget(peer)
   }
 
@@ -427,20 +428,20 @@ export class PeerManager implements PeerHealth {
 
   /** Carries out the actions that `Membership` has requested since the last call, such as sending messages and storing records. */
   #carryOut (): void {
-    const { outbox, transport, commit, cluster, log } = this.#parts
-    const effects = this.#membership.takeEffects()
-    if (effects === noMembershipEffects) return
-    for (const { to, message } of effects.sends) outbox.membership(to, message)
-    for (const { kind, record, previous } of effects.events) {
+    const { outbox, transport, effects, commit, cluster, log } = this.#parts
+    const asked = this.#membership.takeEffects()
+    if (asked === noMembershipEffects) return
+    for (const { to, message } of asked.sends) outbox.membership(to, message)
+    for (const { kind, record, previous } of asked.events) {
       if (kind === 'died') this.#hangUpAtMs.set(record.peer, this.#nowMs + DEAD_HANG_UP_PROBES * this.#options.tuning.probeIntervalMs)
       if (record.health === 'dead' || record.health === 'left') this.#unreached.forget(record.peer)
       if (kind !== 'changed') log.info(`a member ${kind}`, { name: record.name, peer: record.peer, generation: record.generation, incarnation: record.incarnation, was: previous?.health })
     }
-    for (const record of effects.remember) {
-      transport.setAddresses(record.peer, record.multiaddrs)
+    for (const record of asked.remember) {
+      effects.ask({ kind: 'set-addresses', peer: record.peer, multiaddrs: record.multiaddrs })
       this.#store(record)
     }
-    for (const peer of effects.forget) {
+    for (const peer of asked.forget) {
       commit.delete(peerKey(peer))
       this.#forget(peer)
     }
@@ -448,19 +449,19 @@ export class PeerManager implements PeerHealth {
       log.warn('ignored statements about members that the members did not sign themselves', { sinceStart: this.#membership.unsignedCount })
       this.#unsignedLogAt = 2 * this.#membership.unsignedCount
     }
-    for (const peer of effects.reachedIndirectly) {
+    for (const peer of asked.reachedIndirectly) {
       if (!transport.isConnected(peer)) this.#reachedByOthers.add(peer)
       this.#reachedIndirectly(peer)
       if (!this.#silences.shouldHangUp(peer, this.#nowMs)) continue
       log.warn('a member that is alive does not answer on its connection: closing the connection and dialling again', { name: this.#membership.get(peer)?.record.name, peer })
-      transport.hangUp(peer)
+      effects.ask({ kind: 'hang-up', peer })
     }
-    for (const { peer, epoch, durableBatch } of effects.peerReports) {
+    for (const { peer, epoch, durableBatch } of asked.peerReports) {
       // Skip an unknown peer that has disconnected since its probe. It is forgotten already, so a new record of it would never be deleted.
       if (cluster.isAccepted(peer) || this.#membership.knows(peer) || cluster.isMember(peer)) cluster.heard(peer, epoch, durableBatch)
     }
-    if (effects.conflict !== undefined) {
-      const { kind, record, from } = effects.conflict
+    if (asked.conflict !== undefined) {
+      const { kind, record, from } = asked.conflict
       const [elsewhere] = record.multiaddrs
       // Another process has announced a newer generation (start count) of this node. If that process used one of this node's addresses, it was an
       // earlier run of this node, whose disk has since been lost. If it used another address, it runs on a copy of this node's disk. Members know

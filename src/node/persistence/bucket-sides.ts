@@ -2,7 +2,7 @@ import { assert } from '../../base/index.js'
 import type { Bucket, BucketRange, PartitionId, Slice } from '../../base/index.js'
 import { dataKey, dataKeyOn, dataRange, draftKey, encodeDraft, encodeSides, parseDataKey, sideRuns, sidesKey } from '../../disk-format/index.js'
 import type { Sides } from '../../disk-format/index.js'
-import type { Disk, DiskUse, KeyRange, Turn } from '../../ports/index.js'
+import type { DiskUse, Effects, KeyRange } from '../../ports/index.js'
 import type { BootState } from './boot.js'
 import type { GroupCommit } from './group-commit.js'
 import { dataRanges } from './state-ranges.js'
@@ -10,8 +10,7 @@ import { dataRanges } from './state-ranges.js'
 /** The parts of the node that `BucketSides` works with. */
 export interface BucketSidesParts {
   readonly commit: GroupCommit
-  readonly disk: Disk
-  readonly turn: Pick<Turn, 'input' | 'diskFailed'>
+  readonly effects: Effects
 }
 
 /**
@@ -91,8 +90,13 @@ export class BucketSides {
     this.#parts.commit.afterUrgentFlush(() => { this.#clear(partition, 0) })
   }
 
+  /** Called when the key range with the index `at` is deleted from the other side. Deletes the next range, if there is one. */
+  rangeCleared (partition: PartitionId, at: number): void {
+    this.#clear(partition, at + 1)
+  }
+
   #clear (partition: PartitionId, at: number): void {
-    const { disk, turn, commit } = this.#parts
+    const { effects, commit } = this.#parts
     const range = this.#others(partition)[at]
     if (range === undefined) {
       this.#drafts.delete(partition)
@@ -102,13 +106,7 @@ export class BucketSides {
       for (const callback of waiting) callback()
       return
     }
-    disk.clear(range, (error) => {
-      const proceed = (): void => {
-        if (error !== undefined) turn.diskFailed(error)
-        else this.#clear(partition, at + 1)
-      }
-      turn.input({ kind: 'work-done', work: 'clear-draft', partition, proceed })
-    }, () => this.#waiting.length > 0)
+    effects.ask({ kind: 'clear-range', range, completion: { kind: 'draft-range-cleared', partition, at }, isAwaited: () => this.#waiting.length > 0 })
   }
 
   /** The storage keys on the other side of a draft's buckets. */

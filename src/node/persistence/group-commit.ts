@@ -1,6 +1,6 @@
 import { assert, toBatchNumber } from '../../base/index.js'
 import type { BatchNumber } from '../../base/index.js'
-import type { Disk, DiskError, DiskOperation, DiskRoom } from '../../ports/index.js'
+import type { DiskError, DiskOperation, DiskReader, DiskRoom, Effects } from '../../ports/index.js'
 
 /**
  * The slowest expected write rate of a disk, in bytes per ms, not counting the fsync. A flush counts as late only if it takes longer than it would at
@@ -51,13 +51,13 @@ class Batch {
  * released any more. The failed batch is never retried, because it is unknown how much of it is on the disk.
  */
 export class GroupCommit {
-  readonly #disk: Disk
+  readonly #disk: DiskReader
+  readonly #effects: Effects
   /**
    * Returns a record with the batch's number, which is written with the batch. From this record, a restarted process learns which batch is the newest
    * durable one.
    */
   readonly #stamp: (number: BatchNumber) => DiskOperation
-  readonly #flushed: (error: DiskError | undefined) => void
   readonly #lazyFlushMs: number
   #gathering: Batch
   /** Full batches, which take no more records, in the order in which they will be flushed. */
@@ -70,20 +70,18 @@ export class GroupCommit {
   #wroteMs = Infinity
 
   /**
+   * @param effects writes the batches. When a write has ended, the node gets the input `flushed`, and has to call `complete`
    * @param durable the newest batch on the disk
-   * @param flushed called outside any turn when a flush has ended; it must request a turn that calls `complete`
    * @param lazyFlushMs after this many ms, records are flushed even if nothing waits for them. Such records hold the state machine's changes, which
    * can be replayed from the Raft log after a crash. Usually they are written earlier, with the next urgent batch. Deferring them halves the number
    * of fsyncs. It also keeps clients' writes from queueing behind flushes that contain nothing urgent.
    */
-  constructor (
-    disk: Disk, durable: BatchNumber, stamp: (number: BatchNumber) => DiskOperation, flushed: (error: DiskError | undefined) => void, lazyFlushMs: number
-  ) {
+  constructor (disk: DiskReader, effects: Effects, durable: BatchNumber, stamp: (number: BatchNumber) => DiskOperation, lazyFlushMs: number) {
     this.#lazyFlushMs = lazyFlushMs
     this.#disk = disk
+    this.#effects = effects
     this.#durable = durable
     this.#stamp = stamp
-    this.#flushed = flushed
     this.#gathering = new Batch(toBatchNumber(durable + 1))
   }
 
@@ -194,7 +192,7 @@ export class GroupCommit {
     batch.begunMs = nowMs
     batch.dueMs = nowMs + batch.bytes / FLUSH_BYTES_PER_MS_MIN
     this.#flushing = batch
-    this.#disk.write(batch.operations, this.#flushed)
+    this.#effects.ask({ kind: 'write-batch', operations: batch.operations })
   }
 
   #isDue (nowMs: number): boolean {

@@ -9,7 +9,7 @@ import type { Fitness, GroupOptions } from '../../replication/index.js'
 import type { ClusterMap, MapCommand, MapPartition, SettingRequest } from '../../../protocols/cluster/index.js'
 import { encodeMapEntry } from '../../../protocols/cluster/index.js'
 import type { NodeHeartbeat, ReplicationMessage } from '../../../protocols/replication/index.js'
-import type { Disk, DiskUse, MemoryGauge, NodeTuning, Turn } from '../../ports/index.js'
+import type { DiskReader, DiskUse, Effects, MemoryGauge, NodeTuning } from '../../ports/index.js'
 import type { KeysBoot, PartitionBoot } from '../persistence/boot.js'
 import { emptyPartition } from '../persistence/boot.js'
 import { restartedMap } from './group-restart.js'
@@ -46,12 +46,12 @@ const SWEEP_AGAIN_MS = 1000
 
 export interface ReplicaSetParts {
   readonly commit: GroupCommit
-  readonly disk: Disk
+  readonly disk: DiskReader
+  readonly effects: Effects
   readonly sides: BucketSides
   readonly overlay: ValueOverlay
   readonly memory?: MemoryGauge | undefined
   readonly log: Logger
-  readonly turn: Pick<Turn, 'input' | 'diskFailed'>
 }
 
 export interface ReplicaSetOptions {
@@ -68,7 +68,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   readonly queues: RequestQueues
   readonly windows = new SendWindows()
   readonly #owners = new BucketOwners()
-  readonly #retired: RetiredReplicas
+  readonly retired: RetiredReplicas
   readonly #splitAndMerge: SplitAndMerge
   readonly recoveredGroups: RecoveredGroups
   readonly #schedule: ReplicaSchedule
@@ -97,7 +97,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   #fitness: Fitness = 'fit'
 
   constructor (parts: ReplicaSetParts, owner: ReplicaSetOwner, options: ReplicaSetOptions, random: Prng) {
-    const { commit, disk, sides, overlay, log, turn } = parts
+    const { commit, disk, effects, sides, overlay, log } = parts
     const { tuning } = options
     const buckets = this.#owners
     this.#parts = parts
@@ -108,8 +108,8 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     this.#room = new RoomReports(commit, log)
     this.#replicaParts = { replicas: this, owner, liveness: this.#schedule.liveness, windows: this.windows, budget: new LogBudget(tuning, this), commit, log, random }
     const isPlacedHere = (partition: PartitionId): boolean => this.map !== undefined && this.#self !== undefined && partitionById(this.map, partition)?.replicas.includes(this.#self) === true
-    this.#retired = new RetiredReplicas({ commit, disk, sides, buckets, turn, owner, isPlacedHere })
-    const changing = { replicas: this, buckets, retired: this.#retired, commit, log }
+    this.retired = new RetiredReplicas({ commit, effects, sides, buckets, owner, isPlacedHere })
+    const changing = { replicas: this, buckets, retired: this.retired, commit, log }
     this.#splitAndMerge = new SplitAndMerge(changing)
     this.recoveredGroups = new RecoveredGroups({ ...changing, owner })
     this.#machineParts = { commit, disk, sides, overlay, log, results: owner, neighbours: this.#splitAndMerge }
@@ -196,12 +196,12 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
    */
   voteWanted (partition: PartitionId, nowMs: number): void {
     const placed = this.map === undefined ? undefined : partitionById(this.map, partition)
-    if (this.map !== undefined && placed !== undefined && this.#retired.get(partition) === undefined) this.#startNewcomer(this.map, placed, nowMs)
+    if (this.map !== undefined && placed !== undefined && this.retired.get(partition) === undefined) this.#startNewcomer(this.map, placed, nowMs)
   }
 
   /** Creates a replica that is missing here, if its buckets are free. */
   #startNewcomer (map: ClusterMap, placed: MapPartition, nowMs: number): void {
-    if (this.#byPartition.has(placed.id) || !this.#retired.isClear(placed.id) || this.#owners.others(placed.range).size > 0) return
+    if (this.#byPartition.has(placed.id) || !this.retired.isClear(placed.id) || this.#owners.others(placed.range).size > 0) return
     this.#openKeys(placed.id, this.#newcomer(map, placed), placed, nowMs)
   }
 
@@ -215,7 +215,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     for (const [partition, boot] of found) {
       if (!boot.isRetired) continue
       found.delete(partition)
-      this.#retired.found(partition, boot)
+      this.retired.found(partition, boot)
     }
     return found
   }
@@ -226,7 +226,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
    * from a split, or its log may contain splits and merges that must not be carried out again.
    */
   #newcomer (map: ClusterMap, { id, range }: MapPartition): KeysBoot {
-    const boot = { ...this.#retired.get(id) ?? emptyPartition, isRetired: false, slice: emptySlice(range) }
+    const boot = { ...this.retired.get(id) ?? emptyPartition, isRetired: false, slice: emptySlice(range) }
     if (map.partitionIdMax < map.foundingPartitionCount && foundingRange(map, id)?.last === range.last) return boot
     const { logStart } = boot.group
     this.#parts.commit.put(installingKey(id), encodeInstalling(id, { ...logStart, range }))
@@ -272,7 +272,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
       if (replica.isReceiving) this.#isStartDue = true
       else this.retire(replica, replica.group.lastIndex)
     }
-    for (const partition of this.#retired.settled) if (partition !== SYSTEM_PARTITION && isMergedAway(map, partition)) this.#retired.forget(partition)
+    for (const partition of this.retired.settled) if (partition !== SYSTEM_PARTITION && isMergedAway(map, partition)) this.retired.forget(partition)
   }
 
   /**
@@ -296,7 +296,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     const hardState = replica.retire()
     this.remove(replica)
     forgetState(this.#parts.commit, partition)
-    this.#retired.retire(partition, retiredIndex, hardState, buckets)
+    this.retired.retire(partition, retiredIndex, hardState, buckets)
   }
 
   remove (replica: Replica): void {
@@ -326,13 +326,13 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   #startSystem (map: ClusterMap, self: MemberId, nowMs: number): void {
     const found = this.#boots?.get(SYSTEM_PARTITION)
     this.#boots?.delete(SYSTEM_PARTITION)
-    if (this.#byPartition.has(SYSTEM_PARTITION) || !this.#retired.isClear(SYSTEM_PARTITION)) return
+    if (this.#byPartition.has(SYSTEM_PARTITION) || !this.retired.isClear(SYSTEM_PARTITION)) return
     if (this.#mapRestartTerm !== undefined) {
-      const boot = restartedMap(this.#parts.commit, map, { self, term: this.#mapRestartTerm, before: this.#retired.get(SYSTEM_PARTITION) })
+      const boot = restartedMap(this.#parts.commit, map, { self, term: this.#mapRestartTerm, before: this.retired.get(SYSTEM_PARTITION) })
       this.#mapRestartTerm = undefined
       this.#system = this.#openSystem(map, boot, nowMs)
       this.#system.machine.store(boot.group.logStart)
-    } else if (found !== undefined || map.systemVoters.includes(self)) this.#system = this.#openSystem(map, found ?? this.#retired.get(SYSTEM_PARTITION) ?? emptyPartition, nowMs)
+    } else if (found !== undefined || map.systemVoters.includes(self)) this.#system = this.#openSystem(map, found ?? this.retired.get(SYSTEM_PARTITION) ?? emptyPartition, nowMs)
   }
 
   /**
@@ -362,7 +362,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     const options: GroupOptions = { ...groupTuningOf(tuning), partition, self, preferred }
     // The voters are unknown if the partition was merged away and these records are damaged. A dummy voter then keeps this replica a non-voter.
     const configuration = boot.group.configuration ?? { index: toLogIndex(0), voters: initialVoters ?? [toMemberId(self + 1)], learners: [] }
-    this.#retired.returned(partition)
+    this.retired.returned(partition)
     if (boot.group.configuration === undefined && boot.failure === undefined) commit.put(logStartKey(partition), encodeLogStart(partition, { ...boot.group.logStart, configuration }))
     const records = new LogRecords(partition, commit, boot.records)
     const replica = new Replica(this.#replicaParts, listener, machine, records, tuning.lazyFlushMs, options, { ...boot.group, configuration, initialLeader, promisedMs }, nowMs)

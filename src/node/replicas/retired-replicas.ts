@@ -1,7 +1,7 @@
 import type { BucketRange, LogIndex, PartitionId } from '../../base/index.js'
 import { encodeRetired, hardStateKey, logRange, retiredKey } from '../../disk-format/index.js'
 import type { HardState } from '../../../protocols/replication/index.js'
-import type { Disk, KeyRange, Turn } from '../../ports/index.js'
+import type { Effects, KeyRange } from '../../ports/index.js'
 import type { PartitionBoot } from '../persistence/boot.js'
 import { emptyPartition } from '../persistence/boot.js'
 import type { BucketOwners } from './bucket-owners.js'
@@ -13,10 +13,9 @@ import { stateRanges } from '../persistence/state-ranges.js'
 /** The parts of the node that the deletion of retired replicas needs. */
 export interface RetiredReplicasParts {
   readonly commit: GroupCommit
-  readonly disk: Disk
+  readonly effects: Effects
   readonly sides: Pick<BucketSides, 'now'>
   readonly buckets: BucketOwners
-  readonly turn: Pick<Turn, 'input' | 'diskFailed'>
   readonly owner: Pick<ReplicaSetOwner, 'replicasMayStart'>
   /**
    * Whether the cluster map places a replica of the partition on this node. If so, a new replica is waiting for the retired one's data to be
@@ -90,7 +89,7 @@ export class RetiredReplicas {
   #clear (partition: PartitionId, buckets: BucketRange | undefined): void {
     if (buckets !== undefined) this.#parts.buckets.claim(partition, buckets)
     // The log's key range is cleared too: the log was already deleted record by record, but that misses any damaged records.
-    this.#clearRanges(partition, [logRange(partition), ...stateRanges(partition, buckets, this.#parts.sides.now)], 0)
+    this.clearRanges(partition, [logRange(partition), ...stateRanges(partition, buckets, this.#parts.sides.now)])
   }
 
   /**
@@ -111,22 +110,15 @@ export class RetiredReplicas {
   }
 
   /**
-   * Deletes one range after another. After a crash, all ranges can safely be deleted again, because no new replica uses them before the last one is
-   * deleted.
+   * Deletes the first of these ranges. When that is done, the node calls this method again with the rest. After a crash, all ranges can safely be
+   * deleted again, because no new replica uses them before the last one is deleted.
    */
-  #clearRanges (partition: PartitionId, ranges: readonly KeyRange[], at: number): void {
-    const range = ranges[at]
+  clearRanges (partition: PartitionId, [range, ...rest]: readonly KeyRange[]): void {
     if (range === undefined) {
       this.#cleared(partition)
       return
     }
-    const { disk, turn, isPlacedHere } = this.#parts
-    disk.clear(range, (error) => {
-      const proceed = (): void => {
-        if (error !== undefined) turn.diskFailed(error)
-        else this.#clearRanges(partition, ranges, at + 1)
-      }
-      turn.input({ kind: 'work-done', work: 'clear-retired', partition, proceed })
-    }, () => isPlacedHere(partition))
+    const { effects, isPlacedHere } = this.#parts
+    effects.ask({ kind: 'clear-range', range, completion: { kind: 'retired-range-cleared', partition, rest }, isAwaited: () => isPlacedHere(partition) })
   }
 }

@@ -1,6 +1,6 @@
 import type { PeerId } from '../../base/index.js'
 import { channelLimits } from '../../ports/index.js'
-import type { Transport } from '../../ports/index.js'
+import type { TransportReader } from '../../ports/index.js'
 import { SMALL_VALUE_BYTES_MAX } from '../connections/outbox.js'
 import type { ClientRequest } from './client-request.js'
 
@@ -29,9 +29,9 @@ export class ForwardedRequests {
   readonly #requests = new Map<number, ClientRequest>()
   /** The total size of the values in these requests, for each receiver that has any. */
   readonly #bytes = new Map<PeerId, number>()
-  readonly #transport: Pick<Transport, 'arrivedValueBytes'>
+  readonly #transport: Pick<TransportReader, 'arrivedValueBytes'>
 
-  constructor (transport: Pick<Transport, 'arrivedValueBytes'>) {
+  constructor (transport: Pick<TransportReader, 'arrivedValueBytes'>) {
     this.#transport = transport
   }
 

@@ -4,7 +4,7 @@ import { partitionAt } from '../../cluster-map/index.js'
 import type { AppliedCommand } from '../../kv/index.js'
 import { bucketOf } from '../../placement/index.js'
 import type { Consistency, KvRequestMessage, KvResponseMessage, WriteOperation } from '../../../protocols/kv/index.js'
-import type { AnswerCallback, KvAnswer, Transport } from '../../ports/index.js'
+import type { AnswerCallback, KvAnswer, TransportReader } from '../../ports/index.js'
 import type { ClusterView } from '../cluster/cluster-view.js'
 import type { Outbox } from '../connections/outbox.js'
 import type { ReplicaSet } from '../replicas/replica-set.js'
@@ -50,7 +50,7 @@ export interface GatewayParts {
   readonly replicas: Pick<ReplicaSet, 'queueAt'>
   /** The replicas on other nodes. */
   readonly locations: ReplicaLocations
-  readonly transport: Pick<Transport, 'isConnected' | 'arrivedValueBytes'>
+  readonly transport: Pick<TransportReader, 'isConnected' | 'arrivedValueBytes'>
   readonly outbox: Outbox
 }
 

@@ -3,7 +3,7 @@ import type { BucketRange, Logger, PeerId } from '../../base/index.js'
 import { encodeInstalling, installingKey, isDataKey } from '../../disk-format/index.js'
 import { decodeSnapshotFrame } from '../../../protocols/snapshot/index.js'
 import type { SnapshotFrame, SnapshotHeader } from '../../../protocols/snapshot/index.js'
-import type { BackgroundWork, Disk, NodeTuning, Proceed, Transport, Turn } from '../../ports/index.js'
+import type { Effects, InstallCompletion, NodeTuning, Turn } from '../../ports/index.js'
 import type { ClusterView } from '../cluster/cluster-view.js'
 import type { BucketSides } from '../persistence/bucket-sides.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
@@ -39,11 +39,10 @@ export interface SnapshotReceiverParts {
   readonly cluster: Pick<ClusterView, 'clusterId' | 'memberOf' | 'isAccepted'>
   readonly replicas: Pick<ReplicaSet, 'get' | 'bucketConflict' | 'freeBuckets' | 'keepSplitOff'>
   readonly commit: GroupCommit
-  readonly disk: Disk
   readonly sides: BucketSides
-  readonly transport: Transport
+  readonly effects: Effects
   readonly log: Logger
-  readonly turn: Pick<Turn, 'input' | 'diskFailed'>
+  readonly turn: Pick<Turn, 'input'>
 }
 
 interface Install {
@@ -104,9 +103,9 @@ export class SnapshotReceiver {
 
   /** A peer has opened a snapshot stream. Only members are accepted. Otherwise outsiders could take all slots, and slaves would get no snapshots. */
   opened (stream: number, peer: PeerId): void {
-    const { cluster, transport } = this.#parts
+    const { cluster, effects } = this.#parts
     if (!cluster.isAccepted(peer) || cluster.memberOf(peer) === undefined) {
-      transport.snapshotClose(stream, 'the sender is not a member here')
+      effects.ask({ kind: 'snapshot-close', stream, error: 'the sender is not a member here' })
       return
     }
     if (this.#installs.size >= this.#installsMax) {
@@ -114,7 +113,7 @@ export class SnapshotReceiver {
       return
     }
     this.#installs.set(stream, { stream, peer, phase: 'header', header: undefined, replica: undefined, draft: undefined, roomBytes: 0, recordCount: 0, arrivedBytes: 0, unstoredBytes: 0, gatheredBytes: 0, isPaused: false })
-    transport.snapshotNext(stream)
+    effects.ask({ kind: 'snapshot-next', stream })
   }
 
   frame (stream: number, payload: Uint8Array, nowMs: number): void {
@@ -137,9 +136,31 @@ export class SnapshotReceiver {
     const install = this.#installs.get(stream)
     if (install === undefined || install.phase === 'finishing') return
     const reason = error ?? 'it ended early'
-    if (error === undefined) this.#parts.transport.snapshotClose(stream, reason) // the sender has closed its end, and waits for an answer
+    if (error === undefined) this.#parts.effects.ask({ kind: 'snapshot-close', stream, error: reason }) // the sender has closed its end, and waits for an answer
     if (install.phase === 'clearing') install.phase = 'abandoned'
     else this.#forget(install, reason)
+  }
+
+  /** Takes the next step of an installation. Does nothing if the installation has ended in the meantime. */
+  completed (completion: InstallCompletion, nowMs: number): void {
+    const install = this.#installs.get(completion.stream)
+    if (install === undefined) return
+    const { header, replica } = install
+    assert(header !== undefined && replica !== undefined, 'a snapshot begins with its header')
+    switch (completion.kind) {
+      case 'old-range-cleared':
+        this.#clear(install, completion.at + 1)
+        return
+      case 'leftovers-cleared':
+        assert(header.slice !== undefined, 'only a partition with buckets has drafts')
+        this.#beginDraft(install, replica, header.slice.range)
+        return
+      case 'disk-filled':
+        this.#abort(install)
+        return
+      case 'records-stored':
+        this.#attempt(install, () => { this.#serve(install, header, replica, nowMs) })
+    }
   }
 
   #step (install: Install, frame: SnapshotFrame, nowMs: number): void {
@@ -213,7 +234,7 @@ export class SnapshotReceiver {
     }
     const draft = joined(replica, range)
     if (!sides.isFree(draft)) {
-      sides.afterNextDeletion(() => { this.#workDone(install, 'clear-draft', () => { this.#beginDraft(install, replica, range) }) })
+      sides.afterNextDeletion(() => { this.#inNextTurn({ kind: 'leftovers-cleared', stream: install.stream }) })
       return
     }
     sides.begin(replica.partition, draft)
@@ -232,8 +253,8 @@ export class SnapshotReceiver {
   #next (install: Install): void {
     const { commit } = this.#parts
     const isSmall = (install.header?.slice?.sizeBytes ?? 0) <= this.#alwaysFitsBytes
-    if (isSmall || commit.freeBytes > 0) this.#parts.transport.snapshotNext(install.stream)
-    else this.#workDone(install, 'abort-snapshot', () => { if (this.#installs.has(install.stream)) this.#abort(install) })
+    if (isSmall || commit.freeBytes > 0) this.#parts.effects.ask({ kind: 'snapshot-next', stream: install.stream })
+    else this.#inNextTurn({ kind: 'disk-filled', stream: install.stream })
   }
 
   #abort (install: Install): void {
@@ -241,9 +262,8 @@ export class SnapshotReceiver {
     this.#fail(install, 'the disk of this node has no room at the moment')
   }
 
-  #workDone ({ header }: Install, work: BackgroundWork, proceed: Proceed): void {
-    assert(header !== undefined, 'a snapshot begins with its header')
-    this.#parts.turn.input({ kind: 'work-done', work, partition: header.partition, proceed })
+  #inNextTurn (completion: InstallCompletion): void {
+    this.#parts.turn.input({ kind: 'work-done', completion })
   }
 
   /** Returns an error message if another snapshot is being written to some of these buckets, otherwise undefined. */
@@ -271,12 +291,8 @@ export class SnapshotReceiver {
       this.#next(install)
       return
     }
-    this.#parts.disk.clear(range, (error) => {
-      this.#workDone(install, 'clear-replaced', () => {
-        if (error !== undefined) this.#parts.turn.diskFailed(error)
-        else this.#clear(install, at + 1)
-      })
-    }, () => true) // urgent: until the new state is complete, the partition has one copy fewer
+    const completion = { kind: 'old-range-cleared', stream: install.stream, at } as const
+    this.#parts.effects.ask({ kind: 'clear-range', range, completion, isAwaited: () => true }) // urgent: until the new state is complete, the partition has one copy fewer
   }
 
   #records (install: Install, frame: SnapshotFrame & { kind: 'records' }): void {
@@ -319,14 +335,12 @@ export class SnapshotReceiver {
       this.#serve(install, header, replica, nowMs)
       return
     }
-    this.#parts.commit.afterUrgentFlush(() => {
-      this.#workDone(install, 'store-snapshot', (laterMs) => { if (this.#installs.has(install.stream)) this.#attempt(install, () => { this.#serve(install, header, replica, laterMs) }) })
-    })
+    this.#parts.commit.afterUrgentFlush(() => { this.#inNextTurn({ kind: 'records-stored', stream: install.stream }) })
   }
 
   /** Called when all records are on the disk: completes the new state, and removes the marker. */
   #serve (install: Install, header: SnapshotHeader, replica: Replica, nowMs: number): void {
-    const { commit, transport } = this.#parts
+    const { commit, effects } = this.#parts
     if (replica.failure !== undefined) throw new DecodeError(`partition ${replica.partition} has ended on this node: ${replica.failure}`)
     replica.machine.checkInstall(header)
     if (install.draft !== undefined) this.#replaceOld(install, install.draft, header, replica, nowMs)
@@ -338,7 +352,7 @@ export class SnapshotReceiver {
     commit.delete(installingKey(header.partition))
     commit.afterUrgentFlush(() => {
       this.#end(install)
-      transport.snapshotClose(install.stream, undefined)
+      effects.ask({ kind: 'snapshot-close', stream: install.stream, error: undefined })
       this.#parts.log.info('installed a snapshot', { partition: header.partition, lastIndex: header.lastIndex, records: install.recordCount })
     })
   }
@@ -362,7 +376,7 @@ export class SnapshotReceiver {
   }
 
   #fail (install: Install, reason: string): void {
-    this.#parts.transport.snapshotClose(install.stream, reason)
+    this.#parts.effects.ask({ kind: 'snapshot-close', stream: install.stream, error: reason })
     this.#forget(install, reason)
   }
 

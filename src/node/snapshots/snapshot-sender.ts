@@ -1,11 +1,11 @@
 import { DecodeError } from '../../base/index.js'
-import type { ClusterId, Logger, LogIndex, MemberId, PartitionId, Term } from '../../base/index.js'
+import type { ClusterId, Logger, LogIndex, MemberId, PartitionId, PeerId, Term } from '../../base/index.js'
 import { ALL_FRONT, dataKeyOn, decodeReplicaState, decodeSides, decodeValueRecord, isDataKey, replicaStateKey, sidesKey, verifiedPayload } from '../../disk-format/index.js'
 import type { LoggedConfiguration } from '../../../protocols/replication/index.js'
 import { encodeSnapshotFrame } from '../../../protocols/snapshot/index.js'
 import type { SnapshotHeader, SnapshotRecord } from '../../../protocols/snapshot/index.js'
 import { DiskError, snapshotLimits } from '../../ports/index.js'
-import type { Disk, DiskSnapshot, Transport, Turn } from '../../ports/index.js'
+import type { DiskReader, DiskSnapshot, Effects, Turn } from '../../ports/index.js'
 import { isMember } from '../../replication/index.js'
 import type { ClusterView } from '../cluster/cluster-view.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
@@ -106,10 +106,17 @@ export interface SnapshotSenderParts {
   readonly cluster: ClusterView
   readonly replicas: ReplicaSet
   readonly commit: GroupCommit
-  readonly disk: Disk
-  readonly transport: Transport
+  readonly disk: DiskReader
+  readonly effects: Effects
   readonly log: Logger
   readonly turn: Turn
+}
+
+/** A snapshot that is being sent. */
+interface Transfer {
+  readonly replica: Replica
+  readonly to: MemberId
+  readonly peer: PeerId
 }
 
 /** Sends snapshots to slaves that need entries which are no longer in the master's log. */
@@ -119,6 +126,9 @@ export class SnapshotSender {
   readonly #receivers = new Map<PartitionId, Set<MemberId>>()
   /** For each member, the partitions whose snapshots are waiting because all slots for that member are in use. */
   readonly #waiting = new Map<MemberId, Set<PartitionId>>()
+  /** The snapshots that are being sent, by their numbers. */
+  readonly #transfers = new Map<number, Transfer>()
+  #lastTransfer = 0
 
   constructor (parts: SnapshotSenderParts) {
     this.#parts = parts
@@ -126,7 +136,7 @@ export class SnapshotSender {
 
   /** Sends a member the state of a partition, unless a snapshot of the partition is already being sent to that member. */
   send (partition: PartitionId, to: MemberId): void {
-    const { cluster, replicas, commit, disk, transport, log, turn } = this.#parts
+    const { cluster, replicas, commit, disk, effects, turn } = this.#parts
     const replica = replicas.get(partition)
     const peer = cluster.peerOf(to)
     const { clusterId } = cluster
@@ -139,6 +149,8 @@ export class SnapshotSender {
     if (progress === undefined) return // still being sent: a large snapshot takes longer than the interval between two requests for it
     const receivers = this.#receivers.get(partition) ?? new Set()
     this.#receivers.set(partition, receivers.add(to))
+    const transfer = ++this.#lastTransfer
+    this.#transfers.set(transfer, { replica, to, peer })
     const { freeBytes } = commit
     const problem = (): string | undefined => {
       if (replica.failure !== undefined || !isMember(replica.group.configuration, to)) return 'its receiver was removed from the group'
@@ -146,18 +158,28 @@ export class SnapshotSender {
       return commit.freeBytes < freeBytes / 2 ? 'this node\'s disk is getting full' : undefined
     }
     const frames = snapshotFrames(() => disk.snapshot(), { clusterId, partition, term: replica.group.term }, (index) => replica.group.configurationAt(index), problem, (reason) => {
-      turn.input({ kind: 'work-done', work: 'read-state', partition, proceed: () => { replica.readFailed(reason) } })
+      turn.input({ kind: 'work-done', completion: { kind: 'snapshot-unreadable', transfer, reason } })
     })
-    transport.sendSnapshot(peer, counted(frames, progress), (error) => {
-      const proceed = (nowMs: number): void => {
-        if (error !== undefined) log.warn('a snapshot was not delivered', { partition, to: peer, reason: error })
-        receivers.delete(to)
-        if (receivers.size === 0) this.#receivers.delete(partition)
-        replica.snapshotSent(to, error === undefined, nowMs)
-        this.#sendNext(to, nowMs)
-      }
-      turn.input({ kind: 'work-done', work: 'send-snapshot', partition, proceed })
-    }, () => replica.isSnapshotUrgent)
+    effects.ask({ kind: 'send-snapshot', peer, transfer, frames: counted(frames, progress), isUrgent: () => replica.isSnapshotUrgent })
+  }
+
+  /** Called if the state for a snapshot cannot be read from this node's disk. */
+  unreadable (transfer: number, reason: string): void {
+    this.#transfers.get(transfer)?.replica.readFailed(reason)
+  }
+
+  /** Called when the transfer of a snapshot has ended. @param error undefined if the receiver has the whole snapshot */
+  sent (transfer: number, error: string | undefined, nowMs: number): void {
+    const ended = this.#transfers.get(transfer)
+    if (ended === undefined) return
+    this.#transfers.delete(transfer)
+    const { replica, replica: { partition }, to, peer } = ended
+    if (error !== undefined) this.#parts.log.warn('a snapshot was not delivered', { partition, to: peer, reason: error })
+    const receivers = this.#receivers.get(partition)
+    receivers?.delete(to)
+    if (receivers?.size === 0) this.#receivers.delete(partition)
+    replica.snapshotSent(to, error === undefined, nowMs)
+    this.#sendNext(to, nowMs)
   }
 
   /**

@@ -13,7 +13,7 @@ import type { SnapshotHeader } from '../../../protocols/snapshot/index.js'
 import type { BucketSides } from '../persistence/bucket-sides.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import type { AppliedPosition, Machine } from './machine.js'
-import type { Disk } from '../../ports/index.js'
+import type { DiskReader } from '../../ports/index.js'
 
 /**
  * Applied changes are kept in memory, and are written to the disk once they affect this many keys. With a higher value, fewer disk batches contain
@@ -60,7 +60,7 @@ export interface Neighbours {
 export interface KvMachineParts {
   readonly commit: GroupCommit
   readonly sides: Pick<BucketSides, 'dataKey'>
-  readonly disk: Disk
+  readonly disk: DiskReader
   readonly overlay: ValueOverlay
   readonly log: Logger
   readonly results: ResultListener
