@@ -1,0 +1,159 @@
+import { deserialize, serialize } from 'node:v8'
+import { silentLogger } from '../../src/base/index.js'
+import { NodeDriver } from '../../src/node/index.js'
+import type { NodePorts } from '../../src/node/index.js'
+import type { NodeEffect, NodeInput } from '../../src/ports/index.js'
+import { World } from '../../sim/world/world.js'
+import { expect, suite } from '../harness.js'
+import { ask, ends, filled, isReady } from './scaling-world.js'
+
+type Start = ConstructorParameters<typeof NodeDriver>
+/** An input without its callbacks, or the time of a turn. */
+type Step = NodeInput | number
+
+/** Copies plain data, and throws if it contains a function. */
+const copy = <Data>(data: Data): Data => deserialize(serialize(data)) as Data
+
+const print = (effect: NodeEffect): string =>
+  JSON.stringify(effect, (_name, value: unknown) => value instanceof Uint8Array ? Buffer.from(value).toString('base64') : value)
+
+/** Replaces each method of the node's disk and transport with a call of `read`, which gets the original call. */
+function withReads (ports: NodePorts, read: <Result>(original: () => Result) => Result): NodePorts {
+  const { disk, transport } = ports
+  return {
+    ...ports,
+    disk: {
+      batchBytesMax: disk.batchBytesMax,
+      get: (key) => read(() => disk.get(key)),
+      freeBytes: (pendingBytes) => read(() => disk.freeBytes(pendingBytes)),
+      room: (pendingBytes) => read(() => disk.room(pendingBytes)),
+      snapshot: () => disk.snapshot() // opened only when the transport reads the frames of a snapshot, which a replay does not do
+    },
+    transport: {
+      self: transport.self,
+      multiaddrs: () => read(() => transport.multiaddrs()),
+      isConnected: (peer) => read(() => transport.isConnected(peer)),
+      arrivedValueBytes: (peer) => read(() => transport.arrivedValueBytes(peer))
+    }
+  }
+}
+
+/** Everything that one process of a node received from outside, and the effects that it asked for. */
+class Recording {
+  readonly steps: Step[] = []
+  readonly effects: string[] = []
+  readonly #reads: unknown[] = []
+  #start: Start | undefined
+  /** False between turns. Inputs that a node gives itself during a turn are not recorded, because a replay produces them again. */
+  #isRunning = false
+
+  /** A main loop that records into this object. */
+  get Driver (): typeof NodeDriver {
+    const [begin, run, note] = [this.#begin.bind(this), this.#run.bind(this), this.#note.bind(this)]
+    const started = (): void => { this.#isRunning = false }
+    return class extends NodeDriver {
+      constructor (...start: Start) {
+        super(...begin(start))
+        started()
+      }
+
+      override input (input: NodeInput): void {
+        note(input)
+        super.input(input)
+      }
+
+      override turn (nowMs: number): void {
+        note(nowMs)
+        run(() => { super.turn(nowMs) })
+      }
+    }
+  }
+
+  #begin ([options, boot, ports, nowMs]: Start): Start {
+    this.#start = [options, copy(boot), ports, nowMs]
+    this.#isRunning = true
+    const recorded = withReads(ports, (original) => {
+      const result = original()
+      if (this.#isRunning) this.#reads.push(copy(result))
+      return result
+    })
+    const ask = (effect: NodeEffect): void => {
+      this.effects.push(print(effect))
+      ports.effects.ask(effect)
+    }
+    return [options, boot, { ...recorded, effects: { ask } }, nowMs]
+  }
+
+  #run (turn: () => void): void {
+    this.#isRunning = true
+    turn()
+    this.#isRunning = false
+  }
+
+  #note (step: Step): void {
+    if (!this.#isRunning) this.steps.push(copy(typeof step !== 'number' && 'answer' in step ? { ...step, answer: undefined as never } : step))
+  }
+
+  /** Runs the steps on a new node that has no disk and no network. @returns the effects that this node asks for */
+  replay (steps = this.steps): string[] {
+    expect.ok(this.#start)
+    const [options, boot, ports, nowMs] = this.#start
+    const effects: string[] = []
+    const reads = copy(this.#reads).values()
+    const driver = new NodeDriver(options, copy(boot), {
+      ...withReads(ports, () => reads.next().value as never),
+      effects: { ask (effect) { effects.push(print(effect)) } },
+      scheduler: { requestTurn () {}, whenSent () {}, wakeAt () {} },
+      log: silentLogger,
+      fatal () {},
+      departed () {}
+    }, nowMs)
+    for (const step of copy(steps)) {
+      if (typeof step === 'number') driver.turn(step)
+      else driver.input('answer' in step ? { ...step, answer () {} } : step)
+    }
+    return effects
+  }
+}
+
+/** Records four nodes. Three of them take writes and split their partitions; then the fourth joins, and some copies move to it. */
+async function record (): Promise<readonly Recording[]> {
+  const world = new World({ seed: 'replay' })
+  const recordings: Recording[] = []
+  const start = async (name: string): Promise<void> => {
+    if (name === 'a') world.add(name, { kind: 'lone', partitions: 2, replicas: 3 })
+    else world.add(name, { kind: 'joiner' }, [world.node('a').address])
+    const recording = new Recording()
+    recordings.push(recording)
+    world.node(name).Driver = recording.Driver
+    world.start(name)
+    await isReady(world, name)
+  }
+  for (const name of 'abc') await start(name)
+  await filled(world, 20)
+  expect.is(await ask(world, 'a', 4), undefined)
+  await ends(world)
+  await start('d')
+  expect.ok(await world.until(() => world.running().every(({ driver }) => driver?.status().partitions.replicas === 3), 60_000), 'the copies are spread')
+  await world.run(1000)
+  return recordings
+}
+
+let recorded: Promise<readonly Recording[]> | undefined
+
+suite('the recorded inputs of a node', ({ test }) => {
+  test('can be replayed without disk and network, and cause the same effects in the same order', async () => {
+    const recordings = await (recorded ??= record())
+    for (const recording of recordings) expect.equal(recording.replay(), recording.effects)
+    const completions = new Set(recordings.flatMap(({ steps }) => steps.flatMap((step) => typeof step !== 'number' && step.kind === 'work-done' ? [step.completion.kind] : [])))
+    expect.equal([...completions].sort(), ['old-range-cleared', 'retired-range-cleared', 'snapshot-sent'])
+  })
+
+  test('cause other effects if one of them is left out', async () => {
+    const [recording] = await (recorded ??= record())
+    expect.ok(recording)
+    const write = recording.steps.findIndex((step) => typeof step !== 'number' && step.kind === 'write')
+    const untilWrite = recording.steps.slice(0, recording.steps.findIndex((step, at) => at > write && typeof step === 'number') + 1)
+    expect.ok(recording.replay(untilWrite).join() !== recording.replay(untilWrite.filter((_, at) => at !== write)).join())
+  })
+})
