@@ -40,8 +40,8 @@ What to run
   --scaling            partitions split and merge during all kinds of faults
   --leases             masters read under leases, and clocks drift as far as the configured bound
   --losses             machines are lost for good and may be replaced, while partitions split, merge and move
-  --edits              files are edited and copied, commands disagree with them, and the newest request must win
-  --time 30s           virtual time of faults (default 10s)
+  --edits              configuration files and operators' commands ask for different settings; the newest request must win
+  --time 30s           how long faults are injected, in virtual time (default 10s)
   --nodes N --ops N    nodes, and operations a second, instead of random numbers
   --list               lists the scenario files
 

@@ -152,10 +152,10 @@ export class ClusterChecks implements ClusterHistory {
   #holds (node: NodeModel, replica: ReplicaModel): void {
     const { partition, range, stateRecord, installing } = replica
     const rival = node.data.rival(replica)
-    if (rival !== undefined) this.#reporter.report('one-holder', node.name, partition, `it has buckets ${range?.first} to ${range?.last}, of which partition ${rival.partition} has some on the same disk`)
+    if (rival !== undefined) this.#reporter.report('one-holder', node.name, partition, `its buckets ${range?.first} to ${range?.last} overlap those of partition ${rival.partition} on the same disk`)
     if (stateRecord === undefined || range === undefined || installing || replica.isStateDamaged) return
     const wrong = decodeReplicaState(toPartitionId(partition), stateRecord).slice?.keyCounts.findIndex((count, at) => count !== node.data.countOf(range.first + at)) ?? -1
-    if (wrong !== -1) this.#reporter.report('key-count', node.name, partition, `it counts the keys of bucket ${range.first + wrong} wrong, of which there are ${node.data.countOf(range.first + wrong)}`)
+    if (wrong !== -1) this.#reporter.report('key-count', node.name, partition, `its key count for bucket ${range.first + wrong} is wrong: the bucket has ${node.data.countOf(range.first + wrong)} keys`)
   }
 
   /**

@@ -14,5 +14,5 @@ export function planProblem ({ partitions, plan }: MapView): string | undefined 
   if (goal !== undefined && partitions.length !== goal) return `the last plan led to ${goal} partitions, but there are ${partitions.length}`
   const size = BUCKET_COUNT / partitions.length
   const odd = partitions.find(({ range }, place) => range.first !== place * size || range.last !== (place + 1) * size - 1)
-  return odd === undefined ? undefined : `partition ${odd.id} has buckets ${odd.range.first} to ${odd.range.last} of ${partitions.length} partitions`
+  return odd === undefined ? undefined : `partition ${odd.id} has buckets ${odd.range.first} to ${odd.range.last}, which is not its range when there are ${partitions.length} equal partitions`
 }

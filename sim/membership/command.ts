@@ -7,8 +7,8 @@ export const MEMBERSHIP_USAGE = `usage: npm run sim -- membership [options]
 
   --workload W1,W2…    rows of src/membership/DESIGN.md, "Figures" (default: all)
   --seed TEXT          (default 1)
-  --seeds N            runs per cell instead of the workload's own number
-  --full               everything the specification names: hours
+  --seeds N            runs for each combination of parameters (default: set by the workload)
+  --full               run every case in the specification (takes hours)
   --mode MODE          ${MODES.join(', ')}
   --alpha N --beta N   Lifeguard's parameters instead of the mode's own
   --markdown           rows for src/membership/DESIGN.md

@@ -1,6 +1,6 @@
 import type { Row } from './metrics.js'
 
-const HEADINGS = ['metric', 'published', 'owed', 'measured', ''] as const
+const HEADINGS = ['metric', 'published', 'target', 'measured', ''] as const
 
 const cellsOf = (row: Row): string[] => [row.metric, row.published, row.target, row.measured, verdictOf(row.isMet)]
 

@@ -19,7 +19,7 @@ export const USAGE = `usage: npm run sim:mutants -- [options]
 Plants one fault after the other into a copy of the compiled program and runs the simulator on it until it fails.
 Writes the table in sim/README.md. Fails if a mutant survives, or the unmodified program raises an alarm.
 
-  --only ID,ID      these mutants, or areas (their rows of the table are replaced)
+  --only ID,ID      only these mutants, or all mutants of these areas (only their rows of the table are replaced)
   --seeds N         at most N seeds for each mutant, even if its own limit is higher
   --control N       random scenarios for the unmodified program (default 100; 0 with --only)
   --jobs 1|2        number of mutants tried in parallel (default 1)

@@ -85,7 +85,7 @@ async function run (mutants: readonly Mutant[], { seedsMax, control: controlSeed
     bar.clear()
     for (const [name, text] of control.alarms) process.stdout.write(`ALARM without any mutant, ${name}: ${text}\n`)
     const killed = outcomes.filter(({ result }) => result.kind === 'killed').length
-    process.stdout.write(`${killed} of ${mutants.length} mutants killed, ${control.alarms.size} alarms without any\n`)
+    process.stdout.write(`${killed} of ${mutants.length} mutants killed, ${control.alarms.size} alarms in the unmodified program\n`)
     if (!isDry) writeTable(outcomes, only === undefined ? controlRow(control.alarms.size, controlled.runs, controlled.seconds) : undefined)
     return killed === mutants.length && control.alarms.size === 0 ? OK : FAILED
   } finally {
@@ -100,7 +100,7 @@ async function runControl (control: Control, mutants: readonly Mutant[], seeds: 
   for (const scenario of scenarios) await control.passes({ scenario: scenarioFile(checkout.root, scenario), from: 1, count: 1 })
   await control.runSeeds(seeds)
   const seconds = (performance.now() - startMs) / 1000
-  process.stdout.write(`${'unmodified'.padEnd(44)} ${seconds.toFixed(1).padStart(7)} s  ${control.alarms.size} alarms in ${seeds} random scenarios and ${scenarios.length} scenarios\n`)
+  process.stdout.write(`${'unmodified'.padEnd(44)} ${seconds.toFixed(1).padStart(7)} s  ${control.alarms.size} alarms in ${seeds} random scenarios and ${scenarios.length} scenario files\n`)
   return { runs: seeds + scenarios.length, seconds }
 }
 

@@ -203,7 +203,7 @@ export class Link {
       end.noticeIn(this.#options.cutNoticedUs, 'no answer')
     } else if (frame.isCorrupt) {
       end.isBroken = true
-      end.other.close('a frame was changed under way')
+      end.other.close('a frame was corrupted in transit')
     } else if (channel !== undefined && payload !== undefined) end.other.receive(channel, payload)
     else frame.onArrival?.()
   }

@@ -8,7 +8,7 @@ export function optionRows (scenario: Scenario): Array<readonly [string, string]
   const rows: Array<readonly [string, string]> = [
     ['nodes', String(nodes)],
     ['partitions', String(partitions)],
-    ['replica groups', groups === undefined ? 'one of all' : groups.map((group) => group.join(' ')).join(' | ')],
+    ['replica groups', groups === undefined ? 'one group with all nodes' : groups.map((group) => group.join(' ')).join(' | ')],
     ['duration', msOf(durationUs)],
     ['steps', String(steps.length)],
     ['flush', `${msText(disk.flushUsMin)}–${msOf(disk.flushUsMax)}`],

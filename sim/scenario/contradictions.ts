@@ -27,9 +27,9 @@ export function findContradictions (scenario: Scenario, steps: readonly LocatedS
   for (const { step: { when, action }, at: stepAt } of steps) {
     const fromUs = when.kind === 'at' ? when.atUs : when.fromUs
     if (fromUs > durationUs) report(stepAt, `this step begins at ${writeDuration(fromUs)} at the earliest, after the end of the scenario (duration ${writeDuration(durationUs)})`)
-    if ((action.do === 'restore' || action.do === 'copy') && action.from !== undefined && !images.has(action.from)) report(stepAt, `no step takes an image as ${quote(action.from)}`)
+    if ((action.do === 'restore' || action.do === 'copy') && action.from !== undefined && !images.has(action.from)) report(stepAt, `no step takes an image named ${quote(action.from)}`)
     if (action.do === 'disk' && (action.fault === 'slow') !== (action.factor !== undefined)) {
-      report(stepAt, action.fault === 'slow' ? 'disk.factor is missing: how many times slower' : `disk.factor belongs to the fault slow, not to ${action.fault}`)
+      report(stepAt, action.fault === 'slow' ? 'disk.factor is missing: how many times slower' : `disk.factor applies only to the fault "slow", not to "${action.fault}"`)
     }
   }
 }

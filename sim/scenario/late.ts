@@ -25,5 +25,5 @@ export function reportJoiners ({ late, joiners, groups }: Scenario, report: (mes
   const known = joiners.find((name) => late.includes(name) || groups?.some((group) => group.includes(name)) === true)
   if (twice !== undefined) report(`joiners names ${twice} twice`)
   else if (joiners.includes('node1')) report('node1 founds the cluster and cannot join it')
-  else if (known !== undefined) report(`the configuration does not name ${known}, which joins: no group and no list of late nodes may`)
+  else if (known !== undefined) report(`${known} is a joiner, so it must not be listed in a replica group or in late`)
 }

@@ -88,7 +88,7 @@ export function readSteps (located: Located, context: Context): LocatedStep[] {
     const when: Read<When> = item.kind === 'mapping' ? readWhen(mapping, previous, context) : undefined
     const action = item.kind === 'mapping' ? readOnlyAction(mapping, { ...context, hasIt: when?.value.kind === 'on' }) : undefined
     previous = when?.value
-    if (id !== undefined && ids.has(id.value)) context.report(item.at, `another step has the id ${id.value}; steps without one have their position`)
+    if (id !== undefined && ids.has(id.value)) context.report(item.at, `another step has the id ${id.value}; a step without an id gets its position in the list as its id`)
     if (id !== undefined) ids.add(id.value)
     if (id !== undefined && when !== undefined && action !== undefined) steps.push({ step: { id: id.value, when: when.value, action: action.value }, at: item.at })
   }

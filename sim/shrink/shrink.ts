@@ -66,7 +66,7 @@ export async function shrink (scenario: Scenario, first: RunResult, options: Shr
   }
   await leaveOutSteps(() => best, accept)
   const name = `shrunk ${options.seed}`
-  const about = `Given the scenario of seed ${options.seed}, reduced from ${eventsBefore} events to what breaks ${invariant}; then: ${violation.text.split('\n')[0]}`
+  const about = `The scenario of seed ${options.seed}, reduced from ${eventsBefore} events to those needed to break the invariant "${invariant}". The violation: ${violation.text.split('\n')[0]}`
   return { scenario: { ...best, name, about, seed: options.seed }, invariant, eventsBefore, eventsAfter: best.steps.length + (best.clients === undefined ? 0 : first.operations), runs }
 }
 

@@ -168,7 +168,7 @@ suite('sim: membership figures', ({ test }) => {
     }
     const first = run('--workload', 'w4', '--seed', '7')
     expect.is(first.code, 0)
-    expect.match(first.text, /^W4 load.*\n {2}metric +published +owed +measured\n {2}N = 8: .* ok\n/)
+    expect.match(first.text, /^W4 load.*\n {2}metric +published +target +measured\n {2}N = 8: .* ok\n/)
     expect.match(first.log, /virtual seconds per second/)
     expect.is(run('--workload=W4', '--seed=7').text, first.text)
     expect.is.not(run('--workload=W4', '--seed=8').text, first.text)

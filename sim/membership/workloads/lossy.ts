@@ -44,7 +44,7 @@ export function runLossy (lossy: LossyCase, request: WorkloadRequest): WorkloadR
   if (lossy.owesRemoval) {
     rows.push(
       row({ metric: 'faulty members removed everywhere', published: 'never all', decimals, value: removals.faultyRemoved, target: { kind: 'exactly', value: lossy.faulty } }),
-      row({ metric: 'of these considered alive again later', published: 'oscillates', decimals, value: removals.faultyReturned, target: { kind: 'exactly', value: 0 }, note: `${removals.returns} times, each member counted` })
+      row({ metric: 'of these considered alive again later', published: 'oscillates', decimals, value: removals.faultyReturned, target: { kind: 'exactly', value: 0 }, note: `${removals.returns} times, summed over all healthy members` })
     )
   }
   return { rows, virtualS: world.nowMs / 1000 }

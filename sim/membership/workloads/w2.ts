@@ -57,7 +57,7 @@ export function measureInterval (name: ModeName, request: WorkloadRequest, deal 
  */
 export const w2: Workload = {
   id: 'W2',
-  title: 'interval: C of 128 repeatedly block for D and work for I',
+  title: 'interval: some of 128 members repeatedly stall, then work again',
   run: (request) => {
     const name = request.mode ?? 'lifeguard'
     const swim = measureInterval('swim', {...request, alpha: undefined, beta: undefined })
@@ -73,9 +73,9 @@ function rowsOf (mode: string, figures: readonly [number, number, number, number
   const unit = ' %'
   const isSwim = totals === swim
   return [
-    row({ metric: `${mode}: FP of own SWIM`, published: text(figures?.[0]), unit, value: share(totals.falsePositives, swim.falsePositives), target: isSwim ? { kind: 'nothing' } : { kind: 'at most', value: 1.53 }, note: `${totals.falsePositives} of ${swim.falsePositives} in ${totals.runs} runs` }),
-    row({ metric: `${mode}: FP- of own SWIM`, published: text(figures?.[1]), unit, value: share(totals.falsePositivesAtHealthy, swim.falsePositivesAtHealthy), target: isSwim ? { kind: 'nothing' } : { kind: 'at most', value: 1.89 }, note: `${totals.falsePositivesAtHealthy} of ${swim.falsePositivesAtHealthy}` }),
-    row({ metric: `${mode}: messages of own SWIM`, published: text(figures?.[2]), unit, value: share(totals.messages, swim.messages), target: isSwim ? { kind: 'nothing' } : { kind: 'at most', value: 115 }, note: `${Math.round(totals.messages / totals.runs)} per run` }),
-    row({ metric: `${mode}: bytes of own SWIM`, published: text(figures?.[3]), unit, value: share(totals.bytes, swim.bytes), target: { kind: 'nothing' }, note: 'first seed' })
+    row({ metric: `${mode}: FP, relative to our plain SWIM`, published: text(figures?.[0]), unit, value: share(totals.falsePositives, swim.falsePositives), target: isSwim ? { kind: 'nothing' } : { kind: 'at most', value: 1.53 }, note: `${totals.falsePositives} of ${swim.falsePositives} in ${totals.runs} runs` }),
+    row({ metric: `${mode}: FP-, relative to our plain SWIM`, published: text(figures?.[1]), unit, value: share(totals.falsePositivesAtHealthy, swim.falsePositivesAtHealthy), target: isSwim ? { kind: 'nothing' } : { kind: 'at most', value: 1.89 }, note: `${totals.falsePositivesAtHealthy} of ${swim.falsePositivesAtHealthy}` }),
+    row({ metric: `${mode}: messages, relative to our plain SWIM`, published: text(figures?.[2]), unit, value: share(totals.messages, swim.messages), target: isSwim ? { kind: 'nothing' } : { kind: 'at most', value: 115 }, note: `${Math.round(totals.messages / totals.runs)} per run` }),
+    row({ metric: `${mode}: bytes, relative to our plain SWIM`, published: text(figures?.[3]), unit, value: share(totals.bytes, swim.bytes), target: { kind: 'nothing' }, note: 'first seed' })
   ]
 }

@@ -35,7 +35,7 @@ export function runJoins (seed: string, mode: ReturnType<typeof modeOf>, resets:
 /** A workload in which members join the cluster over a bad network. */
 export const w7: Workload = {
   id: 'W7',
-  title: '17 join one after another while 10 % of all sends are late',
+  title: '17 members join one after another while 10 % of all sends are late',
   run: (request) => {
     const mode = modeOf(request.mode ?? 'gokeydb', request)
     let virtualS = 0

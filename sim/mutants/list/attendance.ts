@@ -9,7 +9,7 @@ export const attendanceMutants: readonly Mutant[] = [
   {
     id: 'vote-waits-for-the-lost',
     area: 'map',
-    about: 'A vote on the map that was promised to one member is given to no other, even if that member is lost before it can vote.',
+    about: 'A voter\'s seat in the system partition that was promised to one member is given to no other, even if that member is lost before it becomes a voter.',
     breaks: 'the remaining nodes are soon as safe as their number allows',
     file: 'src/node/rebalancing/coordinator.ts',
     find: 'const seated = placement.voters',
@@ -87,7 +87,7 @@ export const attendanceMutants: readonly Mutant[] = [
   {
     id: 'who-missed-a-merge-is-believed',
     area: 'scaling',
-    about: 'A replica that was away while partitions merged merges its own outdated copies of them.',
+    about: 'A replica that missed a merge carries it out later with its own outdated copies of the partitions.',
     breaks: 'replicas with the same applied index have the same state',
     file: 'src/node/replicas/split-and-merge.ts',
     find: 'machine === undefined || !replica.catchUpWith(command) || machine.sealed !== command.seal',

@@ -7,7 +7,7 @@ export const commitMutants: readonly Mutant[] = [
     id: 'commit-of-earlier-term-entry-by-counting',
     area: 'commit',
     about: 'An entry of an earlier term is committed as soon as a majority has it (Raft paper, figure 8).',
-    breaks: 'committed entries stay',
+    breaks: 'committed entries are never overwritten',
     file: 'src/replication/leadership.ts',
     find: 'if (index <= commitIndex || log.termAt(index) !== term) return',
     replace: 'if (index <= commitIndex || log.termAt(index) === undefined) return',

@@ -15,7 +15,7 @@ export const determinismMutants: readonly Mutant[] = [
   {
     id: 'chance-in-a-core',
     area: 'determinism',
-    about: 'A core uses random numbers of its own.',
+    about: 'The membership protocol uses Math.random instead of the seeded generator.',
     breaks: 'a run depends only on its seed',
     file: 'src/membership/view-exchange.ts',
     find: 'parts.random.between(1, parts.options.syncIntervalMs)',
@@ -35,7 +35,7 @@ export const determinismMutants: readonly Mutant[] = [
   {
     id: 'process-id-in-a-core',
     area: 'determinism',
-    about: 'The numbers of read requests start at the process id: no guard notices that, only the traces of two processes differ.',
+    about: 'The ids of read requests depend on the process id. No check notices that during a run: it shows only when two processes run the same seed.',
     breaks: 'a run depends only on its seed',
     file: 'src/replication/forwarded-reads.ts',
     find: 'this.#nextRequest = state.random.uint32() * 0x10000',

@@ -53,7 +53,7 @@ export const durabilityMutants: readonly Mutant[] = [
     id: 'candidate-asks-before-its-vote-is-durable',
     area: 'durability',
     about: 'A candidate asks for votes in a term that is not on its own disk.',
-    breaks: 'a term is durable before anything is said in it',
+    breaks: 'a term is durable before any message of that term is sent',
     file: 'src/replication/candidacy.ts',
     find: 'effects.sendAfter(member, {',
     replace: 'effects.sendNow(member, {',

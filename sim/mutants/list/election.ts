@@ -63,7 +63,7 @@ export const electionMutants: readonly Mutant[] = [
     id: 'elections-refused-by-nobody',
     area: 'election',
     about: 'Voters take part in an election although they receive their master\'s heartbeats.',
-    breaks: 'a node that returns from a cut does not depose the master',
+    breaks: 'a node that was cut off from the network does not depose the master when it reconnects',
     file: 'src/replication/receive.ts',
     find: "if (message.kind === 'vote-request' && !message.transfer && roles.hearsLeader) return false",
     replace: "if (message.kind === 'vote-request' && !message.transfer && roles.hearsLeader && message.preVote) return true",
@@ -102,7 +102,7 @@ export const electionMutants: readonly Mutant[] = [
   {
     id: 'rests-on-the-silent',
     area: 'election',
-    about: 'An unused partition stays quiescent although its master\'s node is silent.',
+    about: 'An idle partition starts no election although its master\'s node has stopped sending heartbeats.',
     breaks: 'a master that is paused or cut off is replaced, even in an idle cluster',
     file: 'src/replication/node-liveness.ts',
     find: 'if (nowMs >= link.heardMs + this.#silenceMsMax) this.disconnected(member)',

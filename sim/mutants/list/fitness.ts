@@ -29,7 +29,7 @@ export const fitnessMutants: readonly Mutant[] = [
   {
     id: 'slow-flushes-forgiven',
     area: 'fitness',
-    about: 'Only a single flush that takes an election timeout counts as slow, not many slow ones in a row.',
+    about: 'A disk counts as slow only if one flush takes an election timeout. Many shorter delays in a row go unnoticed.',
     breaks: 'masterships move to nodes that work',
     file: 'src/node/fitness-monitor.ts',
     find: 'this.#lostMs -= (nowMs - beforeMs) / PROOF_FACTOR',
@@ -66,7 +66,7 @@ export const fitnessMutants: readonly Mutant[] = [
     id: 'flush-holds-writes-back',
     area: 'fitness',
     about: 'Writes wait for the flush in progress, however long it takes.',
-    breaks: 'a batch under way holds others back for a limited time',
+    breaks: 'writes wait only a limited time for the flush in progress',
     file: 'src/node/replicas/commit-delay.ts',
     find: 'const FLUSH_WAIT_MS_MAX = 100',
     replace: 'const FLUSH_WAIT_MS_MAX = 600_000',

@@ -20,7 +20,7 @@ export const leaseMutants: readonly Mutant[] = [
   {
     id: 'restart-forgets-promises',
     area: 'leases',
-    about: 'A process votes at once, although the previous process may have promised not to.',
+    about: 'A restarted node votes at once, although it may have promised before the restart not to vote.',
     breaks: 'linearizable reads',
     file: 'src/node/replicas/replica-set.ts',
     find: 'initialLeader, promisedMs }',
@@ -44,7 +44,7 @@ export const leaseMutants: readonly Mutant[] = [
   {
     id: 'hint-breaks-a-promise',
     area: 'leases',
-    about: 'A slave whose connection to its master closes campaigns soon, despite its promise.',
+    about: 'When its connection to the master closes, a slave soon starts an election, despite its promise.',
     breaks: 'linearizable reads',
     file: 'src/replication/following.ts',
     find: 'const { promiseEndMs, random, options } = this.#state',

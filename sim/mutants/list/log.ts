@@ -6,7 +6,7 @@ export const logMutants: readonly Mutant[] = [
   {
     id: 'follower-truncates-always',
     area: 'log',
-    about: 'A slave always drops its uncommitted entries from an append on, even if they are equal, so that a late append removes acknowledged entries.',
+    about: 'A slave drops its uncommitted entries from the first index of an append onwards, even if they match the new ones. So a late append removes acknowledged entries.',
     breaks: 'an acknowledged entry stays',
     file: 'src/replication/accept-append.ts',
     find: '} else if (log.entryAt(entry.index).term !== entry.term) {',
@@ -17,8 +17,8 @@ export const logMutants: readonly Mutant[] = [
   {
     id: 'no-prev-log-term-check',
     area: 'log',
-    about: 'A slave accepts an append after an entry with the right index, whatever its term.',
-    breaks: 'entries with the same index and term are equal everywhere, and so are all before them',
+    about: 'A slave checks only the index of the entry that precedes an append, not the term of that entry.',
+    breaks: 'if two logs have an entry with the same index and term, they are equal up to and including that entry',
     file: 'src/replication/accept-append.ts',
     find: 'if (!log.has(prevIndex, prevTerm)) {',
     replace: 'if (log.termAt(prevIndex) === undefined) {',

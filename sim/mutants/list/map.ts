@@ -20,7 +20,7 @@ export const mapMutants: readonly Mutant[] = [
     id: 'founds-with-a-minority',
     area: 'map',
     about: 'The first-listed node founds the cluster alone, without the agreement of the others.',
-    breaks: 'a founder without its disk founds no second cluster',
+    breaks: 'a node that founded the cluster and then lost its disk does not start a second cluster',
     file: 'src/cluster-map/founding.ts',
     find: 'if (isAlone) return foundAlone(setup, record)',
     replace: 'if (names.length >= 1) return foundAlone(setup, record)',
@@ -61,7 +61,7 @@ export const mapMutants: readonly Mutant[] = [
   {
     id: 'rolled-out-edit-counts-again',
     area: 'map',
-    about: 'An edit counts as a new request on every node that is restarted with it.',
+    about: 'An edit of the configuration file counts as a new request to change the setting on every node that is restarted with the edited file.',
     breaks: 'rolling out an edit does not undo a later command',
     file: 'src/cluster-map/setting-decisions.ts',
     find: 'positionOf(earlier) >= positionOf(value)',
@@ -72,8 +72,8 @@ export const mapMutants: readonly Mutant[] = [
   {
     id: 'edit-proposes-stale-placement',
     area: 'map',
-    about: 'A file in which only the number of partitions was edited also proposes its placement.',
-    breaks: 'a file proposes only what was edited in it',
+    about: 'If only the number of partitions was edited in a configuration file, the node also requests the unchanged placement of replicas from that file.',
+    breaks: 'a node requests only the settings that were edited in its file',
     file: 'src/cluster-map/setting-decisions.ts',
     find: "due.has('placement') || isCompleted ? file.placement : undefined",
     replace: 'file.placement',

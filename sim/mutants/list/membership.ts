@@ -56,7 +56,7 @@ export const membershipMutants: readonly Mutant[] = [
   {
     id: 'generation-not-compared',
     area: 'membership',
-    about: 'A restarted process does not override the death of the previous one.',
+    about: 'The news that a node has restarted does not override the news that its previous process is dead.',
     breaks: 'after healing all nodes consider each other alive',
     file: 'src/membership/precedence.ts',
     find: 'return a.generation - b.generation || a.incarnation - b.incarnation || ',

@@ -109,7 +109,7 @@ export const readMutants: readonly Mutant[] = [
   {
     id: 'age-without-the-masters-silence',
     area: 'reads',
-    about: 'A master that has lost its quorum still sends its slaves a current time for the age of local reads.',
+    about: 'The age that a slave reports for a local read leaves out the time since a quorum last confirmed its master.',
     breaks: 'the stated age of local reads',
     file: 'src/replication/freshness.ts',
     find: 'asOfMs: this.#timed.atMs - quorumAgeMs',

@@ -66,7 +66,7 @@ export const routingMutants: readonly Mutant[] = [
   {
     id: 'misrouted-accepted',
     area: 'routing',
-    about: 'A node applies requests for one partition\'s buckets to another partition that it has, which accepts the writes.',
+    about: 'A node passes requests to the wrong one of its partitions, and that partition accepts the writes.',
     breaks: 'a key lives in one partition',
     file: 'src/node/replicas/replica-set.ts',
     find: lines('const owner = this.#owners.at(bucket)', '    return owner === undefined'),
@@ -126,7 +126,7 @@ export const routingMutants: readonly Mutant[] = [
   {
     id: 'failed-writes-stay-numbered',
     area: 'routing',
-    about: 'A failed write keeps its number for ever: the node remembers it, and no other node can drop the results of later ones.',
+    about: 'The sequence number of a failed write is never released: the node remembers it, and other nodes cannot drop the results of later writes.',
     breaks: 'an idle node keeps no data of finished requests',
     file: 'src/node/requests/gateway.ts',
     find: 'if (request.write !== undefined) this.#writes.close(request.sequence)',

@@ -112,7 +112,7 @@ export const scalingMutants: readonly Mutant[] = [
   {
     id: 'retired-buckets-cleared-at-every-start',
     area: 'scaling',
-    about: 'Every process deletes the buckets of replicas that were once retired on its disk, even if another replica has them now.',
+    about: 'At every start, a node again deletes the buckets of its retired replicas, even if another replica on the node now holds those buckets.',
     breaks: 'no acknowledged write is lost',
     file: 'src/node/replicas/retired-replicas.ts',
     find: 'encodeRetired(partition, { index: kept.group.voteFloor, range: undefined })',

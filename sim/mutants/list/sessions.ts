@@ -108,7 +108,7 @@ export const sessionMutants: readonly Mutant[] = [
   {
     id: 'session-table-not-copied-on-install',
     area: 'sessions',
-    about: 'The sessions of a snapshot are not taken over: all commands seem new to the replica.',
+    about: 'A replica that installs a snapshot ignores the sessions in it: all commands seem new to the replica.',
     breaks: 'replicas with the same applied index have the same state',
     file: 'src/node/state-machines/kv-machine.ts',
     find: 'slice: { ...slice, keyCounts }, sessions, bucketOf })',

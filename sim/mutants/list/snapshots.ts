@@ -22,7 +22,7 @@ export const snapshotMutants: readonly Mutant[] = [
   {
     id: 'no-clear-before-install',
     area: 'snapshots',
-    about: 'A snapshot is written over what an interrupted one has left: keys that were deleted meanwhile remain.',
+    about: 'A snapshot is written over the leftovers of an interrupted installation, so keys that were deleted meanwhile remain.',
     breaks: 'replicas with the same applied index have the same state',
     file: 'src/node/snapshots/snapshot-receiver.ts',
     find: 'commit.afterUrgentFlush(() => { this.#clear(install, 0) })',
@@ -44,7 +44,7 @@ export const snapshotMutants: readonly Mutant[] = [
   {
     id: 'old-copy-given-up-at-a-merge',
     area: 'snapshots',
-    about: 'A replica that cannot carry out a merge gives up its copy, as all others in the same situation do.',
+    about: 'A replica that cannot carry out a merge gives up its copy. If all replicas do so, no copy is left.',
     breaks: 'an old copy stays until the new one is complete',
     file: 'src/node/replicas/replica.ts',
     find: 'this.#heldIndex = toLogIndex(index - 1)',
@@ -55,7 +55,7 @@ export const snapshotMutants: readonly Mutant[] = [
   {
     id: 'draft-outlives-a-crash',
     area: 'snapshots',
-    about: 'After a crash, the part of a snapshot that has arrived beside the old copy is not deleted, and the next snapshot is written over it.',
+    about: 'After a crash, a partly received snapshot, stored next to the old copy, is not deleted, and the next snapshot is written over it.',
     breaks: 'replicas with the same applied index have the same state',
     file: 'src/node/persistence/boot.ts',
     find: 'drafts.set(meta.partition, draftRange(meta.partition, value))',
@@ -99,7 +99,7 @@ export const snapshotMutants: readonly Mutant[] = [
   {
     id: 'log-start-not-stored-after-install',
     area: 'snapshots',
-    about: 'After a snapshot was installed, the log on the disk does not start at its position.',
+    about: 'After a snapshot was installed, the log on the disk does not start at the snapshot\'s position.',
     breaks: 'a restart can continue from every durable state',
     file: 'src/replication/durability.ts',
     find: lines('this.#handedIndex = log.startIndex', '    this.#logStartChanged = true', '    this.#limit(toLogIndex(0), log)'),

@@ -6,7 +6,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'data-a-batch-after-the-applied-index',
     area: 'storage',
-    about: 'Values are stored one batch after the applied index that covers them.',
+    about: 'The applied index is written to disk in one batch, but the values that it covers only in the next batch.',
     breaks: 'an acknowledged write survives, and replicas with the same applied index have the same state',
     file: 'src/node/state-machines/kv-machine.ts',
     find: lines('this.#storeWrites()', '    this.#isReslicedUnstored = false'),
@@ -122,7 +122,7 @@ export const storageMutants: readonly Mutant[] = [
     id: 'wrong-checksums-believed',
     area: 'storage',
     about: 'A record with a wrong checksum is accepted.',
-    breaks: 'damage is detected, never answered',
+    breaks: 'damage is detected, and damaged data is never returned to a client',
     file: 'src/disk-format/checksum.ts',
     find: 'if (stored !== actual) {',
     replace: 'if (stored !== actual && record.length === CHECKSUM_BYTES) {',
@@ -153,7 +153,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'batch-number-not-checked',
     area: 'storage',
-    about: 'The state of a disk is not compared with the batches that its node announced as durable before.',
+    about: 'A node does not compare the newest batch number on its disk with the one that it had earlier announced as durable.',
     breaks: 'a disk that was rolled back is detected',
     file: 'src/node/connections/handshakes.ts',
     find: 'if (hello.heardBatch > durableBatch && this.#mayJudge(from, hello)) {',
@@ -191,7 +191,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'refused-copy-grows',
     area: 'storage',
-    about: 'A refused copy of a disk adds a mark and a batch at every start, until members cannot tell it from the original.',
+    about: 'A node that runs on a copied disk and is refused still adds a mark (a random number) and a batch at every start, until members cannot tell it from the original.',
     breaks: 'a copy of a node is never ready',
     file: 'src/node/persistence/boot.ts',
     find: 'lineage: before?.unrecognisedSince === undefined ?',
@@ -207,7 +207,7 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'inherited-lineage-stays',
     area: 'storage',
-    about: 'If a node is recognised only at its second start, its disk keeps the marks of the first one, and so do copies that were made in between.',
+    about: 'If members accept a node only at its second start, it adds no new mark (a random number) to its disk, so it cannot be told from a copy made between the two starts.',
     breaks: 'a copy of a node is never ready',
     file: 'src/node/cluster/identity.ts',
     find: 'if (this.#isLineageInherited) this.#extendLineage()',
@@ -260,7 +260,7 @@ export const storageMutants: readonly Mutant[] = [
     id: 'retired-data-deleted-before-that-is-stored',
     area: 'storage',
     about: 'The data of a replica that is moved away is deleted before the retirement is stored: after a crash, the replica starts with half of its data.',
-    breaks: 'committed entries stay',
+    breaks: 'committed entries are never overwritten',
     file: 'src/node/replicas/retired-replicas.ts',
     find: 'commit.afterUrgentFlush(() => { this.#clear(partition, buckets) })',
     replace: 'this.#clear(partition, buckets)',
