@@ -6,8 +6,8 @@
 
 cluster:
   nodes: 4 # Number of nodes (must be a power of 2).
-  # That is the number of partitions, 1 to 1024, each with its own master. More partitions spread the load over more
-  # nodes, but each costs a little memory.
+  # Despite its name, this is the number of partitions: 1 to 1024, each with its own master. More partitions spread the
+  # load over more nodes, but each costs a little memory.
   master_slaves:
     - master: node1
       slaves: [node2, node3]
@@ -18,8 +18,9 @@ cluster:
   # those of network.hosts, or else node1, node2, … as many as `nodes` says.
 
   # replicas: 3
-  #   Replicas of each partition if master_slaves is not given: 1 to 7, default 3. With 2n + 1 replicas any n may fail;
-  #   one more replica would not vote. More replicas survive more failures, but each write waits for more disks.
+  #   Replicas of each partition if master_slaves is not given: 1 to 7, default 3. With 2n + 1 replicas any n may fail.
+  #   If the number is even, one replica does not vote. More replicas survive more failures, but each write waits for
+  #   more disks.
   # name: gokeydb
   #   The cluster's name, default gokeydb: 1 to 64 letters, digits, ".", "_", "-". New nodes with another cluster name are
   #   refused. It cannot be changed once the cluster is founded.
@@ -62,8 +63,8 @@ network:
   #   Addresses that libp2p listens at, instead of bind_ip and p2p_port; the ports are those of the first node. Default:
   #   /ip4/<bind_ip>/tcp/<p2p_port>.
   # announce: [/ip4/203.0.113.7/tcp/9080]
-  #   Addresses that the first node tells others instead of those it listens at (behind NAT); for the other nodes the
-  #   ports are counted up. Default: the address in `hosts`, or else the listen addresses.
+  #   Addresses that the first node advertises instead of its listen addresses (for use behind NAT). For the other
+  #   nodes, the ports are counted up. Default: the address in `hosts`, or else the listen addresses.
   # join: [/ip4/10.0.0.9/tcp/9080]
   #   Nodes of an existing cluster to join, with or without /p2p/ID. A node with this setting never founds a cluster.
   #   Default: none.
@@ -85,14 +86,15 @@ network:
 #     three times heartbeat_ms. The same for all nodes: while it differs, masters change again and again. Raising it
 #     avoids elections on slow disks and networks; lowering it shortens failovers.
 #   clock_drift_percent_max: 0
-#     Percent by which one node's clock may run slower than another's, 0 to 20, default 0: unknown. If it is set, a
-#     master answers reads without asking its slaves. Use the same value for all nodes; 20 is safe if NTP corrects the
-#     clocks. Do not set it for virtual machines that are paused or migrated live: their clocks may stand still, and
-#     reads may then be stale. A higher value costs almost nothing. While it is set, a failed master is replaced up to
-#     three heartbeats later, and a node does not vote for as long after its start.
+#     Percent by which one node's clock may run slower than another's, 0 to 20, default 0, which means that the drift is
+#     unknown. If it is set, a master answers reads without asking its slaves. Use the same value for all nodes; 20 is
+#     safe if NTP corrects the clocks. Do not set it for virtual machines that are paused or migrated live: their clocks
+#     may stand still, and reads may then be stale. A higher value costs almost nothing. While it is set, a failed
+#     master is replaced up to three heartbeats later, and a node does not vote during the first three heartbeats after
+#     it starts.
 #   probe_interval_ms: 1000
-#     Milliseconds between the health probes that a node sends, 200 to 10000, default 1000, more than 1.8 times
-#     probe_timeout_ms + 90. Raising it saves traffic; lowering it finds dead nodes sooner.
+#     Milliseconds between the health probes that a node sends, 200 to 10000, default 1000. It must be more than
+#     (1.8 * probe_timeout_ms) + 90. Raising it saves traffic; lowering it finds dead nodes sooner.
 #   probe_timeout_ms: 500
 #     Milliseconds to wait for a probe's answer before other nodes are asked to probe too, 10 to 5000, default 500.
 #     Raising it tolerates slow networks; lowering it finds dead nodes sooner.

@@ -136,7 +136,7 @@ function warnAboutSecret ({ secret, fallback }: StartSettings, log: Logger): voi
   } else if (fallback !== undefined) {
     log.warn(fallback.secret === undefined
       ? 'cluster.fallback_without_secret is set: this node still connects to nodes without a secret, so the cluster is not private; finish the change as docs/the-secret.md describes'
-      : 'a fallback secret is set: this node also connects to nodes that have only that one; finish the change as docs/the-secret.md describes')
+      : 'a fallback secret is set: this node also connects to nodes that know only the fallback secret; finish the change as docs/the-secret.md describes')
   }
 }
 

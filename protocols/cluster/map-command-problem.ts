@@ -22,7 +22,7 @@ export function mapCommandProblem (command: MapCommand): string | undefined {
 const countProblem = (count: number): string | undefined =>
   isPartitionCount(count) ? undefined : `a cluster cannot have ${count} partitions`
 
-const epochProblem = (epoch: number): string | undefined => epoch === 0 ? 'epoch 0 began no plan and no merge' : undefined
+const epochProblem = (epoch: number): string | undefined => epoch === 0 ? 'no plan or merge has epoch 0' : undefined
 
 function placementProblem ({ replicaCount, names, groups }: ConfiguredPlacement): string | undefined {
   if (names.length > MAP_MEMBER_COUNT_MAX) return 'a placement with too many names'

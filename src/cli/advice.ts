@@ -75,7 +75,7 @@ function missingAdvice ({ name, peer, replicas }: AdvisedMember, members: readon
   const leave = `gokeydb leave ${address} -node=${name}`
   if (peer === '') {
     return replicas === 0
-      ? `${name} has not joined, and no copies wait for it: start it, or if it is no longer needed: ${leave}`
+      ? `${name} has not joined, and no copies are assigned to it: start it, or if it is no longer needed: ${leave}`
       : `${name} has not joined yet: start it; ${OTHER_NAME_ADVICE}`
   }
   const isSuccessorWaiting = members.some((other) => other.name === name && other.memberId === null && !isUnreachable(other.health))
@@ -88,7 +88,7 @@ function missingAdvice ({ name, peer, replicas }: AdvisedMember, members: readon
  * The configuration file assigns replicas to nodes by name. Just starting a node with another name does not reassign them, whatever that node's own
  * file says.
  */
-export const OTHER_NAME_ADVICE = 'for a node with another name to get its copies, put that name in its place in master_slaves, and restart a member with that file: stop it, and run gokeydb -config=FILE -node=NAME'
+export const OTHER_NAME_ADVICE = 'to give its copies to a node with another name, replace the old name with the new one in master_slaves, and restart a member with that file: stop it, and run gokeydb -config=FILE -node=NAME'
 
 /**
  * Advice for when partitions have no master (Raft leader): start a missing member, or else declare all missing members lost with `gokeydb recover`.
@@ -100,7 +100,7 @@ function masterlessAdvice (missing: readonly AdvisedMember[], address: string, i
   return missing.length === 0 ? [] : [
     `${names.join(', ')} cannot be reached: start ${missing.length === 1 ? 'it' : 'one of them'} again, with the disk it had`,
     isAnyLeft
-      ? `only if no disk can be read any more: gokeydb recover ${address} --lost ${names.join(',')}`
+      ? `only if ${missing.length === 1 ? 'its disk cannot' : 'none of their disks can'} be read any more: gokeydb recover ${address} --lost ${names.join(',')}`
       : 'if no disk can be read any more, the data is lost: start a new cluster, with empty data directories'
   ]
 }
@@ -113,6 +113,6 @@ export const isUnreachable = (health: string): boolean => health === 'dead' || h
 function toleranceText (failureTolerance: number, isOneMissing: boolean, memberCount: number): string {
   if (failureTolerance > 0) return `any ${failureTolerance === 1 ? 'one node' : `${failureTolerance} nodes`} may be lost now, and everything can still be read and written`
   if (isOneMissing) return 'no other node may be lost now'
-  if (memberCount < MEMBERS_TO_LOSE_ONE) return `no node may be lost now; with ${MEMBERS_TO_LOSE_ONE} nodes and as many copies, one may`
+  if (memberCount < MEMBERS_TO_LOSE_ONE) return `no node may be lost now; to survive the loss of one node, a cluster needs ${MEMBERS_TO_LOSE_ONE} nodes and ${MEMBERS_TO_LOSE_ONE} copies`
   return `no node may be lost now; one may once each partition has ${MEMBERS_TO_LOSE_ONE} copies that have caught up: if a node has just started, ask again in a moment`
 }

@@ -27,8 +27,9 @@ export const COMMANDS = {
                                               starts a node without a file; without --join it founds a cluster
 
 A flag overrides the environment, which overrides the file, which overrides the default.
-With --config, the flags --port, --listen and --announce set this node's own ports and addresses. Environment variables replace
-the file's keys instead, from which the ports of all nodes are counted up. Lists in variables are separated by commas.`
+With --config, the flags --port, --listen and --announce set this node's own ports and addresses. Environment variables work
+differently: they override the file's keys, so a port in a variable is the first node's, and the others are counted up from it.
+Lists in variables are separated by commas.`
   },
   local: { usage: 'local --config FILE', summary: 'runs every node of the file on this machine' },
   members: {
@@ -44,7 +45,7 @@ HEALTH is 0 if all is well; a higher number suggests that the member itself is s
   config: {
     usage: 'config [HOST:PORT]',
     summary: 'shows the settings that the cluster follows, and where they came from',
-    details: 'It also lists earlier edits of files and commands with their outcomes, and says where the file of that node differs.'
+    details: 'It also lists other requests (file edits and commands) with their outcomes, and says where the asked node\'s file differs.'
   },
   scale: {
     usage: 'scale [COUNT|cancel] [HOST:PORT]',

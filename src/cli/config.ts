@@ -41,12 +41,12 @@ export function renderConfig ({ node, confirmed, changing, settings, requests }:
   const followed = settings.map(({ value, origin }) => [value, origin?.from ?? UNKNOWN, String(origin?.epoch ?? UNKNOWN)])
   const others = requests.filter(({ state }) => state !== 'followed').toReversed().map(({ value, from, epoch, state }) => [value, from, String(epoch), state])
   const notes = [
-    ...confirmed ? [] : [`the coordinator did not answer, so these are the values in the map of ${node}; it may be lost or run an older version: "gokeydb members ${address}" shows which\n`],
+    ...confirmed ? [] : [`the coordinator did not answer, so these are the values known to ${node}; the coordinator may be lost or run an older version: "gokeydb members ${address}" shows which\n`],
     ...changing ? [`a plan is still in progress; "gokeydb scale ${address}" shows it\n`] : [],
     ...requests.flatMap(({ state, value, from }) => state === 'waiting' ? [`"${value}" from ${from} has to wait; the log of that node says why\n`] : []),
     ...settings.flatMap(({ setting, value, file }) => file === null || file === value || requests.some((each) => each.setting === setting && each.state === 'waiting' && each.value === file)
       ? []
-      : [`the file of ${node} said "${file}" when that node started; a file is read only at a start, and proposes only the settings that were edited since the start before\n`])
+      : [`the file of ${node} said "${file}" when that node started; a node reads its file only when it starts, and requests only the settings that were edited since its previous start\n`])
   ]
   return [
     alignedText([['THE CLUSTER FOLLOWS', 'FROM', 'EPOCH'], ...followed]),

@@ -15,7 +15,7 @@ const IDLE_COUNT_MAX = 20
 /** How long to wait for the cluster's decision, in ms. If the member was killed a moment ago, the failure detector must notice that first. */
 const DECISION_MS_MAX = 20_000
 
-const REPLACEMENT_ADVICE = 'to replace it, start a node on an empty disk: with a file that names it, or with --join'
+const REPLACEMENT_ADVICE = 'to replace it, start a node on an empty disk: with a configuration file that lists the new node, or with --join'
 
 interface Member {
   readonly name: string
@@ -63,7 +63,7 @@ export async function leaveCluster (url: string, name: string | undefined, io: L
     // The queried node may still list the member for a while.
     const isUnused = named === found && named?.replicas === 0
     if (named?.peer === '' && named.leaving === false && !isUnused) {
-      io.say(`${member} is lost, and its name is free: a node started with that name and the same file gets its replicas`)
+      io.say(`${member} is lost, and its name is free: a node started with that name and the same configuration file gets its replicas`)
       return io.say(OTHER_NAME_ADVICE)
     }
     if (found === undefined) {
@@ -72,7 +72,7 @@ export async function leaveCluster (url: string, name: string | undefined, io: L
       return
     }
     staysCount = found.leaving === true ? 0 : staysCount + 1
-    if (staysCount > STAYS_COUNT_MAX) throw new Error(`${member} stays a member: either that was requested, or its data cannot be moved any more, because too few other nodes are left or the configuration places it there`)
+    if (staysCount > STAYS_COUNT_MAX) throw new Error(`${member} stays a member: either the leave was cancelled, or its data cannot be moved any more, because too few other nodes are left or the configuration places replicas on this member`)
     const replicas = found.replicas ?? undefined
     if (replicas !== before && replicas !== undefined) io.say(replicas === 0 ? `${member}: its last replicas are being removed` : `${member}: ${replicas} partitions still list it as a replica`)
     idleCount = replicas === before && found.leaving === true ? idleCount + 1 : 0

@@ -42,7 +42,7 @@ export function resolveLocal (options: Options, readFile: ReadFile, containerByt
   }
   const clash = firstClash(all)
   if (clash !== undefined) {
-    report(originOf(file), `"local" runs all nodes on this machine, but network.hosts gives HTTP port ${clash} to several nodes, because it places them on different machines; start each node on its machine with -node, or leave network.hosts out`)
+    report(originOf(file), `network.hosts places the nodes on different machines, and gives HTTP port ${clash} to several of them, but "local" runs all nodes on this machine, where they cannot share a port; start each node on its machine with -node, or leave network.hosts out`)
     return { ok: false, problems: problems() }
   }
   const forwardedOptions = options.flags.flatMap(({ source, texts }) => texts.map((each) => `${source}=${each}`))

@@ -62,7 +62,7 @@ function notesOf (members: readonly Member[]): string[] {
   const unaskedCount = others.filter(({ answer }) => answer === 'not_asked').length
   return [
     ...silent.length === 0 ? [] : [`${silent.join(', ')} did not answer in time: ${silent.length === 1 ? 'it' : 'they'} may be busy or lost, or run an older version`],
-    ...unaskedCount === 0 ? [] : [`the node did not ask ${unaskedCount} of the members, to spare its connections and time: run this command again to see more`],
+    ...unaskedCount === 0 ? [] : [`the node skipped ${unaskedCount} of the members to save connections and time: run this command again to ask more of them`],
     ...others.filter(({ room }) => room === 'short' || room === 'none').map(({ name }) => fullDiskAdvice(name))
   ]
 }

@@ -20,7 +20,7 @@ export function describeFounding (setup: FoundingSetup, { phase, record }: Found
         : `waiting for ${first}, the first-listed node, to found the cluster`
     case 'proposing': {
       const missing = setup.names.filter((name) => name !== setup.ownName && !phase.acceptances.has(name))
-      const why = record.contender === undefined ? '' : `, since cluster ${record.contender} was begun before with a disk that this node does not have`
+      const why = record.contender === undefined ? '' : `, since another cluster, ${record.contender}, was proposed earlier and may have been founded`
       return `founding cluster ${phase.clusterId} needs ${describeElectorate(setup, record)}${why}; accepted so far: ${phase.acceptances.size}, missing: ${missing.join(', ')}`
     }
     case 'promised': {

@@ -23,7 +23,7 @@ function checkListenPort (keys: ConfigKeys, report: Report): void {
   const { 'network.p2p_port': p2pPort, 'network.listen': listen } = keys
   if (p2pPort === undefined || listen === undefined || listen.value.length === 0) return
   if (listen.value.some(({ value }) => value.port === p2pPort.value)) return
-  report(p2pPort.at, `network.p2p_port is ${p2pPort.value}, where the other nodes dial, but no address of network.listen has that port; name it in one of them, or leave network.p2p_port out`)
+  report(p2pPort.at, `the other nodes dial network.p2p_port (${p2pPort.value}), but no address of network.listen has that port; use that port in one of the addresses, or leave network.p2p_port out`)
 }
 
 function checkRange (nodes: readonly PlacedNode[], keys: ConfigKeys, report: Report): void {

@@ -45,7 +45,7 @@ export const SETTINGS = {
   'cluster.replicas': {
     ...number(wholeNumber(1, REPLICAS_MAX)),
     default: 3,
-    comment: `Replicas of each partition if master_slaves is not given: 1 to ${REPLICAS_MAX}, default {default}. With 2n + 1 replicas any n may fail; one more replica would not vote. More replicas survive more failures, but each write waits for more disks.`
+    comment: `Replicas of each partition if master_slaves is not given: 1 to ${REPLICAS_MAX}, default {default}. With 2n + 1 replicas any n may fail. If the number is even, one replica does not vote. More replicas survive more failures, but each write waits for more disks.`
   },
   'cluster.name': {
     ...text(clusterNameSchema),
@@ -56,7 +56,7 @@ export const SETTINGS = {
     ...number(partitionsSchema),
     /** Applies only to a cluster that is founded without a file, because a file must set this key. */
     default: 16,
-    comment: `Number of nodes (must be a power of 2). That is the number of partitions, 1 to ${PARTITION_COUNT_MAX}, each with its own master. More partitions spread the load over more nodes, but each costs a little memory.`
+    comment: `Number of nodes (must be a power of 2). Despite its name, this is the number of partitions: 1 to ${PARTITION_COUNT_MAX}, each with its own master. More partitions spread the load over more nodes, but each costs a little memory.`
   },
   'cluster.secret': { ...text(secretSchema), comment: '' }, // described together with the next key
   'cluster.secret_file': {
@@ -114,7 +114,7 @@ export const SETTINGS = {
   },
   'network.announce': {
     ...list(multiaddrSchema('announce')),
-    comment: 'Addresses that the first node tells others instead of those it listens at (behind NAT); for the other nodes the ports are counted up. Default: the address in `hosts`, or else the listen addresses.'
+    comment: 'Addresses that the first node advertises instead of its listen addresses (for use behind NAT). For the other nodes, the ports are counted up. Default: the address in `hosts`, or else the listen addresses.'
   },
   'network.drain': {
     ...text(durationMs(DRAIN_MINUTES_MAX)),

@@ -70,7 +70,7 @@ const HOST = /^(?:[\w.~%!$&'()*+,;=-]*|\[[0-9a-f:.]+(?:%[\w.~%-]+)?\])(?::\d*)?$
 /** Why the `Host` header is refused (RFC 9112 section 3.2): it is missing, repeated or malformed. Undefined if the header is valid. */
 function hostProblem ({ headers: { host }, httpVersion, rawHeaders }: IncomingMessage): KvErrorDetail | undefined {
   if (host === undefined) return httpVersion === '1.1' ? badHost('HTTP/1.1 requires this header') : undefined
-  if (!HOST.test(host)) return badHost('is no host with or without a port')
+  if (!HOST.test(host)) return badHost('must be a host name or an IP address, optionally followed by a port')
   let count = 0
   for (let at = 0; at < rawHeaders.length; at += 2) if (rawHeaders[at]?.length === 4 && rawHeaders[at]?.toLowerCase() === 'host') count++
   return count > 1 ? badHost('comes twice') : undefined

@@ -157,7 +157,7 @@ export function membershipOptionProblems (options: MembershipOptions): readonly 
   // Nacks must arrive before the probe ends. Otherwise, a healthy node that probes a dead member would miss every nack and consider itself slow.
   const nackArrivesMs = options.probeTimeoutMs + nackDelayMs(options) + 3 * options.networkDelayMsMax
   if (nackArrivesMs >= options.probeIntervalMs) {
-    problems.push(`probeIntervalMs must exceed ${nackArrivesMs} (probeTimeoutMs, 80 % of it until a helper's nack, and 3 networkDelayMsMax), got ${options.probeIntervalMs}`)
+    problems.push(`probeIntervalMs must exceed ${nackArrivesMs} (probeTimeoutMs + a helper's wait of 80 % of probeTimeoutMs + 3 * networkDelayMsMax), got ${options.probeIntervalMs}`)
   }
   if (options.probeDelayMsMax >= options.probeIntervalMs) problems.push('probeDelayMsMax must be less than probeIntervalMs')
   if (options.gossipIntervalMs > options.probeIntervalMs) problems.push('gossipIntervalMs must not exceed probeIntervalMs: a suspicion must spread within a probe')

@@ -212,7 +212,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
   departed (): void {
     const { log, departed } = this.#given.ports
     this.replicas.hasLeft = true
-    log.info('this node has left its cluster; started again, it joins as a new one')
+    log.info('this node has left its cluster; if it is started again, it joins as a new node')
     departed()
   }
 

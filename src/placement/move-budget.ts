@@ -29,7 +29,7 @@ export class MoveBudget<Member> {
   readonly #arrivals = new Map<Member, Load>()
 
   constructor ({ movesMax, perMemberMax, bytesMax = Infinity, bytesPerMemberMax = bytesMax }: MoveLimits) {
-    assert(movesMax > 0 && perMemberMax > 0 && bytesPerMemberMax > 0 && bytesMax >= bytesPerMemberMax, 'move limits must be above 0, and not lower for all members than for one')
+    assert(movesMax > 0 && perMemberMax > 0 && bytesPerMemberMax > 0 && bytesMax >= bytesPerMemberMax, 'move limits must be above 0, and bytesMax must be at least bytesPerMemberMax')
     this.#limits = { movesMax, perMemberMax, bytesMax, bytesPerMemberMax }
   }
 

@@ -33,11 +33,11 @@ export const TUNING = {
   // Clocks whose speeds differ by more than `max` are broken.
   clockDriftPercentMax: {
     min: 0, max: 20, default: 0,
-    comment: 'Percent by which one node\'s clock may run slower than another\'s, {min} to {max}, default {default}: unknown. If it is set, a master answers reads without asking its slaves. Use the same value for all nodes; {max} is safe if NTP corrects the clocks. Do not set it for virtual machines that are paused or migrated live: their clocks may stand still, and reads may then be stale. A higher value costs almost nothing. While it is set, a failed master is replaced up to three heartbeats later, and a node does not vote for as long after its start.'
+    comment: 'Percent by which one node\'s clock may run slower than another\'s, {min} to {max}, default {default}, which means that the drift is unknown. If it is set, a master answers reads without asking its slaves. Use the same value for all nodes; {max} is safe if NTP corrects the clocks. Do not set it for virtual machines that are paused or migrated live: their clocks may stand still, and reads may then be stale. A higher value costs almost nothing. While it is set, a failed master is replaced up to three heartbeats later, and a node does not vote during the first three heartbeats after it starts.'
   },
   probeIntervalMs: {
     min: 200, max: 10_000, default: 1000,
-    comment: 'Milliseconds between the health probes that a node sends, {min} to {max}, default {default}, more than 1.8 times probe_timeout_ms + 90. Raising it saves traffic; lowering it finds dead nodes sooner.'
+    comment: 'Milliseconds between the health probes that a node sends, {min} to {max}, default {default}. It must be more than (1.8 * probe_timeout_ms) + 90. Raising it saves traffic; lowering it finds dead nodes sooner.'
   },
   probeTimeoutMs: {
     min: 10, max: 5000, default: 500,

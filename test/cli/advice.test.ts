@@ -11,7 +11,7 @@ suite('advice below the table of members', ({ test }) => {
   test('says how many nodes may be lost', () => {
     expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 1 }), ['any one node may be lost now, and everything can still be read and written'])
     expect.match(advice(members('alive', 'alive', 'alive', 'alive', 'alive'), { failureTolerance: 2 }).join(), /^any 2 nodes may/)
-    expect.equal(advice(members('alive', 'alive'), { failureTolerance: 0 }), ['no node may be lost now; with 3 nodes and as many copies, one may'])
+    expect.equal(advice(members('alive', 'alive'), { failureTolerance: 0 }), ['no node may be lost now; to survive the loss of one node, a cluster needs 3 nodes and 3 copies'])
     expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 0 }), [NOT_YET])
   })
 
@@ -36,7 +36,7 @@ suite('advice below the table of members', ({ test }) => {
     const [a, b, c] = members('alive', 'dead', 'awaited') as [AdvisedMember, AdvisedMember, AdvisedMember]
     expect.equal(advice([a, b, { ...c, replicas: 0 }, { name: 'b', health: 'alive', peer: 'new', memberId: null }], {}), [
       'a new node waits to replace b, which cannot be reached; if the old one is lost for good: gokeydb leave 10.0.0.1:8080 -node=b',
-      'c has not joined, and no copies wait for it: start it, or if it is no longer needed: gokeydb leave 10.0.0.1:8080 -node=c'
+      'c has not joined, and no copies are assigned to it: start it, or if it is no longer needed: gokeydb leave 10.0.0.1:8080 -node=c'
     ])
   })
 
@@ -44,7 +44,7 @@ suite('advice below the table of members', ({ test }) => {
     expect.equal(advice(members('alive', 'dead', 'dead'), { failureTolerance: 0, partitions: { count: 4, masterless: 3 } }), [
       '3 of 4 partitions have no master: they accept no writes, and can only be read with consistency=local',
       'b, c cannot be reached: start one of them again, with the disk it had',
-      'only if no disk can be read any more: gokeydb recover 10.0.0.1:8080 --lost b,c'
+      'only if none of their disks can be read any more: gokeydb recover 10.0.0.1:8080 --lost b,c'
     ])
     expect.match(advice([{ name: 'a', health: 'alive', peer: 'P', memberId: null }, ...members('dead', 'dead')], { partitions: { count: 4, masterless: 4 } }).at(-1) ?? '', /^if no disk can be read any more, the data is lost/, 'a node that was never admitted has no copies')
     const leaver = { name: 'e', health: 'dead', peer: 'P', memberId: 5, leaving: true }

@@ -163,7 +163,7 @@ suite('the help', ({ test }) => {
       const shown = [...helpText(command).matchAll(/^ {2}--(\S+)/gm)].map(([, name]) => name)
       expect.equal(shown, [...flagTable].filter(([, { commands }]) => commands.includes(command)).map(([name]) => name), command)
     }
-    expect.match(helpText('leave'), /--node NAME +the member that leaves[^[]*$/)
+    expect.match(helpText('leave'), /--node NAME +the member that should leave[^[]*$/)
   })
 
   test('fits a wide terminal', () => {

@@ -19,7 +19,7 @@ suite('gokeydb config', ({ test }) => {
       'OTHER REQUESTS  FROM           EPOCH  OUTCOME',
       'nodes: 4        the file of b  7      replaced',
       '',
-      'the file of b said "nodes: 4" when that node started; a file is read only at a start, and proposes only the settings that were edited since the start before',
+      'the file of b said "nodes: 4" when that node started; a node reads its file only when it starts, and requests only the settings that were edited since its previous start',
       ''
     ])
   })

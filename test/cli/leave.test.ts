@@ -29,7 +29,7 @@ const held = (replicas: number): Answer => members({ name: 'b c', peer: 'P2', me
 const stays = members({ name: 'b c', peer: 'P2', memberId: 2, replicas: 3, leaving: false })
 const leaving: Answer = [200, { member: 'b c', leaving: true }]
 const GOES = 'b c is leaving: its replicas and masterships go to the others'
-const REPLACE = 'to replace it, start a node on an empty disk: with a file that names it, or with --join'
+const REPLACE = 'to replace it, start a node on an empty disk: with a configuration file that lists the new node, or with --join'
 
 suite('gokeydb leave', ({ test }) => {
   test('requests the leave once, then reports the progress until the member has left', async () => {

@@ -56,7 +56,7 @@ suite('gokeydb members', ({ test }) => {
     ]
     const advice = [
       'b did not answer in time: it may be busy or lost, or run an older version',
-      'the node did not ask 1 of the members, to spare its connections and time: run this command again to see more',
+      'the node skipped 1 of the members to save connections and time: run this command again to ask more of them',
       'the disk of c is nearly full: free some space, or delete keys'
     ]
     await answering((request) => [200, request === 'GET /v1/members?verbose' ? { members } : {}], async (url) => {

@@ -18,7 +18,7 @@ suite('gokeydb partitions', ({ test }) => {
       '2          none     b,c     a          unknown  unknown   unknown',
       '3          unknown  b,c     a          unknown  unknown   unknown',
       '',
-      '1 of 4 partitions: the master marked with ? is the last one that was heard of, but has not confirmed it; it may be busy or lost, or run an older version',
+      '1 of 4 partitions: the node marked with ? is the last known master, but has not confirmed that it still is the master; it may be busy or lost, or run an older version',
       '1 of 4 partitions: none of the replicas is the master now; an election takes a few seconds',
       '1 of 4 partitions: the master is unknown, because some replicas did not answer; "gokeydb members host:1" shows why',
       ''

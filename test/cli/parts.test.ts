@@ -121,6 +121,6 @@ suite('local', ({ test }) => {
 
   test('refuses a file for several machines if nodes would share a port on this one', () => {
     const text = `cluster: {nodes: 2}\nnetwork:\n  hosts: {a: 10.0.0.1, b: 10.0.0.2}\n`
-    expect.match(problems(resolve(text)).join(), /gives HTTP port 8080 to several nodes/)
+    expect.match(problems(resolve(text)).join(), /gives HTTP port 8080 to several of them/)
   })
 })

@@ -97,7 +97,7 @@ suite('the first-listed node', ({ test }) => {
           for (const number of [2, 4]) each.acceptance(number, Y)
           each.step({ kind: 'tick' }, 10_000)
           expect.is(each.phase, 'proposing')
-          expect.match(describeFounding(each.setup, each.state), /needs all 3 other nodes, since cluster 1.* was begun before .*; accepted so far: 2, missing: node3/)
+          expect.match(describeFounding(each.setup, each.state), /needs all 3 other nodes, since another cluster, 1.*, was proposed earlier .*; accepted so far: 2, missing: node3/)
           expect.ok(each.acceptance(3, Y).includes('found'))
         }
       }

@@ -74,7 +74,7 @@ suite('a member that had the only vote, was declared lost, and returns after all
     await world.run(10_000)
     expect.is(await recover(world, 'c', ['b']), undefined)
     world.start('a')
-    const isWarned = (): boolean => warnings.some((message) => /if this node was declared lost, its data is outdated/.test(message))
+    const isWarned = (): boolean => warnings.some((message) => /If this node was declared lost, its own data is outdated/.test(message))
     expect.ok(await world.until(isWarned, 30_000), warnings.join('\n'))
   }, { limitMs: 60_000 })
 })

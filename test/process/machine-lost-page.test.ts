@@ -108,11 +108,11 @@ const flows: Readonly<Record<string, () => Promise<void>>> = {
     const terminal = await open()
     const [startA = '', startB = ''] = start.commands.trim().split('\n')
     await terminal.type(`${startA}\n${startB}`)
-    await terminal.follow({ ...isStarted, prints: 'no node may be lost now; with 3 nodes and as many copies, one may' }, set)
+    await terminal.follow({ ...isStarted, prints: 'no node may be lost now; to survive the loss of one node, a cluster needs 3 nodes and 3 copies' }, set)
     await terminal.type(as('b', loseC.commands))
     expect.match(await terminal.type(as('b', declareC)), /is no longer a member/)
     await terminal.type(startB)
-    await terminal.follow({ ...isStarted, prints: 'b alive …\n…\nno node may be lost now; with 3 nodes and as many copies, one may' })
+    await terminal.follow({ ...isStarted, prints: 'b alive …\n…\nno node may be lost now; to survive the loss of one node, a cluster needs 3 nodes and 3 copies' })
     if (smallDisk === undefined) process.stdout.write('no disk is filled: this test may not mount one\n')
     else {
       const [,, isFull] = page.steps('A disk is damaged, or full') as [Step, Step, Step]

@@ -58,7 +58,7 @@ async function replaceWithAnotherName (site: Site, hasGroups: boolean): Promise<
     copyFiles(alpha, delta)
     await delta.paste(startGamma.commands.replace('gamma', 'delta'))
     if (hasGroups) {
-      await delta.follow({ ...isReplaced, prints: 'delta is not ready: …restart a member with this file…' })
+      await delta.follow({ ...isReplaced, prints: 'delta is not ready: …the cluster follows an older file…' })
       await beta.follow(restart, ...removeName)
     }
     await delta.follow(isReplaced)

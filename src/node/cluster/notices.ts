@@ -74,7 +74,7 @@ export class Notices {
   /** A peer refuses this node. */
   refused (by: PeerId, name: NodeName, code: RefusalCode, reason: string, isMember: boolean): void {
     if (code === 'name_taken') {
-      this.#obstacle = `this node answers requests and holds no data, since its name is bound to another peer id: ${reason}`
+      this.#obstacle = `this node answers requests, but it holds no data because its name is bound to another peer id: ${reason}`
     } else if (!isMember) this.#obstacle = `${name} refused this node: ${reason}`
     this.#once(`refused ${by} ${code} ${reason}`, () => { this.#log.warn('this node was refused', { by: name, peer: by, code, reason }) })
   }
@@ -96,7 +96,7 @@ export class Notices {
   /** An unknown peer has a newer map of the same cluster, and none of the members that this node knows is connected. */
   outdatedMap (peer: PeerId, name: NodeName | undefined): void {
     this.#once(`outdated ${peer}`, () => {
-      this.#log.warn('a node that joined while this one was away has a newer map of this cluster, and no member that this node knows can be reached: if this node was declared lost, its data is outdated; then stop it, move its data directory away, and start it again', { name, peer })
+      this.#log.warn('a peer that joined while this node was away has a newer map of this cluster, and no member that this node knows can be reached. If this node was declared lost, its own data is outdated: in that case, stop this node, move its data directory away, and start it again', { name, peer })
     })
   }
 

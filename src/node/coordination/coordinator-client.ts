@@ -139,7 +139,7 @@ export class CoordinatorClient {
       const isOne = absent.length === 1
       const start = `${absent.join(', ')} cannot be reached, and without ${isOne ? 'it' : 'one of them'} the cluster map has no quorum; start ${isOne ? 'it' : 'one'} again, with the disk it had`
       return this.#isWithoutMembers
-        ? `${start}. This node was not admitted yet and has no copies, so it cannot go on without them: if ${isOne ? 'that disk' : 'none of those disks'} can${isOne ? 'not' : ''} be read any more, the data is lost; start this node as a new cluster, with an empty data directory`
+        ? `${start}. This node was not admitted yet and has no copies, so it cannot go on without ${isOne ? 'that member' : 'those members'}: if ${isOne ? 'that disk' : 'none of those disks'} can${isOne ? 'not' : ''} be read any more, the data is lost; start this node as a new cluster, with an empty data directory`
         : `${start}, or if ${isOne ? 'its disk' : 'none of their disks'} can${isOne ? 'not' : ''} be read any more: gokeydb recover HOST:PORT --lost ${absent.join(',')}`
     }
     if (member !== undefined && !health.isRunning(member.id) && health.isPresent(member.id)) return `${member.name} does not answer, but other nodes have not confirmed yet that it is gone: try again in a few seconds`

@@ -29,7 +29,7 @@ export function editOutcome ({ requests, refusal }: SettingsAnswer, setting: Set
   if (followed?.value === value) return { outcome: 'accepted', detail: `the cluster already has ${kept}`, isWarning: false }
   const again = setting === 'partitions'
     ? `to get the file's value, run "gokeydb scale ${value.replace(/\D/g, '')} HOST:PORT"`
-    : 'to get the file\'s value, restart this node with the value that the cluster has, and then with the edit again'
+    : 'to get the file\'s value, put the cluster\'s value into the file and restart this node, then repeat the edit and restart it again'
   return { outcome: 'dropped', detail: `${whyDropped(edit, newest)}; the cluster keeps ${kept}; ${again}`, isWarning: true }
 }
 
@@ -38,7 +38,7 @@ function acceptedOutcome (requests: readonly SettingRequest[], edit: SettingRequ
   const isSame = older?.value === edit.value
   const details = [
     older === undefined ? 'it is the newest request' : isSame ? `the cluster already has ${describeRequest(older)}` : `it replaces ${describeRequest(older)}`,
-    ...edit.leaving.length === 0 ? [] : [`it takes back "gokeydb leave" for ${edit.leaving.join(', ')}, because the groups place copies there`],
+    ...edit.leaving.length === 0 ? [] : [`it takes back "gokeydb leave" for ${edit.leaving.join(', ')}, because cluster.master_slaves places copies on ${edit.leaving.length === 1 ? 'that node' : 'those nodes'}`],
     ...edit.missing.length === 0 ? [] : [`it adds members that are new or had left, and waits until they run with this file: ${edit.missing.join(', ')}`]
   ]
   return { outcome: 'accepted', detail: details.join('; '), isWarning: (older?.source === 'command' && !isSame) || edit.leaving.length > 0 }

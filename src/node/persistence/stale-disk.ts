@@ -1,7 +1,7 @@
 import { START_AS_NEW_NODE } from '../../ports/index.js'
 
 /** Tells operators how to start nodes from copies of data directories, e.g. to test a backup. */
-export const TRY_COPIES = 'To use a copy, keep it from reaching the nodes of this cluster (a network of its own, or another cluster.secret), together with copies of the others that were made while all of them were stopped'
+export const TRY_COPIES = 'To use a copy, run it with copies of the other nodes\' directories, all made while every node was stopped. Keep the copies from reaching this cluster (use a separate network, or another cluster.secret)'
 
 /**
  * The error message of a node that stops because its disk lacks data that it has told other nodes is durable.

@@ -30,8 +30,8 @@ export class RoomReports {
     if (room === this.#room) return
     const { freeBytes } = this.#commit
     if (room === 'ample') this.#log.info('this node\'s disk has room again', { freeBytes })
-    else if (room === 'short' && this.#room === 'ample') this.#log.warn('this node\'s disk is nearly full: partitions that need it take no sets until space is free', { freeBytes })
-    else if (room === 'none' && !this.#wasFull) this.#log.error('this node\'s disk is full: it is sent nothing more while others have room, and falls behind', { freeBytes })
+    else if (room === 'short' && this.#room === 'ample') this.#log.warn('this node\'s disk is nearly full: partitions that need this node for a quorum refuse to set keys until space is freed', { freeBytes })
+    else if (room === 'none' && !this.#wasFull) this.#log.error('this node\'s disk is full: as long as the other replicas have room, this node receives no more entries and falls behind', { freeBytes })
     this.#room = room
     this.#wasFull = room !== 'ample' && (this.#wasFull || room === 'none')
   }

@@ -123,7 +123,7 @@ export class SplitAndMerge implements Neighbours {
     assert(map !== undefined, 'buckets are dropped because the map says so')
     for (const { id, range } of map.partitions) {
       if (range.first < first || range.last > last) continue
-      this.#parts.log.warn('a copy was older than a split: its keys of the partition that was split off are deleted, which continues elsewhere', { right: id })
+      this.#parts.log.warn('a copy on this node missed a split: its keys of the split-off partition are deleted here, and that partition continues with its other copies', { right: id })
       this.#parts.buckets.claim(id, range)
       this.#drop(id, range)
     }

@@ -428,7 +428,7 @@ export class KvMachine implements Machine {
 
   finishInstall (): void {
     const state = this.#arriving?.state
-    assert(state !== undefined, 'a snapshot was checked before')
+    assert(state !== undefined, 'finishInstall was called without a checked snapshot')
     const { origins, slice: { range: { first, last } } } = this
     this.discard()
     this.#arriving = undefined

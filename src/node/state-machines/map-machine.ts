@@ -117,7 +117,7 @@ export class MapMachine implements Machine {
   }
 
   finishInstall (): void {
-    if (this.#installed === undefined) throw new Error('a snapshot was checked before')
+    if (this.#installed === undefined) throw new Error('finishInstall was called without a checked snapshot')
     this.#map = this.#installed
     this.#installed = undefined
     this.#listener.mapApplied(this.#map, undefined)

@@ -30,7 +30,7 @@ export function readinessReport (view: NodeView): ReadinessReport {
     {
       name: 'identity',
       ok: cluster.isRecognised,
-      detail: cluster.isRecognised ? 'no other process has it' : 'waiting until a member of the cluster accepts this process as the node whose identity it has'
+      detail: cluster.isRecognised ? 'no other process has it' : 'waiting until a member of the cluster accepts this process as the original node, not a copy of it'
     },
     {
       name: 'storage',
@@ -79,7 +79,7 @@ export const newcomerText = (missing: number | undefined): string => missing ===
  */
 function olderFileText ({ cluster: { map, selfMember }, peerManager }: NodeView): string {
   const name = map?.members.find(({ id, leaving }) => id !== selfMember && !leaving && peerManager.isPresent(id))?.name ?? 'NAME'
-  return `the file places copies on this node, and the cluster follows an older one; the copies move here once you restart a member with this file: copy it to ${name}, stop that node, and start it with: gokeydb -config=FILE -node=${name}`
+  return `this node's configuration file places copies here, but the cluster follows an older file; to move the copies here, copy the new file to ${name}, stop ${name}, and start it with: gokeydb -config=FILE -node=${name}`
 }
 
 /** The differences between the cluster and the configuration file that this node was started with. */
@@ -89,7 +89,7 @@ function fileNotes (view: NodeView): readonly string[] {
   if (origin.kind !== 'named' || map === undefined || runningPlan(map) !== undefined) return []
   if (isPlacedOnlyByOwnFile(view)) return [olderFileText(view)]
   if (map.partitions.length === origin.partitions) return []
-  return [`the file says ${origin.partitions} partitions and the cluster has ${map.partitions.length}: cluster.nodes is only proposed to the cluster after it has been edited; "gokeydb scale ${origin.partitions}" changes the number now`]
+  return [`the file says ${origin.partitions} partitions and the cluster has ${map.partitions.length}: a node asks the cluster for the number in cluster.nodes only after that key has been edited; "gokeydb scale ${origin.partitions}" changes the number now`]
 }
 
 /** Whether this node's configuration file places copies here, but the file that the cluster follows does not, and no change is running. */
