@@ -27,5 +27,6 @@ copyFileSync(COMPILED_PATH, BUNDLED_PATH)
 try {
   await trainCodeCache()
 } catch (error) {
-  process.stderr.write(`gokeydb will start more slowly, without a code cache: ${error instanceof Error ? error.message : String(error)}\n`)
+  process.stderr.write('gokeydb is built and works, but will start a little more slowly: the trial run that fills its code cache failed ' +
+    `(${error instanceof Error ? error.message : String(error)}). A busy machine can cause that; the next build tries again.\n`)
 }
