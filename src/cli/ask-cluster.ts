@@ -25,14 +25,17 @@ export interface CommandIo {
 /** HTTP client of a long-running command: asks the given node, and other members if that node fails. */
 export class ClusterClient {
   readonly #command: string
+  readonly #flags: readonly string[]
   readonly #io: CommandIo
   /** The known nodes; the first is asked next. */
   #urls: string[]
   #nextUpdateMs = -Infinity
 
-  constructor (url: string, command: string, io: CommandIo) {
+  /** `command` and `flags` are passed on to `NodeClient`, which suggests them if no node answers. */
+  constructor (url: string, command: string, flags: readonly string[], io: CommandIo) {
     this.#urls = [url]
     this.#command = command
+    this.#flags = flags
     this.#io = io
   }
 
@@ -56,7 +59,7 @@ export class ClusterClient {
   }
 
   async #try (url: string, path: string, method: 'GET' | 'POST'): Promise<NodeAnswer | Error> {
-    const node = new NodeClient(url, this.#command)
+    const node = new NodeClient(url, this.#command, this.#flags)
     try {
       await this.#updateUrls(node)
       const answer = await node.ask(path, method)

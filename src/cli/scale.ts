@@ -33,7 +33,8 @@ export interface ScaleIo extends CommandIo {
  * @throws {Error} if the request was refused, the plan was cancelled, or no node answers; the message says why
  */
 export async function scaleCluster (url: string, action: ScaleAction, io: ScaleIo): Promise<void> {
-  const scaling = new Scaling(new ClusterClient(url, 'scale', io), io)
+  const command = action.kind === 'show' ? 'scale' : `scale ${action.kind === 'cancel' ? 'cancel' : action.partitions}`
+  const scaling = new Scaling(new ClusterClient(url, command, action.kind === 'propose' ? ['--dry-run'] : [], io), io)
   switch (action.kind) {
     case 'show': await scaling.show(''); return
     case 'propose': await scaling.show(`?partitions=${action.partitions}`); return

@@ -37,4 +37,11 @@ suite('gokeydb recover', ({ test }) => {
     expect.equal((await run([409, { error: { message: 'd cannot be reached either' } }])).lines, ['failed: d cannot be reached either'])
     expect.match((await run(undefined, [1])).lines.at(-1) ?? '', /^failed: some partitions still have no master/)
   })
+
+  test('if no node answers, suggests a command that names the same nodes', async () => {
+    let gone = ''
+    await answering(() => undefined, async (url) => { gone = url })
+    const problem = await recoverCluster(gone, ['b', 'c'], { say: () => {}, wait: async () => {} }).then(() => '', String)
+    expect.match(problem, /gokeydb recover HOST:PORT --lost b,c$/)
+  })
 })

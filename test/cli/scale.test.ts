@@ -169,6 +169,14 @@ suite('gokeydb scale', ({ test }) => {
     expect.match(unanswered.lines.join(), /^failed: no node answers at http:.*ECONNREFUSED.*gokeydb scale HOST:PORT$/)
   })
 
+  test('if no node answers, suggests a command that does the same at another address', async () => {
+    let gone = ''
+    await answering(() => undefined, async (url) => { gone = url })
+    const told = new Told()
+    for (const action of [{ kind: 'begin', partitions: 8 }, { kind: 'propose', partitions: 8 }, { kind: 'cancel' }] as const) await told.ask(gone, action)
+    expect.equal(told.lines.map((line) => line.split(': ').pop()), ['gokeydb scale 8 HOST:PORT', 'gokeydb scale 8 HOST:PORT --dry-run', 'gokeydb scale cancel HOST:PORT'])
+  })
+
   test('cancels a plan, and fails if there is none or it is already done', async () => {
     const back = await new Told().run({ kind: 'cancel' }, [RUNNING, RUNNING, CANCELLING, CANCELLED])
     expect.equal(back.lines, [PROGRESS, progressOf(CANCELLING), headlineOf(CANCELLED)])
