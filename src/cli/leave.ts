@@ -51,7 +51,8 @@ export async function leaveCluster (url: string, name: string | undefined, io: L
   let explained: string | undefined
   let before: number | undefined
   for (let staysCount = 0, idleCount = 0; ;) {
-    const members = await membersOf(node)
+    const peers = await node.members<Member>()
+    const members = peers.filter(isAdmitted)
     const found = members.find(({ memberId }) => memberId === leavingMemberId) // by its member id, because a new node may take over its name at any moment
     isLost ||= found === undefined ? !isReported : found.peer === '' || isUnreachable(found.health ?? '') // a member can also be lost while it is leaving
     if (!isReported) {
@@ -63,8 +64,8 @@ export async function leaveCluster (url: string, name: string | undefined, io: L
     // The queried node may still list the member for a while.
     const isUnused = named === found && named?.replicas === 0
     if (named?.peer === '' && named.leaving === false && !isUnused) {
-      io.say(`${member} is lost, and its name is free: a node started with that name and the same configuration file gets its replicas`)
-      return io.say(OTHER_NAME_ADVICE)
+      for (const line of freeNameLines(member, peers)) io.say(line)
+      return
     }
     if (found === undefined) {
       io.say(`${member} ${named !== undefined ? 'is lost, and another node has its name and its place' : isLost ? 'is no longer a member' : 'has left: it no longer holds any data, and its process stops by itself'}`)
@@ -85,6 +86,13 @@ export async function leaveCluster (url: string, name: string | undefined, io: L
     before = replicas
     await io.wait(POLL_INTERVAL_MS)
   }
+}
+
+/** What happens next to a lost member's name, which the configuration file still assigns replicas to. A new node may already wait for that name. */
+function freeNameLines (member: string, peers: readonly Member[]): readonly string[] {
+  return peers.some((each) => each.name === member && !isAdmitted(each) && !isUnreachable(each.health ?? ''))
+    ? [`${member} is lost, and a new node with its name is waiting to take its place; "gokeydb members" shows when it has`]
+    : [`${member} is lost, and its name is free: a node started with that name and the same configuration file gets its replicas`, OTHER_NAME_ADVICE]
 }
 
 /**
@@ -119,4 +127,6 @@ async function checkCoordinator (node: NodeClient, member: string): Promise<void
 
 /** Returns only members that the cluster map lists. Other peers were not admitted to the cluster, so their names cannot be trusted. */
 const membersOf = async (node: NodeClient): Promise<readonly Member[]> =>
-  (await node.members<Member>()).filter(({ memberId }) => typeof memberId === 'number')
+  (await node.members<Member>()).filter(isAdmitted)
+
+const isAdmitted = ({ memberId }: Member): boolean => typeof memberId === 'number'

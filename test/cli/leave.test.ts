@@ -78,6 +78,15 @@ suite('gokeydb leave', ({ test }) => {
     })
   })
 
+  test('a name is not reported as free if a new node is waiting for it', async () => {
+    const name = { name: 'b c', peer: '', memberId: 5, replicas: 3, leaving: false }
+    for (const [health, last] of [['alive', /^b c is lost, and a new node with its name is waiting/], ['dead', /^for a node with another name/]] as const) {
+      await answeringInTurn([stays, leaving, members(name, { name: 'b c', peer: 'P3', memberId: null, health })], async (url) => {
+        expect.match((await said(url, 'b c')).pop() ?? '', last)
+      })
+    }
+  })
+
   test('a name that no copies wait for is not reported as free while the asked node has not heard of its removal', async () => {
     const unused = members({ name: 'b c', peer: '', memberId: 2, replicas: 0, leaving: false })
     await answeringInTurn([unused, leaving, unused, members()], async (url) => {
