@@ -93,7 +93,7 @@ async function scale (url: string, action: ScaleAction, terminal: Terminal): Pro
 /** Runs the simulator as a separate process, since nothing in `src` may depend on it. */
 async function runSimulator (program: string, args: readonly string[]): Promise<number> {
   const child = spawn(process.execPath, [program, ...args], { stdio: 'inherit' })
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => { child.kill(signal) })
+  for (const signal of STOP_SIGNALS) process.on(signal, () => { child.kill(signal) })
   return await new Promise((resolve, reject) => {
     child.on('error', reject)
     child.on('exit', (code) => { resolve(code ?? FAILED) })
