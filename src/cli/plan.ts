@@ -87,13 +87,14 @@ function shareOf ({ steps, bytes }: Plan): number {
 /** A plan in one sentence, in any state. */
 export function headlineOf (plan: Plan): string {
   const { state, partitions: { from, to, now }, reason } = plan
+  const name = from === to ? 'the plan to move copies' : `the plan from ${from} to ${to}`
   switch (state) {
     case 'none': return `${stateText(now)}, and no scaling plan has ever run`
     case 'proposed': return summaryOf(plan)
-    case 'running': return `scaling from ${from} to ${countText(to, 'partition')}: ${[progressOf(plan), waitOf(plan)].filter(Boolean).join('; ')}`
+    case 'running': return `${from === to ? 'moving copies' : `scaling from ${from} to ${countText(to, 'partition')}`}: ${[progressOf(plan), waitOf(plan)].filter(Boolean).join('; ')}`
     case 'cancelling': return `cancelling, back to ${countText(from, 'partition')}: ${progressOf(plan)}${because(reason)}`
-    case 'done': return `${stateText(now)}: the plan from ${from} to ${to} is done` // omits the bytes copied, since that figure is only an estimate
-    case 'cancelled': return `${stateText(now)}: the plan from ${from} to ${to} was cancelled${because(reason)}`
+    case 'done': return `${stateText(now)}: ${name} is done` // omits the bytes copied, since that figure is only an estimate
+    case 'cancelled': return `${stateText(now)}: ${name} was cancelled${because(reason)}`
   }
 }
 

@@ -177,6 +177,12 @@ suite('gokeydb scale', ({ test }) => {
     expect.equal(told.lines.map((line) => line.split(': ').pop()), ['gokeydb scale 8 HOST:PORT', 'gokeydb scale 8 HOST:PORT --dry-run', 'gokeydb scale cancel HOST:PORT'])
   })
 
+  test('a plan that keeps the number of partitions is not called scaling', () => {
+    const partitions = { from: 8, to: 8, now: 8 }
+    expect.is(headlineOf({ ...DONE, partitions }), 'there are 8 partitions: the plan to move copies is done')
+    expect.is(headlineOf({ ...RUNNING, partitions }), `moving copies: ${PROGRESS}`)
+  })
+
   test('cancels a plan, and fails if there is none or it is already done', async () => {
     const back = await new Told().run({ kind: 'cancel' }, [RUNNING, RUNNING, CANCELLING, CANCELLED])
     expect.equal(back.lines, [PROGRESS, progressOf(CANCELLING), headlineOf(CANCELLED)])
