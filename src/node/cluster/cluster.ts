@@ -56,7 +56,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   readonly #record: OwnRecord
   readonly #identity: Identity
   readonly #handshakes: Handshakes
-  readonly #notices: Notices
+  readonly notices: Notices
   readonly #founder: Founder
   readonly #copy: MapCopy
   readonly #exchange: MapExchange
@@ -73,7 +73,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     this.#nowMs = nowMs
     this.#clusterId = boot.node.clusterId
     this.#setup = foundingSetup(options)
-    this.#notices = new Notices(log, options.origin, nowMs)
+    this.notices = new Notices(log, options.origin, nowMs)
     this.#record = new OwnRecord(commit, boot.node, this, promiseMsOf(options.tuning), nowMs)
     this.#trust = new MapTrust(this, owner, system, nowMs)
     this.#identity = new Identity(this, commit, this.#record, options.seed, boot.durableBatch, nowMs)
@@ -138,7 +138,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   /** Why this node is not a member yet, as text for operators. */
   get situation (): string {
     if (this.#admission.hasLeft) return 'this node has left its cluster'
-    const reasons = [this.#founder.waiting, ...this.#notices.obstacles(this.connectedNames())].filter((reason) => reason !== '')
+    const reasons = [this.#founder.waiting, ...this.notices.obstacles(this.connectedNames())].filter((reason) => reason !== '')
     return reasons.length === 0 ? 'waiting for the coordinator to admit this node' : reasons.join('; ')
   }
 
@@ -254,7 +254,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
       return
     }
     const reason = `a process with your identity is connected here and alive; yours is the second one, at ${remote}`
-    this.#notices.memberDuplicated(peer, this.#handshakes.helloOf(peer)?.name, remote)
+    this.notices.memberDuplicated(peer, this.#handshakes.helloOf(peer)?.name, remote)
     refuse(encodeClusterFrame([this.#handshakes.introduction(peer), { kind: 'refuse', code: 'identity_in_use', reason, clusterId: this.#clusterId }]))
     this.#parts.outbox.cluster(peer, { kind: 'doubled', multiaddr: remote })
   }
@@ -264,7 +264,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
    * new mark to its own disk, so that the two disks can be told apart.
    */
   heardOfCopy (by: string, multiaddr: Multiaddr): void {
-    this.#notices.selfDuplicated(by, multiaddr)
+    this.notices.selfDuplicated(by, multiaddr)
     this.#identity.copied(this.#nowMs)
   }
 
@@ -289,7 +289,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   /** A dial failed: logged once for each address and reason, and shown in `/status` while this node has no cluster. */
   dialFailed (target: string, reason: string, nowMs: number): void {
     this.#nowMs = nowMs
-    this.#notices.dialFailed(target, reason, this.map?.members, nowMs)
+    this.notices.dialFailed(target, reason, this.map?.members, nowMs)
   }
 
   /** A peer's probe or answer has announced the epoch of its map, and its newest durable batch. */
@@ -301,7 +301,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   /** Whether to believe a peer that claims to have a newer map. Logs a warning if such claims continue while no other member is connected. */
   #believes (peer: PeerId): boolean {
     if (this.#trust.believes(peer, this.#nowMs)) return true
-    if (this.#trust.isContradicted(this.#nowMs)) this.#notices.outdatedMap(peer, this.#handshakes.helloOf(peer)?.name)
+    if (this.#trust.isContradicted(this.#nowMs)) this.notices.outdatedMap(peer, this.#handshakes.helloOf(peer)?.name)
     return false
   }
 
@@ -419,7 +419,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
 
   peerRefused (peer: PeerId, code: RefusalCode, reason: string): void {
     const name = this.#handshakes.helloOf(peer)?.name ?? (this.map === undefined ? undefined : memberByPeer(this.map, peer)?.name)
-    this.#notices.refusing(peer, name, code, reason, this.map === undefined)
+    this.notices.refusing(peer, name, code, reason, this.map === undefined)
   }
 
   #refused (from: PeerId, name: NodeName, code: RefusalCode, reason: string): void {
@@ -431,7 +431,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
       this.#parts.turn.fatal(`${name} refused this node: ${reason}. One identity can run only once: this data directory is a copy of that of ${this.#options.name}, or a copy of it took this node's place while it was down. Stop the one that is not wanted. ${TRY_COPIES}`)
       return
     }
-    this.#notices.refused(from, name, code, reason, this.selfMember !== undefined)
+    this.notices.refused(from, name, code, reason, this.selfMember !== undefined)
   }
 
   /**
@@ -447,7 +447,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
       log.info('this node belongs to a cluster', { clusterId: map.clusterId, epoch: map.epoch, admitted: memberId !== undefined })
       this.#clusterId = map.clusterId
       this.#copy.begin(map)
-      this.#notices.clearObstacle()
+      this.notices.clearObstacle()
       this.#owner.mapStored(map)
       this.#admission.begin(this.#nowMs)
       this.#handshakes.repeatAll(this.#nowMs)
@@ -465,7 +465,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     this.#copy.take(map, command)
     const memberId = this.selfMember
     if (memberId !== undefined && before === undefined) {
-      this.#notices.clearObstacle()
+      this.notices.clearObstacle()
       this.#record.update({ isNewcomer: true })
     }
     if (memberId === undefined && before !== undefined) {
