@@ -45,11 +45,13 @@ export function adviceOf (members: readonly AdvisedMember[], status: AdvisedStat
   const masterless = partitions?.masterless ?? 0
   // A new node hears from the coordinator that no copies are missing, which can be later than its tolerance rises. Until then, the careful advice wins.
   const isAwaitingCopies = (failureTolerance ?? 0) > 0 && reasons.some((reason) => reason.startsWith('copies: this node is new'))
+  // With a wrong secret, the missing members are running and probably have a quorum. A recovery on this node would split the cluster.
+  const isSecretWrong = reasons.some((reason) => reason.includes('cluster.secret'))
   return [
     ...reasons.map((reason) => `${name} is not ready: ${reason}`),
     ...storage?.room === 'short' || storage?.room === 'none' ? [fullDiskAdvice(name)] : [],
     ...masterless > 0
-      ? [`${masterless} of ${partitions?.count} partitions ${masterless === 1 ? 'has no master: it accepts' : 'have no master: they accept'} no writes, and can only be read with consistency=local`, ...masterlessAdvice(away, address, members.some(({ memberId, health }) => typeof memberId === 'number' && !isUnreachable(health)))]
+      ? [`${masterless} of ${partitions?.count} partitions ${masterless === 1 ? 'has no master: it accepts' : 'have no master: they accept'} no writes, and can only be read with consistency=local`, ...isSecretWrong ? [] : masterlessAdvice(away, address, members.some(({ memberId, health }) => typeof memberId === 'number' && !isUnreachable(health)))]
       : missing.map((member) => missingAdvice(member, members, address)),
     ...unreachedAdvice(members),
     // A node of an older version omits `cannotReach` and reports only its own connections.

@@ -1,6 +1,7 @@
 import { adviceOf, OTHER_NAME_ADVICE } from '../../src/cli/advice.js'
 import type { AdvisedMember, AdvisedStatus } from '../../src/cli/advice.js'
 import { newcomerText } from '../../src/node/status/readiness.js'
+import { WRONG_SECRET } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
 
 const members = (...healths: string[]): AdvisedMember[] => healths.map((health, at) => ({ name: 'abcde'[at] as string, health: health === 'awaited' ? 'unknown' : health, peer: health === 'awaited' ? '' : `P${at}`, memberId: at + 1, leaving: false }))
@@ -38,6 +39,11 @@ suite('advice below the table of members', ({ test }) => {
       'a new node waits to replace b, which cannot be reached; if the old one is lost for good: gokeydb leave 10.0.0.1:8080 -node=b',
       'c has not joined, and no copies are assigned to it: start it, or if it is no longer needed: gokeydb leave 10.0.0.1:8080 -node=c'
     ])
+  })
+
+  test('suggests neither starting members nor a recovery if they refuse this node\'s secret', () => {
+    const reasons = [`masters: b, c cannot be reached: ${WRONG_SECRET}`]
+    expect.not.match(advice(members('alive', 'unknown', 'unknown'), { reasons, partitions: { count: 4, masterless: 4 } }).join(), /recover|start one/)
   })
 
   test('does not suggest declaring a node lost if that node is needed for a quorum', () => {

@@ -1,6 +1,7 @@
 import { silentLogger } from '../../src/base/index.js'
 import type { NodeName, PeerId } from '../../src/base/index.js'
 import { Notices } from '../../src/node/cluster/notices.js'
+import { WRONG_SECRET } from '../../src/ports/index.js'
 import type { NodeOrigin } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
 
@@ -15,5 +16,15 @@ suite('notices for operators', ({ test }) => {
     const members = [{ name: 'awaited' as NodeName, peer: undefined }, { name: 'member' as NodeName, peer: PEER }]
     for (const target of [PEER, `${ADDRESS}/p2p/${PEER}`, ADDRESS, '/ip4/10.0.0.9/tcp/9080']) notices.dialFailed(target, 'no answer', members, 60_000)
     expect.equal(names, ['member', 'member', 'listed', undefined])
+  })
+
+  test('give the secret as the reason why a member cannot be reached, until a dial fails for another reason', () => {
+    const notices = new Notices(silentLogger, { kind: 'named', peers: [] } as unknown as NodeOrigin, 0)
+    const name = 'member' as NodeName
+    const texts = [WRONG_SECRET, 'no answer'].map((reason) => {
+      notices.dialFailed(PEER, reason, [{ name, peer: PEER }], 0)
+      return notices.unreachedText([name])
+    })
+    expect.equal(texts, [`member cannot be reached: ${WRONG_SECRET}`, 'member cannot be reached'])
   })
 })

@@ -20,6 +20,8 @@ export class Notices {
   readonly #listed: readonly NamedPeer[]
   /** Why the last dial to each of the listed nodes failed, while this node has no cluster. */
   readonly #dialFailures = new Map<NodeName, string>()
+  /** The nodes whose last dial failed because of the secret. */
+  readonly #withOtherSecret = new Set<string>()
   #obstacle: string | undefined
 
   constructor (log: Logger, origin: NodeOrigin, nowMs: number) {
@@ -41,6 +43,11 @@ export class Notices {
     ]
   }
 
+  /** Says that these nodes cannot be reached, and also why, if one of them runs with another secret. */
+  unreachedText (names: readonly string[]): string {
+    return `${names.join(', ')} cannot be reached${names.some((name) => this.#withOtherSecret.has(name)) ? `: ${WRONG_SECRET}` : ''}`
+  }
+
   /** To be called once nothing keeps this node from being a member. */
   clearObstacle (): void {
     this.#obstacle = undefined
@@ -57,10 +64,12 @@ export class Notices {
       if (listed === undefined) this.#obstacle = `${target} cannot be reached: ${reason}`
       else this.#dialFailures.set(listed.name, reason)
     }
+    const name = (members?.find(({ peer }) => peer !== undefined && target.endsWith(peer)) ?? listed)?.name
+    if (name !== undefined && reason === WRONG_SECRET) this.#withOtherSecret.add(name)
+    else if (name !== undefined) this.#withOtherSecret.delete(name)
     // Nodes are started one after another, so some may not be running yet. A wrong secret is a mistake at any time.
     const level = nowMs - this.#startedMs < START_MS && reason !== WRONG_SECRET ? 'info' : 'warn'
     this.#once(`${target} ${reason} ${level}`, () => {
-      const name = (members?.find(({ peer }) => peer !== undefined && target.endsWith(peer)) ?? listed)?.name
       this.#log[level]('a node cannot be reached', { ...name === undefined ? {} : { name }, target, reason })
     })
   }

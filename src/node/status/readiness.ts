@@ -55,7 +55,7 @@ export function readinessReport (view: NodeView): ReadinessReport {
       ok: !isMasterless,
       detail: withoutMaster.length === 0
         ? isMasterless ? 'no partition has a master that this node can reach' : 'every partition held here has a master'
-        : `partitions held here without a master at the moment: ${withoutMaster.join(', ')}${missed.length === 0 ? '' : `; ${missed.join(', ')} cannot be reached`}`
+        : `partitions held here without a master at the moment: ${withoutMaster.join(', ')}${missed.length === 0 ? '' : `; ${cluster.notices.unreachedText(missed)}`}`
     },
     {
       name: 'replicas',
