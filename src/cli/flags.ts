@@ -1,4 +1,3 @@
-import { PARTITION_COUNT_MAX } from '../base/index.js'
 import { OVERRIDABLE_KEYS, SETTINGS } from '../config/index.js'
 import type { SettingKey } from '../config/index.js'
 import { COMMAND_NAMES } from './commands.js'
@@ -38,7 +37,7 @@ export const FLAGS = {
   listen: { commands: ['start'], value: 'MULTIADDR', key: 'network.listen', help: `where libp2p listens; repeatable (/ip4/<bind>/tcp/${SETTINGS['network.p2p_port'].default})` },
   join: { commands: ['start'], value: 'MULTIADDR', key: 'network.join', help: 'a node of the cluster to join, with or without /p2p/ID; repeatable' },
   announce: { commands: ['start'], value: 'MULTIADDR', key: 'network.announce', help: 'the address told to other nodes, if not where libp2p listens; repeatable' },
-  partitions: { commands: NODE_COMMANDS, value: 'COUNT', key: 'cluster.nodes', help: `partitions of a cluster founded here, a power of two from 1 to ${PARTITION_COUNT_MAX} (${SETTINGS['cluster.nodes'].default})` },
+  partitions: { commands: NODE_COMMANDS, value: 'COUNT', key: 'cluster.nodes', help: `a power of two, for a new cluster (${SETTINGS['cluster.nodes'].default}); with --config, a change scales the cluster` },
   'secret-file': { commands: NODE_COMMANDS, value: 'FILE', key: 'cluster.secret_file', help: 'the file with the cluster\'s secret; without one, any node may join' },
   origin: { commands: ['start'], value: 'ORIGIN', key: 'network.origins', help: 'lets web pages of this origin (https://shop.example) use the node; repeatable' },
   drain: { commands: ['start'], value: 'TIME', key: 'network.drain', help: `how long a stopping node still serves while /readyz says 503 (${SETTINGS['network.drain'].default / 1000}s; at a terminal 0)` },
