@@ -34,69 +34,92 @@ const DRAIN_SECONDS = 3
 /**
  * One row for each key of the configuration file, with its valid values, its default, and a description for users (`comment`). The rows of the
  * `tuning` section are in `src/ports/tuning.ts`. The parser, the environment variables and the defaults in `--help` are made from these rows, and a
- * test compares the comments with those in config.yaml. `{default}` stands for the row's default. To find where a setting is used, search for its
- * key: `keys['network.port']`. If a misspelt key is equally close to two of these keys, the error message suggests the one listed first.
+ * test compares the comments with those in config.yaml. `{default}` stands for the row's default. If a misspelt key is equally close to two of
+ * these keys, the error message suggests the one listed first.
+ *
+ * `usedAs` is the field of `NodeSettings` that the key determines, and `usedIn` is the main source file that reads this field. A test checks both.
  */
 export const SETTINGS = {
   'cluster.master_slaves': {
+    usedIn: 'src/node/cluster/founding-setup.ts', usedAs: 'groups',
     ...structure,
     comment: `Partition i belongs to group i mod (number of groups): \`master\` is its preferred master, \`slaves\` hold the other replicas. Up to ${REPLICAS_MAX} nodes per group. Without master_slaves the coordinator places the replicas; the nodes are then those of network.hosts, or else node1, node2, … as many as \`nodes\` says.`
   },
   'cluster.replicas': {
+    usedIn: 'src/node/cluster/founding-setup.ts', usedAs: 'replicas',
     ...number(wholeNumber(1, REPLICAS_MAX)),
     default: 3,
     comment: `Replicas of each partition if master_slaves is not given: 1 to ${REPLICAS_MAX}, default {default}. With 2n + 1 replicas any n may fail. If the number is even, one replica does not vote. More replicas survive more failures, but each write waits for more disks.`
   },
   'cluster.name': {
+    usedIn: 'src/start-node.ts', usedAs: 'clusterName',
     ...text(clusterNameSchema),
     default: 'gokeydb',
     comment: 'The cluster\'s name, default {default}: 1 to 64 letters, digits, ".", "_", "-". New nodes with another cluster name are refused. It cannot be changed once the cluster is founded.'
   },
   'cluster.nodes': {
+    usedIn: 'src/node/cluster/founding-setup.ts', usedAs: 'partitions',
     ...number(partitionsSchema),
     /** Applies only to a cluster that is founded without a file, because a file must set this key. */
     default: 16,
     comment: `Number of nodes (must be a power of 2). Despite its name, this is the number of partitions: 1 to ${PARTITION_COUNT_MAX}, each with its own master. More partitions spread the load over more nodes, but each costs a little memory.`
   },
-  'cluster.secret': { ...text(secretSchema), comment: '' }, // described together with the next key
+  'cluster.secret': {
+    usedIn: 'src/transport/transport.ts', usedAs: 'secret',
+    ...text(secretSchema),
+    comment: '' // described together with the next key
+  },
   'cluster.secret_file': {
+    usedIn: 'src/transport/transport.ts', usedAs: 'secret',
     ...text(textSchema),
     comment: `Makes the cluster private: only nodes that know the secret can connect. Give either the secret itself, 1 to ${SECRET_SIZE_MAX} characters, or a file that holds it, relative to the working directory. Default: none, so the peer ports accept any node.`
   },
-  'cluster.fallback_secret': { ...text(secretSchema), comment: '' }, // described together with the next key
+  'cluster.fallback_secret': {
+    usedIn: 'src/transport/transport.ts', usedAs: 'fallback',
+    ...text(secretSchema),
+    comment: '' // described together with the next key
+  },
   'cluster.fallback_secret_file': {
+    usedIn: 'src/transport/transport.ts', usedAs: 'fallback',
     ...text(textSchema),
     comment: 'A second secret, with which this node connects to nodes that refuse the first. It lets you introduce, change or remove the secret without a stop: see docs/the-secret.md. Default: none.'
   },
   'cluster.fallback_without_secret': {
+    usedIn: 'src/transport/transport.ts', usedAs: 'fallback',
     ...boolean,
     default: false,
     comment: 'If true, this node also connects to nodes that have no secret, so the cluster is not private. Set it only while you introduce or remove the secret, instead of a fallback secret. Default {default}.'
   },
   'storage.path': {
+    usedIn: 'src/start-node.ts', usedAs: 'dataDirectory',
     ...text(textSchema),
     default: './data',
     comment: 'The directory for data, relative to the working directory; node1 uses path/node1. Default {default}.'
   },
   'storage.memory': {
+    usedIn: 'src/program.ts', usedAs: 'memoryBytes',
     ...text(memorySchema),
     comment: `The memory that each node may use: at least ${MEMORY_MIN_TEXT}, with a unit (256MiB, 2GiB), or "unlimited". Caches, buffers and queues are sized by it; with less memory, clients wait or get 429 sooner. Default: the limit of the node's container (cgroup), or else unlimited.`
   },
   'network.hosts': {
+    usedIn: 'src/start-node.ts', usedAs: 'nodes',
     ...structure,
     comment: 'Places nodes on different machines: an IP address, a host name or a multiaddr for each node, for all nodes or none. On each machine, ports are counted up from `port` and `p2p_port`; a multiaddr with a port sets the libp2p port exactly. Default: all nodes run on one machine.'
   },
   'network.port': {
+    usedIn: 'src/start-node.ts', usedAs: 'httpPort',
     ...number(portSchema),
     default: 8080,
     comment: 'The HTTP port of the first node; the second has port + 1, and so on. 0 lets the system choose. Default {default}.'
   },
   'network.p2p_port': {
+    usedIn: 'src/transport/libp2p-node.ts', usedAs: 'listen',
     ...number(portSchema),
     default: 9080,
     comment: 'The libp2p port of the first node, counted up like `port`. Default {default}, or the first port of `listen`.'
   },
   'network.bind_ip': {
+    usedIn: 'src/start-node.ts', usedAs: 'httpHost',
     ...text(bindIpSchema),
     /** Without a secret, any host that can reach the ports can use them. So a node listens only on loopback unless configured otherwise. */
     default: '127.0.0.1',
@@ -105,23 +128,28 @@ export const SETTINGS = {
     comment: 'The address that HTTP and libp2p listen at: 127.0.0.1 can be reached from this machine only, 0.0.0.0 stands for all addresses of the machine. Default {default}, or {defaultWithHosts} if `hosts` is given. Set cluster.secret before opening the peer port to a network.'
   },
   'network.listen': {
+    usedIn: 'src/transport/libp2p-node.ts', usedAs: 'listen',
     ...list(multiaddrSchema('listen')),
     comment: 'Addresses that libp2p listens at, instead of bind_ip and p2p_port; the ports are those of the first node. Default: /ip4/<bind_ip>/tcp/<p2p_port>.'
   },
   'network.join': {
+    usedIn: 'src/start-node.ts', usedAs: 'join',
     ...list(multiaddrSchema('join')),
     comment: 'Nodes of an existing cluster to join, with or without /p2p/ID. A node with this setting never founds a cluster. Default: none.'
   },
   'network.announce': {
+    usedIn: 'src/transport/libp2p-node.ts', usedAs: 'announce',
     ...list(multiaddrSchema('announce')),
     comment: 'Addresses that the first node advertises instead of its listen addresses (for use behind NAT). For the other nodes, the ports are counted up. Default: the address in `hosts`, or else the listen addresses.'
   },
   'network.drain': {
+    usedIn: 'src/cli/stop-signals.ts', usedAs: 'drainMs',
     ...text(durationMs(DRAIN_MINUTES_MAX)),
     default: DRAIN_SECONDS * 1000,
     comment: `How long a stopping node keeps serving while /readyz answers 503, so that load balancers notice in time: 0 to ${DRAIN_MINUTES_MAX}m, with a unit (3s, 500ms). Default ${DRAIN_SECONDS}s, or 0 if it runs at a terminal. For the load balancer's settings see docs/behind-a-proxy.md.`
   },
   'network.origins': {
+    usedIn: 'src/http/middleware/web-pages.ts', usedAs: 'origins',
     ...list(originSchema),
     comment: 'Origins of web pages that may use the nodes from a browser; "*" allows every page. Browsers may also reach the nodes by the host names in this list. Pages inside an app have an origin too, such as capacitor://localhost. Default: none; browsers then get answers only if they use an IP address, localhost or a name in `hosts`.'
   }

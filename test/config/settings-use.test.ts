@@ -1,0 +1,79 @@
+import { readFileSync } from 'node:fs'
+import { isDeepStrictEqual } from 'node:util'
+import { toNodeName } from '../../src/base/index.js'
+import { nodeSettings, parseConfig, SETTINGS } from '../../src/config/index.js'
+import type { SettingKey } from '../../src/config/settings.js'
+import { TUNING } from '../../src/ports/index.js'
+import { expect, suite } from '../harness.js'
+
+/** A valid value for each key that is not its default. */
+const SAMPLES: Readonly<Record<SettingKey, unknown>> = {
+  'cluster.master_slaves': [{ master: 'node1', slaves: ['node2'] }],
+  'cluster.replicas': 1,
+  'cluster.name': 'other',
+  'cluster.nodes': 4,
+  'cluster.secret': 'the first secret',
+  'cluster.secret_file': 'first.txt',
+  'cluster.fallback_secret': 'the second secret',
+  'cluster.fallback_secret_file': 'second.txt',
+  'cluster.fallback_without_secret': true,
+  'storage.path': './other',
+  'storage.memory': '2GiB',
+  'network.hosts': { node1: '10.0.0.1', node2: '10.0.0.2' },
+  'network.port': 7000,
+  'network.p2p_port': 7000,
+  'network.bind_ip': '0.0.0.0',
+  'network.listen': ['/ip4/127.0.0.1/tcp/7000'],
+  'network.join': ['/ip4/10.0.0.1/tcp/7000'],
+  'network.announce': ['/ip4/10.0.0.1/tcp/7000'],
+  'network.drain': '7s',
+  'network.origins': ['https://shop.example']
+}
+
+/** The settings of node1 if its file has two partitions and these keys. */
+function settingsWith (...keys: readonly string[]): Readonly<Record<string, unknown>> {
+  const file: Record<string, object> = { cluster: { nodes: 2 } }
+  for (const key of keys) {
+    const [section = '', name = ''] = key.split('.')
+    file[section] = { ...file[section], [name]: SAMPLES[key as SettingKey] }
+  }
+  const parsed = parseConfig(JSON.stringify(file), 'sample.yaml')
+  if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems))
+  return { ...nodeSettings(parsed.config, toNodeName('node1'), {}) }
+}
+
+/** Whether source text uses a name outside its comments, imports and single-quoted strings. */
+function uses (source: string, name: string): boolean {
+  const code = source.replace(/^import .*|'(?:\\.|[^'\\\n])*'|\/\*[^]*?\*\/|\/\/.*/gm, '')
+  return new RegExp(`\\b${name}\\b`).test(code)
+}
+
+suite('the row of a setting', ({ test }) => {
+  for (const [key, { usedIn, usedAs }] of Object.entries(SETTINGS)) {
+    test(`says where ${key} is used`, () => {
+      const needed = key.startsWith('cluster.fallback') ? ['cluster.secret'] : []
+      expect.ok(!isDeepStrictEqual(settingsWith(...needed, key)[usedAs], settingsWith(...needed)[usedAs]), `${key} changes ${usedAs}`)
+      expect.ok(uses(readFileSync(usedIn, 'utf8'), usedAs), `${usedIn} reads ${usedAs}`)
+    })
+  }
+
+  for (const [name, { usedIn }] of Object.entries(TUNING)) {
+    test(`says where ${name} is used`, () => {
+      const usedAs = name === 'electionTimeoutMs' ? 'electionTimeoutMsMin' : name // see `nodeTuningOf`
+      expect.ok(uses(readFileSync(usedIn, 'utf8'), usedAs), `${usedIn} reads ${usedAs}`)
+    })
+  }
+
+  test('cannot name a file that only mentions the setting', () => {
+    const mentions = ['// drainMs', '/**\n * drainMs\n */', 'log(\'drainMs\')', 'import { drainMs } from \'./other.js\'', 'drainMsOf(1)']
+    expect.equal(mentions.filter((source) => uses(source, 'drainMs')), [])
+    expect.ok(uses('/** a */ wait(options.drainMs) /** b */', 'drainMs'))
+  })
+
+  test('tells users the unit, range and default of a tuning number', () => {
+    for (const [name, { comment }] of Object.entries(TUNING)) {
+      expect.equal(['{min}', '{max}', '{default}'].filter((column) => !comment.includes(column)), [], name)
+      expect.match(comment, name.includes('Ms') ? /milliseconds/i : /percent|requests/i)
+    }
+  })
+})
