@@ -1,15 +1,15 @@
-import { toEpoch, toBatchNumber, toGeneration, toIncarnation, toNodeName, toPeerId, Prng } from '../../src/base/index.js'
+import { toEpoch, toBatchNumber, toGeneration, toIncarnation, toNodeName, Prng } from '../../src/base/index.js'
 import type { Multiaddr, PeerId, Signatures } from '../../src/base/index.js'
 import { Membership, defaultMembershipOptions } from '../../src/membership/index.js'
 import { suspicionMsMin } from '../../src/membership/options.js'
 import type { MembershipEffects, MembershipOptions } from '../../src/membership/index.js'
 import { encodeSelfStatement } from '../../protocols/membership/index.js'
 import type { MemberHealth, MemberRecord, MembershipMessage } from '../../protocols/membership/index.js'
+import { peerOf as peerOfName } from '../../sim/world/identities.js'
 import { simulatedSignatures } from '../../sim/world/signatures.js'
 
 /** A peer id for the member with this number. */
-export const peerOf = (number: number): PeerId =>
-  toPeerId(`12D3KooWMember${[...String(number).padStart(6, '0')].map((digit) => 'abcdefghij'[Number(digit)]).join('')}`)
+export const peerOf = (number: number): PeerId => peerOfName(`node${number}`)
 
 export const addressOf = (number: number, port = 9080): Multiaddr => `/ip4/10.0.${number >> 8}.${number & 255}/tcp/${port}` as Multiaddr
 

@@ -1,4 +1,4 @@
-import { BUCKET_COUNT, toEpoch, toGeneration, toMemberId, toPartitionId, toPeerId, toRevision } from '../../src/base/index.js'
+import { BUCKET_COUNT, toEpoch, toGeneration, toMemberId, toPartitionId, toRevision } from '../../src/base/index.js'
 import type { PeerId } from '../../src/base/index.js'
 import type { KvAnswer, Transport } from '../../src/ports/index.js'
 import { Gateway } from '../../src/node/requests/gateway.js'
@@ -7,11 +7,12 @@ import type { RequestQueue } from '../../src/node/replicas/request-queue.js'
 import type { ClusterMap } from '../../protocols/cluster/index.js'
 import { decodeKvFrame } from '../../protocols/kv/index.js'
 import type { KvRequestMessage, KvResponseMessage } from '../../protocols/kv/index.js'
+import { peerOf } from '../../sim/world/identities.js'
 import { expect, suite } from '../harness.js'
 
-const SELF = toPeerId('12D3KooWSe1f'.padEnd(52, 'z'))
-const OTHER = toPeerId('12D3KooWother'.padEnd(52, 'z'))
-const MASTER = toPeerId('12D3KooWmaster'.padEnd(52, 'z'))
+const SELF = peerOf('self')
+const OTHER = peerOf('other')
+const MASTER = peerOf('master')
 const masterId = toMemberId(3)
 
 const MIB = 1024 * 1024

@@ -1,9 +1,9 @@
-import { toPeerId } from '../../src/base/index.js'
 import { MapTrust } from '../../src/node/cluster/map-trust.js'
 import type { SystemPartition } from '../../src/node/replicas/system-partition.js'
+import { peerOf } from '../../sim/world/identities.js'
 import { expect, suite } from '../harness.js'
 
-const STRANGER = toPeerId('12D3KooWstranger'.padEnd(52, 'z'))
+const STRANGER = peerOf('stranger')
 
 suite('a stranger that claims to have a newer map', ({ test }) => {
   test('is reported to operators only after the node has seen no member for ten seconds in a row', () => {

@@ -1,13 +1,14 @@
-import { BUCKET_COUNT, toEpoch, toGeneration, toPartitionId, toPeerId } from '../../src/base/index.js'
+import { BUCKET_COUNT, toEpoch, toGeneration, toPartitionId } from '../../src/base/index.js'
 import { Outbox } from '../../src/node/connections/outbox.js'
 import { Gateway } from '../../src/node/requests/gateway.js'
 import { bucketOf } from '../../src/placement/index.js'
 import type { ClusterMap } from '../../protocols/cluster/index.js'
 import { defaultTuning } from '../../src/ports/index.js'
+import { peerOf } from '../../sim/world/identities.js'
 import { expect, suite } from '../harness.js'
 
-const SELF = toPeerId('12D3KooWSe1f'.padEnd(52, 'z'))
-const OTHER = toPeerId('12D3KooWother'.padEnd(52, 'z'))
+const SELF = peerOf('self')
+const OTHER = peerOf('other')
 const HALF = BUCKET_COUNT / 2
 const LOST = toPartitionId(0)
 const MAP = {

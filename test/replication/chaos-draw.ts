@@ -1,7 +1,7 @@
 import { Prng, toMemberId } from '../../src/base/index.js'
 import type { GroupTuning } from '../../src/replication/index.js'
 import type { ClusterOptions, PlantedFault } from './virtual-node.js'
-import type { LinkBehaviour } from './virtual-world.js'
+import type { LinkBehaviour } from './message-links.js'
 
 /** Short timeouts, so that there are many elections in a second. */
 const chaosTuning: Partial<GroupTuning> = {

@@ -6,16 +6,16 @@ import type { LoggedConfiguration, ReplicationMessage } from '../../protocols/re
 import { Invariants, payloadOf, writeOf } from './invariants.js'
 import { streamSnapshot } from './snapshot-stream.js'
 import type { SnapshotCluster } from './snapshot-stream.js'
-import { VirtualDisk } from './virtual-disk.js'
+import { LogDisk } from './log-disk.js'
 import { Node } from './virtual-node.js'
 import type { ClusterHooks, ClusterOptions } from './virtual-node.js'
-import { Agenda, calmLinks, VirtualNetwork } from './virtual-world.js'
+import { Agenda, calmLinks, MessageLinks } from './message-links.js'
 
 /** Runs the replicas of one Raft group as a real node's main loop does, but on a virtual network and disks. Checks invariants at every step. */
 export class Cluster implements SnapshotCluster {
   readonly agenda = new Agenda()
   readonly random: Prng
-  readonly network: VirtualNetwork
+  readonly network: MessageLinks
   readonly invariants: Invariants
   readonly nodes: readonly Node[]
   readonly options: ClusterOptions
@@ -35,14 +35,14 @@ export class Cluster implements SnapshotCluster {
   constructor (options: ClusterOptions) {
     this.options = options
     this.random = new Prng(`cluster ${options.seed}`)
-    this.network = new VirtualNetwork(this.agenda, new Prng(`network ${options.seed}`), options.links ?? calmLinks)
+    this.network = new MessageLinks(this.agenda, new Prng(`network ${options.seed}`), options.links ?? calmLinks)
     this.born = { index: toLogIndex(0), voters: Array.from({ length: options.voters }, (_, at) => toMemberId(at + 1)), learners: [] }
     this.invariants = new Invariants(this.born)
     this.nodes = Array.from({ length: options.voters + (options.spares ?? 0) }, (_, at) => this.#node(toMemberId(at + 1)))
   }
 
   #node (member: MemberId): Node {
-    const disk: VirtualDisk = new VirtualDisk(this.born, (done) => {
+    const disk: LogDisk = new LogDisk(this.born, (done) => {
       const [min, max] = this.options.flushMs ?? [0.1, 0.1]
       const flushMs = node.slowFlushMs ?? min + this.random.below(1024) / 1024 * (max - min)
       this.agenda.after(flushMs, () => {

@@ -3,7 +3,7 @@ import type { LogIndex, MemberId, Term } from '../../src/base/index.js'
 import type { ReplicationGroup } from '../../src/replication/index.js'
 import { decodeConfiguration } from '../../protocols/replication/index.js'
 import type { Configuration, LogEntry, LoggedConfiguration, ReplicationMessage } from '../../protocols/replication/index.js'
-import type { DiskContent, MachineState } from './virtual-disk.js'
+import type { DiskContent, MachineState } from './log-disk.js'
 
 /** The payload of a write: its number. */
 export const payloadOf = (id: number): Uint8Array => Uint8Array.of(id >>> 24, id >>> 16, id >>> 8, id)

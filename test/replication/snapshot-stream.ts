@@ -1,14 +1,14 @@
 import type { MemberId, Prng } from '../../src/base/index.js'
 import type { Invariants } from './invariants.js'
 import type { ClusterHooks, ClusterOptions, Node } from './virtual-node.js'
-import type { Agenda, VirtualNetwork } from './virtual-world.js'
+import type { Agenda, MessageLinks } from './message-links.js'
 
 /** The parts of the simulated cluster that `streamSnapshot` needs. `Cluster` implements this interface. */
 export interface SnapshotCluster {
   readonly options: ClusterOptions
   readonly random: Prng
   readonly agenda: Agenda
-  readonly network: VirtualNetwork
+  readonly network: MessageLinks
   readonly invariants: Invariants
   readonly hooks: ClusterHooks
   readonly nowMs: number

@@ -1,8 +1,8 @@
 import type { MemberId } from '../../src/base/index.js'
 import type { GroupTuning, NodeLiveness, ReplicationGroup } from '../../src/replication/index.js'
 import type { ReplicationMessage } from '../../protocols/replication/index.js'
-import type { MachineState, VirtualDisk } from './virtual-disk.js'
-import type { LinkBehaviour } from './virtual-world.js'
+import type { MachineState, LogDisk } from './log-disk.js'
+import type { LinkBehaviour } from './message-links.js'
 
 /** Deliberate bugs in the code that drives a Raft group, to test that the checks find them. */
 export type PlantedFault = 'none' | 'sends-before-flush' | 'acknowledges-by-index' | 'acknowledges-at-proposal' | 'reads-at-once' | 'loses-tail'
@@ -41,7 +41,7 @@ export interface PendingRead { readonly visible: number }
 /** One member: its disk and, while it is running, its group and its state machine. */
 export class Node {
   readonly member: MemberId
-  readonly disk: VirtualDisk
+  readonly disk: LogDisk
   group: ReplicationGroup | undefined
   /** Belongs to the running process; undefined while the node is down. */
   liveness: NodeLiveness | undefined
@@ -60,7 +60,7 @@ export class Node {
   /** Whether a snapshot is being received. */
   streaming = false
 
-  constructor (member: MemberId, disk: VirtualDisk) {
+  constructor (member: MemberId, disk: LogDisk) {
     this.member = member
     this.disk = disk
     this.machine = disk.content.machine

@@ -29,8 +29,11 @@ export const calmLinks: LinkBehaviour = {
   delayMsMin: 1, delayMsMax: 1, lossPerMille: 0, duplicatePerMille: 0, tailPerMille: 0, tailMsMax: 0, isOrdered: true
 }
 
-/** Links between members, each direction separately. */
-export class VirtualNetwork {
+/**
+ * Links between members, each direction separately. They lose, duplicate and reorder single messages, all of which Raft must tolerate. The
+ * simulator's `VirtualNetwork` instead models connections between peers, which carry frames of bytes.
+ */
+export class MessageLinks {
   behaviour: LinkBehaviour
   readonly #agenda: Agenda
   readonly #random: Prng
