@@ -114,7 +114,7 @@ export function scalingScenario (seed: string, options: DrawOptions): Scenario {
   return {
     ...base, name: `scaling ${seed}`, about: 'Partitions split and merge, and plans begin and end.', partitions, replicas,
     groups: replicas > 0 ? undefined : base.groups,
-    tuning: { ...base.tuning, replaceAfterMs: pick(random, [300, 1000, 3000, 300_000]), planPatienceMs: pick(random, [2000, 10_000, 30_000]) },
+    tuning: { ...base.tuning, replaceAfterMs: pick(random, [300, 1000, 3000, 300_000]), planStallMsMax: pick(random, [2000, 10_000, 30_000]) },
     steps: steps.map((step, i): Step => ({ ...step, id: i + 1 }))
   }
 }

@@ -97,7 +97,7 @@ export function losingScenario (seed: string, { durationUs, operationsPerSecond 
     name: `losses ${seed}`, about: 'Machines are lost for good, and replaced or not.', nodes, partitions: pick(random, [1, 1, 2, 4]), groups: undefined, replicas, joiners: joining, late: [],
     tuning: {
       heartbeatMs: 100, electionTimeoutMsMin: 500, electionTimeoutMsMax: 1000, probeIntervalMs: 500, probeTimeoutMs: 200, reconnectIntervalMs: 2000,
-      replaceAfterMs: pick(random, [300, 1000, 3000]), planPatienceMs: pick(random, [2000, 5000]),
+      replaceAfterMs: pick(random, [300, 1000, 3000]), planStallMsMax: pick(random, [2000, 5000]),
       lazyFlushMs: pick(random, [20, 200, 2000]), ...(random.chance(1, 3) ? { logRetainBytes: 1, logBytesMin: pick(random, [1, 300]) } : {}),
       ...(isLarge ? { smallPartitionBytes: 1 } : {})
     },

@@ -156,7 +156,7 @@ async function checkSettings ({ world, scenario, commands, lost, violate }: Veri
  */
 async function checkPlanEnds ({ world, scenario, observer, lost, violate }: VerifyContext): Promise<void> {
   if (!scenario.steps.some(({ action }) => action.do === 'scale')) return
-  const limitMs = PLAN_MS + 3 * (scenario.tuning.planPatienceMs ?? defaultTuning.planPatienceMs)
+  const limitMs = PLAN_MS + 3 * (scenario.tuning.planStallMsMax ?? defaultTuning.planStallMsMax)
   const problem = (): string | undefined => observer.planProblem(world.running().filter(({ name }) => !lost.has(name)).map(({ name }) => name))
   const watch = new PlanWatch(world, () => world.running().find(({ name }) => !lost.has(name))?.name)
   const hasEnded = (): boolean => {

@@ -25,12 +25,12 @@ export class NodeClient {
   }
 
   /**
-   * @param patienceMs how long to wait for the answer
+   * @param timeoutMs how long to wait for the answer
    * @throws {Error} if there is no answer; the message says what to do
    */
-  async ask (path: string, method: 'GET' | 'POST' = 'GET', patienceMs = TIMEOUT_MS): Promise<NodeAnswer> {
+  async ask (path: string, method: 'GET' | 'POST' = 'GET', timeoutMs = TIMEOUT_MS): Promise<NodeAnswer> {
     try {
-      const response = await fetch(`${this.#url}${path}`, { method, signal: AbortSignal.timeout(patienceMs) })
+      const response = await fetch(`${this.#url}${path}`, { method, signal: AbortSignal.timeout(timeoutMs) })
       return { status: response.status, body: await response.json().catch(() => undefined) }
     } catch (error) {
       const cause = error instanceof Error && error.cause instanceof Error ? error.cause.message : String(error)

@@ -94,7 +94,7 @@ const FIXED_TUNING = {
    * that a plan can wait until a lost replica has been replaced. With a higher value, a plan waits longer for unreachable nodes; with a lower one, a
    * plan that is stuck is reverted sooner.
    */
-  planPatienceMs: 600_000,
+  planStallMsMax: 600_000,
   /**
    * Up to this number of members, all nodes are connected to each other. With more members, each node only watches 20 neighbours. Must be the same on
    * every node. A higher value means more connections; with a lower one, more connections have to be opened on demand.
@@ -187,8 +187,8 @@ export function mapTuning<Value> (valueOf: (row: TuningRow, name: TuningName) =>
 
 /** All numbers that a node runs with, given those of its configuration and the budgets of its memory limit, if it has one. */
 export function nodeTuningOf ({ electionTimeoutMs, timeoutMsDefault, ...tuning }: Tuning, budgets?: MemoryBudgets): NodeTuning {
-  const planPatienceMs = Math.max(FIXED_TUNING.planPatienceMs, 2 * tuning.replaceAfterMs)
-  const all = { ...FIXED_TUNING, ...MEMORY_TUNING, ...tuning, planPatienceMs, electionTimeoutMsMin: electionTimeoutMs, electionTimeoutMsMax: 2 * electionTimeoutMs }
+  const planStallMsMax = Math.max(FIXED_TUNING.planStallMsMax, 2 * tuning.replaceAfterMs)
+  const all = { ...FIXED_TUNING, ...MEMORY_TUNING, ...tuning, planStallMsMax, electionTimeoutMsMin: electionTimeoutMs, electionTimeoutMsMax: 2 * electionTimeoutMs }
   if (budgets === undefined) return all
   const { valueCacheBytes, logRetainBytes, logBytesMin, logBytesMax, uncommittedBytesMax, inflightBytesMax, unroutedBytesMax, snapshotInstallsMax, turnReadBytesMax } = budgets
   const requestsMax = tuning.requestsMax === TUNING.requestsMax.default ? budgets.requestsMax : tuning.requestsMax // an operator's own number is kept

@@ -10,12 +10,12 @@ const CHECK_INTERVAL_MS = 100
 
 /**
  * If the disk is full again within `SOON_MS` of a recovery, the next recovery first waits until the whole reserve (the space set aside for
- * compactions and restarts) is free. This wait has a time limit, which grows by `PATIENCE_MS` with each such recovery, up to `PATIENCE_MS_MAX`. Once
+ * compactions and restarts) is free. This wait has a time limit, which grows by `WAIT_STEP_MS` with each such recovery, up to `WAIT_MS_MAX`. Once
  * the limit has passed, the recovery no longer needs the whole reserve, just enough space to open the database.
  */
 const SOON_MS = 60_000
-const PATIENCE_MS = 250
-const PATIENCE_MS_MAX = 5000
+const WAIT_STEP_MS = 250
+const WAIT_MS_MAX = 5000
 
 /**
  * Recovers a database after the disk had no space for one of its files (a log, a table or the manifest). LevelDB then either refuses all writes,
@@ -31,7 +31,7 @@ export class Reopening {
   readonly #database: Database
   readonly #free: FreeSpace
   readonly #away: (isAway: boolean) => void
-  #patienceMs = 0
+  #waitMs = 0
   #openedMs = -Infinity
   #isGivenUp = false
 
@@ -56,7 +56,7 @@ export class Reopening {
   async run (error: DiskError): Promise<void> {
     const isSoon = performance.now() - this.#openedMs < SOON_MS
     if (isSoon && this.#isGivenUp) throw error
-    this.#patienceMs = isSoon ? Math.min(this.#patienceMs + PATIENCE_MS, PATIENCE_MS_MAX) : 0
+    this.#waitMs = isSoon ? Math.min(this.#waitMs + WAIT_STEP_MS, WAIT_MS_MAX) : 0
     await this.#awaitSpace(error)
     this.#away(true)
     try {
@@ -72,7 +72,7 @@ export class Reopening {
   }
 
   async #awaitSpace (error: DiskError): Promise<void> {
-    const endMs = performance.now() + this.#patienceMs
+    const endMs = performance.now() + this.#waitMs
     while (await this.#free.bytesWithoutBallast() < (performance.now() < endMs ? this.#free.reserveBytes : await measureOpeningBytes(this.#directory))) {
       await new Promise((resolve) => { setTimeout(resolve, CHECK_INTERVAL_MS) })
       if (this.#isGivenUp) throw error

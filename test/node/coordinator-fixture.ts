@@ -42,7 +42,7 @@ export class CoordinatorFixture {
       clusterId: clusterIdOf(1), clusterName: 'test', names: numbers.map(nodeName), bound: new Map(numbers.map((number): [NodeName, PeerId] => [nodeName(number), peerOf(number)])),
       partitionCount: partitions, replicaSets: placed ? Array.from({ length: partitions }, () => [0]) : undefined, replicaCount: copies
     })
-    this.coordinator = new Coordinator({ system: this, cluster: this, health: this }, { ...defaultTuning, replaceAfterMs: REPLACE_AFTER_MS, planPatienceMs: 60_000 })
+    this.coordinator = new Coordinator({ system: this, cluster: this, health: this }, { ...defaultTuning, replaceAfterMs: REPLACE_AFTER_MS, planStallMsMax: 60_000 })
   }
 
   get coordinatorMap (): ClusterMap | undefined {

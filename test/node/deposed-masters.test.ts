@@ -17,7 +17,7 @@ suite('the report of a deposed master', ({ test }) => {
       system: { coordinatorMap: map, isMapChanging: false, isMapOutdated: false, proposeMap: () => true, recoverMap: () => {} },
       cluster: { map },
       health: { goneSinceMs: () => undefined, generationOf: () => toGeneration(1), hasEnded: () => false, isSuspect: () => false, isRunning: () => true, isConnected: () => true, reachesMost: true, isOwnDiskHanging: false }
-    }, { ...defaultTuning, replaceAfterMs: 10_000, planPatienceMs: 60_000 })
+    }, { ...defaultTuning, replaceAfterMs: 10_000, planStallMsMax: 60_000 })
     /** Has `master` (the Raft leader of the only partition) report to the coordinator that the replicas on the `unusable` members cannot be used. */
     const report = (master: number, term: number, unusable: readonly number[]): void => {
       coordinator.report([{ partition: toPartitionId(0), term: toTerm(term), index: toLogIndex(1), voters: [1, 2, 3].map(toMemberId), learners: [], slice: undefined, mapEpoch: map.epoch, unusable: unusable.map(toMemberId) }], toMemberId(master))

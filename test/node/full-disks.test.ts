@@ -3,7 +3,7 @@ import { expect, suite } from '../harness.js'
 import { ask, complete, ends, filled, grown, isReady, mapOn, planAt } from './scaling-world.js'
 
 const KEYS = 24
-const tuning = { replaceAfterMs: 20_000, planPatienceMs: 60_000 }
+const tuning = { replaceAfterMs: 20_000, planStallMsMax: 60_000 }
 const tolerances = (world: World): string => [...new Set(world.running().map(({ driver }) => driver?.status().failureTolerance))].join()
 
 /** A cluster of three with keys, in which the disk of c has been full for some seconds. */

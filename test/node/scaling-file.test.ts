@@ -110,7 +110,7 @@ suite('a configuration file that has changed', ({ test }) => {
 
   test('keeps its copies on a slave that was away while a plan was cancelled and the next one began', async () => {
     const names = ['n1', 'n2', 'n3', 'n4']
-    const world = new World({ seed: 'a slave away', tuning: { replaceAfterMs: 10_000, planPatienceMs: 20_000 } })
+    const world = new World({ seed: 'a slave away', tuning: { replaceAfterMs: 10_000, planStallMsMax: 20_000 } })
     for (const name of names) world.add(name, { kind: 'joiner' })
     for (const name of names) {
       world.node(name).origin = file(world, 2, names, [['n1', 'n2'], ['n3', 'n4']])
@@ -131,7 +131,7 @@ suite('a configuration file that has changed', ({ test }) => {
   }, { limitMs: 60_000 })
 
   test('is followed in the end if a node that it names joins after the cluster has cancelled the plan', async () => {
-    const world = await founded('comes late', { planPatienceMs: 20_000 })
+    const world = await founded('comes late', { planStallMsMax: 20_000 })
     const wider = file(world, 2, [...LEFT, ...RIGHT], [LEFT, RIGHT])
     for (const name of LEFT) await restart(world, name, wider)
     for (const name of ['n4', 'n5']) {
@@ -149,7 +149,7 @@ suite('a configuration file that has changed', ({ test }) => {
   }, { limitMs: 60_000 })
 
   test('can be undone even if the node with the only copy of a partition before the change is lost; its replacement gets the partition back', async () => {
-    const world = new World({ seed: 'nowhere to return', tuning: { replaceAfterMs: 10_000, planPatienceMs: 20_000 } })
+    const world = new World({ seed: 'nowhere to return', tuning: { replaceAfterMs: 10_000, planStallMsMax: 20_000 } })
     const names = ['n1', 'n2', 'n3', 'n4', 'n5']
     for (const name of names) world.add(name, { kind: 'joiner' })
     const before = file(world, 2, names, [['n1'], ['n2']])
@@ -209,7 +209,7 @@ suite('a configuration file that has changed', ({ test }) => {
   }, { limitMs: 60_000 })
 
   test('does not prevent the cancellation of a plan if a node that the file names is lost and its partition was recovered on another one', async () => {
-    const world = new World({ seed: 'recovered elsewhere', tuning: { replaceAfterMs: 10_000, planPatienceMs: 20_000 } })
+    const world = new World({ seed: 'recovered elsewhere', tuning: { replaceAfterMs: 10_000, planStallMsMax: 20_000 } })
     const names = ['n1', 'n2', 'n3']
     for (const name of names) world.add(name, { kind: 'joiner' })
     for (const name of names) {
@@ -230,7 +230,7 @@ suite('a configuration file that has changed', ({ test }) => {
   }, { limitMs: 60_000 })
 
   test('does not prevent the cancellation of a plan if the slave of a pair is lost, and the plan has made a copy for another master', async () => {
-    const world = new World({ seed: 'a pair without its slave', tuning: { replaceAfterMs: 3000, planPatienceMs: 5000 } })
+    const world = new World({ seed: 'a pair without its slave', tuning: { replaceAfterMs: 3000, planStallMsMax: 5000 } })
     for (const name of LEFT) world.add(name, { kind: 'joiner' })
     for (const name of LEFT) {
       world.node(name).origin = file(world, 1, LEFT, [['n1', 'n2']])

@@ -90,7 +90,7 @@ function mergingPair (): { readonly first: MemberId, readonly second: MemberId, 
 
 suite('a merge', ({ test }) => {
   test('that fails each time because a slave without a vote does not store the seal counts as no progress, so the plan is cancelled', () => {
-    const patienceMs = 600_000
+    const stallMsMax = 600_000
     const { first, second, begun } = mergingPair()
     let map = begun
     const scaling = new Scaling({
@@ -105,10 +105,10 @@ suite('a merge', ({ test }) => {
       attendance: { isPresent: () => true, isAwaited: () => true },
       problems: { isWithoutQuorum: () => false, ofQuorum: () => '' },
       placement: { candidates: () => [first, second], placeCopies: () => [], keepingVotes: (_map, _partition, chosen) => chosen, takeBackCheck: () => () => undefined, throttle: () => () => true }
-    }, patienceMs)
+    }, stallMsMax)
     let sealCount = 0
     let nowMs = 0
-    for (; map.plan?.state === 'running' && nowMs < 3 * patienceMs; nowMs += 500) {
+    for (; map.plan?.state === 'running' && nowMs < 3 * stallMsMax; nowMs += 500) {
       for (const command of scaling.nextCommands(map, map.plan, nowMs)) {
         if (command.kind === 'seal') sealCount++
         map = applyMapCommand(map, command).map
@@ -116,11 +116,11 @@ suite('a merge', ({ test }) => {
     }
     expect.ok(sealCount > 5, `${sealCount} attempts`)
     expect.is(map.plan?.state, 'cancelling')
-    expect.ok(nowMs < patienceMs + 10_000, `cancelled after ${nowMs} ms`)
+    expect.ok(nowMs < stallMsMax + 10_000, `cancelled after ${nowMs} ms`)
   })
 
   test('that waits until a slave without a vote has all data makes progress meanwhile, so the plan is not cancelled', () => {
-    const patienceMs = 600_000
+    const stallMsMax = 600_000
     const { first, second, begun } = mergingPair()
     let map = begun
     const scaling = new Scaling({
@@ -134,8 +134,8 @@ suite('a merge', ({ test }) => {
       attendance: { isPresent: () => true, isAwaited: () => true },
       problems: { isWithoutQuorum: () => false, ofQuorum: () => '' },
       placement: { candidates: () => [first, second], placeCopies: () => [], keepingVotes: (_map, _partition, chosen) => chosen, takeBackCheck: () => () => undefined, throttle: () => () => true }
-    }, patienceMs)
-    for (let nowMs = 0; nowMs < 2 * patienceMs; nowMs += 500) expect.equal(map.plan && scaling.nextCommands(map, map.plan, nowMs), [])
+    }, stallMsMax)
+    for (let nowMs = 0; nowMs < 2 * stallMsMax; nowMs += 500) expect.equal(map.plan && scaling.nextCommands(map, map.plan, nowMs), [])
   })
 
   // Found by the simulator (--leases 401449): a new coordinator's only report on the left partition dated from before the split that created the

@@ -36,7 +36,7 @@ suite('scaling', ({ test }) => {
   // A plan is a change to another number of partitions. The plan in this test once changed the cluster map 30 times a second: to prepare a merge, it
   // dropped a replica of a partition whose left neighbour had fewer replicas, and the next check added that replica back.
   test('a plan that has to merge a partition without a quorum moves nothing back and forth, and says what it waits for', async () => {
-    const world = await grown('two lost', 'abcdef', 1, { replicas: 2, tuning: { replaceAfterMs: 5000, planPatienceMs: 20_000 } })
+    const world = await grown('two lost', 'abcdef', 1, { replicas: 2, tuning: { replaceAfterMs: 5000, planStallMsMax: 20_000 } })
     await world.run(5000)
     world.crash('c', 'nothing')
     await world.run(12_000)
@@ -100,7 +100,7 @@ suite('scaling', ({ test }) => {
   }, { limitMs: 60_000 })
 
   test('a plan that cannot be undone because machines were lost for good says which members it waits for', async () => {
-    const world = await grown('lost beside a split', 'abcdef', 8, { tuning: { replaceAfterMs: 10_000, planPatienceMs: 20_000 } })
+    const world = await grown('lost beside a split', 'abcdef', 8, { tuning: { replaceAfterMs: 10_000, planStallMsMax: 20_000 } })
     const [, ...slaves] = mapOn(world, 'a').partitions[7]?.replicas ?? []
     const lost = mapOn(world, 'a').members.filter(({ id }) => slaves.includes(id)).map(({ name }) => name)
     expect.is(await ask(world, 'a', 32), undefined)

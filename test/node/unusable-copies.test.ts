@@ -34,7 +34,7 @@ suite('a node that runs, but cannot use its copy', ({ test }) => {
 
   /** Four partitions, with all disks restored from images taken at different times under load, so some replicas have writes their leaders lack. */
   const restored = async (names: string): Promise<World> => {
-    const world = await grown(`restored in turn ${names}`, names, 4, { tuning: { replaceAfterMs: 15_000, planPatienceMs: 30_000 } })
+    const world = await grown(`restored in turn ${names}`, names, 4, { tuning: { replaceAfterMs: 15_000, planStallMsMax: 30_000 } })
     let isLoaded = true
     let count = 0
     const write = (): void => {

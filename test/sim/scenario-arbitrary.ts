@@ -129,7 +129,7 @@ export const scenarios: fc.Arbitrary<Scenario> = sizesOf.chain((sizes) => {
     groups: maybe(fc.array(fc.shuffledSubarray(names, { minLength: 1 }), { minLength: 1, maxLength: 4 })),
     tuning: fc.record({
       heartbeatMs: fc.integer({ min: 1, max: 500 }), electionTimeoutMsMin: fc.integer({ min: 1000, max: 2000 }), electionTimeoutMsMax: fc.integer({ min: 2000, max: 9000 }), clockDriftPercentMax: fc.nat(99),
-      probeIntervalMs: fc.integer({ min: 1000, max: 5000 }), probeTimeoutMs: fc.integer({ min: 10, max: 500 }), planPatienceMs: fc.integer({ min: 1, max: 900_000 }), requestsMax: fc.integer({ min: 1, max: 10_000 }),
+      probeIntervalMs: fc.integer({ min: 1000, max: 5000 }), probeTimeoutMs: fc.integer({ min: 10, max: 500 }), planStallMsMax: fc.integer({ min: 1, max: 900_000 }), requestsMax: fc.integer({ min: 1, max: 10_000 }),
       logRetainBytes: fc.nat({ max: 100_000_000 }), logBytesMin: fc.nat({ max: 100_000 }), lazyFlushMs: fc.nat({ max: 100 }), commitDelayMsMax: fc.nat({ max: 100 }), thriftyDelayMs: fc.nat({ max: 100 }), valueCacheBytes: fc.nat({ max: 100_000 }),
       inflightAppendsMax: fc.integer({ min: 1, max: 64 }), appendEntriesMax: fc.integer({ min: 1, max: 64 })
     }, { requiredKeys: [] }),

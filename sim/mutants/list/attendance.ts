@@ -77,7 +77,7 @@ export const attendanceMutants: readonly Mutant[] = [
     about: 'A plan that is being reverted waits for a lost slave, and no other plan can start.',
     breaks: 'a plan ends',
     file: 'src/node/rebalancing/scaling.ts',
-    find: 'plan.state === \'cancelling\' ? this.#patienceMs : undefined',
+    find: 'plan.state === \'cancelling\' ? this.#stallMsMax : undefined',
     replace: 'plan.state === \'cancelling\' ? Infinity : undefined',
     scenario: 'cancelled-without-a-slave',
     liveness: true,

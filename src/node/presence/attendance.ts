@@ -66,11 +66,11 @@ export class Attendance {
     return Math.max(nowMs - Math.max(sinceMs, this.#watchingSinceMs ?? nowMs), owedMs)
   }
 
-  /** Whether a member is present or expected back. @param patienceMs a shorter limit than `replaceAfterMs`, for callers that cannot wait as long */
-  isAwaited (map: ClusterMap, member: MemberId, nowMs: number, patienceMs = Infinity): boolean {
+  /** Whether a member is present or expected back. @param waitMsMax a shorter limit than `replaceAfterMs`, for callers that cannot wait as long */
+  isAwaited (map: ClusterMap, member: MemberId, nowMs: number, waitMsMax = Infinity): boolean {
     if (this.isPresent(member) && !this.#isGivenUp(member)) return true
     const isStaying = memberById(map, member)?.leaving === false
-    return isStaying && this.goneMs(member, nowMs) < Math.min(patienceMs, this.#replaceAfterMs)
+    return isStaying && this.goneMs(member, nowMs) < Math.min(waitMsMax, this.#replaceAfterMs)
   }
 
   /**

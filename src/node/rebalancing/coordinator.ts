@@ -98,7 +98,7 @@ export class Coordinator {
   /** When this node began to see each member as present. Masters may not have heard yet from a member that has just appeared. */
   readonly #presentSinceMs = new Map<MemberId, number>()
 
-  constructor (parts: CoordinatorParts, { replaceAfterMs, planPatienceMs, smallPartitionBytes }: Pick<NodeTuning, 'replaceAfterMs' | 'planPatienceMs' | 'smallPartitionBytes'>) {
+  constructor (parts: CoordinatorParts, { replaceAfterMs, planStallMsMax, smallPartitionBytes }: Pick<NodeTuning, 'replaceAfterMs' | 'planStallMsMax' | 'smallPartitionBytes'>) {
     this.#parts = parts
     this.#reports = new MasterReports(smallPartitionBytes)
     this.#replaceAfterMs = replaceAfterMs
@@ -111,7 +111,7 @@ export class Coordinator {
       reports: this.#reports, attendance: this.#attendance, problems: this.problems, links: this.#links, unusable: this.#unusable, fullDisks: this.#fullDisks,
       isUseless: (placement, member) => this.#isUseless(placement, member)
     })
-    this.#scaling = new Scaling({ placement: this.#placer, reports: this.#reports, attendance: this.#attendance, problems: this.problems }, planPatienceMs)
+    this.#scaling = new Scaling({ placement: this.#placer, reports: this.#reports, attendance: this.#attendance, problems: this.problems }, planStallMsMax)
   }
 
   get nextDeadlineMs (): number {

@@ -81,7 +81,7 @@ interface PlanProgress {
  */
 export class Scaling {
   readonly #parts: ScalingParts
-  readonly #patienceMs: number
+  readonly #stallMsMax: number
   #progress: PlanProgress | undefined
   /** The time at which the coordinator began to wait for a partition to be sealed for its merge. The key is the epoch (map version) of the merge. */
   readonly #sealedMs = new Map<Epoch, number>()
@@ -89,11 +89,11 @@ export class Scaling {
   readonly #retries = new Map<PartitionId, { readonly atMs: number, readonly afterMs: number }>()
   readonly #laggards: Laggards
 
-  /** @param patienceMs how long a plan may go without progress before it is cancelled, in ms */
-  constructor (parts: ScalingParts, patienceMs: number) {
+  /** @param stallMsMax how long a plan may go without progress before it is cancelled, in ms */
+  constructor (parts: ScalingParts, stallMsMax: number) {
     this.#parts = parts
     this.#laggards = new Laggards(parts.reports)
-    this.#patienceMs = patienceMs
+    this.#stallMsMax = stallMsMax
   }
 
   /** The next changes of the map for the running plan. */
@@ -108,7 +108,7 @@ export class Scaling {
     else if (isMerging || map.partitions.some((partition) => bucketCountOf(partition) < sizeGoal)) commands = this.#merge(map, plan, goal, progress, nowMs)
     else commands = this.#move(map, plan, goal, progress, nowMs)
     if (progress.waitingFor === '') progress.waitingFor = this.#nextStep(map)
-    if (plan.state === 'running' && nowMs - progress.advancedMs >= this.#patienceMs) {
+    if (plan.state === 'running' && nowMs - progress.advancedMs >= this.#stallMsMax) {
       return [...commands.filter(({ kind }) => kind === 'commit-merge' || kind === 'merged'), { kind: 'cancel', epoch: plan.epoch, reason: `it waited too long: ${progress.waitingFor}` }]
     }
     return commands
@@ -297,12 +297,12 @@ export class Scaling {
   }
 
   /**
-   * Whether a plan waits for a member, because the member is present or expected back. A plan that is being cancelled waits at most `patienceMs` for
+   * Whether a plan waits for a member, because the member is present or expected back. A plan that is being cancelled waits at most `stallMsMax` for
    * a member that is absent or does not store what it is sent, because no other plan can begin before the cancellation is complete.
    */
   #isAwaited (map: ClusterMap, plan: ScalePlan, member: MemberId, nowMs: number): boolean {
-    const patienceMs = plan.state === 'cancelling' ? this.#patienceMs : undefined
-    return this.#parts.attendance.isAwaited(map, member, nowMs, patienceMs) && (patienceMs === undefined || this.#laggards.laggingMs(member, nowMs) < patienceMs)
+    const waitMsMax = plan.state === 'cancelling' ? this.#stallMsMax : undefined
+    return this.#parts.attendance.isAwaited(map, member, nowMs, waitMsMax) && (waitMsMax === undefined || this.#laggards.laggingMs(member, nowMs) < waitMsMax)
   }
 
   /**
@@ -454,7 +454,7 @@ export class Scaling {
       state: plan.state, from: plan.from.partitionCount, to: plan.to.partitionCount, now, stepsTotal, bytesTotal,
       stepsDone: stepsTotal - remaining.length, bytesDone: bytesTotal - bytesOf(remaining), waitingFor: progress !== undefined && nowMs - progress.advancedMs >= REPORT_AFTER_MS ? progress.waitingFor : '', reason: plan.reason,
       stages: stagesOf(begin.partitionCount, end.partitionCount, remaining, progress === undefined ? undefined : {
-        deadlineMs: plan.state === 'running' ? Math.max(0, Math.round(progress.advancedMs + this.#patienceMs - nowMs)) : undefined, retries: progress.retries
+        deadlineMs: plan.state === 'running' ? Math.max(0, Math.round(progress.advancedMs + this.#stallMsMax - nowMs)) : undefined, retries: progress.retries
       }),
       left: remaining.slice(0, PLAN_STEP_COUNT_MAX)
     }
