@@ -10,7 +10,7 @@ import type { LocalHealth } from './local-health.js'
 import { MemberList } from './member-list.js'
 import type { Member } from './member-list.js'
 import type { MembershipOptions } from './options.js'
-import type { OwnRecord } from './own-record.js'
+import type { OwnMemberRecord } from './own-record.js'
 import { combine, compareStatements, deadAsSuspect, isLeap, isPresent, isSameAnnouncement, isSameContent, withHealth } from './precedence.js'
 import { isSigned, isSameSignature } from './signatures.js'
 import { Suspicion, suspicionLimits } from './suspicion.js'
@@ -22,7 +22,7 @@ import { Suspicion, suspicionLimits } from './suspicion.js'
 export type Channel = 'gossip' | 'sync'
 
 export interface LocalViewParts {
-  readonly own: OwnRecord
+  readonly own: OwnMemberRecord
   readonly options: MembershipOptions
   readonly random: Prng
   readonly effects: EffectCollector
@@ -32,7 +32,7 @@ export interface LocalViewParts {
 
 /** This node's view of all members: how statements change it, and which updates to spread. */
 export class LocalView {
-  readonly own: OwnRecord
+  readonly own: OwnMemberRecord
   readonly list: MemberList
   readonly addressBook: AddressBook
   /** The updates that this node still has to spread. */

@@ -11,7 +11,7 @@ import { ownView, viewOf } from './member-view.js'
 import type { MemberView } from './member-view.js'
 import { membershipOptionProblems, retransmitLimit } from './options.js'
 import type { MembershipOptions } from './options.js'
-import { OwnRecord } from './own-record.js'
+import { OwnMemberRecord } from './own-record.js'
 import type { MembershipSelf } from './own-record.js'
 import { Relays } from './relays.js'
 import { ViewExchange } from './view-exchange.js'
@@ -24,7 +24,7 @@ import { GOSSIP_SEQUENCE, MessageSender } from './message-sender.js'
  * a quorum is.
  */
 export class Membership {
-  readonly #own: OwnRecord
+  readonly #own: OwnMemberRecord
   readonly #options: MembershipOptions
   readonly #effects = new EffectCollector()
   readonly #health: LocalHealth
@@ -48,7 +48,7 @@ export class Membership {
     const problems = membershipOptionProblems(options)
     assert(problems.length === 0, `membership options: ${problems.join('; ')}`)
     const effects = this.#effects
-    const own = new OwnRecord(self, signatures)
+    const own = new OwnMemberRecord(self, signatures)
     const health = new LocalHealth(options.localHealthMax)
     const view = new LocalView({ own, options, random, effects, health, signatures })
     const sender = new MessageSender(view, options, effects)

@@ -28,7 +28,7 @@ export interface MembershipSelf {
 export type SelfVerdict = 'nothing' | 'stale' | 'accused' | 'later-generation' | 'same-generation'
 
 /** This node's own record. Only this node changes it, and signs each change. New addresses and refutations raise the incarnation. */
-export class OwnRecord {
+export class OwnMemberRecord {
   readonly #signatures: Signatures
   #record: MemberRecord
 

@@ -26,7 +26,7 @@ import { Notices } from './notices.js'
 import { MapTrust } from './map-trust.js'
 import type { Outbox } from '../connections/outbox.js'
 import { OwnAdmission } from './own-admission.js'
-import { OwnRecord } from './own-record.js'
+import { OwnNodeRecord } from './own-record.js'
 import { describeStaleDisk, TRY_COPIES } from '../persistence/stale-disk.js'
 import type { SystemPartition } from '../replicas/system-partition.js'
 
@@ -53,7 +53,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   readonly #owner: ClusterOwner
   readonly #options: NodeOptions
   readonly #setup: FoundingSetup
-  readonly #record: OwnRecord
+  readonly #record: OwnNodeRecord
   readonly #identity: Identity
   readonly #handshakes: Handshakes
   readonly notices: Notices
@@ -74,7 +74,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     this.#clusterId = boot.node.clusterId
     this.#setup = foundingSetup(options)
     this.notices = new Notices(log, options.origin, nowMs)
-    this.#record = new OwnRecord(commit, boot.node, this, promiseMsOf(options.tuning), nowMs)
+    this.#record = new OwnNodeRecord(commit, boot.node, this, promiseMsOf(options.tuning), nowMs)
     this.#trust = new MapTrust(this, owner, system, nowMs)
     this.#identity = new Identity(this, commit, this.#record, options.seed, boot.durableBatch, nowMs)
     this.#admission = new OwnAdmission(this, outbox, options.name)

@@ -2,7 +2,7 @@ import { extendLineage, Prng, toGeneration } from '../../base/index.js'
 import type { BatchNumber, Generation, Lineage, PeerId } from '../../base/index.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import type { MemberContacts } from './member-contacts.js'
-import type { OwnRecord } from './own-record.js'
+import type { OwnNodeRecord } from './own-record.js'
 
 /**
  * If no other member is connected this many ms after the process starts, the process assumes that it runs on the node's original disk. The disk could
@@ -31,7 +31,7 @@ export interface IdentityOwner extends MemberContacts {
 export class Identity {
   readonly #cluster: IdentityOwner
   readonly #commit: GroupCommit
-  readonly #record: OwnRecord
+  readonly #record: OwnNodeRecord
   readonly #random: Prng
   readonly #startedMs: number
   /** The disk's durable marks. If a mark were announced before it was durable, a crash could lose it, and this node would look like a copy. */
@@ -48,7 +48,7 @@ export class Identity {
   #welcomeMs = Infinity
 
   /** @param seed of the random marks */
-  constructor (cluster: IdentityOwner, commit: GroupCommit, record: OwnRecord, seed: string, durableBatch: BatchNumber, nowMs: number) {
+  constructor (cluster: IdentityOwner, commit: GroupCommit, record: OwnNodeRecord, seed: string, durableBatch: BatchNumber, nowMs: number) {
     const { lineage, unrecognisedSince } = record.now
     this.#cluster = cluster
     this.#commit = commit

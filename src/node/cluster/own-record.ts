@@ -8,7 +8,7 @@ import type { ClusterView } from './cluster-view.js'
  * The node's own record on disk: its identity, its cluster, and how long its lease promises last. A lease promise tells a master (Raft leader) that
  * this node will not help to elect another master until the promise expires.
  */
-export class OwnRecord {
+export class OwnNodeRecord {
   readonly #commit: GroupCommit
   readonly #cluster: Pick<ClusterView, 'clusterId' | 'selfMember'>
   readonly #startedMs: number

@@ -227,7 +227,7 @@ export function claimDisk (
   }
   const node: NodeRecord = {
     ...self, ...withEdits(before, self.configuration), generation: boot.generation, clusterId: before?.clusterId, memberId: before?.memberId,
-    // Lease promises of the previous process may still be valid. `OwnRecord` lowers `promiseMs` once they have expired.
+    // Lease promises of the previous process may still be valid. `OwnNodeRecord` lowers `promiseMs` once they have expired.
     promiseMs: Math.max(before?.promiseMs ?? 0, promiseMsOf(tuning)),
     // The lineage, a list of random marks, distinguishes a disk from its copies. Each start adds a mark, unless the previous process on this
     // disk was never accepted by a cluster member.
