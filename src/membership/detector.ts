@@ -1,6 +1,6 @@
 import type { Generation, PeerId, Prng } from '../base/index.js'
 import type { LocalView } from './local-view.js'
-import type { EffectCollector } from './effects.js'
+import type { MembershipEffectCollector } from './effects.js'
 import type { LocalHealth } from './local-health.js'
 import type { MembershipOptions } from './options.js'
 import type { MessageSender } from './message-sender.js'
@@ -35,7 +35,7 @@ interface Probe {
 export interface DetectorParts {
   readonly view: LocalView
   readonly sender: MessageSender
-  readonly effects: EffectCollector
+  readonly effects: MembershipEffectCollector
   readonly health: LocalHealth
   readonly options: MembershipOptions
   readonly random: Prng
@@ -49,7 +49,7 @@ export interface DetectorParts {
 export class Detector {
   readonly #view: LocalView
   readonly #sender: MessageSender
-  readonly #effects: EffectCollector
+  readonly #effects: MembershipEffectCollector
   readonly #health: LocalHealth
   readonly #options: MembershipOptions
   readonly #probes = new Map<number, Probe>()

@@ -47,7 +47,7 @@ export interface MembershipEffects {
 export const noMembershipEffects: MembershipEffects = Object.freeze({ sends: [], events: [], peerReports: [], remember: [], forget: [], reachedIndirectly: [], conflict: undefined })
 
 /** Collects effects between two calls of `take`. */
-export class EffectCollector {
+export class MembershipEffectCollector {
   #isEmpty = true
   #sends: Array<{ to: PeerId, message: MembershipMessage }> = []
   #events: MembershipEvent[] = []

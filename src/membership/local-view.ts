@@ -4,7 +4,7 @@ import type { MemberRecord } from '../../protocols/membership/index.js'
 import { AddressBook } from './address-book.js'
 import { Dissemination } from './dissemination.js'
 import { eventsOfChange } from './effects.js'
-import type { EffectCollector } from './effects.js'
+import type { MembershipEffectCollector } from './effects.js'
 import { STALE_PEERS_MAX, UNSIGNED_PER_MESSAGE_MAX, isPlausible } from './limits.js'
 import type { LocalHealth } from './local-health.js'
 import { MemberList } from './member-list.js'
@@ -25,7 +25,7 @@ export interface LocalViewParts {
   readonly own: OwnMemberRecord
   readonly options: MembershipOptions
   readonly random: Prng
-  readonly effects: EffectCollector
+  readonly effects: MembershipEffectCollector
   readonly health: LocalHealth
   readonly signatures: Signatures
 }
@@ -38,7 +38,7 @@ export class LocalView {
   /** The updates that this node still has to spread. */
   readonly broadcasts = new Dissemination()
   readonly #options: MembershipOptions
-  readonly #effects: EffectCollector
+  readonly #effects: MembershipEffectCollector
   readonly #health: LocalHealth
   readonly #signatures: Signatures
   #unsignedCount = 0

@@ -3,7 +3,7 @@ import type { BatchNumber, Epoch, Generation, Multiaddr, PeerId, Prng, Signature
 import type { MemberRecord, MembershipMessage } from '../../protocols/membership/index.js'
 import { LocalView } from './local-view.js'
 import { Detector } from './detector.js'
-import { EffectCollector } from './effects.js'
+import { MembershipEffectCollector } from './effects.js'
 import type { MembershipEffects } from './effects.js'
 import { CORRECTIONS_PER_GOSSIP_MAX, MEMBERS_MAX, UPDATES_PER_MESSAGE_MAX, isPlausible } from './limits.js'
 import { LocalHealth } from './local-health.js'
@@ -26,7 +26,7 @@ import { GOSSIP_SEQUENCE, MessageSender } from './message-sender.js'
 export class Membership {
   readonly #own: OwnMemberRecord
   readonly #options: MembershipOptions
-  readonly #effects = new EffectCollector()
+  readonly #effects = new MembershipEffectCollector()
   readonly #health: LocalHealth
   readonly #view: LocalView
   readonly #sender: MessageSender

@@ -4,7 +4,7 @@ import type { MemberRecord, ProbeHeader } from '../../protocols/membership/index
 import { digestOf, requestForNewer, recordsNewerThan } from './anti-entropy.js'
 import type { Digest } from './anti-entropy.js'
 import type { LocalView } from './local-view.js'
-import type { EffectCollector } from './effects.js'
+import type { MembershipEffectCollector } from './effects.js'
 import { retransmitLimit } from './options.js'
 import type { MembershipOptions } from './options.js'
 
@@ -15,12 +15,12 @@ export const GOSSIP_SEQUENCE = 0
 export class MessageSender {
   readonly #view: LocalView
   readonly #options: MembershipOptions
-  readonly #effects: EffectCollector
+  readonly #effects: MembershipEffectCollector
   #sequence = 0
   #epoch: Epoch = toEpoch(0)
   #durableBatch: BatchNumber = toBatchNumber(0)
 
-  constructor (view: LocalView, options: MembershipOptions, effects: EffectCollector) {
+  constructor (view: LocalView, options: MembershipOptions, effects: MembershipEffectCollector) {
     this.#view = view
     this.#options = options
     this.#effects = effects

@@ -69,7 +69,7 @@ export const noEffects: GroupEffects = Object.freeze({
 const ANOMALIES_MAX = 4
 
 /** Collects effects between two calls of `takeEffects`. */
-export class EffectCollector {
+export class GroupEffectCollector {
   now: AddressedMessage[] = []
   after: AddressedMessage[] = []
   readsReady: number[] = []

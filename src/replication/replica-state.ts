@@ -7,7 +7,7 @@ import { Configurations, isMember, isVoter } from './configurations.js'
 import { ConfirmedReads } from './confirmed-reads.js'
 import { Freshness } from './freshness.js'
 import { Durability } from './durability.js'
-import { EffectCollector } from './effects.js'
+import { GroupEffectCollector } from './effects.js'
 import type { GroupEffects } from './effects.js'
 import type { Fitness } from './fitness.js'
 import { promiseMsOf } from './leases.js'
@@ -39,7 +39,7 @@ export class ReplicaState {
   readonly reads = new ConfirmedReads()
   readonly freshness = new Freshness()
   readonly returnDelay: ReturnDelay
-  effects = new EffectCollector()
+  effects = new GroupEffectCollector()
   /** The current time, as given by the latest input. */
   nowMs: number
   /** The time at which this replica last heard from a leader or, as the leader, from a quorum. -Infinity if it never has. */
@@ -296,7 +296,7 @@ export class ReplicaState {
   /** Returns the collected effects, and marks what is committed as applied. */
   takeEffects (): GroupEffects {
     const { effects, log, durability } = this
-    this.effects = new EffectCollector()
+    this.effects = new GroupEffectCollector()
     const persist = durability.take(log, this.configurations.base, () => this.#hardState())
     let committed: readonly LogEntry[] = []
     if (!this.installing) {

@@ -1,4 +1,4 @@
-import { EffectCollector, eventsOfChange } from '../../src/membership/effects.js'
+import { MembershipEffectCollector, eventsOfChange } from '../../src/membership/effects.js'
 import { suite, expect } from '../harness.js'
 import { Solo, addressOf, peerOf, record } from './records.js'
 
@@ -42,7 +42,7 @@ suite('membership: effects', ({ test }) => {
   })
 
   test('if a record is both remembered and forgotten in one turn, the last call counts; of several conflicts the first is kept', () => {
-    const effects = new EffectCollector()
+    const effects = new MembershipEffectCollector()
     effects.remember(record(2, 'alive@1.0'))
     effects.remember(record(2, 'dead@1.0'))
     effects.remember(record(3, 'suspect@1.0'))
