@@ -5,14 +5,8 @@ import type { ClusterView } from '../cluster/cluster-view.js'
 import type { MemberHealth } from '../presence/member-health.js'
 import type { SystemPartition } from '../replicas/system-partition.js'
 import type { MessageRelay } from './message-relay.js'
+import { OpenQuestions, WAITING_MAX } from './open-questions.js'
 
-/** Milliseconds between two attempts to send a change to the coordinator, the master of the Raft group that replicates the cluster map. */
-const ASK_EVERY_MS = 300
-/**
- * The most changes that the clients of this node may wait for at one time. On the coordinator, the same limit applies to pending proposals
- * for the clients of all nodes together. This is plenty, because operators make one change at a time.
- */
-const WAITING_MAX = 64
 /** If a change is not committed within this many ms, the coordinator forgets the request. The node that sent the request repeats it. */
 const FORGET_MS = 10_000
 /**
@@ -66,11 +60,8 @@ export interface ChangesParts {
 }
 
 interface Asked {
-  readonly id: number
   readonly command: MapCommand
   readonly sinceMs: number
-  readonly deadlineMs: number
-  readonly answer: (answer: ChangeAnswer) => void
   /** Whether a coordinator may have received the request, or may still receive it. */
   isSent: boolean
 }
@@ -94,35 +85,30 @@ interface Proposed {
  */
 export class Changes {
   readonly #parts: ChangesParts
-  readonly #asked = new Map<number, Asked>()
+  readonly #asked: OpenQuestions<Asked, ChangeAnswer>
+  /** The coordinator's pending proposals for the clients of all nodes, at most `WAITING_MAX`. They are checked before each round of `#asked`. */
   #proposed: Proposed[] = []
-  /** Starts at a random number. Otherwise a late answer to a request from before this node's restart could match a new request. */
-  #nextId: number
-  #askAtMs = Infinity
 
   constructor (parts: ChangesParts, random: Prng) {
     this.#parts = parts
-    this.#nextId = random.uint32()
+    this.#asked = new OpenQuestions(random, this.#attempt.bind(this), this.#settle.bind(this))
   }
 
   /** Number of unanswered changes: those that clients of this node have asked for, plus those that this node has proposed as the coordinator. */
   get count (): number {
-    return this.#asked.size + this.#proposed.length
+    return this.#asked.count + this.#proposed.length
   }
 
   get nextDeadlineMs (): number {
-    return this.#asked.size + this.#proposed.length > 0 ? this.#askAtMs : Infinity
+    return this.count > 0 ? this.#asked.nextRoundMs : Infinity
   }
 
   /** A client of this node asks for a change. @param answer called once */
   ask (command: MapCommand, timeoutMs: number, nowMs: number, answer: (answer: ChangeAnswer) => void): void {
-    if (this.#asked.size >= WAITING_MAX) {
-      answer({ kind: 'refused', code: 'outdated', reason: `${WAITING_MAX} changes of the cluster are waiting already` })
-      return
-    }
-    const id = this.#nextId++
-    this.#asked.set(id, { id, command, sinceMs: nowMs, deadlineMs: nowMs + timeoutMs, answer, isSent: false })
-    this.#askAtMs = nowMs
+    this.#asked.ask({ command, sinceMs: nowMs, isSent: false }, timeoutMs, nowMs, (found) => {
+      // `#attempt` gives overdue changes an answer of their own, so undefined means that too many are waiting.
+      answer(found ?? { kind: 'refused', code: 'outdated', reason: `${WAITING_MAX} changes of the cluster are waiting already` })
+    })
   }
 
   /** Another node has sent a change that one of its clients requests. */
@@ -133,33 +119,28 @@ export class Changes {
 
   reply (message: ClusterMessage & { readonly kind: 'change-reply' }): void {
     const { id, outcome } = message
-    const asked = this.#asked.get(id)
-    if (asked === undefined || outcome.kind === 'not-coordinator') return
-    this.#asked.delete(id)
-    asked.answer(outcome)
+    if (outcome.kind !== 'not-coordinator') this.#asked.settle(id, outcome)
   }
 
   tick (nowMs: number): void {
-    if (nowMs < this.#askAtMs) return
-    this.#askAtMs = nowMs + ASK_EVERY_MS
-    this.#settle(nowMs)
-    for (const asked of this.#asked.values()) {
-      if (nowMs >= asked.deadlineMs || (nowMs >= asked.sinceMs + UNDECIDABLE_MS && asked.command.kind !== 'recover' && this.#parts.health.absentMapVoters.length > 0)) {
-        this.#asked.delete(asked.id)
-        // A recovery may have begun on this node without a coordinator, so the outcome is unknown.
-        asked.answer({ kind: 'timeout', unchanged: !asked.isSent && asked.command.kind !== 'recover' })
-        continue
-      }
-      const outcome = this.#consider(undefined, asked.id, asked.command, nowMs)
-      if (outcome?.kind === 'not-coordinator') this.#askVoters(asked)
-      else if (outcome !== undefined) this.#reply(undefined, asked.id, outcome)
-      else if (this.#proposed.some(({ peer, id }) => peer === undefined && id === asked.id)) asked.isSent = true
-    }
+    this.#asked.tick(nowMs)
   }
 
-  #askVoters (asked: Asked): void {
+  #attempt (id: number, asked: Asked, isOverdue: boolean, nowMs: number): void {
+    if (isOverdue || (nowMs >= asked.sinceMs + UNDECIDABLE_MS && asked.command.kind !== 'recover' && this.#parts.health.absentMapVoters.length > 0)) {
+      // A recovery may have begun on this node without a coordinator, so the outcome is unknown.
+      this.#asked.settle(id, { kind: 'timeout', unchanged: !asked.isSent && asked.command.kind !== 'recover' })
+      return
+    }
+    const outcome = this.#consider(undefined, id, asked.command, nowMs)
+    if (outcome?.kind === 'not-coordinator') this.#askVoters(id, asked)
+    else if (outcome !== undefined) this.#reply(undefined, id, outcome)
+    else if (this.#proposed.some((each) => each.peer === undefined && each.id === id)) asked.isSent = true
+  }
+
+  #askVoters (id: number, asked: Asked): void {
     const { cluster, relay } = this.#parts
-    const message = { kind: 'change-request' as const, id: asked.id, command: asked.command }
+    const message = { kind: 'change-request' as const, id, command: asked.command }
     // A recovery is sent to all members, because the map's Raft group may have no voter left.
     const isSent = asked.command.kind === 'recover' ? relay.send((cluster.map?.members ?? []).flatMap(({ peer }) => peer ?? []), message) : relay.sendToVoters(message)
     if (isSent) asked.isSent = true
@@ -193,7 +174,7 @@ export class Changes {
     if (this.#proposed.length >= WAITING_MAX || !this.#parts.system.proposeMap(complete, requests)) return { kind: 'not-coordinator' }
     if (requests !== undefined) this.#parts.review.recorded(map, requests)
     this.#proposed.push({ peer, id, command: complete, isOnlyRecorded: outcome === 'unchanged', forgetAtMs: nowMs + FORGET_MS })
-    this.#askAtMs = Math.min(this.#askAtMs, nowMs)
+    this.#asked.hurry(nowMs)
     return undefined
   }
 

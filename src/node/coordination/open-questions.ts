@@ -3,7 +3,7 @@ import type { Prng } from '../../base/index.js'
 /** Milliseconds between two attempts to reach the coordinator (the master of the system partition) with a question. */
 const ASK_EVERY_MS = 300
 /** Maximum number of unanswered questions in one `OpenQuestions`. This is plenty, because operators ask one question at a time. */
-const WAITING_MAX = 64
+export const WAITING_MAX = 64
 
 /** Tries once to get a question answered. The answer must be passed to `OpenQuestions.settle`. If `isOverdue`, this call must settle the question. */
 export type Attempt<Question> = (id: number, question: Question, isOverdue: boolean, nowMs: number) => void
@@ -17,13 +17,16 @@ interface Asked<Question, Answer> {
 /** Questions to the coordinator, each of which is repeated until it is settled. */
 export class OpenQuestions<Question, Answer> {
   readonly #attempt: Attempt<Question>
+  readonly #beforeAttempts: ((nowMs: number) => void) | undefined
   readonly #asked = new Map<number, Asked<Question, Answer>>()
   /** Starts at a random number. Otherwise a late answer to a question asked before a restart could match the id of a new question. */
   #nextId: number
   #askAtMs = Infinity
 
-  constructor (random: Prng, attempt: Attempt<Question>) {
+  /** @param beforeAttempts is called at the start of each round of attempts, even if no question is open */
+  constructor (random: Prng, attempt: Attempt<Question>, beforeAttempts?: (nowMs: number) => void) {
     this.#attempt = attempt
+    this.#beforeAttempts = beforeAttempts
     this.#nextId = random.uint32()
   }
 
@@ -33,6 +36,16 @@ export class OpenQuestions<Question, Answer> {
 
   get nextDeadlineMs (): number {
     return this.#asked.size > 0 ? this.#askAtMs : Infinity
+  }
+
+  /** When the next round of attempts is due, whether or not a question is open. */
+  get nextRoundMs (): number {
+    return this.#askAtMs
+  }
+
+  /** Makes the next round of attempts due now. */
+  hurry (nowMs: number): void {
+    this.#askAtMs = Math.min(this.#askAtMs, nowMs)
   }
 
   isOpen (id: number): boolean {
@@ -56,6 +69,7 @@ export class OpenQuestions<Question, Answer> {
   tick (nowMs: number): void {
     if (nowMs < this.#askAtMs) return
     this.#askAtMs = nowMs + ASK_EVERY_MS
+    this.#beforeAttempts?.(nowMs)
     for (const [id, { question, deadlineMs }] of this.#asked) this.#attempt(id, question, nowMs >= deadlineMs, nowMs)
   }
 }
