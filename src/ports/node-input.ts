@@ -32,7 +32,7 @@ export type Completion =
   | { readonly kind: 'draft-range-cleared', readonly partition: PartitionId, readonly at: number }
   | InstallCompletion
   /** The state for an outgoing snapshot could not be read from the disk. */
-  | { readonly kind: 'snapshot-unreadable', readonly transfer: number, readonly reason: string }
+  | { readonly kind: 'snapshot-unreadable', readonly partition: PartitionId, readonly reason: string }
   /** The receiver has the whole snapshot, unless there is an `error`. */
   | { readonly kind: 'snapshot-sent', readonly transfer: number, readonly error: string | undefined }
 

@@ -158,14 +158,9 @@ export class SnapshotSender {
       return commit.freeBytes < freeBytes / 2 ? 'this node\'s disk is getting full' : undefined
     }
     const frames = snapshotFrames(() => disk.snapshot(), { clusterId, partition, term: replica.group.term }, (index) => replica.group.configurationAt(index), problem, (reason) => {
-      turn.input({ kind: 'work-done', completion: { kind: 'snapshot-unreadable', transfer, reason } })
+      turn.input({ kind: 'work-done', completion: { kind: 'snapshot-unreadable', partition, reason } })
     })
     effects.ask({ kind: 'send-snapshot', peer, transfer, frames: counted(frames, progress), isUrgent: () => replica.isSnapshotUrgent })
-  }
-
-  /** Called if the state for a snapshot cannot be read from this node's disk. */
-  unreadable (transfer: number, reason: string): void {
-    this.#transfers.get(transfer)?.replica.readFailed(reason)
   }
 
   /** Called when the transfer of a snapshot has ended. @param error undefined if the receiver has the whole snapshot */
