@@ -146,6 +146,14 @@ export class GroupView {
     return needed
   }
 
+  /** The follower that determines `neededIndex`, or undefined if no follower needs any entry. */
+  get neededBy (): MemberId | undefined {
+    const { log: { startIndex, lastIndex }, nowMs } = this.#state
+    const role = this.#roles.current
+    const { neededIndex } = this
+    return role.role !== 'leader' || neededIndex === lastIndex ? undefined : [...role.followers].find((follower) => follower.neededFrom(startIndex, nowMs) === neededIndex)?.member
+  }
+
   /** Whether a follower that has answered within an election timeout still needs entries up to `index`. */
   isNeededByAnswering (index: LogIndex): boolean {
     const { log: { startIndex }, nowMs } = this.#state

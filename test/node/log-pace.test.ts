@@ -1,13 +1,14 @@
 import { toLogIndex, toMemberId } from '../../src/base/index.js'
+import type { MemberId } from '../../src/base/index.js'
 import { LogPace } from '../../src/node/replicas/log-pace.js'
 import { expect, suite } from '../harness.js'
 
 const SLAVE = toMemberId(2)
-const needed = (bytes: number, neededIndex = 1): Parameters<LogPace['holds']>[0] => ({ bytes, bytesMax: 1000, neededIndex: toLogIndex(neededIndex) })
+const needed = (bytes: number, neededIndex = 1, slave = SLAVE): Parameters<LogPace['holds']>[0] => ({ bytes, bytesMax: 1000, neededIndex: toLogIndex(neededIndex), slave })
 
 suite('the pace of writes to a log that slaves still need', ({ test }) => {
   test('follows the progress of the snapshot', () => {
-    const pace = new LogPace({ progressMs: -Infinity })
+    const pace = new LogPace(new Map<MemberId, number>())
     const progress = pace.begin(SLAVE, 100)
     expect.ok(progress !== undefined)
     expect.is(pace.begin(SLAVE, 100), undefined, 'only one snapshot at a time')
@@ -19,7 +20,7 @@ suite('the pace of writes to a log that slaves still need', ({ test }) => {
   })
 
   test('admits at least one entry a second, and all of them if slaves make no progress', () => {
-    const pace = new LogPace({ progressMs: -Infinity })
+    const pace = new LogPace(new Map<MemberId, number>())
     expect.is(pace.holds(needed(950), 0), true)
     expect.is(pace.holds(needed(950, 2), 900), true)
     expect.is(pace.holds(needed(950, 3), 1000), false)
@@ -29,13 +30,13 @@ suite('the pace of writes to a log that slaves still need', ({ test }) => {
   })
 
   test('holds a write for a whole second, however long ago the last entry was added', () => {
-    const pace = new LogPace({ progressMs: -Infinity })
+    const pace = new LogPace(new Map<MemberId, number>())
     pace.proposed()
     expect.equal([5000, 5999, 6000].map((nowMs) => pace.holds(needed(950), nowMs)), [true, true, false])
   })
 
   test('goes on holding writes while the partition waits for its turn, and others make progress', () => {
-    const node = { progressMs: -Infinity }
+    const node = new Map<MemberId, number>()
     const [waiting, other] = [new LogPace(node), new LogPace(node)]
     const holdsAt = (nowMs: number): boolean => {
       other.holds(needed(950, 1 + nowMs), nowMs)
@@ -45,8 +46,19 @@ suite('the pace of writes to a log that slaves still need', ({ test }) => {
     expect.equal([0, 5000, 29_000, 30_000].map(holdsAt), [true, true, true, false])
   })
 
+  test('does not wait for a slave that makes no progress, even if another slave does', () => {
+    const node = new Map<MemberId, number>()
+    const [stalled, other] = [new LogPace(node), new LogPace(node)]
+    const holdsAt = (nowMs: number): boolean => {
+      other.holds(needed(950, 1 + nowMs, toMemberId(3)), nowMs)
+      stalled.proposed()
+      return stalled.holds(needed(950), nowMs)
+    }
+    expect.equal([0, 1500, 2000].map(holdsAt), [true, true, false])
+  })
+
   test('does not wait anew in each partition for a slave that makes no progress', () => {
-    const node = { progressMs: -Infinity }
+    const node = new Map<MemberId, number>()
     expect.equal([0, 1500, 2000].map((nowMs) => new LogPace(node).holds(needed(950), nowMs)), [true, true, false])
   })
 })

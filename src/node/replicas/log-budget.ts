@@ -1,3 +1,4 @@
+import type { MemberId } from '../../base/index.js'
 import type { NodeTuning } from '../../ports/index.js'
 
 type LogTuning = Pick<NodeTuning, 'logRetainBytes' | 'logBytesMin' | 'logBytesMax'>
@@ -9,8 +10,8 @@ const OVERDRAFT_SHARE = 0.5
 export class LogBudget {
   readonly #tuning: LogTuning
   readonly #replicas: { readonly all: readonly unknown[], readonly logBytes: number }
-  /** The time at which a lagging slave last made progress in any partition. `LogPace` sets it. */
-  progressMs = -Infinity
+  /** For each lagging slave, the time at which it last made progress in any partition. `LogPace` maintains it. */
+  readonly slaveProgressMs = new Map<MemberId, number>()
 
   constructor (tuning: LogTuning, replicas: { readonly all: readonly unknown[], readonly logBytes: number }) {
     this.#tuning = tuning

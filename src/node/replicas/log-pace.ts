@@ -1,15 +1,15 @@
 import type { LogIndex, MemberId } from '../../base/index.js'
 
-/** If no lagging slave has made progress in any partition for this many ms, clients' writes stop waiting, since the slaves may never catch up. */
+/** Writes stop waiting for a slave that has made no progress in any partition for this many ms, since it may never catch up. */
 const STALL_MS = 2000
 /**
- * Partitions take turns on the link to a slave. So a partition's writes keep waiting even if its slaves make no progress, as long as there is
- * progress in other partitions. They stop waiting once their own partition has made no progress for this many ms.
+ * Partitions take turns on the link to a slave. So a partition's writes keep waiting even if its slave makes no progress, as long as that slave
+ * makes progress in other partitions. They stop waiting once their own partition has made no progress for this many ms.
  */
 const TURN_MS_MAX = 30_000
 /**
- * A write is held back for at most this many ms. With a higher value, slaves catch up even if clients want to write more; with a lower one, clients
- * wait less.
+ * After writes have been held back for this many ms, one log entry is let through. With a higher value, slaves catch up even if clients want to write
+ * more; with a lower one, clients wait less.
  */
 const WAIT_MS_MAX = 1000
 /**
@@ -34,6 +34,8 @@ export interface NeededLog {
   readonly bytesMax: number
   /** Slaves still need the log entries after this index. */
   readonly neededIndex: LogIndex
+  /** The slave that is furthest behind. */
+  readonly slave: MemberId
 }
 
 /**
@@ -43,16 +45,16 @@ export interface NeededLog {
  */
 export class LogPace {
   readonly #snapshots = new Map<MemberId, SnapshotProgress>()
-  readonly #node: { progressMs: number }
+  readonly #slaveProgressMs: Map<MemberId, number>
   /** A number that changes whenever the slaves make progress. Undefined until they are first seen to lag. */
   #progress: number | undefined
   #progressMs = -Infinity
   /** The time at which writes were first held back after the last call of `proposed()`. Infinity if no write has been held back since that call. */
   #heldMs = Infinity
 
-  /** @param node shared by all logs of a node: the time at which a lagging slave last made progress in any of them */
-  constructor (node: { progressMs: number }) {
-    this.#node = node
+  /** @param slaveProgressMs shared by all logs of a node: for each lagging slave, the time at which it last made progress in any of them */
+  constructor (slaveProgressMs: Map<MemberId, number>) {
+    this.#slaveProgressMs = slaveProgressMs
   }
 
   /**
@@ -82,7 +84,7 @@ export class LogPace {
   }
 
   /** Whether clients' next writes have to wait for slaves that are catching up. */
-  holds ({ bytes, bytesMax, neededIndex }: NeededLog, nowMs: number): boolean {
+  holds ({ bytes, bytesMax, neededIndex, slave }: NeededLog, nowMs: number): boolean {
     let sentShare = 1
     let progress: number = neededIndex
     for (const { sizeBytes, sentBytes } of this.#snapshots.values()) {
@@ -90,14 +92,15 @@ export class LogPace {
       progress += sentBytes
     }
     if (progress !== this.#progress) {
-      // The start of a lag counts as progress, so that writes wait for the slave at first. But it updates the node's shared time only if that time is
-      // at least `TURN_MS_MAX` old. Otherwise a slave whose disk hangs would delay writes anew in every partition in which it starts to lag.
-      if (this.#progress !== undefined || nowMs - this.#node.progressMs >= TURN_MS_MAX) this.#node.progressMs = nowMs
+      // The start of a lag counts as progress, so that writes wait for the slave at first. But it updates the slave's shared time only if that time
+      // is at least `TURN_MS_MAX` old. Otherwise a slave whose disk hangs would delay writes anew in every partition in which it starts to lag.
+      for (const [member, atMs] of this.#slaveProgressMs) if (nowMs - atMs >= TURN_MS_MAX) this.#slaveProgressMs.delete(member)
+      if (this.#progress !== undefined || !this.#slaveProgressMs.has(slave)) this.#slaveProgressMs.set(slave, nowMs)
       this.#progress = progress
       this.#progressMs = nowMs
     }
     const isAhead = bytes > bytesMax * (SHARE_BEFORE + (SHARE_AFTER - SHARE_BEFORE) * sentShare)
-    const isCatchingUp = nowMs - this.#node.progressMs < STALL_MS && nowMs - this.#progressMs < TURN_MS_MAX
+    const isCatchingUp = nowMs - (this.#slaveProgressMs.get(slave) ?? -Infinity) < STALL_MS && nowMs - this.#progressMs < TURN_MS_MAX
     if (!isAhead || !isCatchingUp) return false
     this.#heldMs = Math.min(this.#heldMs, nowMs)
     return nowMs - this.#heldMs < WAIT_MS_MAX

@@ -30,7 +30,7 @@ export class LogRetention {
   constructor (budget: LogBudget, records: LogRecords) {
     this.#budget = budget
     this.#records = records
-    this.#pace = new LogPace(budget)
+    this.#pace = new LogPace(budget.slaveProgressMs)
   }
 
   /** Whether the log that is kept for slaves is getting large. If so, their snapshots should be sent quickly, before entries have to be dropped. */
@@ -54,14 +54,14 @@ export class LogRetention {
   }
 
   /** Whether clients' next writes have to wait for slaves that are catching up. */
-  holdsWrites (group: Pick<ReplicationGroup, 'neededIndex'>, nowMs: number): boolean {
+  holdsWrites (group: Pick<ReplicationGroup, 'neededIndex' | 'neededBy'>, nowMs: number): boolean {
     const bytesMax = this.#neededBytesMax
     if (bytesMax === undefined) {
       this.#pace.lagEnded()
       return false
     }
-    const { neededIndex } = group
-    return this.#pace.holds({ bytes: this.#records.bytesAfter(neededIndex), bytesMax, neededIndex }, nowMs)
+    const { neededIndex, neededBy: slave } = group
+    return slave !== undefined && this.#pace.holds({ bytes: this.#records.bytesAfter(neededIndex), bytesMax, neededIndex, slave }, nowMs)
   }
 
   /**
