@@ -1,6 +1,6 @@
 import { assert, DecodeError, Reader, Writer } from '../types/index.js'
 import type { LogIndex, Term } from '../types/index.js'
-import { indexFrom, optionalMemberFrom, namesByNumber, markSeen, readUints, termFrom } from '../fields.js'
+import { indexFrom, memberFrom, namesByNumber, markSeen, readUints, termFrom } from '../fields.js'
 import { LOG_ENTRY_OVERHEAD_SIZE_BYTES_MAX, LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX, LOG_RUN_ENTRY_COUNT_MAX } from './limits.js'
 import type { EntryKind, HardState, LogEntry } from './messages.js'
 
@@ -102,11 +102,11 @@ export function decodeLogEntries (record: Uint8Array): LogEntry[] {
 }
 
 export function encodeHardState (state: HardState): Buffer {
-  return new Writer(32).uint(1, state.term).uint(2, state.vote).uint(3, state.commitIndex).finish()
+  return new Writer(32).uint(1, state.term).uint(2, state.vote ?? 0).uint(3, state.commitIndex).finish()
 }
 
 /** @throws {DecodeError} */
 export function decodeHardState (record: Uint8Array): HardState {
   const [term, vote, commitIndex] = readUints('hard state', new Reader(record), 3)
-  return { term: termFrom(term), vote: optionalMemberFrom(vote), commitIndex: indexFrom(commitIndex) }
+  return { term: termFrom(term), vote: vote === 0 ? undefined : memberFrom(vote), commitIndex: indexFrom(commitIndex) }
 }

@@ -166,11 +166,11 @@ export interface NodeHeartbeat {
 }
 
 /**
- * Raft's persistent state besides the log. It is durable before any reply that depends on it is sent. `vote` is 0 if the replica has not voted in
+ * Raft's persistent state besides the log. It is durable before any reply that depends on it is sent. `vote` is undefined if the replica has not voted in
  * this term.
  */
 export interface HardState {
   readonly term: Term
-  readonly vote: MemberId | 0
+  readonly vote: MemberId | undefined
   readonly commitIndex: LogIndex
 }

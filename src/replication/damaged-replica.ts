@@ -10,7 +10,7 @@ import type { HardState, ReplicationMessage } from '../../protocols/replication/
 export class DamagedReplica {
   readonly #partition: PartitionId
   #term: Term
-  #vote: MemberId | 0
+  #vote: MemberId | undefined
   /**
    * The highest log index seen in any leader's append. A removal notice applies to this replica only if the notice has a higher index. Any other
    * notice is about an earlier replica of this partition on this node.
@@ -19,7 +19,7 @@ export class DamagedReplica {
   #retiredIndex: LogIndex | undefined
 
   /** @param known the newest term and the vote in it, as far as the disk still has them */
-  constructor (partition: PartitionId, known: { readonly term: Term, readonly vote: MemberId | 0 }) {
+  constructor (partition: PartitionId, known: { readonly term: Term, readonly vote: MemberId | undefined }) {
     this.#partition = partition
     this.#term = known.term
     this.#vote = known.vote
@@ -44,7 +44,7 @@ export class DamagedReplica {
     if (message.kind !== 'append') return undefined
     const { prevIndex, entries, term } = message
     this.#heardIndex = toLogIndex(Math.max(this.#heardIndex, prevIndex + entries.length))
-    if (term > this.#term || (term === this.#term && this.#vote === 0)) {
+    if (term > this.#term || (term === this.#term && this.#vote === undefined)) {
       this.#term = term
       this.#vote = from
     }

@@ -24,8 +24,8 @@ export class GroupView {
     return this.#state.term
   }
 
-  /** The member this replica voted for in the current term, or 0 if it has not voted. */
-  get vote (): MemberId | 0 {
+  /** The member this replica voted for in the current term, or undefined if it has not voted. */
+  get vote (): MemberId | undefined {
     return this.#state.vote
   }
 

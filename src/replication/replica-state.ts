@@ -70,7 +70,7 @@ export class ReplicaState {
   /** A committed index at which this replica is not a member of the group. It comes from the newest removal notice that this replica received. */
   #removalIndex: LogIndex | undefined
   #term: Term
-  #vote: MemberId | 0
+  #vote: MemberId | undefined
   #commitIndex: LogIndex
   #appliedIndex: LogIndex
   /** The voters of the configuration in force, or undefined if they must be recomputed. */
@@ -181,7 +181,7 @@ export class ReplicaState {
     return this.#term
   }
 
-  get vote (): MemberId | 0 {
+  get vote (): MemberId | undefined {
     return this.#vote
   }
 
@@ -212,13 +212,13 @@ export class ReplicaState {
   enterTerm (term: Term): void {
     assert(term > this.#term, 'terms only grow')
     this.#term = term
-    this.#vote = 0
+    this.#vote = undefined
     this.durability.voteChanged()
   }
 
   voteFor (member: MemberId): void {
     if (this.#vote === member) return
-    assert(this.#vote === 0, 'one vote in a term')
+    assert(this.#vote === undefined, 'one vote in a term')
     this.#vote = member
     this.durability.voteChanged()
   }

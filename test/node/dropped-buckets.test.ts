@@ -18,7 +18,7 @@ suite('buckets that a recovered copy does not keep', ({ test }) => {
     const buckets = new BucketOwners()
     const retired = new RetiredReplicas({ commit, effects: undefined as never, sides: undefined as never, buckets, owner: undefined as never, isPlacedHere: () => false })
     const [third, fourth] = [toPartitionId(2), toPartitionId(3)]
-    retired.retire(third, toLogIndex(17), { term: toTerm(4), vote: 0, commitIndex: toLogIndex(0) }, undefined)
+    retired.retire(third, toLogIndex(17), { term: toTerm(4), vote: undefined, commitIndex: toLogIndex(0) }, undefined)
     new SplitAndMerge({ replicas: { map: MAP } as ReplicaRegistry, buckets, retired, commit, log: silentLogger }).dropBuckets({ first: toBucket(512), last: toBucket(1023) })
     expect.equal([511, 512, 768, 1023].map((bucket) => buckets.at(toBucket(bucket))), [undefined, third, fourth, fourth])
     expect.equal([third, fourth].map((partition) => retired.get(partition)?.group).map((group) => [group?.voteFloor, group?.hardState.term]), [[17, 4], [0, 0]])

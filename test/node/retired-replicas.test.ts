@@ -28,7 +28,7 @@ suite('replicas that were removed from this node', ({ test }) => {
       effects: clearingAtOnce(() => former, cleared),
       sides: { now: ALL_FRONT }, buckets: owners, owner: { replicasMayStart () {} }, isPlacedHere: () => false
     })
-    const hardState = { term: toTerm(4), vote: 0 as const, commitIndex: toLogIndex(0) }
+    const hardState = { term: toTerm(4), vote: undefined, commitIndex: toLogIndex(0) }
     former.retire(partition, toLogIndex(17), hardState, range)
     expect.is(cleared.length, 0, 'the record of the retirement comes first: without it, a restart would find half of the data')
     flushed()
@@ -40,7 +40,7 @@ suite('replicas that were removed from this node', ({ test }) => {
 
   test('are replaced only after the last deletion, if a split deletes their buckets while their log is still being deleted', () => {
     const partition = toPartitionId(3)
-    const hardState = { term: toTerm(4), vote: 0 as const, commitIndex: toLogIndex(0) }
+    const hardState = { term: toTerm(4), vote: undefined, commitIndex: toLogIndex(0) }
     const flushes: Array<() => void> = []
     let startCount = 0
     const former: RetiredReplicas = new RetiredReplicas({
@@ -66,7 +66,7 @@ suite('replicas that were removed from this node', ({ test }) => {
       effects: { ask (effect) { if (effect.kind === 'clear-range') awaited.push(effect.isAwaited()) } },
       sides: { now: ALL_FRONT }, buckets: new BucketOwners(), owner: { replicasMayStart () {} }, isPlacedHere: (partition) => partition === damaged
     })
-    for (const partition of [moved, damaged]) former.retire(partition, toLogIndex(0), { term: toTerm(4), vote: 0, commitIndex: toLogIndex(0) }, undefined)
+    for (const partition of [moved, damaged]) former.retire(partition, toLogIndex(0), { term: toTerm(4), vote: undefined, commitIndex: toLogIndex(0) }, undefined)
     expect.equal(awaited, [false, true])
   })
 })

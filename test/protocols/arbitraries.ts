@@ -130,7 +130,7 @@ export const replicationMessage: fc.Arbitrary<ReplicationMessage | NodeHeartbeat
 export const logEntries: fc.Arbitrary<LogEntry[]> = fc.tuple(smallCount, smallCount, entryParts.filter((parts) => parts.length > 0))
   .map(([prevIndex, prevTerm, parts]) => entriesAfter(toLogIndex(prevIndex), toTerm(prevTerm), parts))
 
-export const hardState: fc.Arbitrary<HardState> = fc.record({ term, vote: optionalMember, commitIndex: index })
+export const hardState: fc.Arbitrary<HardState> = fc.record({ term, vote: fc.option(member, { nil: undefined, freq: 2 }), commitIndex: index })
 
 const snapshotRecord: fc.Arbitrary<SnapshotRecord> = fc.record({ key: fc.uint8Array({ minLength: 1, maxLength: 60 }), value: payload })
 /** Voters and learners are in ascending order, as the encoder writes them. */

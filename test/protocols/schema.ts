@@ -123,7 +123,7 @@ export function logRunPlain (entries: readonly LogEntry[]): Plain {
   return { firstIndex: entries[0]?.index, entries: entriesPlain(entries, 0) }
 }
 
-export const hardStatePlain = (state: HardState): Plain => ({ ...state })
+export const hardStatePlain = (state: HardState): Plain => ({ ...state, vote: state.vote ?? 0 })
 
 export function snapshotPlain (frame: SnapshotFrame): Plain {
   switch (frame.kind) {

@@ -34,7 +34,7 @@ export function bootOf ({ term, vote, commit, applied, start, log, installing, c
   const lastTerm = entries[entries.length - 1]?.term ?? start?.[1] ?? 0
   const commitIndex = commit ?? start?.[0] ?? 0
   return {
-    hardState: { term: toTerm(term ?? lastTerm), vote: vote === undefined || vote === 0 ? 0 : toMemberId(vote), commitIndex: toLogIndex(commitIndex) },
+    hardState: { term: toTerm(term ?? lastTerm), vote: vote === undefined ? undefined : toMemberId(vote), commitIndex: toLogIndex(commitIndex) },
     logStart: { index: toLogIndex(start?.[0] ?? 0), term: toTerm(start?.[1] ?? 0) },
     entries,
     appliedIndex: toLogIndex(applied ?? commitIndex),

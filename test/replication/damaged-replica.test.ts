@@ -21,7 +21,7 @@ suite('a replica with a damaged log', ({ test }) => {
   })
 
   test('is deleted if the group removes it after the report, but not because of an earlier removal', () => {
-    const damaged = new DamagedReplica(partition, { term: toTerm(4), vote: 0 })
+    const damaged = new DamagedReplica(partition, { term: toTerm(4), vote: undefined })
     damaged.step(leader, append(5, 100))
     damaged.step(leader, removalNotice(60))
     expect.is(damaged.retiredIndex, undefined)

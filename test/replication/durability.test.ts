@@ -72,7 +72,7 @@ suite('durability', ({ test }) => {
     bench.step(2, append({ term: 1, prev: [1, 1] }))
     expect.is(bench.persists.length, 0)
     bench.step(2, append({ term: 1, prev: [1, 1], commit: 1 }))
-    expect.equal(bench.persists.map(({ hardState }) => hardState), [{ term: 1, vote: 0, commitIndex: 1 }])
+    expect.equal(bench.persists.map(({ hardState }) => hardState), [{ term: 1, vote: undefined, commitIndex: 1 }])
     bench.step(2, append({ term: 1, prev: [1, 1], log: [1] }))
     expect.is(bench.persists[1]?.hardState, undefined)
   })

@@ -14,7 +14,7 @@ export const emptyMachine: MachineState = { index: toLogIndex(0), term: toTerm(0
 
 /** The durable content of a replica's disk. */
 export class DiskContent {
-  hardState: HardState = { term: toTerm(0), vote: 0, commitIndex: toLogIndex(0) }
+  hardState: HardState = { term: toTerm(0), vote: undefined, commitIndex: toLogIndex(0) }
   start: LogStart
   /**
    * An earlier replica on this disk, since removed from its group (retired), may have acknowledged entries up to this index. The next replica does
@@ -51,7 +51,7 @@ export class DiskContent {
   store ({ hardState, truncateFrom, entries, logStart }: PersistEffect): void {
     if (hardState !== undefined) {
       assert(hardState.term >= this.hardState.term, 'a stored term never falls')
-      assert(hardState.term > this.hardState.term || this.hardState.vote === 0 || hardState.vote === this.hardState.vote, 'a stored vote changes only with its term')
+      assert(hardState.term > this.hardState.term || this.hardState.vote === undefined || hardState.vote === this.hardState.vote, 'a stored vote changes only with its term')
       assert(hardState.commitIndex >= this.hardState.commitIndex, 'a stored commit index never falls')
       this.hardState = hardState
     }

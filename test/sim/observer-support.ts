@@ -32,7 +32,7 @@ export function map (names: readonly string[] = NAMES): DiskOperation {
 const put = (key: Uint8Array, value: Uint8Array): DiskOperation => ({ kind: 'put', key, value })
 
 export const hard = (term: number, vote: number, commitIndex: number, partition: PartitionId = P): DiskOperation =>
-  put(hardStateKey(partition), withChecksum(hardStateKey(partition), encodeHardState({ term: toTerm(term), vote: vote === 0 ? 0 : toMemberId(vote), commitIndex: toLogIndex(commitIndex) })))
+  put(hardStateKey(partition), withChecksum(hardStateKey(partition), encodeHardState({ term: toTerm(term), vote: vote === 0 ? undefined : toMemberId(vote), commitIndex: toLogIndex(commitIndex) })))
 
 /** An entry with the payload `text`. The same text at the same index is the same entry. */
 export const entry = (index: number, term: number, text = `entry ${index} of ${term}`): LogEntry =>

@@ -13,7 +13,7 @@ export const durabilityMutants: readonly Mutant[] = [
     breaks: 'one vote per voter and term, across restarts',
     file: 'src/replication/replica-state.ts',
     find: 'return { term: this.#term, vote: this.#vote, commitIndex: this.#commitIndex }',
-    replace: 'return { term: this.#term, vote: 0, commitIndex: this.#commitIndex }',
+    replace: 'return { term: this.#term, vote: undefined, commitIndex: this.#commitIndex }',
     scenario: 'vote-durability',
     seedsMax: 200
   },
@@ -23,8 +23,8 @@ export const durabilityMutants: readonly Mutant[] = [
     about: 'A new term is stored only together with a vote or a commit: after a restart, a voter is in an older term.',
     breaks: 'a node\'s term never decreases',
     file: 'src/replication/replica-state.ts',
-    find: lines('this.#vote = 0', '    this.durability.voteChanged()'),
-    replace: 'this.#vote = 0',
+    find: lines('this.#vote = undefined', '    this.durability.voteChanged()'),
+    replace: 'this.#vote = undefined',
     scenario: 'term-durability',
     seedsMax: 200
   },

@@ -67,7 +67,7 @@ export interface BootState {
   readonly drafts: ReadonlyMap<PartitionId, BucketRange>
 }
 
-const noHardState: HardState = { term: toTerm(0), vote: 0, commitIndex: toLogIndex(0) }
+const noHardState: HardState = { term: toTerm(0), vote: undefined, commitIndex: toLogIndex(0) }
 
 /** The state of a replica that starts for the very first time. */
 export const emptyPartition: PartitionBoot = {

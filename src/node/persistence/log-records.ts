@@ -33,9 +33,9 @@ const costOf = ({ bytes }: LogRecordSpan): number => bytes + RECORD_OVERHEAD_BYT
 export class LogRecords {
   readonly #partition: PartitionId
   readonly #commit: GroupCommit
-  /** Term and vote as this process last stored them, or undefined if it has not stored any yet. */
+  /** Term and vote as this process last stored them. The term is undefined if it has not stored any yet. */
   #term: Term | undefined
-  #vote: MemberId | 0 | undefined
+  #vote: MemberId | undefined
   #spans: LogRecordSpan[]
   #bytes: number
 

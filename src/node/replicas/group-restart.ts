@@ -56,7 +56,7 @@ export const restartedMap = (commit: GroupCommit, map: ClusterMap, restart: Grou
 function restarted (commit: GroupCommit, id: PartitionId, { self, term, before = emptyPartition }: GroupRestart): PartitionBoot {
   const start = recoveredStart(term)
   const configuration = { index: start.index, voters: [self], learners: [] }
-  const hardState = { term, vote: 0 as const, commitIndex: start.index }
+  const hardState = { term, vote: undefined, commitIndex: start.index }
   commit.put(hardStateKey(id), withChecksum(hardStateKey(id), encodeHardState(hardState)))
   commit.put(logStartKey(id), encodeLogStart(id, { ...start, configuration }))
   return { ...emptyPartition, group: { ...before.group, hardState, logStart: start, appliedIndex: start.index, configuration } }
