@@ -78,8 +78,8 @@ export function memberFrom (uint: number): MemberId {
   return uint as MemberId
 }
 
-/** Like `memberFrom`, but also accepts 0, which stands for no member. */
-export const optionalMemberFrom = (uint: number): MemberId | 0 => uint === 0 ? 0 : memberFrom(uint)
+/** Like `memberFrom`, but returns undefined for 0, which stands for no member. */
+export const optionalMemberFrom = (uint: number): MemberId | undefined => uint === 0 ? undefined : memberFrom(uint)
 
 export function readPeerId (reader: Reader): PeerId {
   const text = reader.string(PEER_ID_SIZE_BYTES_MAX)

@@ -68,7 +68,7 @@ export type KvRequestMessage = {
 
 /** Why a replica could not answer a forwarded request. */
 export type KvFailureCode =
-  /** Nothing was changed. The sender should retry at `master`, which is 0 if the master is unknown. */
+  /** Nothing was changed. The sender should retry at `master`, which is undefined if the master is unknown. */
   | 'not_master'
   /** Nothing was changed. The sender's map is outdated, or the receiver has no replica of the partition. */
   | 'misrouted'
@@ -87,7 +87,7 @@ export type KvResponseMessage = { readonly id: number } & (
   | { readonly kind: 'result', readonly result: CommandResult }
   | { readonly kind: 'value', readonly value: Uint8Array, readonly revision: Revision, readonly ageMsMax: number }
   | { readonly kind: 'missing', readonly revision: Revision, readonly ageMsMax: number }
-  | { readonly kind: 'failed', readonly code: KvFailureCode, readonly master: MemberId | 0, readonly reason: string }
+  | { readonly kind: 'failed', readonly code: KvFailureCode, readonly master: MemberId | undefined, readonly reason: string }
 )
 
 export type KvMessage =

@@ -31,7 +31,7 @@ export function writeResponse (writer: Writer, response: KvResponseMessage): voi
       writer.uint(2, response.revision).uint(3, wholeAgeMs(response.ageMsMax))
       return
     case 'failed':
-      writer.uint(2, numberByFailure[response.code]).uint(3, response.master)
+      writer.uint(2, numberByFailure[response.code]).uint(3, response.master ?? 0)
       writeTruncatedString(writer, 4, response.reason, REASON_SIZE_BYTES_MAX)
   }
 }

@@ -1,6 +1,6 @@
 import { assert, DecodeError, Reader, Writer } from '../types/index.js'
 import type { LogIndex, Term } from '../types/index.js'
-import { indexFrom, memberFrom, namesByNumber, markSeen, readUints, termFrom } from '../fields.js'
+import { indexFrom, optionalMemberFrom, namesByNumber, markSeen, readUints, termFrom } from '../fields.js'
 import { LOG_ENTRY_OVERHEAD_SIZE_BYTES_MAX, LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX, LOG_RUN_ENTRY_COUNT_MAX } from './limits.js'
 import type { EntryKind, HardState, LogEntry } from './messages.js'
 
@@ -108,5 +108,5 @@ export function encodeHardState (state: HardState): Buffer {
 /** @throws {DecodeError} */
 export function decodeHardState (record: Uint8Array): HardState {
   const [term, vote, commitIndex] = readUints('hard state', new Reader(record), 3)
-  return { term: termFrom(term), vote: vote === 0 ? undefined : memberFrom(vote), commitIndex: indexFrom(commitIndex) }
+  return { term: termFrom(term), vote: optionalMemberFrom(vote), commitIndex: indexFrom(commitIndex) }
 }

@@ -85,7 +85,7 @@ function describeKv (message: KvMessage): string {
   switch (response.kind) {
     case 'value': return `value #${response.id} revision ${response.revision} ${response.value.length} bytes`
     case 'missing': return `missing #${response.id}`
-    case 'failed': return `failed #${response.id} ${response.code}${response.master === 0 ? '' : ` master ${response.master}`}: ${response.reason}`
+    case 'failed': return `failed #${response.id} ${response.code}${response.master === undefined ? '' : ` master ${response.master}`}: ${response.reason}`
     case 'result': {
       const { result } = response
       if (result.kind === 'expired') return `expired #${response.id}`

@@ -21,7 +21,7 @@ const REPEAT_BEATS_MAX = 8
  */
 export class Candidacy {
   readonly role: 'pre-candidate' | 'candidate'
-  readonly leader = 0
+  readonly leader = undefined
   /** The term of the election. A pre-candidate has not entered it yet. */
   readonly term: Term
   readonly #state: ReplicaState

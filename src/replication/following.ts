@@ -13,7 +13,7 @@ export class Following {
   readonly role = 'follower'
   readonly reads: ForwardedReads
   readonly #state: ReplicaState
-  #leader: MemberId | 0 = 0
+  #leader: MemberId | undefined
   /**
    * Whether this replica may refuse votes because it has heard from the leader recently. False after a hint that the leader is lost, such as a closed
    * connection.
@@ -48,7 +48,7 @@ export class Following {
     this.#electionMs = electionMs
   }
 
-  get leader (): MemberId | 0 {
+  get leader (): MemberId | undefined {
     return this.#leader
   }
 
@@ -59,7 +59,7 @@ export class Following {
   /** The time at which this replica last heard from a leader, directly or through heartbeats of the leader's node. -Infinity if it never has. */
   get contactMs (): number {
     const { leaderContactMs, liveness, partition } = this.#state
-    return this.#isQuiescent && this.#leader !== 0 ? Math.max(leaderContactMs, liveness.heardMs(this.#leader, partition)) : leaderContactMs
+    return this.#isQuiescent && this.#leader !== undefined ? Math.max(leaderContactMs, liveness.heardMs(this.#leader, partition)) : leaderContactMs
   }
 
   /**
@@ -68,7 +68,7 @@ export class Following {
    */
   get asOfMs (): number {
     const { liveness, partition, freshness, appliedIndex } = this.#state
-    if (this.#isQuiescent && this.#leader !== 0) freshness.reached(this.#quiescentAsOfMs(liveness.contactMs(this.#leader, partition)))
+    if (this.#isQuiescent && this.#leader !== undefined) freshness.reached(this.#quiescentAsOfMs(liveness.contactMs(this.#leader, partition)))
     return freshness.asOfMs(appliedIndex)
   }
 
@@ -87,7 +87,7 @@ export class Following {
 
   /** Whether a leader was heard recently enough to refuse elections. */
   get hearsLeader (): boolean {
-    return this.#leader !== 0 && this.#isTrusted && this.#state.nowMs - this.contactMs < this.#state.options.electionTimeoutMsMin
+    return this.#leader !== undefined && this.#isTrusted && this.#state.nowMs - this.contactMs < this.#state.options.electionTimeoutMsMin
   }
 
   /**
@@ -95,7 +95,7 @@ export class Following {
    * quiescent.
    */
   wake (): void {
-    if (!this.#isQuiescent || this.#leader === 0) return
+    if (!this.#isQuiescent || this.#leader === undefined) return
     const heardMs = this.contactMs
     const contactMs = this.#state.liveness.contactMs(this.#leader, this.#state.partition)
     this.#state.liveness.announceWake(this.#leader, this.#state.partition)
@@ -112,7 +112,7 @@ export class Following {
     const { options, random, freshness, liveness, partition, term } = this.#state
     // This replica may have been woken by a node heartbeat that is older than the leader's offer of quiescence. In that case, the leader still counts
     // this replica as quiescent, and must be told that the replica is awake.
-    if (this.#leader !== 0) liveness.checkAcceptance(this.#leader, partition, term)
+    if (this.#leader !== undefined) liveness.checkAcceptance(this.#leader, partition, term)
     freshness.reached(this.#quiescentAsOfMs(contactMs))
     this.#isQuiescent = false
     if (heardMs > this.#state.leaderContactMs) this.#state.leaderContactMs = heardMs
@@ -137,7 +137,7 @@ export class Following {
 
   /** Repeats read requests that may be lost. */
   repeatIfDue (): void {
-    if (this.#leader !== 0 && this.#state.nowMs >= this.reads.repeatMs) this.reads.repeat(this.#leader)
+    if (this.#leader !== undefined && this.#state.nowMs >= this.reads.repeatMs) this.reads.repeat(this.#leader)
   }
 
   /**
@@ -145,11 +145,11 @@ export class Following {
    * group.
    */
   acceptLeader (leader: MemberId): boolean {
-    if (this.#leader !== 0 && this.#leader !== leader) {
+    if (this.#leader !== undefined && this.#leader !== leader) {
       this.#state.effects.anomaly(`members ${this.#leader} and ${leader} both lead term ${this.#state.term}`)
       return false
     }
-    if (this.#leader === 0) this.#state.leaderKnown(leader)
+    if (this.#leader === undefined) this.#state.leaderKnown(leader)
     this.#leader = leader
     const { nowMs, promiseMs, promisedUntilMs } = this.#state
     this.#state.leaderContactMs = nowMs
@@ -233,7 +233,7 @@ export class Following {
    * answer and should not wait for a disk. That answer confirms only the entries that are already durable; the rest are confirmed once they are.
    */
   collect (): void {
-    if (this.#leader === 0) return
+    if (this.#leader === undefined) return
     this.reads.ask(this.#leader)
     const { durability, log } = this.#state
     assert(this.#matchedIndex <= log.lastIndex, 'entries that match the leader of this term are never truncated')
@@ -260,7 +260,7 @@ export class Following {
 
   #answer (isDurable: boolean, accepted: boolean, index: LogIndex, hintTerm: Term): void {
     const { effects, partition, term, installing, isContradicted, promiseMs, nowMs, isUnfit, room, isLogFull, freshness } = this.#state
-    if (this.#leader === 0) return
+    if (this.#leader === undefined) return
     freshness.answered(term, this.#round, nowMs)
     const quiesceSession = isDurable && accepted ? this.#quiesce(index) : 0
     const message = {
@@ -277,7 +277,7 @@ export class Following {
    */
   #quiesce (index: LogIndex): number {
     const { log, commitIndex, installing, liveness, partition, term, nowMs } = this.#state
-    if (this.#leader === 0 || this.#offeredSession === 0 || installing || index !== log.lastIndex || index !== commitIndex) return 0
+    if (this.#leader === undefined || this.#offeredSession === 0 || installing || index !== log.lastIndex || index !== commitIndex) return 0
     this.#isQuiescent = true
     return liveness.acceptQuiescence(this.#leader, this.#offeredSession, partition, term, nowMs)
   }

@@ -29,8 +29,8 @@ export class GroupView {
     return this.#state.vote
   }
 
-  /** The leader of the current term, or 0 if this replica knows of none. */
-  get leader (): MemberId | 0 {
+  /** The leader of the current term, or undefined if this replica knows of none. */
+  get leader (): MemberId | undefined {
     return this.#roles.current.leader
   }
 

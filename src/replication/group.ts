@@ -158,7 +158,7 @@ export class ReplicationGroup extends GroupView {
     const role = this.#roles.current
     if (this.#state.installing) this.#state.effects.readsRefused.push(id)
     else if (role.role === 'leader') role.read(id)
-    else if (role.leader !== 0) this.#roles.forwarded.add(id)
+    else if (role.leader !== undefined) this.#roles.forwarded.add(id)
     else this.#state.effects.readsRefused.push(id)
   }
 
@@ -178,7 +178,7 @@ export class ReplicationGroup extends GroupView {
   memberDisconnected (member: MemberId, nowMs: number): void {
     const role = this.#roles.current
     // The candidate for which this replica voted may be the leader by now, even if this replica has not heard from it.
-    const isLeader = role.leader === member || (role.leader === 0 && this.#state.vote === member)
+    const isLeader = role.leader === member || (role.leader === undefined && this.#state.vote === member)
     if (role.role === 'follower' && isLeader) role.leaderLost()
     else if (role.role === 'leader') role.memberDisconnected(member)
     else return

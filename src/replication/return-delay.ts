@@ -20,12 +20,12 @@ const DELAY_MS_MAX = 5 * 60_000
  */
 export class ReturnDelay {
   readonly #options: GroupTuning
-  /** The most recent known leader, or 0 if none has been known since this replica started. */
-  #leader: MemberId | 0 = 0
+  /** The most recent known leader, or undefined if none has been known since this replica started. */
+  #leader: MemberId | undefined
   /** When `#leader` became leader. It is -Infinity for the first known leader, which may have led for a long time already. */
   #ledSinceMs = -Infinity
   /** The preferred voter that most recently lost leadership. The delay does not apply to any other voter. */
-  #delayed: MemberId | 0 = 0
+  #delayed: MemberId | undefined
   #delayMs = 0
   /**
    * The time of the last interruption, from which the delay runs. An interruption is any moment at which the delayed voter is unreachable. A change
@@ -45,7 +45,7 @@ export class ReturnDelay {
     if (leader === this.#leader) return
     if (preferred !== undefined && preferred === this.#leader) this.#lost(preferred, nowMs)
     this.#interruptedMs = nowMs
-    this.#ledSinceMs = this.#leader === 0 ? -Infinity : nowMs
+    this.#ledSinceMs = this.#leader === undefined ? -Infinity : nowMs
     this.#leader = leader
   }
 

@@ -234,7 +234,7 @@ export class Roles {
     // Stay silent instead of refusing, so that the candidate asks again. It would take a refusal as final for this term.
     if (this.#state.isBoundByPromise && !request.transfer) return
     if (this.#current.role === 'candidate') this.#current.onRival()
-    const isFree = vote === from || (vote === undefined && this.#current.leader === 0)
+    const isFree = vote === from || (vote === undefined && this.#current.leader === undefined)
     const granted = isUpToDate && isFree
     if (granted) {
       const following = this.#current.role === 'follower' ? this.#current : this.follow(term)

@@ -170,7 +170,7 @@ suite('a gateway', ({ test }) => {
   })
 
   test('sends a write to a new master as soon as the replica here knows it, even if another node has just refused to forward the write', () => {
-    const replica = { serves: true, group: { isMember: true }, isMaster: false, master: 0 }
+    const replica = { serves: true, group: { isMember: true }, isMaster: false, master: undefined as typeof masterId | undefined }
     const asked = new Asked(1, { replica } as unknown as RequestQueue)
     const { gateway, requests, targets } = asked
     const set = (nowMs: number): void => { gateway.write({ op: 'set', key: Buffer.from('k'), value: Buffer.from('v') }, { timeoutMs: 5000 }, () => {}, nowMs) }
@@ -180,7 +180,7 @@ suite('a gateway', ({ test }) => {
     set(1000)
     asked.route(1000)
     expect.equal(targets, [OTHER, OTHER])
-    gateway.response(OTHER, { kind: 'failed', id: requests.at(-1)?.id as number, code: 'not_master', master: 0, reason: 'an election is under way' })
+    gateway.response(OTHER, { kind: 'failed', id: requests.at(-1)?.id as number, code: 'not_master', master: undefined, reason: 'an election is under way' })
     asked.route(1030)
     expect.equal(targets, [OTHER, OTHER])
     replica.master = masterId

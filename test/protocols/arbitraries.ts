@@ -32,7 +32,7 @@ const laterBucket = fc.integer({ min: 1, max: 1023 }).map(toBucket)
 const range: fc.Arbitrary<BucketRange> = fc.tuple(fc.nat(1023), fc.nat(1023))
   .map(([one, other]) => ({ first: toBucket(Math.min(one, other)), last: toBucket(Math.max(one, other)) }))
 const member = fc.oneof(fc.integer({ min: 1, max: 9 }), fc.constantFrom(1, 2 ** 31, 2 ** 32 - 1)).map(toMemberId)
-const optionalMember: fc.Arbitrary<MemberId | 0> = fc.oneof(fc.constant<0>(0), member)
+const optionalMember: fc.Arbitrary<MemberId | undefined> = fc.oneof(fc.constant(undefined), member)
 const term = count.map(toTerm)
 const index = count.map(toLogIndex)
 const epoch = count.map(toEpoch)
@@ -130,7 +130,7 @@ export const replicationMessage: fc.Arbitrary<ReplicationMessage | NodeHeartbeat
 export const logEntries: fc.Arbitrary<LogEntry[]> = fc.tuple(smallCount, smallCount, entryParts.filter((parts) => parts.length > 0))
   .map(([prevIndex, prevTerm, parts]) => entriesAfter(toLogIndex(prevIndex), toTerm(prevTerm), parts))
 
-export const hardState: fc.Arbitrary<HardState> = fc.record({ term, vote: fc.option(member, { nil: undefined, freq: 2 }), commitIndex: index })
+export const hardState: fc.Arbitrary<HardState> = fc.record({ term, vote: optionalMember, commitIndex: index })
 
 const snapshotRecord: fc.Arbitrary<SnapshotRecord> = fc.record({ key: fc.uint8Array({ minLength: 1, maxLength: 60 }), value: payload })
 /** Voters and learners are in ascending order, as the encoder writes them. */

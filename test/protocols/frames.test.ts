@@ -190,7 +190,7 @@ suite('values', ({ test }) => {
   const sent = (message: KvMessage): KvMessage => decodeKvFrame(encodeKvFrame([message]))[0] ?? message
 
   test('a reason is truncated between two characters', () => {
-    const failed = (reason: string): KvMessage => response({ id: 1, kind: 'failed', code: 'overloaded', master: 0, reason })
+    const failed = (reason: string): KvMessage => response({ id: 1, kind: 'failed', code: 'overloaded', master: undefined, reason })
     for (const [reason, cut] of [
       ['x'.repeat(1024), 'x'.repeat(1024)], ['x'.repeat(5000), 'x'.repeat(1024)], ['€'.repeat(342), '€'.repeat(341)],
       [`x${'😀'.repeat(300)}`, `x${'😀'.repeat(255)}`], [`${'x'.repeat(1023)}é`, 'x'.repeat(1023)]

@@ -163,7 +163,7 @@ export function kvPlain (messages: readonly KvMessage[]): Plain {
     switch (response.kind) {
       case 'value': return { value: { id, revision: response.revision, ageMsMax: response.ageMsMax, value: response.value } }
       case 'missing': return { missing: { id, revision: response.revision, ageMsMax: response.ageMsMax } }
-      case 'failed': return { failed: { id, code: failureNumber[response.code], master: response.master, reason: response.reason } }
+      case 'failed': return { failed: { id, code: failureNumber[response.code], master: response.master ?? 0, reason: response.reason } }
       case 'result': {
         const { kind, ...fields } = response.result
         return { [kind === 'expired' ? kind : `${kind}Result`]: { id, ...fields } }

@@ -26,7 +26,7 @@ suite('elections', ({ test }) => {
     bench.read(7)
     expect.equal(bench.refusals, [])
     bench.pass(2100)
-    expect.is(bench.group.leader, 0)
+    expect.is(bench.group.leader, undefined)
     expect.equal(bench.refusals, [7])
     expect.is(bench.group.role, 'follower')
     bench.step(1, append({ term: 1, prev: [1, 1] }))
@@ -88,7 +88,7 @@ suite('elections', ({ test }) => {
     bench.step(2, voteReply(1, true, true)).flush()
     bench.step(2, voteReply(1, false)).step(3, voteReply(1, false))
     expect.is(bench.group.role, 'follower')
-    expect.is(bench.group.leader, 0)
+    expect.is(bench.group.leader, undefined)
   })
 
   test('votes of another term, or pre-votes instead of votes, do not count', () => {
@@ -235,7 +235,7 @@ suite('elections', ({ test }) => {
     const bench = new Bench({ boot: { log: [1], term: 7 } })
     bench.step(2, append({ term: 1, prev: [1, 1] }))
     expect.equal(bench.takeSent('append-reply', 2).map(({ term, accepted }) => [term, accepted]), [[7, false]])
-    expect.is(bench.group.leader, 0)
+    expect.is(bench.group.leader, undefined)
   })
 
   test('a leader that learns of a newer term steps down', () => {

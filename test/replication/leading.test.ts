@@ -224,7 +224,7 @@ suite('leading', ({ test }) => {
     expect.is(bench.group.role, 'leader')
     bench.pass(300)
     expect.is(bench.group.role, 'follower')
-    expect.is(bench.group.leader, 0)
+    expect.is(bench.group.leader, undefined)
     expect.is(bench.steppedDown, 1)
   })
 

@@ -123,7 +123,7 @@ suite('scenarios of elections', ({ test }) => {
     cluster.start(cluster.node(2))
     cluster.elect()
     cluster.start(cluster.node(3))
-    expect.ok(cluster.runFor(3 * TIMEOUT_MS, () => cluster.isLevel && cluster.nodes.every(({ up }) => up.term > 50 && up.leader !== 0)))
+    expect.ok(cluster.runFor(3 * TIMEOUT_MS, () => cluster.isLevel && cluster.nodes.every(({ up }) => up.term > 50 && up.leader !== undefined)))
     expect.ok(cluster.leaderChanges <= 2)
   })
 

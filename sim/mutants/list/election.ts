@@ -54,8 +54,8 @@ export const electionMutants: readonly Mutant[] = [
     about: 'A voter that has voted also votes for another candidate of the same term.',
     breaks: 'all votes of a voter in a term go to the same candidate',
     file: 'src/replication/roles.ts',
-    find: 'const isFree = vote === from || (vote === undefined && this.#current.leader === 0)',
-    replace: 'const isFree = vote === from || this.#current.leader === 0',
+    find: 'const isFree = vote === from || (vote === undefined && this.#current.leader === undefined)',
+    replace: 'const isFree = vote === from || this.#current.leader === undefined',
     more: [{ file: 'src/replication/roles.ts', find: 'this.#state.voteFor(from)', replace: 'if (vote === undefined) this.#state.voteFor(from)' }],
     seedsMax: 200
   },

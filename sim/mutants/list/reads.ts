@@ -20,8 +20,8 @@ export const readMutants: readonly Mutant[] = [
     about: 'A slave answers linearizable reads from its own applied state.',
     breaks: 'linearizable reads',
     file: 'src/replication/group.ts',
-    find: 'else if (role.leader !== 0) this.#roles.forwarded.add(id)',
-    replace: 'else if (role.leader !== 0) this.#state.effects.readsReady.push(id)',
+    find: 'else if (role.leader !== undefined) this.#roles.forwarded.add(id)',
+    replace: 'else if (role.leader !== undefined) this.#state.effects.readsReady.push(id)',
     seedsMax: 20
   },
   {

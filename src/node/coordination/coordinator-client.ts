@@ -143,7 +143,8 @@ export class CoordinatorClient {
         : `${start}, or if ${isOne ? 'its disk' : 'none of their disks'} can${isOne ? 'not' : ''} be read any more: gokeydb recover HOST:PORT --lost ${absent.join(',')}`
     }
     if (member !== undefined && !health.isRunning(member.id) && health.isPresent(member.id)) return `${member.name} does not answer, but other nodes have not confirmed yet that it is gone: try again in a few seconds`
-    return this.#parts.replicas.get(SYSTEM_PARTITION)?.master === 0
+    const replica = this.#parts.replicas.get(SYSTEM_PARTITION)
+    return replica !== undefined && replica.master === undefined
       ? 'no coordinator is elected, although enough members run: some of them may not reach each other ("gokeydb members" on each shows which)'
       : 'the coordinator did not answer in time'
   }

@@ -170,7 +170,7 @@ export class Recovery {
     const { cluster: { map, selfMember }, replicas } = this.#parts
     if (map === undefined || selfMember === undefined || this.isOpen(map, command, nowMs)) return undefined
     const problem = this.problem(map, command)
-    if (problem !== undefined || replicas.all.some(({ partition, master }) => partition === SYSTEM_PARTITION && master !== 0)) return problem
+    if (problem !== undefined || replicas.all.some(({ partition, master }) => partition === SYSTEM_PARTITION && master !== undefined)) return problem
     const copies = this.#remaining(command.lost)
     const found = copies.newest(SYSTEM_PARTITION)
     const isHere = found === undefined ? remainingMembers(map, command.lost)[0]?.id === selfMember : found.member === selfMember && !copies.canContinue(SYSTEM_PARTITION)

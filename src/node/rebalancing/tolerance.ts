@@ -59,7 +59,7 @@ export function failureTolerance ({ nowMs, map, replicas, reportOf, isRunning, i
     if (failure !== undefined) lostHere.add(partition)
     if (failure !== undefined || !group.isMember || group.isContradicted) continue // contradicted: its log conflicts with the master's log
     local.add(partition)
-    if (master === 0 && nowMs - group.lastLeaderContactMs >= ELECTION_MS_MAX) lowest = 0
+    if (master === undefined && nowMs - group.lastLeaderContactMs >= ELECTION_MS_MAX) lowest = 0
     lowest = Math.min(lowest, spare(partition, group.configuration.voters), spare(partition, group.configurationAt(group.commitIndex).voters))
   }
   for (const { id, replicas: desired } of [{ id: SYSTEM_PARTITION, replicas: map.systemVoters }, ...map.partitions]) {
@@ -98,7 +98,7 @@ export function masterlessCount (view: MastersView): number {
   const local = new Map(replicas.filter(({ failure, isDamaged }) => failure === undefined || isDamaged).map((replica) => [replica.partition, replica]))
   return map === undefined ? 0 : map.partitions.filter(({ id, replicas: desired }) => {
     const replica = local.get(id)
-    return replica !== undefined ? replica.master === 0 && !isLedElsewhere(view, replica) : spareOf(reportOf(id)?.voters ?? rolesOf(desired).voters, isPresent) < 0
+    return replica !== undefined ? replica.master === undefined && !isLedElsewhere(view, replica) : spareOf(reportOf(id)?.voters ?? rolesOf(desired).voters, isPresent) < 0
   }).length
 }
 

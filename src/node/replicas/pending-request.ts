@@ -8,7 +8,7 @@ export type WorkResult =
   | { readonly kind: 'result', readonly result: CommandResult }
   | { readonly kind: 'value', readonly value: Uint8Array, readonly revision: Revision, readonly ageMsMax: number }
   | { readonly kind: 'missing', readonly revision: Revision, readonly ageMsMax: number }
-  | { readonly kind: 'failed', readonly code: KvFailureCode, readonly master: MemberId | 0, readonly reason: string }
+  | { readonly kind: 'failed', readonly code: KvFailureCode, readonly master: MemberId | undefined, readonly reason: string }
 
 /** A client's write, to be run by the partition's master. The client can be on any node. `settle` is called exactly once, with the answer. */
 export interface WriteWork {
@@ -33,7 +33,7 @@ export interface ReadWork {
   settle (result: WorkResult): void
 }
 
-export function failed (code: KvFailureCode, reason: string, master: MemberId | 0 = 0): WorkResult {
+export function failed (code: KvFailureCode, reason: string, master?: MemberId): WorkResult {
   return { kind: 'failed', code, master, reason }
 }
 

@@ -102,9 +102,9 @@ export class Replica {
     return this.#failure === undefined && this.#group.role === 'leader'
   }
 
-  /** The partition's master as far as this replica knows, or 0 if it knows of none. */
-  get master (): MemberId | 0 {
-    return this.#failure === undefined ? this.#group.leader : 0
+  /** The partition's master as far as this replica knows, or undefined if it knows of none. */
+  get master (): MemberId | undefined {
+    return this.#failure === undefined ? this.#group.leader : undefined
   }
 
   /** Whether clients may read the applied state here. */

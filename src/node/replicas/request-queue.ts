@@ -116,7 +116,7 @@ export class RequestQueue implements ReplicaListener {
    * that a read would wait too long.
    */
   sendsReadsToMaster (nowMs: number): boolean {
-    return !this.replica.isMaster && this.replica.master !== 0 && (this.#owner.isUnfit || nowMs < this.#lateReadMs + READ_AGE_MS_MAX || this.ageMsMax(nowMs) > READ_AGE_MS_MAX)
+    return !this.replica.isMaster && this.replica.master !== undefined && (this.#owner.isUnfit || nowMs < this.#lateReadMs + READ_AGE_MS_MAX || this.ageMsMax(nowMs) > READ_AGE_MS_MAX)
   }
 
   /** Queues a linearizable read. */
@@ -195,7 +195,7 @@ export class RequestQueue implements ReplicaListener {
     const { replica } = this
     const reads = this.#reads
     this.#reads = []
-    if (!replica.serves || replica.master === 0) {
+    if (!replica.serves || replica.master === undefined) {
       const reason = replica.serves ? 'the partition has no master at the moment' : NO_STATE
       for (const work of reads) work.settle(failed(replica.serves ? 'not_master' : 'misrouted', reason))
       return
@@ -218,7 +218,7 @@ export class RequestQueue implements ReplicaListener {
   /** Settles requests that have waited too long: reads that wait for a read index, and writes that are not in the log yet. */
   expire (nowMs: number): void {
     for (const pending of this.#pendingReads.slice()) {
-      if (nowMs >= pending.askedMs + READ_WAIT_MS_MAX && !this.replica.isMaster && this.replica.master !== 0) {
+      if (nowMs >= pending.askedMs + READ_WAIT_MS_MAX && !this.replica.isMaster && this.replica.master !== undefined) {
         this.#lateReadMs = nowMs
         this.readRefused(pending.id, 'this replica does not keep up')
         continue

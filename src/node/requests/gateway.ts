@@ -226,14 +226,14 @@ export class Gateway implements RequestOwner {
     // The replica on this node is skipped in two cases. If it is not a member of its Raft group yet, it does not even know the master, so all
     // requests go to other nodes. If it is new and does not know yet how stale its state is, reads with consistency `local` go to other nodes.
     if (queue !== undefined && queue.replica.serves && queue.replica.group.isMember && !(request.consistency === 'local' && queue.isNew(nowMs))) {
-      if (this.#detours.size > 0 && queue.replica.master !== 0) this.#detours.delete(request.partition)
+      if (this.#detours.size > 0 && queue.replica.master !== undefined) this.#detours.delete(request.partition)
       if (request.write === undefined) {
         if (request.consistency === 'local') {
           request.stage = 'local'
           queue.readLocal(request, nowMs)
           return true
         }
-        if (queue.replica.master === 0) return this.#detoured(request, nowMs)
+        if (queue.replica.master === undefined) return this.#detoured(request, nowMs)
         const elsewhere = queue.sendsReadsToMaster(nowMs) ? this.#parts.cluster.peerOf(queue.replica.master) : undefined
         if (elsewhere !== undefined) return this.#forward(request, elsewhere, nowMs)
         request.stage = 'local'
@@ -246,7 +246,7 @@ export class Gateway implements RequestOwner {
         return true
       }
       const master = queue.replica.master
-      const peer = master === 0 ? undefined : this.#parts.cluster.peerOf(master)
+      const peer = master === undefined ? undefined : this.#parts.cluster.peerOf(master)
       if (peer === undefined || peer === this.self) return this.#detoured(request, nowMs)
       return this.#forward(request, peer, nowMs)
     }
@@ -328,8 +328,8 @@ export class Gateway implements RequestOwner {
    * would then never answer.
    */
   #waitsAtFormerMaster ({ bucket, target }: ClientRequest): boolean {
-    const master = this.#parts.replicas.queueAt(bucket)?.replica.master ?? 0
-    const peer = master === 0 ? undefined : this.#parts.cluster.peerOf(master)
+    const master = this.#parts.replicas.queueAt(bucket)?.replica.master
+    const peer = master === undefined ? undefined : this.#parts.cluster.peerOf(master)
     return peer !== undefined && peer !== target
   }
 
@@ -384,7 +384,7 @@ export class Gateway implements RequestOwner {
     switch (code) {
       case 'not_master':
       case 'misrouted': {
-        const peer = master === 0 ? undefined : this.#parts.cluster.peerOf(master)
+        const peer = master === undefined ? undefined : this.#parts.cluster.peerOf(master)
         if (peer !== undefined && this.#unreached.has(peer) && isWrite && !request.isDetour) {
           request.via = request.target
           this.#again(request, reason)

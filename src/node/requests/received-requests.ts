@@ -95,7 +95,7 @@ export class ReceivedRequests {
       }
       // A sender that cannot reach the master asks this node to relay the write there. It asks by putting its own id in `request.origin`, instead of
       // leaving that field unset.
-      if (request.origin === from && !queue.replica.isMaster && queue.replica.master !== 0) {
+      if (request.origin === from && !queue.replica.isMaster && queue.replica.master !== undefined) {
         const master = this.#parts.cluster.peerOf(queue.replica.master)
         if (master !== undefined) {
           this.#relayed.relay(request, master, deadlineMs, settle)

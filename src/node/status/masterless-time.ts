@@ -22,7 +22,7 @@ export class MasterlessTime {
   tick (replicas: readonly Replica[], view: () => NodeView, nowMs: number): void {
     if (nowMs < this.#checkAtMs) return
     this.#checkAtMs = nowMs + CHECK_EVERY_MS
-    if (replicas.some(({ partition, master, failure }) => master !== 0 && failure === undefined && partition !== SYSTEM_PARTITION)) this.#sinceMs = undefined
+    if (replicas.some(({ partition, master, failure }) => master !== undefined && failure === undefined && partition !== SYSTEM_PARTITION)) this.#sinceMs = undefined
     else this.measure(view())
   }
 

@@ -104,7 +104,7 @@ export function memberReports ({ options, cluster, peerManager, nowMs }: NodeVie
 export function partitionReports ({ cluster, peerManager, replicas, gateway, rebalancer }: NodeView): PartitionReport[] {
   const { map } = cluster
   if (map === undefined) return []
-  const nameOf = (id: MemberId | 0 | undefined): string | undefined => id === undefined || id === 0 ? undefined : memberById(map, id)?.name
+  const nameOf = (id: MemberId | undefined): string | undefined => id === undefined ? undefined : memberById(map, id)?.name
   return map.partitions.map(({ id, replicas: members }, partition) => {
     const queue = replicas.queue(id)
     const preferred = nameOf(members[0])

@@ -35,6 +35,6 @@ export function statusReport (view: NodeView): StatusReport {
 }
 
 function coordinatorOf ({ cluster, replicas }: NodeView): string | undefined {
-  const master = replicas.get(SYSTEM_PARTITION)?.master ?? 0
-  return cluster.map === undefined || master === 0 ? undefined : memberById(cluster.map, master)?.name
+  const master = replicas.get(SYSTEM_PARTITION)?.master
+  return cluster.map === undefined || master === undefined ? undefined : memberById(cluster.map, master)?.name
 }

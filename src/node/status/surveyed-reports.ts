@@ -92,7 +92,7 @@ function standingClaim (view: NodeView, findings: Findings, partition: Partition
 function ownClaims ({ cluster, replicas, rebalancer, gateway }: NodeView, partition: PartitionId): MasterClaim[] {
   const claims: MasterClaim[] = []
   const replica = replicas.get(partition)
-  if (replica !== undefined && replica.master !== 0) claims.push({ master: replica.master, term: replica.group.term })
+  if (replica !== undefined && replica.master !== undefined) claims.push({ master: replica.master, term: replica.group.term })
   const report = rebalancer.reports.of(partition)
   if (report !== undefined) claims.push({ master: report.master, term: report.term })
   const hint = gateway.masterHint(partition)
