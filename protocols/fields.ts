@@ -81,6 +81,9 @@ export function memberFrom (uint: number): MemberId {
 /** Like `memberFrom`, but returns undefined for 0, which stands for no member. */
 export const optionalMemberFrom = (uint: number): MemberId | undefined => uint === 0 ? undefined : memberFrom(uint)
 
+/** Like `epochFrom`, but returns undefined for 0, which stands for no epoch. */
+export const optionalEpochFrom = (uint: number): Epoch | undefined => uint === 0 ? undefined : epochFrom(uint)
+
 export function readPeerId (reader: Reader): PeerId {
   const text = reader.string(PEER_ID_SIZE_BYTES_MAX)
   if (!isPeerId(text)) throw new DecodeError('malformed peer id')

@@ -43,7 +43,7 @@ export function compareReplicas (map: MapView, disks: ReadonlyMap<string, ReadDi
       }
       const { text: position, slice } = positionOf(id, read(single(replicaStateKey(id)))[0]?.value)
       if (slice !== undefined && (slice.range.first !== range?.first || slice.range.last !== range.last)) report(`it has buckets ${slice.range.first} to ${slice.range.last}, but the map gives it buckets ${range?.first} to ${range?.last}`)
-      if (slice !== undefined && slice.sealed !== 0 && merge === undefined) report(`it is sealed by epoch ${slice.sealed}, but not about to be merged`)
+      if (slice !== undefined && slice.sealed !== undefined && merge === undefined) report(`it is sealed by epoch ${slice.sealed}, but not about to be merged`)
       const entries = range === undefined ? read(systemMapRange()) : [...dataOf(read, range), ...read(sessionRange(id))]
       if (first === undefined) {
         first = { node, position, entries }

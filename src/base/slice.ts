@@ -8,10 +8,10 @@ export interface Slice {
   /** Bytes of keys and values. Exact until the first split, which divides the bytes in proportion to the numbers of keys in the two parts. */
   readonly sizeBytes: number
   /**
-   * 0 unless the partition is sealed for a merge. In that case, this is the epoch (version) of the cluster map with which the merge began. A sealed
-   * partition accepts no reads or writes until it has been merged into its left neighbour, or until the merge is revoked.
+   * Undefined unless the partition is sealed for a merge. In that case, this is the epoch (version) of the cluster map with which the merge began. A
+   * sealed partition accepts no reads or writes until it has been merged into its left neighbour, or until the merge is revoked.
    */
-  readonly sealed: Epoch | 0
+  readonly sealed: Epoch | undefined
   /**
    * The epoch of the cluster map on which the last change of `range` or `sealed` was based. A log entry that is based on an older map must not change
    * these two fields. The epoch is 0 if neither has changed since the cluster was founded.
@@ -21,4 +21,4 @@ export interface Slice {
 
 /** A slice without any keys. */
 export const emptySlice = (range: BucketRange): Slice =>
-  ({ range, keyCounts: new Array<number>(range.last - range.first + 1).fill(0), sizeBytes: 0, sealed: 0, mapEpoch: 0 })
+  ({ range, keyCounts: new Array<number>(range.last - range.first + 1).fill(0), sizeBytes: 0, sealed: undefined, mapEpoch: 0 })

@@ -1,6 +1,6 @@
 import {
-  assert, BUCKET_COUNT, DecodeError, toBucket, toEpoch, toLogIndex, toRevision, toTerm, type BucketRange, type LogIndex, type MemberId, type PartitionId,
-  type Reader, type Revision, type Slice, type Term, type Writer
+  assert, BUCKET_COUNT, DecodeError, toBucket, toEpoch, toLogIndex, toRevision, toTerm, type BucketRange, type Epoch, type LogIndex, type MemberId,
+  type PartitionId, type Reader, type Revision, type Slice, type Term, type Writer
 } from '../base/index.js'
 import { installingKey, logStartKey, replicaStateKey, retiredKey } from './key-layout.js'
 import { decodeWithChecksum, encodeWithChecksum, readMemberId, required } from './record-codec.js'
@@ -144,7 +144,7 @@ export function encodeReplicaState (partition: PartitionId, state: ReplicaStateR
   return encodeWithChecksum(replicaStateKey(partition), (writer) => {
     writer.uint(1, state.appliedIndex).uint(2, state.appliedTerm).uint(3, state.revision).uint(4, state.keyCount)
     if (slice === undefined) return
-    writer.uint(5, slice.range.first).uint(6, slice.range.last).uint(7, slice.sizeBytes).uint(8, slice.sealed).uint(10, slice.mapEpoch)
+    writer.uint(5, slice.range.first).uint(6, slice.range.last).uint(7, slice.sizeBytes).uint(8, slice.sealed ?? 0).uint(10, slice.mapEpoch)
     const mark = writer.begin(9, slice.keyCounts.length)
     let keyCount = 0
     for (const count of slice.keyCounts) {
@@ -174,7 +174,7 @@ export function decodeReplicaState (partition: PartitionId, record: Uint8Array):
     }
     const range = rangeFrom(numbers[5], numbers[6])
     if (range === undefined) return { ...state, slice: undefined }
-    const slice: Slice = { range, keyCounts: required(keyCounts, 'key counts'), sizeBytes: required(numbers[7], 'size'), sealed: toEpoch(required(numbers[8], 'seal')), mapEpoch: toEpoch(required(numbers[10], 'map epoch')) }
+    const slice: Slice = { range, keyCounts: required(keyCounts, 'key counts'), sizeBytes: required(numbers[7], 'size'), sealed: optionalEpoch(required(numbers[8], 'seal')), mapEpoch: toEpoch(required(numbers[10], 'map epoch')) }
     if (slice.keyCounts.length !== range.last - range.first + 1) throw new DecodeError(`${slice.keyCounts.length} key counts for buckets ${range.first} to ${range.last}`)
     if (slice.keyCounts.reduce((sum, count) => sum + count, 0) !== state.keyCount) throw new DecodeError(`the key counts of the buckets do not add up to ${state.keyCount}`)
     return { ...state, slice }
@@ -188,4 +188,9 @@ function readKeyCounts (reader: Reader): number[] {
     counts.push(reader.varint())
   }
   return counts
+}
+
+/** On disk, 0 stands for no epoch. */
+function optionalEpoch (stored: number): Epoch | undefined {
+  return stored === 0 ? undefined : toEpoch(stored)
 }

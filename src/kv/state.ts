@@ -43,7 +43,7 @@ export class KvState {
   #keyCounts: number[]
   #keyCount: number
   #sizeBytes: number
-  #sealed: Epoch | 0
+  #sealed: Epoch | undefined
   #mapEpoch: Epoch | 0
 
   /** @throws {DecodeError} if the sessions cannot be those of one partition */
@@ -77,14 +77,14 @@ export class KvState {
     }
   }
 
-  /** The epoch (version) of the cluster map that sealed the partition, that is, closed it for a merge. It is 0 if the partition is not sealed. */
-  get sealed (): Epoch | 0 {
+  /** The epoch (version) of the cluster map that sealed the partition, that is, closed it for a merge. Undefined if the partition is not sealed. */
+  get sealed (): Epoch | undefined {
     return this.#sealed
   }
 
   /** Whether keys of this bucket are read and written here. */
   owns (bucket: Bucket): boolean {
-    return this.#sealed === 0 && this.holds(bucket)
+    return this.#sealed === undefined && this.holds(bucket)
   }
 
   /** Whether keys of this bucket are stored here, even if the partition is sealed. */
@@ -115,7 +115,7 @@ export class KvState {
     const readNewest = readThrough(writes, read)
     for (const origin of origins) {
       const { peer, generation } = origin
-      if (this.#sealed !== 0) {
+      if (this.#sealed !== undefined) {
         // When the left neighbour absorbs this partition, some replicas of this partition will have applied entries that follow the seal, and others
         // will not. Yet the absorbed state must be the same on every node. So those entries must not change anything, not even a session's floor
         // (the lowest sequence number for which the session knows whether the command was applied).
@@ -200,20 +200,20 @@ export class KvState {
   /** Moves bucket `at` and all higher buckets to a new partition, which starts with the same sessions and revision. */
   split (at: Bucket): SplitState {
     const { range, sealed } = this.slice
-    assert(at > range.first && at <= range.last && sealed === 0, 'a partition splits between two of its buckets')
+    assert(at > range.first && at <= range.last && sealed === undefined, 'a partition splits between two of its buckets')
     const keyCounts = this.#keyCounts.splice(at - range.first)
     const count = keyCounts.reduce((sum, each) => sum + each, 0)
     const sizeBytes = this.#keyCount === 0 ? 0 : Math.floor(this.#sizeBytes * (count / this.#keyCount))
     this.#keyCount -= count
     this.#sizeBytes -= sizeBytes
     return {
-      revision: this.#revision, slice: { range: { first: at, last: range.last }, keyCounts, sizeBytes, sealed: 0, mapEpoch: this.#mapEpoch },
+      revision: this.#revision, slice: { range: { first: at, last: range.last }, keyCounts, sizeBytes, sealed: undefined, mapEpoch: this.#mapEpoch },
       sessions: [...this.#sessions.values()].map((session) => session.clone())
     }
   }
 
-  /** Seals the partition, which then accepts no reads or writes. An epoch of 0 unseals it. */
-  seal (epoch: Epoch | 0): void {
+  /** Seals the partition, which then accepts no reads or writes. Passing undefined unseals it. */
+  seal (epoch: Epoch | undefined): void {
     this.#sealed = epoch
   }
 
@@ -223,7 +223,7 @@ export class KvState {
    * @returns the peers whose sessions changed
    */
   absorb (right: KvState): readonly PeerId[] {
-    assert(this.#sealed === 0 && right.#sealed !== 0 && right.#firstBucket === this.#firstBucket + this.#keyCounts.length, 'a partition absorbs its sealed right neighbour')
+    assert(this.#sealed === undefined && right.#sealed !== undefined && right.#firstBucket === this.#firstBucket + this.#keyCounts.length, 'a partition absorbs its sealed right neighbour')
     this.#keyCounts.push(...right.#keyCounts)
     this.#keyCount += right.#keyCount
     this.#sizeBytes += right.#sizeBytes

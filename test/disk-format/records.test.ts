@@ -183,8 +183,8 @@ suite('meta records', ({ test }) => {
     const whole = { ...none, slice: emptySlice(rangeOf(0, 1023)) }
     expect.equal(decodeReplicaState(P3, encodeReplicaState(P3, whole)), whole)
     const anyCounts = fc.array(fc.oneof(fc.nat(300), fc.nat(2 ** 40)), { minLength: 1, maxLength: 64 })
-    fc.assert(fc.property(anyCounts, fc.nat(BUCKET_COUNT - 64), fc.maxSafeNat(), fc.nat(9), (keyCounts, first, sizeBytes, sealed) => {
-      const slice = { range: rangeOf(first, first + keyCounts.length - 1), keyCounts, sizeBytes, sealed: toEpoch(sealed), mapEpoch: toEpoch(sealed) }
+    fc.assert(fc.property(anyCounts, fc.nat(BUCKET_COUNT - 64), fc.maxSafeNat(), fc.option(fc.integer({ min: 1, max: 9 }).map(toEpoch), { nil: undefined }), (keyCounts, first, sizeBytes, sealed) => {
+      const slice = { range: rangeOf(first, first + keyCounts.length - 1), keyCounts, sizeBytes, sealed, mapEpoch: toEpoch(sealed ?? 0) }
       const state = { ...REPLICA_STATE, keyCount: keyCounts.reduce((sum, count) => sum + count), slice }
       expect.equal(decodeReplicaState(P3, encodeReplicaState(P3, state)), state)
     }))

@@ -37,7 +37,7 @@ suite('a partition that splits', ({ test }) => {
     const right = splitOff(left, 4)
     expect.equal([left.state.keyCount, right.state.keyCount], [1, 3])
     expect.equal(left.state.slice.range, { first: 0, last: 3 })
-    expect.equal(right.state.slice, { range: { first: 4, last: 7 }, keyCounts: [1, 0, 0, 2], sizeBytes: 15, sealed: 0, mapEpoch: 0 })
+    expect.equal(right.state.slice, { range: { first: 4, last: 7 }, keyCounts: [1, 0, 0, 2], sizeBytes: 15, sealed: undefined, mapEpoch: 0 })
     expect.is(left.state.slice.sizeBytes + right.state.slice.sizeBytes, sizeOf(left) + sizeOf(right))
   })
 
@@ -109,7 +109,7 @@ suite('a partition that absorbs its right neighbour', ({ test }) => {
     const partition = whole()
     partition.state.seal(toEpoch(3))
     expect.equal([partition.results(from([set(0, '0a')])), partition.state.owns(toBucket(0)), partition.state.holds(toBucket(0))], [[{ kind: 'misrouted' }], false, true])
-    partition.state.seal(0)
+    partition.state.seal(undefined)
     expect.equal(partition.results(from([set(0, '0a')])), [{ kind: 'set', revision: 1 }])
   })
 })

@@ -157,7 +157,7 @@ class Liar {
     const range = map.partitions.find(({ id }) => id === partition)?.range
     const header = {
       clusterId: map.clusterId, partition, term: toTerm(term + this.#random.below(2)), lastIndex: toLogIndex(prevIndex + this.#random.below(9)), lastTerm: toTerm(this.#random.below(term + 1)), revision: toRevision(9), keyCount: 0,
-      configuration: { index: toLogIndex(0), voters: map.members.map(({ id }) => id), learners: [] }, slice: range && { range, sizeBytes: this.#random.below(1e6), sealed: toEpoch(0), mapEpoch: map.epoch }
+      configuration: { index: toLogIndex(0), voters: map.members.map(({ id }) => id), learners: [] }, slice: range && { range, sizeBytes: this.#random.below(1e6), sealed: undefined, mapEpoch: map.epoch }
     }
     const frames = async function * (): AsyncGenerator<Uint8Array> {
       yield encodeSnapshotFrame({ kind: 'header', header })

@@ -38,6 +38,7 @@ const index = count.map(toLogIndex)
 const epoch = count.map(toEpoch)
 /** The epoch (version number) of an existing cluster map, which is at least 1. */
 const mapEpoch = count.map((value) => toEpoch(Math.max(value, 1)))
+const optionalEpoch = fc.oneof(fc.constant(undefined), mapEpoch)
 const sealedAt: fc.Arbitrary<SealPosition> = fc.tuple(count, count).map(([index, term]) => ({ index: toLogIndex(Math.max(index, 1)), term: toTerm(Math.max(term, 1)) }))
 const generation = count.map(toGeneration)
 const batchNumber = count.map(toBatchNumber)
@@ -145,7 +146,7 @@ export const snapshotFrame: fc.Arbitrary<SnapshotFrame> = fc.oneof(
     kind: fc.constant('header' as const),
     header: fc.record({
       clusterId, partition, term, lastIndex: index, lastTerm: term, revision, keyCount: count,
-      configuration: fc.tuple(configuration, index).map(([members, at]) => ({ ...members, index: at })), slice: fc.record({ range, sizeBytes: count, sealed: epoch, mapEpoch: epoch })
+      configuration: fc.tuple(configuration, index).map(([members, at]) => ({ ...members, index: at })), slice: fc.record({ range, sizeBytes: count, sealed: optionalEpoch, mapEpoch: epoch })
     }).map((header) => ({ ...header, slice: header.partition === SYSTEM_PARTITION ? undefined : header.slice }))
   }),
   fc.record({ kind: fc.constant('records' as const), records: fc.array(snapshotRecord, { maxLength: 12 }) }),

@@ -132,7 +132,7 @@ export function snapshotPlain (frame: SnapshotFrame): Plain {
       return {
         header: {
           ...rest, voters, ...repeated('learners', learners), configurationIndex: index,
-          ...optional('slice', slice === undefined ? undefined : { ...slice.range, sizeBytes: slice.sizeBytes, sealed: slice.sealed, mapEpoch: slice.mapEpoch })
+          ...optional('slice', slice === undefined ? undefined : { ...slice.range, sizeBytes: slice.sizeBytes, sealed: slice.sealed ?? 0, mapEpoch: slice.mapEpoch })
         }
       }
     }

@@ -67,7 +67,7 @@ export const slice = (partition: number, [first, last]: readonly [number, number
   const id = toPartitionId(partition)
   const range = { first: toBucket(first), last: toBucket(last) }
   return put(replicaStateKey(id), encodeReplicaState(id, {
-    appliedIndex: toLogIndex(index), appliedTerm: toTerm(term), revision: toRevision(revision), keyCount: 0, slice: { ...emptySlice(range), sealed: toEpoch(sealed) }
+    appliedIndex: toLogIndex(index), appliedTerm: toTerm(term), revision: toRevision(revision), keyCount: 0, slice: { ...emptySlice(range), sealed: sealed === 0 ? undefined : toEpoch(sealed) }
   }))
 }
 

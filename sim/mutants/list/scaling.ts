@@ -42,7 +42,7 @@ export const scalingMutants: readonly Mutant[] = [
     scenarioKind: 'scaling',
     seedsMax: 200,
     more: [
-      { file: 'src/kv/state.ts', find: 'if (this.#sealed !== 0) {', replace: 'if (this.#sealed < 0) {' },
+      { file: 'src/kv/state.ts', find: 'if (this.#sealed !== undefined) {', replace: 'if (this.#sealed !== undefined && this.#sealed < 0) {' },
       { file: 'src/node/replicas/write-proposer.ts', find: lines('if (!this.#queue.machine.owns(work.bucket)) {', '      work.settle(failed(\'misrouted\', MOVED))', '      return true'), replace: lines('if (work.bucket < 0) {', '      work.settle(failed(\'misrouted\', MOVED))', '      return true') }
     ]
   },
@@ -117,7 +117,7 @@ export const scalingMutants: readonly Mutant[] = [
     file: 'src/node/replicas/retired-replicas.ts',
     find: 'encodeRetired(partition, { index: kept.group.voteFloor, range: undefined })',
     replace: 'encodeRetired(partition, { index: kept.group.voteFloor, range: kept.slice?.range })',
-    more: [{ file: 'src/node/replicas/retired-replicas.ts', find: 'hardState, voteFloor: index }, isRetired: true })', replace: 'hardState, voteFloor: index }, isRetired: true, slice: buckets === undefined ? undefined : { range: buckets, keyCounts: [], sizeBytes: 0, sealed: 0, mapEpoch: 0 } })' }],
+    more: [{ file: 'src/node/replicas/retired-replicas.ts', find: 'hardState, voteFloor: index }, isRetired: true })', replace: 'hardState, voteFloor: index }, isRetired: true, slice: buckets === undefined ? undefined : { range: buckets, keyCounts: [], sizeBytes: 0, sealed: undefined, mapEpoch: 0 } })' }],
     scenario: 'halves-come-back',
     scenarioKind: 'scaling',
     seedsMax: 100

@@ -27,7 +27,7 @@ export function nextSliceCommand ({ self, partition, slice: { range, sealed, map
   const placed = partitionById(map, partition)
   const { epoch: mapEpoch } = map
   if (placed === undefined || mapEpoch < followed) return undefined
-  if (sealed !== 0) return placed.merge?.epoch === sealed ? undefined : { kind: 'unseal', mapEpoch, seal: sealed }
+  if (sealed !== undefined) return placed.merge?.epoch === sealed ? undefined : { kind: 'unseal', mapEpoch, seal: sealed }
   if (placed.merge !== undefined) return placed.merge.sealedAt === undefined ? { kind: 'seal', mapEpoch, seal: placed.merge.epoch } : undefined
   const neighbour = map.partitions[placed.position + 1]
   const merge = neighbour?.merge?.sealedAt === undefined ? undefined : neighbour.merge

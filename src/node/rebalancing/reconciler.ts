@@ -196,8 +196,8 @@ export class Reconciler {
   /** Takes the next step for a group whose master is this node. Returns the group's report if one is due. */
   #reconcile (replica: Replica, map: ClusterMap, desired: readonly MemberId[], self: MemberId, nowMs: number): GroupPlacement | undefined {
     const { partition, group: { configuration, term, fullMembers: full }, machine: { slice, sliceVersion } } = replica
-    if (slice !== undefined && slice.sealed !== 0) this.#checkBy(nowMs + SHORT_STEP_EVERY_MS)
-    const seal = slice === undefined || slice.sealed === 0 ? undefined : this.#sealed(replica, slice.sealed, nowMs)
+    if (slice !== undefined && slice.sealed !== undefined) this.#checkBy(nowMs + SHORT_STEP_EVERY_MS)
+    const seal = slice === undefined || slice.sealed === undefined ? undefined : this.#sealed(replica, slice.sealed, nowMs)
     const known = this.#progress.get(partition)
     const silenceMs = Math.max(this.#replaceAfterMs, this.#silenceMsMax) // followers in quiescent (unused) groups answer rarely
     const { followers } = replica.group
@@ -340,7 +340,7 @@ export class Reconciler {
     if (command !== undefined && (isPlaced || command.kind !== 'seal')) {
       const proposal = replica.propose('slice', encodeSliceCommand(command))
       if (proposal.kind === 'accepted') this.#proposed.set(partition, proposal)
-    } else if (!isPlaced && slice.sealed === 0) {
+    } else if (!isPlaced && slice.sealed === undefined) {
       this.#move(replica, map, desired, self, nowMs)
     }
     return isPlaced && !this.#hasOtherBuckets(replica, map)

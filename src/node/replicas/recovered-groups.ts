@@ -201,7 +201,7 @@ function joined (range: BucketRange, pieces: readonly KvState[]): KvState {
   const [head] = pieces
   const start = head?.slice.range.first ?? range.last + 1
   if (head !== undefined && start === range.first) {
-    head.seal(0)
+    head.seal(undefined)
     head.extend(pieces.slice(1), range.last)
     return head
   }

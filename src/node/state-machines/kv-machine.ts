@@ -150,8 +150,8 @@ export class KvMachine implements Machine {
     return this.#state.slice
   }
 
-  /** If the partition is sealed, the epoch (version) of the cluster map with which the merge began. Otherwise 0. */
-  get sealed (): Epoch | 0 {
+  /** If the partition is sealed, the epoch (version) of the cluster map with which the merge began. Otherwise undefined. */
+  get sealed (): Epoch | undefined {
     return this.#state.sealed
   }
 
@@ -244,7 +244,7 @@ export class KvMachine implements Machine {
     const state = this.#state
     const { range: { first, last }, sealed, mapEpoch } = state.slice
     const { neighbours } = this.#parts
-    const isOpen = command.mapEpoch >= mapEpoch && sealed === 0
+    const isOpen = command.mapEpoch >= mapEpoch && sealed === undefined
     let right: KvMachine | undefined
     if (isOpen && command.kind === 'absorb' && command.last > last) {
       right = neighbours.takeOver(command, last)
@@ -254,18 +254,18 @@ export class KvMachine implements Machine {
     if (!state.follow(command.mapEpoch)) return true
     switch (command.kind) {
       case 'split': {
-        if (sealed !== 0 || command.at <= first || command.at > last) return true
+        if (sealed !== undefined || command.at <= first || command.at > last) return true
         const splitOff = this.splitFrom(command.at)
         this.#splitOffs.push(() => { neighbours.splitOff(this.partition, { index, term }, command, splitOff) })
         return true
       }
       case 'seal':
-        if (sealed !== 0) return true
+        if (sealed !== undefined) return true
         state.seal(command.seal)
         break
       case 'unseal':
         if (sealed !== command.seal) return true
-        state.seal(0)
+        state.seal(undefined)
         break
       case 'absorb': {
         if (right === undefined) return true
@@ -293,7 +293,7 @@ export class KvMachine implements Machine {
 
   /** Removes the buckets from `first` on, and returns their state for another partition. */
   splitFrom (first: Bucket): KvState {
-    this.#state.seal(0)
+    this.#state.seal(undefined)
     const right = new KvState({ ...this.#state.split(first), bucketOf })
     this.#resliced()
     return right
@@ -305,7 +305,7 @@ export class KvMachine implements Machine {
    */
   continueWith (last: Bucket, pieces: readonly KvState[]): void {
     this.endAt(last)
-    this.#state.seal(0)
+    this.#state.seal(undefined)
     for (const peer of this.#state.extend(pieces, last)) this.#changedSessions.add(peer)
     this.#resliced()
   }
