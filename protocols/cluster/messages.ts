@@ -243,8 +243,8 @@ export interface GroupCopy {
   readonly voters: readonly MemberId[]
   /** The buckets that the copy holds; undefined for the system partition, which holds none. */
   readonly range: BucketRange | undefined
-  /** The epoch of the map on which the copy's last split or merge was based, or 0 if there was none. */
-  readonly mapEpoch: Epoch | 0
+  /** The epoch of the map on which the copy's last split or merge was based, or undefined if there was none. */
+  readonly mapEpoch: Epoch | undefined
 }
 
 /** The buckets that a partition holds, and how much data is in them. */

@@ -1,6 +1,6 @@
 import { assert, BUCKET_COUNT, DecodeError, toBucket } from '../types/index.js'
 import type { Bucket, MemberId, Reader, Writer } from '../types/index.js'
-import { bucketFrom, epochFrom, fieldSet, indexFrom, memberFrom, markSeen, partitionFrom, readUints, requireFields, termFrom } from '../fields.js'
+import { bucketFrom, epochFrom, optionalEpochFrom, fieldSet, indexFrom, memberFrom, markSeen, partitionFrom, readUints, requireFields, termFrom } from '../fields.js'
 import { GROUP_VOTER_COUNT_MAX, MAP_MEMBER_COUNT_MAX, MAP_PARTITION_COUNT_MAX } from './limits.js'
 import { readMembers, writeMembers } from './members.js'
 import type { ClusterMessage, GroupCopy, GroupRecovery, MapCommand } from './messages.js'
@@ -142,7 +142,7 @@ function writeCopy (writer: Writer, field: number, { partition, term, lastTerm, 
   if (range !== undefined) writer.uint(7, range.first).uint(8, range.last)
   if (isMaster) writer.bool(9, true)
   if (isBarred) writer.bool(10, true)
-  if (mapEpoch !== 0) writer.uint(11, mapEpoch)
+  if (mapEpoch !== undefined) writer.uint(11, mapEpoch)
   writer.end(mark)
 }
 
@@ -178,6 +178,6 @@ function readCopy (reader: Reader): GroupCopy {
   if (hasBuckets && (numberOf(first) > numberOf(last) || numberOf(last) >= BUCKET_COUNT)) throw new DecodeError('a copy with an invalid bucket range')
   return {
     partition: partitionFrom(numberOf(partition)), term: termFrom(numberOf(term)), lastTerm: termFrom(numberOf(lastTerm)), lastIndex: indexFrom(numberOf(lastIndex)),
-    hasState, isMaster, isBarred, voters, range: hasBuckets ? { first: toBucket(numberOf(first)), last: toBucket(numberOf(last)) } : undefined, mapEpoch: epochFrom(mapEpoch)
+    hasState, isMaster, isBarred, voters, range: hasBuckets ? { first: toBucket(numberOf(first)), last: toBucket(numberOf(last)) } : undefined, mapEpoch: optionalEpochFrom(mapEpoch)
   }
 }

@@ -1,6 +1,6 @@
 import { assert, BUCKET_COUNT, DecodeError, Reader, SYSTEM_PARTITION, toBucket, Writer } from '../types/index.js'
 import type { ClusterId, MemberId } from '../types/index.js'
-import { epochFrom, optionalEpochFrom, fieldSet, indexFrom, markSeen, partitionFrom, readClusterId, readUints, requireFields, revisionFrom, termFrom } from '../fields.js'
+import { optionalEpochFrom, fieldSet, indexFrom, markSeen, partitionFrom, readClusterId, readUints, requireFields, revisionFrom, termFrom } from '../fields.js'
 import { decodeOneof } from '../frames.js'
 import { readConfiguration, readMembers, writeConfiguration } from '../replication/index.js'
 import { CONFIGURATION_LEARNER_COUNT_MAX, CONFIGURATION_VOTER_COUNT_MAX } from '../replication/limits.js'
@@ -45,7 +45,7 @@ function writeHeader (writer: Writer, header: SnapshotHeader): void {
   assert(hasExpectedSlice(header), 'a snapshot must have a bucket range, unless it is of the system partition, which must have none')
   if (slice === undefined) return
   const mark = writer.begin(11)
-  writer.uint(1, slice.range.first).uint(2, slice.range.last).uint(3, slice.sizeBytes).uint(4, slice.sealed ?? 0).uint(5, slice.mapEpoch)
+  writer.uint(1, slice.range.first).uint(2, slice.range.last).uint(3, slice.sizeBytes).uint(4, slice.sealed ?? 0).uint(5, slice.mapEpoch ?? 0)
   writer.end(mark)
 }
 
@@ -55,7 +55,7 @@ const hasExpectedSlice = ({ partition, slice }: Pick<SnapshotHeader, 'partition'
 function readSlice (reader: Reader): NonNullable<SnapshotHeader['slice']> {
   const [first, last, sizeBytes, sealed, mapEpoch] = readUints('slice of a snapshot', reader, 5)
   if (first > last || last >= BUCKET_COUNT) throw new DecodeError(`an invalid bucket range: ${first} to ${last}`)
-  return { range: { first: toBucket(first), last: toBucket(last) }, sizeBytes, sealed: optionalEpochFrom(sealed), mapEpoch: epochFrom(mapEpoch) }
+  return { range: { first: toBucket(first), last: toBucket(last) }, sizeBytes, sealed: optionalEpochFrom(sealed), mapEpoch: optionalEpochFrom(mapEpoch) }
 }
 
 function writeRecords (writer: Writer, records: readonly SnapshotRecord[]): void {

@@ -19,7 +19,7 @@ export interface SnapshotHeader {
    * because it is about to be merged. The fields are those of the type `Slice` in src/base, except for the key count of each bucket: the receiver
    * counts the keys itself. Undefined for the system partition, which replicates the cluster map and holds no buckets.
    */
-  readonly slice: { readonly range: BucketRange, readonly sizeBytes: number, readonly sealed: Epoch | undefined, readonly mapEpoch: Epoch | 0 } | undefined
+  readonly slice: { readonly range: BucketRange, readonly sizeBytes: number, readonly sealed: Epoch | undefined, readonly mapEpoch: Epoch | undefined } | undefined
 }
 
 /** A stream consists of one header, any number of frames with records, and an `end` frame with the total number of records. */

@@ -14,11 +14,11 @@ export interface Slice {
   readonly sealed: Epoch | undefined
   /**
    * The epoch of the cluster map on which the last change of `range` or `sealed` was based. A log entry that is based on an older map must not change
-   * these two fields. The epoch is 0 if neither has changed since the cluster was founded.
+   * these two fields. The epoch is undefined if neither has changed since the cluster was founded.
    */
-  readonly mapEpoch: Epoch | 0
+  readonly mapEpoch: Epoch | undefined
 }
 
 /** A slice without any keys. */
 export const emptySlice = (range: BucketRange): Slice =>
-  ({ range, keyCounts: new Array<number>(range.last - range.first + 1).fill(0), sizeBytes: 0, sealed: undefined, mapEpoch: 0 })
+  ({ range, keyCounts: new Array<number>(range.last - range.first + 1).fill(0), sizeBytes: 0, sealed: undefined, mapEpoch: undefined })

@@ -144,7 +144,7 @@ export function encodeReplicaState (partition: PartitionId, state: ReplicaStateR
   return encodeWithChecksum(replicaStateKey(partition), (writer) => {
     writer.uint(1, state.appliedIndex).uint(2, state.appliedTerm).uint(3, state.revision).uint(4, state.keyCount)
     if (slice === undefined) return
-    writer.uint(5, slice.range.first).uint(6, slice.range.last).uint(7, slice.sizeBytes).uint(8, slice.sealed ?? 0).uint(10, slice.mapEpoch)
+    writer.uint(5, slice.range.first).uint(6, slice.range.last).uint(7, slice.sizeBytes).uint(8, slice.sealed ?? 0).uint(10, slice.mapEpoch ?? 0)
     const mark = writer.begin(9, slice.keyCounts.length)
     let keyCount = 0
     for (const count of slice.keyCounts) {
@@ -174,7 +174,7 @@ export function decodeReplicaState (partition: PartitionId, record: Uint8Array):
     }
     const range = rangeFrom(numbers[5], numbers[6])
     if (range === undefined) return { ...state, slice: undefined }
-    const slice: Slice = { range, keyCounts: required(keyCounts, 'key counts'), sizeBytes: required(numbers[7], 'size'), sealed: optionalEpoch(required(numbers[8], 'seal')), mapEpoch: toEpoch(required(numbers[10], 'map epoch')) }
+    const slice: Slice = { range, keyCounts: required(keyCounts, 'key counts'), sizeBytes: required(numbers[7], 'size'), sealed: optionalEpoch(required(numbers[8], 'seal')), mapEpoch: optionalEpoch(required(numbers[10], 'map epoch')) }
     if (slice.keyCounts.length !== range.last - range.first + 1) throw new DecodeError(`${slice.keyCounts.length} key counts for buckets ${range.first} to ${range.last}`)
     if (slice.keyCounts.reduce((sum, count) => sum + count, 0) !== state.keyCount) throw new DecodeError(`the key counts of the buckets do not add up to ${state.keyCount}`)
     return { ...state, slice }

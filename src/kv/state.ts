@@ -44,7 +44,7 @@ export class KvState {
   #keyCount: number
   #sizeBytes: number
   #sealed: Epoch | undefined
-  #mapEpoch: Epoch | 0
+  #mapEpoch: Epoch | undefined
 
   /** @throws {DecodeError} if the sessions cannot be those of one partition */
   constructor (boot: KvBoot) {
@@ -192,7 +192,7 @@ export class KvState {
    * @returns false if the partition has already been changed according to a newer map. The caller must then skip its change
    */
   follow (mapEpoch: Epoch): boolean {
-    if (mapEpoch < this.#mapEpoch) return false
+    if (this.#mapEpoch !== undefined && mapEpoch < this.#mapEpoch) return false
     this.#mapEpoch = mapEpoch
     return true
   }

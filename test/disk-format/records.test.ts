@@ -184,7 +184,7 @@ suite('meta records', ({ test }) => {
     expect.equal(decodeReplicaState(P3, encodeReplicaState(P3, whole)), whole)
     const anyCounts = fc.array(fc.oneof(fc.nat(300), fc.nat(2 ** 40)), { minLength: 1, maxLength: 64 })
     fc.assert(fc.property(anyCounts, fc.nat(BUCKET_COUNT - 64), fc.maxSafeNat(), fc.option(fc.integer({ min: 1, max: 9 }).map(toEpoch), { nil: undefined }), (keyCounts, first, sizeBytes, sealed) => {
-      const slice = { range: rangeOf(first, first + keyCounts.length - 1), keyCounts, sizeBytes, sealed, mapEpoch: toEpoch(sealed ?? 0) }
+      const slice = { range: rangeOf(first, first + keyCounts.length - 1), keyCounts, sizeBytes, sealed, mapEpoch: sealed }
       const state = { ...REPLICA_STATE, keyCount: keyCounts.reduce((sum, count) => sum + count), slice }
       expect.equal(decodeReplicaState(P3, encodeReplicaState(P3, state)), state)
     }))

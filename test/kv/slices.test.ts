@@ -37,7 +37,7 @@ suite('a partition that splits', ({ test }) => {
     const right = splitOff(left, 4)
     expect.equal([left.state.keyCount, right.state.keyCount], [1, 3])
     expect.equal(left.state.slice.range, { first: 0, last: 3 })
-    expect.equal(right.state.slice, { range: { first: 4, last: 7 }, keyCounts: [1, 0, 0, 2], sizeBytes: 15, sealed: undefined, mapEpoch: 0 })
+    expect.equal(right.state.slice, { range: { first: 4, last: 7 }, keyCounts: [1, 0, 0, 2], sizeBytes: 15, sealed: undefined, mapEpoch: undefined })
     expect.is(left.state.slice.sizeBytes + right.state.slice.sizeBytes, sizeOf(left) + sizeOf(right))
   })
 

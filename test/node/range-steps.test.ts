@@ -26,7 +26,7 @@ const sealedAt = { index: toLogIndex(7), term: toTerm(2) }
 /** The command that a partition's master (leader) proposes next, if the partition holds the buckets (hash slots) `first` to `last`. */
 const next = (map: ClusterMap, partition: number, first: number, last: number, state: { sealed?: number, mapEpoch?: number } = {}): unknown => nextSliceCommand({
   self, partition: toPartitionId(partition), map,
-  slice: { ...emptySlice({ first: toBucket(first), last: toBucket(last) }), sealed: state.sealed === undefined ? undefined : toEpoch(state.sealed), mapEpoch: toEpoch(state.mapEpoch ?? 0) }
+  slice: { ...emptySlice({ first: toBucket(first), last: toBucket(last) }), sealed: state.sealed === undefined ? undefined : toEpoch(state.sealed), mapEpoch: state.mapEpoch === undefined ? undefined : toEpoch(state.mapEpoch) }
 })
 
 suite('a master whose partition is to hold other buckets', ({ test }) => {

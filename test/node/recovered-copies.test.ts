@@ -16,7 +16,7 @@ const LOST = [toMemberId(3), toMemberId(4)]
 
 /** A reported copy of a partition whose voters are member 1 and the lost members. */
 const copy = (partition: number, range: BucketRange, lastIndex = 10): GroupCopy => ({
-  partition: toPartitionId(partition), term: toTerm(1), lastTerm: toTerm(1), lastIndex: toLogIndex(lastIndex), hasState: true, isMaster: false, isBarred: false, mapEpoch: 0,
+  partition: toPartitionId(partition), term: toTerm(1), lastTerm: toTerm(1), lastIndex: toLogIndex(lastIndex), hasState: true, isMaster: false, isBarred: false, mapEpoch: undefined,
   voters: [toMemberId(1), ...LOST], range
 })
 

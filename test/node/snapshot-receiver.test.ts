@@ -129,7 +129,7 @@ suite('the receiver of a snapshot', ({ test }) => {
 
   for (const [place, freeBytes] of [['beside', 5 * MEBIBYTE], ['in place of', 3 * MEBIBYTE]] as const) {
     test(`accepts a snapshot that fits ${place} the old state, even if the free space does not count as ample yet after a shortage`, () => {
-      const header = { ...mapHeader, partition: toPartitionId(0), slice: { range: ALL_BUCKETS, sizeBytes: 4 * MEBIBYTE, sealed: undefined, mapEpoch: 0 } } as const
+      const header = { ...mapHeader, partition: toPartitionId(0), slice: { range: ALL_BUCKETS, sizeBytes: 4 * MEBIBYTE, sealed: undefined, mapEpoch: undefined } } as const
       const receiving = new Receiving(undefined, header, { room: 'short', freeBytes })
       expect.equal(receiving.closed, [])
       expect.is(receiving.wanted, 1)

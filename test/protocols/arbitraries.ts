@@ -146,7 +146,7 @@ export const snapshotFrame: fc.Arbitrary<SnapshotFrame> = fc.oneof(
     kind: fc.constant('header' as const),
     header: fc.record({
       clusterId, partition, term, lastIndex: index, lastTerm: term, revision, keyCount: count,
-      configuration: fc.tuple(configuration, index).map(([members, at]) => ({ ...members, index: at })), slice: fc.record({ range, sizeBytes: count, sealed: optionalEpoch, mapEpoch: epoch })
+      configuration: fc.tuple(configuration, index).map(([members, at]) => ({ ...members, index: at })), slice: fc.record({ range, sizeBytes: count, sealed: optionalEpoch, mapEpoch: optionalEpoch })
     }).map((header) => ({ ...header, slice: header.partition === SYSTEM_PARTITION ? undefined : header.slice }))
   }),
   fc.record({ kind: fc.constant('records' as const), records: fc.array(snapshotRecord, { maxLength: 12 }) }),
@@ -308,7 +308,7 @@ const groupPlacement: fc.Arbitrary<GroupPlacement> = fc.record({
 }).map(({ full, silent, unavailable, unusable, incomplete, ...placement }) => ({ ...placement, learners: placement.learners.filter((id) => !placement.voters.includes(id)), ...(full.length === 0 ? {} : { full }), ...(silent.length === 0 ? {} : { silent }), ...(unavailable.length === 0 ? {} : { unavailable }), ...(unusable.length === 0 ? {} : { unusable }), ...(incomplete.length === 0 ? {} : { incomplete }) }))
 
 const groupCopy: fc.Arbitrary<GroupCopy> = fc.record({
-  partition, term, lastTerm: term, lastIndex: index, hasState: fc.boolean(), isMaster: fc.boolean(), isBarred: fc.boolean(), voters: fc.uniqueArray(member, { maxLength: 7 }), range: fc.option(range, { nil: undefined }), mapEpoch: fc.oneof(fc.constant(0 as const), epoch)
+  partition, term, lastTerm: term, lastIndex: index, hasState: fc.boolean(), isMaster: fc.boolean(), isBarred: fc.boolean(), voters: fc.uniqueArray(member, { maxLength: 7 }), range: fc.option(range, { nil: undefined }), mapEpoch: optionalEpoch
 })
 
 const maybeClusterId = fc.option(clusterId, { nil: undefined })

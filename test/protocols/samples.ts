@@ -245,8 +245,8 @@ export const clusterSamples: readonly ClusterMessage[] = [
   {
     kind: 'copies-reply', id: 11, epoch: toEpoch(300),
     copies: [
-      { partition: toPartitionId(1), term: toTerm(7), lastTerm: toTerm(6), lastIndex: toLogIndex(300), hasState: true, isMaster: true, isBarred: false, voters: [toMemberId(1), toMemberId(300)], range: rangeOf(512, 1023), mapEpoch: 0 },
-      { partition: SYSTEM_PARTITION, term: toTerm(7), lastTerm: toTerm(0), lastIndex: toLogIndex(0), hasState: false, isMaster: false, isBarred: true, voters: [], range: undefined, mapEpoch: 0 }
+      { partition: toPartitionId(1), term: toTerm(7), lastTerm: toTerm(6), lastIndex: toLogIndex(300), hasState: true, isMaster: true, isBarred: false, voters: [toMemberId(1), toMemberId(300)], range: rangeOf(512, 1023), mapEpoch: undefined },
+      { partition: SYSTEM_PARTITION, term: toTerm(7), lastTerm: toTerm(0), lastIndex: toLogIndex(0), hasState: false, isMaster: false, isBarred: true, voters: [], range: undefined, mapEpoch: undefined }
     ]
   },
   {

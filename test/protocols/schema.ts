@@ -132,7 +132,7 @@ export function snapshotPlain (frame: SnapshotFrame): Plain {
       return {
         header: {
           ...rest, voters, ...repeated('learners', learners), configurationIndex: index,
-          ...optional('slice', slice === undefined ? undefined : { ...slice.range, sizeBytes: slice.sizeBytes, sealed: slice.sealed ?? 0, mapEpoch: slice.mapEpoch })
+          ...optional('slice', slice === undefined ? undefined : { ...slice.range, sizeBytes: slice.sizeBytes, sealed: slice.sealed ?? 0, mapEpoch: slice.mapEpoch ?? 0 })
         }
       }
     }
@@ -243,7 +243,7 @@ function groupPlacementPlain ({ learners, slice, mapEpoch, ...others }: GroupPla
 }
 
 const groupCopyPlain = ({ hasState, isMaster, isBarred, voters, range, mapEpoch, ...rest }: GroupCopy): Plain =>
-  ({ ...rest, ...optional('hasState', hasState || undefined), ...optional('isMaster', isMaster || undefined), ...optional('isBarred', isBarred || undefined), ...repeated('voters', voters), ...range, ...optional('mapEpoch', mapEpoch || undefined) })
+  ({ ...rest, ...optional('hasState', hasState || undefined), ...optional('isMaster', isMaster || undefined), ...optional('isBarred', isBarred || undefined), ...repeated('voters', voters), ...range, ...optional('mapEpoch', mapEpoch) })
 
 const stepKindNumber = { split: 1, move: 2, merge: 3 }
 const stageStateNumber = { waiting: 1, running: 2, done: 3 }

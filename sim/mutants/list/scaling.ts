@@ -117,7 +117,7 @@ export const scalingMutants: readonly Mutant[] = [
     file: 'src/node/replicas/retired-replicas.ts',
     find: 'encodeRetired(partition, { index: kept.group.voteFloor, range: undefined })',
     replace: 'encodeRetired(partition, { index: kept.group.voteFloor, range: kept.slice?.range })',
-    more: [{ file: 'src/node/replicas/retired-replicas.ts', find: 'hardState, voteFloor: index }, isRetired: true })', replace: 'hardState, voteFloor: index }, isRetired: true, slice: buckets === undefined ? undefined : { range: buckets, keyCounts: [], sizeBytes: 0, sealed: undefined, mapEpoch: 0 } })' }],
+    more: [{ file: 'src/node/replicas/retired-replicas.ts', find: 'hardState, voteFloor: index }, isRetired: true })', replace: 'hardState, voteFloor: index }, isRetired: true, slice: buckets === undefined ? undefined : { range: buckets, keyCounts: [], sizeBytes: 0, sealed: undefined, mapEpoch: undefined } })' }],
     scenario: 'halves-come-back',
     scenarioKind: 'scaling',
     seedsMax: 100
@@ -139,9 +139,9 @@ export const scalingMutants: readonly Mutant[] = [
     about: 'A new master whose map is older than its partition\'s last change reverts that change.',
     breaks: 'a merged partition is not split again because of an old map',
     file: 'src/node/rebalancing/range-steps.ts',
-    find: 'if (placed === undefined || mapEpoch < followed) return undefined',
-    replace: 'if (placed === undefined || mapEpoch < 0 * followed) return undefined',
-    more: [{ file: 'src/kv/state.ts', find: 'if (mapEpoch < this.#mapEpoch) return false', replace: 'if (mapEpoch < 0 * this.#mapEpoch) return false' }],
+    find: 'if (placed === undefined || (followed !== undefined && mapEpoch < followed)) return undefined',
+    replace: 'if (placed === undefined || (followed !== undefined && mapEpoch < 0 * followed)) return undefined',
+    more: [{ file: 'src/kv/state.ts', find: 'if (this.#mapEpoch !== undefined && mapEpoch < this.#mapEpoch) return false', replace: 'if (this.#mapEpoch !== undefined && mapEpoch < 0 * this.#mapEpoch) return false' }],
     scenario: 'successor-with-an-old-map',
     scenarioKind: 'scaling',
     seedsMax: 100

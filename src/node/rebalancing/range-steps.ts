@@ -26,7 +26,7 @@ export interface RangeView {
 export function nextSliceCommand ({ self, partition, slice: { range, sealed, mapEpoch: followed }, map }: RangeView): SliceCommand | undefined {
   const placed = partitionById(map, partition)
   const { epoch: mapEpoch } = map
-  if (placed === undefined || mapEpoch < followed) return undefined
+  if (placed === undefined || (followed !== undefined && mapEpoch < followed)) return undefined
   if (sealed !== undefined) return placed.merge?.epoch === sealed ? undefined : { kind: 'unseal', mapEpoch, seal: sealed }
   if (placed.merge !== undefined) return placed.merge.sealedAt === undefined ? { kind: 'seal', mapEpoch, seal: placed.merge.epoch } : undefined
   const neighbour = map.partitions[placed.position + 1]

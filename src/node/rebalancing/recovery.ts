@@ -89,7 +89,7 @@ export class Recovery {
     // Replicas that have lost their logs are left out: they do not vote, and no group can continue from them.
     const copies = this.#parts.replicas.all.filter(({ failure }) => failure === undefined).map(({ partition, hasState, isReadable, isMaster, group, machine: { slice, keyCount } }): GroupCopy => ({
       partition, term: group.term, lastTerm: group.termAt(group.lastIndex) ?? toTerm(0), lastIndex: group.lastIndex,
-      hasState: hasState && (group.lastIndex > 0 || keyCount > 0), isMaster: isMaster && !hasStuckVoter(group), isBarred: (isReadable && group.isInstalling && group.lastIndex > 0) || !group.mayVote, voters: group.configuration.voters, range: slice?.range, mapEpoch: slice?.mapEpoch ?? 0
+      hasState: hasState && (group.lastIndex > 0 || keyCount > 0), isMaster: isMaster && !hasStuckVoter(group), isBarred: (isReadable && group.isInstalling && group.lastIndex > 0) || !group.mayVote, voters: group.configuration.voters, range: slice?.range, mapEpoch: slice?.mapEpoch
     }))
     return { epoch: this.#parts.cluster.map?.epoch ?? toEpoch(0), copies }
   }

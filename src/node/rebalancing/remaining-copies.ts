@@ -96,7 +96,8 @@ export class RemainingCopies {
   /** Whether the newest copy of a partition has absorbed its right neighbour in a merge, although the map still lists that neighbour. */
   #hasAbsorbed ({ id }: MapPartition, { range, merge }: MapPartition): boolean {
     const newest = this.#newest.get(id)
-    return merge?.sealedAt !== undefined && newest?.range !== undefined && newest.range.last >= range.last && newest.mapEpoch >= merge.epoch
+    return merge?.sealedAt !== undefined && newest?.range !== undefined && newest.range.last >= range.last &&
+      newest.mapEpoch !== undefined && newest.mapEpoch >= merge.epoch
   }
 
   /**
@@ -147,7 +148,8 @@ const sharedCount = (a: BucketRange, b: BucketRange): number => Math.max(0, Math
  * Whether a copy was unable to carry out a merge that another copy has carried out. A copy that missed the merge lacks half of the merged partition's
  * keys, even if its log is the newest.
  */
-const lacksHalf = ({ isBarred, mapEpoch }: GroupCopy, others: readonly GroupCopy[]): boolean => isBarred && others.some((other) => other.hasState && other.mapEpoch > mapEpoch)
+const lacksHalf = ({ isBarred, mapEpoch }: GroupCopy, others: readonly GroupCopy[]): boolean =>
+  isBarred && others.some((other) => other.hasState && other.mapEpoch !== undefined && (mapEpoch === undefined || other.mapEpoch > mapEpoch))
 
 /** Sorts the copy with the newer log first. */
 const newestFirst = (a: GroupCopy, b: GroupCopy): number => b.lastTerm - a.lastTerm || b.lastIndex - a.lastIndex

@@ -244,7 +244,7 @@ export class KvMachine implements Machine {
     const state = this.#state
     const { range: { first, last }, sealed, mapEpoch } = state.slice
     const { neighbours } = this.#parts
-    const isOpen = command.mapEpoch >= mapEpoch && sealed === undefined
+    const isOpen = (mapEpoch === undefined || command.mapEpoch >= mapEpoch) && sealed === undefined
     let right: KvMachine | undefined
     if (isOpen && command.kind === 'absorb' && command.last > last) {
       right = neighbours.takeOver(command, last)
