@@ -46,8 +46,9 @@ export function encodeFrame<Message> (codec: FrameCodec<Message>, messages: read
 }
 
 /**
- * Encodes all messages, in order, in as few frames as possible: a frame ends before the message that would exceed the target size or the message
- * count. A single message always fits into a frame, because the sizes of its parts are limited. Returns no frame if there are no messages.
+ * Encodes all messages, in order, in as few frames as possible. A new frame begins when the next message would take the current frame over the
+ * target size or over `FRAME_MESSAGE_COUNT_MAX` messages. A single message always fits into a frame, because the sizes of its parts are limited.
+ * Returns no frame if there are no messages.
  */
 export function encodeFrames<Message> (codec: FrameCodec<Message>, messages: readonly Message[]): Buffer[] {
   const frames: Buffer[] = []

@@ -57,9 +57,9 @@ export type KvRequestMessage = {
     readonly floor: number
     readonly command: Command
     /**
-     * The peer that received the write from a client.
-     * - If absent, the sender received the write, and expects the receiver to be the master.
-     * - If it is the sender's own id, the sender received the write but cannot reach the master. The receiver should relay the write to the master.
+     * The peer that the client sent the write to.
+     * - If absent, that peer is the sender of this message, and expects the receiver to be the master.
+     * - If it is the sender's own id, the sender cannot reach the master, and asks the receiver to relay the write to the master.
      * - If it is another peer's id, the sender is relaying the write for that peer.
      */
     readonly origin?: PeerId | undefined

@@ -22,7 +22,7 @@ import type { CrashOutcome } from './survival.js'
 import { VirtualSnapshot } from './virtual-snapshot.js'
 
 export interface VirtualDiskOptions extends MediumHooks {
-  /** Schedules the disk's steps, so that writes complete automatically. Without it, the simulation has to call `completeNext`. */
+  /** Schedules the disk's flushes and callbacks, so that writes complete automatically. Without it, the simulation has to call `completeNext`. */
   readonly defer?: DeferStep | undefined
   /**
    * `clear` deletes a range in chunks of this many keys (default 64). A lower value gives a crash more points at which to interrupt `clear`.
@@ -39,8 +39,8 @@ export type DiskImage = ByteImage
 /**
  * An in-memory disk that outlives its node's process. It has neither timers nor randomness of its own. It behaves like `LevelDisk`, the disk of real
  * nodes (test/storage/conformance.ts). Batches are written one at a time, and become visible when they are durable. Then their callbacks are called.
- * `clear` deletes a range in chunks, and writes outside the range may overtake it. After a failure nothing is written until `crash` is called. Keys
- * and values are stored by reference, so the caller must not change them.
+ * `clear` deletes a range in chunks, and writes outside the range may overtake it. Once a write has failed, all writes fail until `crash` ends
+ * the process. Keys and values are stored by reference, so the caller must not change them.
  *
  * Lasting faults (`stall`, `flushFactor`, `availableBytes`, `isFull`, `lie`, `failReads`, `shorten`) belong to the machine: they outlast the process,
  * and must be turned off explicitly. A damaged record remains until it is written again.

@@ -11,7 +11,10 @@ export const REFUSED: unique symbol = Symbol('refused')
 /** The sequential specification against which a history is checked. States are compared like the keys of a `Map`. */
 export interface Model<State extends string | number | undefined, Operation extends Interval> {
   readonly initial: State
-  /** The state after the operation, or `REFUSED`. An operation with unknown outcome is treated as if it took effect. */
+  /**
+   * The state after the operation, or `REFUSED`. If the operation's outcome is unknown, this method assumes that it took effect. The search covers
+   * the other case by leaving the operation out.
+   */
   apply (state: State, operation: Operation): State | typeof REFUSED
   /** Whether the operation never changes the state. The search places such operations as early as possible in the linearization. */
   isRead (operation: Operation): boolean

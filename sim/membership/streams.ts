@@ -115,7 +115,7 @@ export class Streams {
   }
 }
 
-/** The time for the cores, in whole milliseconds, so that their deadlines are met exactly. */
+/** The simulated time as the cores see it. It is rounded down to whole milliseconds, so that a timer can fire at exactly a core's deadline. */
 export const wholeMs = (queue: EventQueue): number => Math.floor(queue.nowUs / 1000)
 
 function sizeOf (message: MembershipMessage): number {

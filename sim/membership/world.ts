@@ -86,8 +86,8 @@ export class MembershipWorld {
   }
 
   /**
-   * Ends a member's process. If `manner` is `killed`, its connections are closed, and its port refuses new ones. If it is `silent`, the whole host
-   * is gone, so other members are not notified. A stream to that host is only reset after a message sent on it has timed out.
+   * Ends a member's process. With `killed`, the member's connections are closed, and its port refuses new ones. With `silent`, the whole host is
+   * gone, so other members are not notified: their streams to that host stay open until a message that they send there times out.
    */
   crash (node: MemberNode, manner: 'killed' | 'silent'): void {
     node.core = undefined

@@ -2,7 +2,7 @@ import type { Prng } from '../../src/base/index.js'
 import type { Action, CrashLoss } from '../scenario/actions.js'
 import type { Step, When } from '../scenario/scenario.js'
 
-/** The properties of a scenario on which its random faults depend. */
+/** What `drawFaults` needs to know about a scenario. */
 export interface FaultSetting {
   readonly names: readonly string[]
   readonly partitions: number
@@ -113,8 +113,8 @@ export function drawFaults (random: Prng, setting: FaultSetting, only?: readonly
 }
 
 /**
- * In a third of the scenarios, draws faults in which a firewall forgets connections. This kind is not in `KINDS`, because adding a row there would
- * change the faults of every existing seed.
+ * Draws faults in which a firewall forgets open connections and silently drops their packets. Only a third of the scenarios get any.
+ * This kind is not in `KINDS`, because adding a row there would change the faults of every existing seed.
  */
 export function drawForgottenFlows (random: Prng, durationUs: number): Drawn[] {
   const count = random.chance(1, 3) ? random.between(1, 2 + Math.ceil(durationUs / 2_000_000)) : 0
@@ -163,7 +163,10 @@ const crashIt = (random: Prng): Action & { do: 'crash' } =>
 export const drawRumour = (random: Prng): Action =>
   ({ do: 'rumour', from: 'any running', to: 'any running', about: pick(random, ['any', 'any running', 'any stopped', 'coordinator']), says: pick(random, ['left', 'left', 'dead', 'suspect', 'alive']) })
 
-/** Draws which unflushed writes a crash loses. A crash never loses a random subset of them, because LevelDB writes its log in order. */
+/**
+ * Draws which unflushed writes a crash loses: all, only the latest ones, or none. The option `subset` (a random selection of the writes) is left
+ * out, because LevelDB writes its log in order.
+ */
 const drawLoss = (random: Prng): CrashLoss => pick(random, ['everything', 'tail', 'tail', 'nothing'])
 
 /** Draws how long a crashed node stays down, in µs: from 100 µs to 9 s. Returns undefined if the restart is left to a later step. */

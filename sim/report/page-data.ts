@@ -3,7 +3,7 @@ import type { RecordedOperation } from '../run/recording.js'
 /** The JSON data of the simulator's report page. Nodes and texts are given as indexes into `nodes` and `texts`, with -1 for none. Times are in µs. */
 export interface PageData {
   readonly nodes: readonly string[]
-  /** For each node, its partitions, the system partition first. The page draws one band for each. */
+  /** For each node, the partitions of which it had a replica, with the system partition first. The page draws one row for each replica. */
   readonly replicas: readonly (readonly number[])[]
   readonly warmUpEndUs: number
   /** When all faults were repaired, or -1 if they never were. */
@@ -43,7 +43,7 @@ export interface RoleSpan {
   readonly kind: 'master' | 'candidate' | 'installing'
   readonly node: number
   readonly partition: number
-  /** 0 if the role has no term. */
+  /** The Raft term of a master or candidate; 0 for `installing` (a replica that is installing a snapshot). */
   readonly term: number
   readonly fromUs: number
   readonly toUs: number

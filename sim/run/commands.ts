@@ -8,8 +8,8 @@ const DONE = 'done'
 /** The timeout of every command, in virtual ms. */
 const TIMEOUT_MS = 5000
 /**
- * How long to wait before asking again to remove a lost machine, in virtual µs. Also the deadline for an accepted plan (a change to the number of
- * partitions) to appear in some node's cluster map.
+ * How long to wait before asking again to remove a lost machine, in virtual µs. `scale` uses this duration too: once the cluster has accepted a new
+ * number of partitions, the plan for that change must appear in some node's cluster map within this time.
  */
 const ASK_AGAIN_US = 2_000_000
 /** How often the nodes' maps are checked, in virtual µs. */
@@ -24,7 +24,7 @@ interface Command {
   answer: string | undefined
   /** Whether the cluster accepted the command but later undid it. */
   isRevoked: boolean
-  /** Checks the answer "done" against the state of these nodes. Returns a description of the mismatch, or undefined if there is none. */
+  /** Called if the answer was "done". Returns undefined if the command really took effect, or else a description of what is wrong. */
   readonly broken: (nodes: readonly VirtualNode[]) => string | undefined
   /** The node that was asked. */
   readonly through: VirtualNode
@@ -52,7 +52,7 @@ export class Commands {
     const member = memberAs(name, through)
     this.settings.askedToLeave(name)
     const command = this.#ask(`leave ${name}`, through, (nodes) => {
-      // If no node has joined with this name yet, "done" only means that the name is free.
+      // The map can list a name that no node has joined with yet. Such a name may stay in the map after "done", so there is nothing to check.
       return member === undefined || member.peer === undefined ? undefined : staying(nodes, ({ memberId }) => memberId === member.memberId)
     })
     through.driver?.changeMember(name, 'leave', { timeoutMs: TIMEOUT_MS }, (failure) => { settle(command, failure) })
@@ -90,7 +90,8 @@ export class Commands {
       hasBegun ||= this.#world.running().some(({ driver }) => driver?.map()?.partitions.length === partitions || driver?.map()?.plan?.partitions.to === partitions)
       if (!hasBegun && leftUs > 0) this.#world.events.after(CHECK_EVERY_US, () => { check(leftUs - CHECK_EVERY_US) })
     }
-    // Poll before the answer arrives too: if the asked node is paused, the plan might end, and another begin, before that node gets the answer.
+    // Start polling without waiting for the answer, or the plan could be missed: if the node that was asked is paused, it may get the answer only
+    // after this plan has ended and another has begun.
     const watch = (): void => {
       check(0)
       if (!hasBegun && command.answer === undefined && through.processNumber === command.processNumber) this.#world.events.after(CHECK_EVERY_US, watch)
@@ -156,7 +157,7 @@ function settle (command: Command, failure: KvErrorDetail | undefined, decided?:
 /** The member with this name in the node's map. */
 const memberAs = (name: string, { driver }: VirtualNode): Member | undefined => driver?.map()?.members.find((member) => member.name === name)
 
-/** Finds a member that should have left but is still in a node's map. A node that has left and joins again is a new member. */
+/** Finds a member that should have left but is still in a node's map. A node that left and rejoined does not count, because it is a new member. */
 function staying (nodes: readonly VirtualNode[], isMeant: (member: Member) => boolean): string | undefined {
   for (const { name: through, driver } of nodes) {
     const member = driver?.map()?.members.find(isMeant)

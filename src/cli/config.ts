@@ -34,7 +34,7 @@ export async function configText (url: string, { json }: { readonly json: boolea
 const isSettings = (body: unknown): body is Settings => isObject(body) && Array.isArray(body['settings']) && Array.isArray(body['requests'])
 
 /**
- * Renders the settings in effect, then the other change requests from the newest to the oldest, and then notes for the operator.
+ * Renders three sections: the settings in effect, the requests that are not in effect (newest first), and notes for the operator.
  * @param address the address of the node that was queried, as it is written on the command line
  */
 export function renderConfig ({ node, confirmed, changing, settings, requests }: Settings, address: string): string {

@@ -1,6 +1,6 @@
 import { crc32 as nativeCrc32 } from 'node:zlib'
 
-/** For inputs of at least this many bytes, calling zlib's CRC is faster than using the table below (Node 20, 64 bytes: 80 ns instead of 81). */
+/** From this input size on, zlib's CRC is faster than the table below. On Node 20 they break even at 64 bytes: zlib takes 80 ns, the table 81. */
 const NATIVE_SIZE_MIN = 64
 
 const TABLE = new Int32Array(256).map((_, byte) => {

@@ -1,9 +1,10 @@
 /** Bodies of up to this many bytes never wait in the queue: a paused connection has already buffered about this much anyway. */
 const SMALL_BYTES = 64 * 1024
 /**
- * How long a body can hold a place (its turn to be read), in ms. The limit keeps slow clients, and writes to a partition without a master, from
- * holding up other bodies. A body that has lost its place is still read, and still counts towards the server's memory limit for all bodies,
- * but no longer towards this queue's size limit.
+ * A body waits, paused, until it gets a place among the bodies being read. It keeps that place until its request is answered, but for at most this
+ * many ms. Without this limit, other bodies could be held up by a slow client, or by a write that waits because its partition has no master.
+ * A body that has lost its place is still read, and still counts towards the server's memory limit for all bodies, but no longer towards this
+ * queue's size limit.
  */
 const PLACE_MS_MAX = 2000
 /** A body enters the queue once more than this many bytes of it have arrived. So a client that sends only headers blocks nobody. */
@@ -21,7 +22,7 @@ export interface PausableBody {
   readBytes (): number
 }
 
-/** Calls the callback `body` (not a request body) after `ms` ms, unless the returned function is called first. */
+/** Calls the given callback after `ms` ms. Returns a function that cancels the call. */
 export type After = (ms: number, body: () => void) => () => void
 
 /** Lets the event loop read the sockets once more before the callback runs, so that a client does not seem slow because this process was busy. */

@@ -29,8 +29,8 @@ export interface Connection {
   /** The last answer is being sent, and further input is discarded (RFC 9112 section 9.6). */
   closing: boolean
   /**
-   * Whether no request or answer is in progress, judging by the input read so far. There is one version of this function for each parser: first the
-   * parser in `fast/` reads the connection, then node:http if the connection is handed over to it.
+   * Whether no request or answer is in progress, judging by the input read so far. The HTTP parser in `fast/` reads each connection first and sets
+   * this function. The function is replaced if the connection is handed over to node:http.
    */
   isIdle: () => boolean
   /**
@@ -67,7 +67,7 @@ const FIRST_REQUEST_MS = 1000
 const TCP_KEEPALIVE_DELAY_MS = 120_000
 
 /**
- * Sets socket options that are only useful if more than one small answer is sent on the connection. They are not set on every new connection, because
+ * Sets socket options that a connection does not need if it closes after a single small answer. They are not set on every new connection, because
  * they cost five system calls, and some clients open a connection for each request.
  */
 export function keepOpen (connection: Connection): void {
@@ -81,9 +81,9 @@ export function keepOpen (connection: Connection): void {
 export class Connections {
   readonly #bySocket = new Map<Duplex, Connection>()
   #hasGivenUp = false
-  /** Idle connections that are closed in this turn of the event loop, unless a request has arrived. */
+  /** Idle connections that `endIdle` will close later in this turn of the event loop, unless a request has arrived by then. */
   readonly #ending = new Set<Connection>()
-  /** The connections that were idle at the last search, and when each was last active. The one that has been idle longest is last. */
+  /** The idle connections that `#findCandidates` found, each with its `activeAtMs` at that time. The one that has been idle longest is at the end. */
   #candidates: Array<readonly [connection: Connection, activeAtMs: number]> = []
 
   /** Registers a new connection until it closes. */

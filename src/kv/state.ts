@@ -46,7 +46,7 @@ export class KvState {
   #sealed: Epoch | undefined
   #mapEpoch: Epoch | undefined
 
-  /** @throws {DecodeError} if the sessions cannot be those of one partition */
+  /** @throws {DecodeError} if two of the sessions belong to the same node */
   constructor (boot: KvBoot) {
     const { range, keyCounts, sizeBytes, sealed, mapEpoch } = boot.slice
     assert(keyCounts.length === range.last - range.first + 1, 'a slice counts the keys of each of its buckets')

@@ -30,7 +30,7 @@ export const PENDING_EXCHANGES_MAX = 1024
 export const EXCHANGE_ATTEMPTS_MAX = 10
 /** Peers that hold an outdated record are queued for a correction. This is the queue's maximum length; further peers catch up by anti-entropy. */
 export const STALE_PEERS_MAX = 1024
-/** Maximum number of peers with an outdated record that are sent the current one per gossip interval. */
+/** In each gossip interval, at most this many of the peers in the correction queue (see `STALE_PEERS_MAX`) are sent the up-to-date record. */
 export const CORRECTIONS_PER_GOSSIP_MAX = 16
 /**
  * How far one statement may advance a member's incarnation. A member raises its incarnation by one at a time, so a leap beyond this must be forged.

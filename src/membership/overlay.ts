@@ -12,7 +12,7 @@ export interface OverlayParts {
   readonly own: PeerId
   readonly random: Prng
   readonly meshMembersMax: number
-  /** All present (alive or suspect) members except this node. The caller keeps this ring up to date, and reports each change. */
+  /** All present (alive or suspect) members except this node. The caller updates this list, and calls `inserted` or `removed` for each change. */
   readonly members: ProbeRing
 }
 
@@ -43,9 +43,9 @@ export class Overlay {
   }
 
   /**
-   * Whether connections to members that are not neighbours may be closed. They must stay open while the number of members is between 90 and 100 % of
-   * `meshMembersMax`. In that range, this node's overlay may still be on, but a node that started later may never have switched its own on. That node
-   * watches all members, so it would reopen a closed connection at once.
+   * Whether connections to members that are not neighbours may be closed. These connections must stay open while the number of members is between 90
+   * and 100 % of `meshMembersMax`. If the cluster has shrunk into that range, this node's overlay is still on. But a node that started after the
+   * cluster shrank has its overlay off. That node watches all members, so it would reopen a closed connection at once.
    */
   get isSparse (): boolean {
     return this.#isOn && this.#count > this.#meshMembersMax

@@ -20,10 +20,12 @@ export interface MembershipSelf {
 }
 
 /**
- * How this node classifies a statement about itself, that is, a member record received by gossip. (An announcement is a version of its own record
- * that this node has signed and published.) `stale`: this node has made a newer announcement, which the sender lacks. `accused`: this node has to
- * refute the statement with a higher incarnation. `later-generation` and `same-generation`: the statement is about an announcement that this process
- * never made. `nothing`: the statement agrees with this node's own record, or names an incarnation too high to be true.
+ * How this node classifies a statement about itself. A statement is a member record received by gossip. An announcement is a version of this node's
+ * own record that it has signed and published.
+ * - `stale`: this node has made a newer announcement, which the sender lacks.
+ * - `accused`: this node has to refute the statement with a higher incarnation.
+ * - `later-generation` and `same-generation`: the statement is about an announcement that this process never made.
+ * - `nothing`: the statement agrees with this node's own record, or names an incarnation too high to be true.
  */
 export type SelfVerdict = 'nothing' | 'stale' | 'accused' | 'later-generation' | 'same-generation'
 
@@ -69,14 +71,15 @@ export class OwnMemberRecord {
   }
 
   /**
-   * Whether an accusation (a statement that this node is `suspect`, `dead` or `left`) must carry this node's own signature to count. False for
-   * `suspect` and `dead` statements about this node's current announcement, because any member may make those. True for all other accusations.
+   * Whether an accusation (a statement that this node is `suspect`, `dead` or `left`) counts only if it is a record that this node has signed. Other
+   * members keep that signature when they mark the record `suspect` or `dead`. Returns false for `suspect` and `dead` statements about this node's
+   * current announcement, because any member may make those. Returns true for all other accusations.
    */
   needsOwnSignature (statement: MemberRecord): boolean {
     return statement.health === 'left' || !isSameAnnouncement(statement, this.#record)
   }
 
-  /** Refutes an accusation: the next incarnation is max(own, accused) + 1 (memberlist `refute`). */
+  /** Refutes an accusation by raising the incarnation to max(this node's, the accusation's) + 1, like `refute` in HashiCorp's memberlist library. */
   refute (accusation: MemberRecord): void {
     this.#raise(accusation.incarnation, {})
   }

@@ -123,7 +123,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     else if (isAccepted || !this.peerManager.waitsForDials(nowMs)) this.outbox.replication(peer, message)
   }
 
-  /** Passes the end of a step of background work to the part that takes the next step. */
+  /** A step of background work has finished. Tells the part that is responsible for that work, so that it can continue. */
   completed (completion: Completion, nowMs: number): void {
     switch (completion.kind) {
       case 'retired-range-cleared': this.replicas.retired.clearRanges(completion.partition, completion.rest); return
@@ -139,8 +139,8 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
   }
 
   /**
-   * A write was applied on this node. The result goes to the queue that proposed the write, if it was proposed here, and to the gateway (which
-   * answers clients), if the client's request arrived here.
+   * A write was applied on this node. If this node proposed the write, the result goes to the queue that proposed it. If the client's request
+   * arrived at this node, the result goes to the gateway, which answers the client.
    */
   applied (partition: PartitionId, result: AppliedCommand): void {
     const { options, boot } = this.#given

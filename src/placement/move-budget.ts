@@ -20,8 +20,8 @@ interface Load {
 }
 
 /**
- * Limits the moves in progress by number and by bytes. While a member receives a large partition, it gets no other large ones, but small ones are not
- * delayed.
+ * Limits the moves in progress by number and by bytes. The caller gives the size of a small partition as 0, so only the limits on the number of moves
+ * apply to it. A member that has reached its byte limit therefore gets no further large partition, but can still get small ones.
  */
 export class MoveBudget<Member> {
   readonly #limits: Required<MoveLimits>
@@ -33,13 +33,13 @@ export class MoveBudget<Member> {
     this.#limits = { movesMax, perMemberMax, bytesMax, bytesPerMemberMax }
   }
 
-  /** Counts a partition that moves. @param sizeBytes 0 for a partition so small that it counts only towards the number of moves */
+  /** Counts a move towards the cluster-wide limits. For a small partition, pass 0 as `sizeBytes`: it then adds only to the number of moves. */
   begin (sizeBytes: number): void {
     this.#all.count++
     this.#all.bytes += this.#bytesOf(sizeBytes)
   }
 
-  /** Counts a partition that moves to this member. */
+  /** Counts a move towards the limits of `member`, which receives the partition. */
   arrive (sizeBytes: number, member: Member): void {
     const load = this.#arrivals.get(member) ?? { count: 0, bytes: 0 }
     load.count++

@@ -26,9 +26,9 @@ export type NodeInput =
  * `stream` identifies an incoming snapshot, and `transfer` an outgoing one.
  */
 export type Completion =
-  /** Part of the data of a replica that was removed from its Raft group is deleted. The ranges in `rest` are still to be deleted. */
+  /** A replica was removed from its Raft group, and one range of its data is now deleted. The ranges in `rest` are still to be deleted. */
   | { readonly kind: 'retired-range-cleared', readonly partition: PartitionId, readonly rest: readonly KeyRange[] }
-  /** Part of an abandoned snapshot, or of the data that a complete snapshot has replaced, is deleted. */
+  /** One range of obsolete data is deleted. It belonged to an abandoned snapshot, or to the old state that a complete snapshot has replaced. */
   | { readonly kind: 'draft-range-cleared', readonly partition: PartitionId, readonly at: number }
   | InstallCompletion
   /** The state for an outgoing snapshot could not be read from the disk. */

@@ -51,7 +51,7 @@ export class Reopening {
   /**
    * Resolves once the database accepts writes again.
    * @param error the failure that made the recovery necessary
-   * @throws {DiskError} `error` if `giveUp` was called before there was enough space, or another error if the database cannot be opened again
+   * @throws {DiskError} rethrows `error` if `giveUp` was called before there was enough space. Throws a new error if the database cannot be reopened.
    */
   async run (error: DiskError): Promise<void> {
     const isSoon = performance.now() - this.#openedMs < SOON_MS

@@ -17,7 +17,7 @@ const SUBSET = { anomalous: [4, 16, 32], durationsMs: [2048, 16_384], pausesMs: 
 
 /**
  * Table IV of the Lifeguard paper, as percentages of plain SWIM's figures. The columns are: false positives raised by any member (FP), false
- * positives raised by healthy members (FP-), messages, bytes.
+ * positives raised by healthy members (FP-), messages, bytes. The last row, `gokeydb`, is not from Table IV.
  */
 const published: Record<ModeName, readonly [number, number, number, number] | undefined> = {
   'swim': [100, 100, 100, 100],
@@ -29,8 +29,9 @@ const published: Record<ModeName, readonly [number, number, number, number] | un
 }
 
 /**
- * Sums over all parameter combinations of one mode. Bytes are only measured in the first seed's runs, because encoding every message takes most of
- * the time. `deal` selects a shard of the runs: those whose number modulo `parts` equals `part`.
+ * Runs one mode (a variant of the membership protocol) with every parameter combination, and adds up the results. Bytes are only measured in the
+ * first seed's runs, because encoding every message takes most of the time.
+ * `deal` selects a shard of the runs: those whose number modulo `parts` equals `part`.
  */
 export function measureInterval (name: ModeName, request: WorkloadRequest, deal = { part: 0, parts: 1 }): IntervalTotals & { runs: number } {
   const mode = modeOf(name, request)

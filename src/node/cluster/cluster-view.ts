@@ -1,7 +1,10 @@
 import type { ClusterId, Epoch, MemberId, PeerId } from '../../base/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 
-/** Read access to the cluster's members and map, for other parts of the node. `Cluster` implements it. */
+/**
+ * Gives other parts of the node read access to the cluster's members and to the cluster map (the replicated list of all members and partitions).
+ * `Cluster` implements this interface.
+ */
 export interface ClusterView {
   /** Undefined until this node belongs to a cluster. */
   readonly clusterId: ClusterId | undefined

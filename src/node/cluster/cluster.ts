@@ -104,8 +104,8 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   }
 
   /**
-   * Whether this node's map might be outdated. True if a peer that the map does not list has recently claimed to have a newer map, at a time when no
-   * majority of the members that vote on map changes was present.
+   * Whether this node's map might be outdated. True if this node recently rejected a peer's claim to have a newer map, and its own map had no quorum
+   * at the time (see `map-trust.ts`). Such a claim is rejected because this node's map does not list the peer.
    */
   get mayLackNewerMap (): boolean {
     return this.#trust.hasDoubted(this.#nowMs)
@@ -292,7 +292,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     this.notices.dialFailed(target, reason, this.map?.members, nowMs)
   }
 
-  /** A peer's probe or answer has announced the epoch of its map, and its newest durable batch. */
+  /** A peer has announced the epoch of its map and its newest durable batch, in a failure detector probe or in the answer to such a probe. */
   heard (peer: PeerId, epoch: Epoch, durableBatch: BatchNumber): void {
     this.#handshakes.heard(peer, durableBatch)
     if (epoch > this.epoch && this.#believes(peer)) this.#exchange.ask(peer, this.map?.epoch)
@@ -397,7 +397,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   peerIntroduced (from: PeerId, hello: Hello): void {
     this.#founder.step({
       kind: 'hello', peer: from, name: hello.name, clusterId: hello.clusterId,
-      // A node without a configured cluster name takes part in any founding. After the founding, only the cluster ids are compared.
+      // Passing our own cluster name skips the name check. We do so if either node has no cluster name, or once we have a cluster id to compare.
       clusterName: hello.clusterName === '' || this.#setup.clusterName === '' || this.#clusterId !== undefined ? this.#setup.clusterName : hello.clusterName
     }, this.#nowMs)
     if (hello.epoch > this.epoch && this.#clusterId === hello.clusterId && this.#believes(from)) this.#exchange.ask(from, this.map?.epoch)
@@ -484,7 +484,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     this.#owner.mapStored(map)
   }
 
-  /** Handles a peer's request to be admitted. A node that is not the coordinator passes the request on if earlier ones had no effect. */
+  /** Handles a peer's request to be admitted. Only the coordinator decides; other nodes forward the request to it if the peer has waited too long. */
   #admit (peer: PeerId, name: NodeName): void {
     const map = this.#parts.system.coordinatorMap
     if (map === undefined && this.memberOf(peer) === undefined && this.#handshakes.isAdmissionOverdue(peer, this.#nowMs)) this.#owner.passAdmission(peer, name)

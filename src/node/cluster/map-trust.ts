@@ -5,8 +5,10 @@ import type { ClusterView } from './cluster-view.js'
 import type { MemberContacts } from './member-contacts.js'
 
 /**
- * A cluster map (the replicated list of members and partitions) "has a quorum" while most of the members that vote on its changes are present. If
- * this node's map has had no quorum for this many ms, most members may have been replaced while the node was away. The node then takes a newer map
+ * A cluster map (the replicated list of members and partitions) "has a quorum" while a majority of the members that vote on its changes are present.
+ * A member is present if the failure detector considers it alive or only suspect.
+ *
+ * If this node's map has had no quorum for this many ms, most members may have been replaced while the node was away. The node then takes a newer map
  * from any peer that claims to belong to the same cluster. It does so even if some members are connected, because they may have been away as well,
  * and have the same old map.
  */

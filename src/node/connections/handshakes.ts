@@ -16,8 +16,8 @@ const REPEAT_MS = 1000
 /** How long to wait for a peer's handshake, in ms. After that, the connection is closed, so that the peer is dialled again. */
 const HANDSHAKE_MS_MAX = 5000
 /**
- * After a peer's process has been connected for this many ms, it counts as the original node, not as a process on a copy of that node's disk. By
- * then, members that know the original would have refused a copy, and the copy would have stopped.
+ * A process that runs on a copy of a node's disk can pass for that node. Once a peer's process has been connected for this many ms, it counts as the
+ * original node. If it ran on a copy, members that know the original would have refused it by then, and it would have stopped.
  */
 const UNCONTRADICTED_MS = 10_000
 /**
@@ -129,8 +129,8 @@ export class Handshakes {
   readonly #rolledBack = new Map<PeerId, LineageMark>()
   readonly #knownBefore = new Map<PeerId, KnownBefore>()
   /**
-   * Members whose newest mark this node has announced to the other members, because a process with the member's identity but a different disk
-   * connected here. The value is the position of the announced mark in the member's lineage.
+   * If a process connects with a member's identity but a different disk, this node announces that member's newest mark to the other members. This
+   * map records those announcements: for each such member, the position of the announced mark in the sequence of that member's marks.
    */
   readonly #copied = new Map<PeerId, number>()
   /** The time at which `tick` next checks the connections, or Infinity if no connection needs a check. */
@@ -194,7 +194,7 @@ export class Handshakes {
     if (link !== undefined) link.hasWelcomed = true
   }
 
-  /** Whether a member has accepted this process. A peer that has sent a `welcome` may become a member later, so this is computed at each call. */
+  /** Whether a member has accepted this process, by sending a `welcome`. Not cached: the sender of a `welcome` may become a member only later. */
   get isWelcome (): boolean {
     return [...this.#links].some(([peer, { hasWelcomed }]) => hasWelcomed && this.mayJudge(peer))
   }
@@ -242,9 +242,10 @@ export class Handshakes {
   }
 
   /**
-   * Repeats this node's handshake to peers that have sent none, or that belonged to no cluster when they sent theirs. Connections to such peers are
-   * closed after `HANDSHAKE_MS_MAX`, and those to members of another cluster after `FOREIGN_MS_MAX`. While this node itself belongs to no cluster, it
-   * repeats handshakes and closes connections only for peers that have sent no handshake.
+   * Repeats handshakes and closes connections, depending on what the peer has sent:
+   * - No handshake: this node repeats its own, and closes the connection after `HANDSHAKE_MS_MAX`.
+   * - A handshake without a cluster id: the same, but only if this node belongs to a cluster.
+   * - A handshake with another cluster's id: if this node belongs to a cluster, it closes the connection after `FOREIGN_MS_MAX`.
    *
    * Until a member has accepted this process, the handshake is also repeated to accepted peers that have sent no `welcome`. This node's last
    * handshake or the `welcome` may have been lost.
@@ -355,7 +356,7 @@ export class Handshakes {
       ? `your node announced batch ${heardBefore} as durable, and its disk now ends at batch ${durableBatch}`
       : 'your disk was found to be rolled back earlier, and still lacks the lost data')
     const newest = lineage === undefined ? undefined : newestMark(lineage)
-    // Marks that are not newer than the known one may also be on the original disk, so they do not identify the rolled-back disk.
+    // Only a mark newer than the one in `#marks` can identify the rolled-back disk. Any other mark may be on the original disk too.
     if (newest !== undefined && newest.position > (this.#marks.get(peer)?.position ?? 0)) {
       this.#rolledBack.set(peer, newest)
       this.#parts.cluster.memberMarked(peer)
@@ -364,7 +365,8 @@ export class Handshakes {
   }
 
   /**
-   * Refuses a peer whose disk lacks the newest mark that this node knows of that peer: the disk is an older state, or one of the two disks is a copy.
+   * Refuses a peer whose disk lacks the newest mark that this node knows of that peer. Either the disk is an older state, or it was copied and the
+   * known mark was written to the other disk.
    * @returns whether the peer was refused
    */
   #refusesOtherDisk (peer: PeerId, hello: Hello): boolean {
@@ -395,8 +397,8 @@ export class Handshakes {
   }
 
   /**
-   * What this node knew before a peer's newest process connected. Undefined if none has connected, or if that process already counts as the original
-   * node.
+   * What this node knew about a peer's disk before the peer's newest process connected. Undefined if no process of the peer has connected, or if the
+   * newest one already counts as the original node.
    */
   #knownBeforeOf (peer: PeerId, nowMs: number): KnownBefore | undefined {
     const earlier = this.#knownBefore.get(peer)

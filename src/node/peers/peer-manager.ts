@@ -276,7 +276,8 @@ export class PeerManager implements PeerHealth {
       this.#checkAtMs = nowMs + CHECK_EVERY_MS
       this.#membership.updateSelf({ multiaddrs: this.#parts.transport.multiaddrs().map(withoutPeer) }, nowMs)
       for (const peer of this.#silences.unanswered(nowMs)) {
-        if (!this.#membership.probeNow(peer, nowMs)) continue // the peer has just answered a probe, and may have had nothing to send since then
+        // `probeNow` returns false if the peer has just answered a probe. Keep that connection: the peer may simply have had nothing more to send.
+        if (!this.#membership.probeNow(peer, nowMs)) continue
         if ((!this.usesOverlay || cluster.isAccepted(peer)) && this.#silences.countCheck(peer, nowMs)) this.#parts.effects.ask({ kind: 'hang-up', peer })
       }
     }
@@ -330,8 +331,9 @@ export class PeerManager implements PeerHealth {
     const { transport, effects } = this.#parts
     if (peer === this.#options.peer || multiaddrs.length === 0 || transport.isConnected(peer)) return
     if (this.usesOverlay && isAliveOrSuspect(this.#membership.get(peer))) return // the peer is known already, and in a large cluster not all nodes need to be connected
-    // The DHT's answers are not signed. Their addresses are tried, but do not replace those that the peer itself announced. The first one is the most
-    // likely to work. The others are in random order, because the first ones may belong to networks that this node can never reach.
+    // The DHT's answers are not signed. Their addresses are tried, but do not replace those that the peer itself announced. The first address is
+    // always dialled, since it is the most likely to work. The remaining dials go to addresses picked at random: a fixed order might pick, every
+    // time, addresses in networks that this node can never reach.
     const [first, ...others] = multiaddrs
     const tried = [first, ...this.#random.shuffle(others)].slice(0, FOUND_ADDRESSES_MAX)
     for (const multiaddr of tried) if (multiaddr !== undefined) effects.ask({ kind: 'dial', multiaddr: withPeer(multiaddr, peer) })
@@ -396,7 +398,7 @@ export class PeerManager implements PeerHealth {
     }
   }
 
-  /** Drops all that this node remembers about a peer. An open connection keeps its own state. */
+  /** Drops all that this node remembers about a peer, except the state of a connection to it that is still open. */
   #forget (peer: PeerId): void {
     this.#hangUpAtMs.delete(peer)
     this.#silences.forget(peer)
@@ -457,7 +459,8 @@ export class PeerManager implements PeerHealth {
       effects.ask({ kind: 'hang-up', peer })
     }
     for (const { peer, epoch, durableBatch } of asked.peerReports) {
-      // Skip an unknown peer that has disconnected since its probe. It is forgotten already, so a new record of it would never be deleted.
+      // Skip an unknown peer that has disconnected since it sent this report. `#forget` has already run for that peer, so whatever `cluster.heard`
+      // stored about it now would never be deleted.
       if (cluster.isAccepted(peer) || this.#membership.knows(peer) || cluster.isMember(peer)) cluster.heard(peer, epoch, durableBatch)
     }
     if (asked.conflict !== undefined) {

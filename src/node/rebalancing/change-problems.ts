@@ -86,8 +86,8 @@ export class ChangeProblems {
     if (isInConfiguredGroup(map, member)) return true
     const others = stayingMembers(map).filter(({ id }) => id !== member)
     const awaited = others.filter(({ id }) => this.#attendance.isAwaited(map, id, nowMs))
-    // `others` omits members that are marked as leaving. If such a member is also absent, it counts as lost. Lost members are counted separately,
-    // so that their loss does not lower `neededCount`.
+    // A lost member is one that is both marked as leaving and absent. `others` omits all leaving members, so the lost ones are added back below:
+    // losing a member must not lower `neededCount`.
     const lostCount = map.members.filter(({ id, leaving }) => leaving && !this.#attendance.isPresent(id)).length
     const neededCount = others.length + lostCount >= map.replicaCount ? map.replicaCount : others.length
     const isIrreplaceable = awaited.length < neededCount || this.#withoutSuccessor(map, member, awaited, (other) => this.#fullDisks.staysFull(other)) !== undefined ||

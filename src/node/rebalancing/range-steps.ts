@@ -35,7 +35,7 @@ export function nextSliceCommand ({ self, partition, slice: { range, sealed, map
   if (range.last > last) {
     // The map may assign this partition's surplus buckets to several other partitions. They are split off one partition at a time, rightmost first.
     const right = partitionAt(map, range.last)
-    assert(right.id !== partition, 'the last bucket of a partition that has to split must belong to another one')
+    assert(right.id !== partition, 'if a partition has to split, the map must assign its last bucket to a different partition')
     return { kind: 'split', mapEpoch, at: right.range.first, right: right.id, master: self }
   }
   if (range.last === last || merge?.sealedAt === undefined || neighbour === undefined) return undefined

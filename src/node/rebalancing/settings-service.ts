@@ -24,8 +24,9 @@ export interface SettingsServiceParts {
 
 /**
  * Runs on the coordinator (the leader of the Raft group that holds the cluster map), and decides whether an edit of a node's configuration file
- * changes the cluster's settings (`../../cluster-map/DESIGN.md`, "Files and commands"). The map lists such edits as requests, and each decision
- * replaces that whole list. So the service decides on one file at a time, and only while the group's log has no unapplied entry.
+ * changes the cluster's settings (`../../cluster-map/DESIGN.md`, "Files and commands"). The map records these edits in a list of requests.
+ * Each decision overwrites the whole list, so it must start from the latest one. The service therefore decides on one file at a time, and only
+ * while the group's log has no unapplied entry.
  */
 export class SettingsService implements SettingsSource {
   readonly #parts: SettingsServiceParts
@@ -68,7 +69,7 @@ export class SettingsService implements SettingsSource {
 
 const answerOf = (map: ClusterMap, refusal: string): SettingsAnswer => ({ epoch: map.epoch, requests: requestsOf(map), refusal })
 
-/** For each setting whose value `requests` changes, logs the new request and the request that it replaces. */
+/** Compares `requests` with the requests in `map`. For each setting that gets a new value, logs the new request and the one that it replaces. */
 export function logReplaced (log: Logger, map: ClusterMap, requests: readonly SettingRequest[]): void {
   const before = requestsOf(map)
   for (const setting of SETTING_NAMES) {

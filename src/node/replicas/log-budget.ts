@@ -3,7 +3,10 @@ import type { NodeTuning } from '../../ports/index.js'
 
 type LogTuning = Pick<NodeTuning, 'logRetainBytes' | 'logBytesMin' | 'logBytesMax'>
 
-/** For slaves that answer, all logs together may exceed their space by this share of it, while clients are slowed down. */
+/**
+ * All logs together may exceed their space (`logRetainBytes`) by this fraction. The extra space only keeps entries for slaves (Raft followers) that
+ * lag but still answer the master (Raft leader). Clients' writes are slowed down in the meantime.
+ */
 const OVERDRAFT_SHARE = 0.5
 
 /** Divides a node's disk space for logs among its replicas. */
@@ -39,7 +42,7 @@ export class LogBudget {
     return this.#tuning.logRetainBytes - this.#replicas.logBytes
   }
 
-  /** Whether logs may still grow for slaves that answer, even if `roomBytes` is used up. */
+  /** Whether logs may keep growing after `roomBytes` is used up, to hold entries that lagging slaves need. See `OVERDRAFT_SHARE`. */
   get allowsOverdraft (): boolean {
     return this.roomBytes > -OVERDRAFT_SHARE * this.#tuning.logRetainBytes
   }

@@ -13,8 +13,8 @@ export interface ReplicaListener {
 }
 
 /**
- * The listener of the system partition, which replicates the cluster map. No requests wait for it: callers see in the cluster map whether a change
- * took effect.
+ * The listener for the system partition, which replicates the cluster map. It does nothing, because no requests wait at that partition's replica:
+ * code that proposes a change to the map watches the map to see whether the change took effect.
  */
 export const noRequestsListener: ReplicaListener = {
   readReady () {},

@@ -43,7 +43,7 @@ export class Replica {
   readonly #silenceMsMax: number
   /** When to retry reading the damaged state from this disk. Infinity if the state is intact, or if only a snapshot can replace it. */
   #rereadAtMs = Infinity
-  /** The index of the last applied entry, if the next entry is a split or merge that this replica cannot carry out. Otherwise undefined. */
+  /** While this replica is stuck before a split or merge that it cannot carry out: the index of the last applied entry. Normally undefined. */
   #heldIndex: LogIndex | undefined
   #warnAtMs = -Infinity
   #anomalyAtMs = -Infinity
@@ -68,7 +68,7 @@ export class Replica {
     this.#recordsBatch = parts.commit.durable
     this.#stateBatch = parts.commit.durable
     this.#durableApplied = boot.appliedIndex
-    // A replica can start with keys but no log. It inherits them from another local replica that missed a split (`SplitAndMerge.keepSplitOff`).
+    // Keys but no log: they came from a local replica that missed a split (`SplitAndMerge.keepSplitOff`). Setting `#heldIndex` keeps them readable.
     if (boot.installing && machine.keyCount > 0) this.#heldIndex = boot.appliedIndex
     this.#group = new ReplicationGroup(options, boot, parts.random, nowMs, parts.liveness, parts.windows)
     parts.replicas.touched(this)
@@ -112,7 +112,7 @@ export class Replica {
     return this.#failure === undefined && !this.#group.isInstalling && !this.#group.isContradicted
   }
 
-  /** Whether a group that lost its quorum could recover from this replica, even if its log conflicts with a master's or reads fail temporarily. */
+  /** Whether this replica has a state for recovery after quorum loss. The state may be temporarily unreadable, or conflict with a master's log. */
   get hasState (): boolean {
     return this.isReadable || (this.#failure === undefined && this.#rereadAtMs < Infinity)
   }
@@ -142,7 +142,7 @@ export class Replica {
     if (nowMs >= this.#rereadAtMs) this.#reread()
   }
 
-  /** Called when another member falls silent or wakes this quiescent (idle) group. The group then stops relying on node-level heartbeats. */
+  /** Ends quiescence, in which an idle group relies on its nodes' heartbeats. Called when another member wakes the group or falls silent. */
   woken (wakeUp: WakeUp, nowMs: number): void {
     if (this.#failure === undefined) this.#touch().woken(wakeUp, nowMs)
   }
@@ -160,7 +160,7 @@ export class Replica {
 
   /** Commits, applies and stores the whole log, even entries that may never have had a quorum. Used when a recovery continues from this copy. */
   settle (): void {
-    if (this.#heldIndex !== undefined) this.#touch().restoreState(this.#heldIndex, this.#nowMs) // retry or skip a blocked split or merge
+    if (this.#heldIndex !== undefined) this.#touch().restoreState(this.#heldIndex, this.#nowMs) // retry the split or merge; skip it if still blocked
     this.#heldIndex = undefined
     const { lastIndex } = this.#group
     if (this.#learnCommitted(lastIndex, this.#group.termAt(lastIndex) ?? toTerm(0)) && this.#failure === undefined && !this.#group.isInstalling) this.storeAll()
@@ -228,7 +228,7 @@ export class Replica {
     if (this.#failure === undefined) this.#touch().snapshotSent(to, ok, nowMs)
   }
 
-  /** Whether a snapshot is accepted. @param keepsState whether the old state is used until the snapshot is complete */
+  /** Returns true if this replica accepts the offer. @param keepsState if true, it keeps using its old state until the snapshot is complete */
   offerSnapshot (from: MemberId, header: SnapshotHeader, keepsState: boolean, nowMs: number): boolean {
     return this.#failure === undefined && this.#refills.accepts(nowMs, this.#retention.isFull) && this.#touch().offerSnapshot(from, header, nowMs, keepsState)
   }
@@ -268,7 +268,7 @@ export class Replica {
     return this.#damaged !== undefined
   }
 
-  /** The group removed this replica at or before this committed log index. Undefined if no removal is known. */
+  /** A committed log index at or before which the group removed this replica. Undefined if no removal is known. */
   get retiredIndex (): LogIndex | undefined {
     return this.#damaged === undefined ? this.#group.retiredIndex : this.#damaged.retiredIndex
   }
@@ -389,7 +389,7 @@ export class Replica {
         return
       }
       this.#unstored.applied(entry)
-      // A split, merge or seal (which prepares a merge) is stored at once: other replicas here depend on it, and applying a later entry may fail.
+      // Store the state right after a split, merge or seal (a merge's first step): other local replicas need the result, and a later entry may fail.
       if (entry.kind === 'slice') this.store()
     }
     if (this.#unstored.isEmpty) return
@@ -422,7 +422,7 @@ export class Replica {
     })
   }
 
-  /** Called when a value is unreadable. If another replica can be the master, this one waits for a snapshot. If not, requests for the value fail. */
+  /** A value is unreadable. This replica waits for a snapshot if another replica can be the master. Otherwise requests for the value fail. */
   readFailed (reason: string): void {
     if (canBeRefilled(this.#group)) this.#failState(reason)
     else if (this.#nowMs >= this.#warnAtMs) {

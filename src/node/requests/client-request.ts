@@ -38,7 +38,10 @@ export class ClientRequest implements ReadWork, WriteWork {
   sentAtMs = 0
   /** The time at which the forwarded request is routed again if it has no answer by then. */
   resendAtMs = 0
-  /** For a forwarded read that has had no answer for a while, the receiver's `Transport.arrivedValueBytes` at the first and the latest check. */
+  /**
+   * While a forwarded read has no answer, this node checks from time to time whether large values are still arriving from `target`. These are the
+   * byte counts (`Transport.arrivedValueBytes`) at the first and the latest check.
+   */
   arrived: { readonly firstBytes: number, readonly lastBytes: number } | undefined
   retryAtMs = 0
   /** Whether the request waits only because large values of other requests are still being sent to the master. See `Unrouted.isHeldBack`. */

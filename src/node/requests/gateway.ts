@@ -19,8 +19,8 @@ import type { WorkResult } from '../replicas/pending-request.js'
 /** How long a refused request waits before it is routed again, in ms, if the refusal named no other node to try. */
 const RETRY_DELAY_MS = 20
 /**
- * After a refusal by an overloaded node, or by one whose disk is full, a request waits this many ms. With a higher value, the client waits longer
- * than necessary. With a lower one, repeated requests add to the load.
+ * How long a request waits before it is routed again, in ms, if the node that refused it is overloaded or has a full disk. With a higher value, the
+ * client waits longer than necessary. With a lower one, repeated requests add to the load.
  */
 const OVERLOAD_RETRY_DELAY_MS = 100
 /**
@@ -83,8 +83,8 @@ export class Gateway implements RequestOwner {
   /** For each partition without a replica here, the peer that last answered a request or was named as the master. */
   readonly #hints = new Map<PartitionId, PeerId>()
   /**
-   * For each partition whose replica here knows no master, the peer that last relayed a request to the master (a detour). Later requests go
-   * straight to that peer. Without this map, every request would wait for a possible election to end before trying a detour.
+   * If the replica on this node knows no master, a request first waits in case an election is in progress, and is then sent through another replica
+   * (a detour). This map has, for each such partition, the peer of the last successful detour. Later requests go to that peer without waiting.
    */
   readonly #detours = new Map<PartitionId, PeerId>()
   /** Peers that could not be reached when a request was last sent to them, and that have not connected since that attempt. */
@@ -223,8 +223,8 @@ export class Gateway implements RequestOwner {
     request.partition = this.#partitionAt(request.bucket) ?? request.partition
     request.isHeldBack = false
     const queue = this.#parts.replicas.queueAt(request.bucket)
-    // The replica on this node is skipped in two cases. If it is not a member of its Raft group yet, it does not even know the master, so all
-    // requests go to other nodes. If it is new and does not know yet how stale its state is, reads with consistency `local` go to other nodes.
+    // Two kinds of request bypass the replica on this node and go to other nodes. (1) All requests, while the replica is not a member of its Raft
+    // group yet and so does not know the master. (2) Reads with consistency `local`, while the replica is new and cannot tell how stale its state is.
     if (queue !== undefined && queue.replica.serves && queue.replica.group.isMember && !(request.consistency === 'local' && queue.isNew(nowMs))) {
       if (this.#detours.size > 0 && queue.replica.master !== undefined) this.#detours.delete(request.partition)
       if (request.write === undefined) {
@@ -258,8 +258,8 @@ export class Gateway implements RequestOwner {
   }
 
   /**
-   * Called if the replica on this node knows no master to which the request can be sent. A master may exist that only this node cannot reach. So a
-   * request that has waited longer than an election takes is sent through another replica. Once that has worked, later requests do not wait.
+   * Called if the replica on this node knows no master to send the request to. Other replicas may still know a master that this node cannot reach.
+   * So a request that has waited longer than an election takes is sent through another replica. Once that has worked, later requests do not wait.
    * @returns whether the request was sent
    */
   #detoured (request: ClientRequest, nowMs: number): boolean {
@@ -324,8 +324,8 @@ export class Gateway implements RequestOwner {
   }
 
   /**
-   * Whether the node that has the request is no longer the master, as far as this node's own replica knows. The former master may have stopped, and
-   * would then never answer.
+   * Whether the node to which the request was forwarded is no longer the master, as far as this node's own replica knows. The former master may
+   * have stopped, and would then never answer.
    */
   #waitsAtFormerMaster ({ bucket, target }: ClientRequest): boolean {
     const master = this.#parts.replicas.queueAt(bucket)?.replica.master
@@ -489,7 +489,7 @@ export class Gateway implements RequestOwner {
   }
 }
 
-/** Remembers a peer for a partition. Entries stay behind when a merge removes their partition, so `peers` is cleared when it grows too large. */
+/** Remembers a peer for a partition. A partition that a merge has removed is not deleted from `peers`, so `peers` is cleared when it is too large. */
 function remember (peers: Map<PartitionId, PeerId>, partition: PartitionId, peer: PeerId): void {
   if (peers.size >= 2 * PARTITION_COUNT_MAX && !peers.has(partition)) peers.clear()
   peers.set(partition, peer)

@@ -142,11 +142,11 @@ export class SnapshotSender {
     const { clusterId } = cluster
     if (replica === undefined || clusterId === undefined) return
     if (peer === undefined || this.#mustWait(replica, to) || this.#isLastOldCopy(replica, to)) { // `peer` is undefined if no node has joined under this member's name yet
-      replica.snapshotSent(to, false, turn.nowMs) // a failed snapshot is soon requested again
+      replica.snapshotSent(to, false, turn.nowMs) // report a failure, so that the Raft group soon asks for the snapshot again
       return
     }
     const progress = replica.beginSnapshot(to)
-    if (progress === undefined) return // still being sent: a large snapshot takes longer than the interval between two requests for it
+    if (progress === undefined) return // already being sent: the Raft group asks again after a timeout, and a large snapshot takes longer than that
     const receivers = this.#receivers.get(partition) ?? new Set()
     this.#receivers.set(partition, receivers.add(to))
     const transfer = ++this.#lastTransfer
@@ -179,7 +179,8 @@ export class SnapshotSender {
 
   /**
    * Whether a snapshot has to wait because the member accepts no more concurrent snapshots from this node. After a long absence, a member may need
-   * the states of hundreds of partitions. If they were all sent and refused, each would be retried only after a growing delay.
+   * the states of hundreds of partitions. If they were all sent at once, the member would refuse most of them, and each refused one would be
+   * retried only after a growing delay.
    */
   #mustWait ({ partition, machine: { storedBytes } }: Replica, to: MemberId): boolean {
     const waiting = this.#waiting.get(to) ?? new Set()
