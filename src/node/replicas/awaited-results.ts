@@ -2,7 +2,7 @@ import { assert } from '../../base/index.js'
 import type { PeerId } from '../../base/index.js'
 import type { AppliedCommand } from '../../kv/index.js'
 import { failed } from './pending-request.js'
-import type { WorkResult, WriteWork } from './pending-request.js'
+import type { RequestResult, PendingWrite } from './pending-request.js'
 
 const ASKED_AGAIN = failed('mastership_lost', 'the same write was sent again, and the answer goes to the later request')
 const LATE = failed('mastership_lost', 'the deadline passed before a quorum had the write')
@@ -13,7 +13,7 @@ const LATE = failed('mastership_lost', 'the deadline passed before a quorum had 
  * replica stops being the partition's master (Raft leader).
  */
 export class AwaitedResults {
-  readonly #byPeer = new Map<PeerId, Map<number, WriteWork>>()
+  readonly #byPeer = new Map<PeerId, Map<number, PendingWrite>>()
 
   /** How many writes wait for their results. */
   get count (): number {
@@ -23,7 +23,7 @@ export class AwaitedResults {
   }
 
   /** Whether a write with the same command is waiting here, which means that the command is already in the log. */
-  has ({ peer, sequence, generation }: WriteWork): boolean {
+  has ({ peer, sequence, generation }: PendingWrite): boolean {
     return this.#byPeer.get(peer)?.get(sequence)?.generation === generation
   }
 
@@ -31,7 +31,7 @@ export class AwaitedResults {
    * Adds a write, which will get the result of its command. If an earlier write still waits for the same command, the earlier write is settled
    * without the result.
    */
-  add (work: WriteWork): void {
+  add (work: PendingWrite): void {
     let works = this.#byPeer.get(work.peer)
     if (works === undefined) {
       works = new Map()
@@ -52,7 +52,7 @@ export class AwaitedResults {
     if (work?.generation === generation) this.#settle(work, result.kind === 'misrouted' ? failed('misrouted', misrouted) : { kind: 'result', result })
   }
 
-  #settle (work: WriteWork, result: WorkResult): void {
+  #settle (work: PendingWrite, result: RequestResult): void {
     const works = this.#byPeer.get(work.peer)
     const isPresent = works?.delete(work.sequence) === true
     assert(isPresent, 'a write that is being settled must still be waiting')
@@ -67,7 +67,7 @@ export class AwaitedResults {
     }
   }
 
-  settleAll (result: WorkResult): void {
+  settleAll (result: RequestResult): void {
     const all = [...this.#byPeer.values()]
     this.#byPeer.clear()
     for (const works of all) for (const work of works.values()) work.settle(result)

@@ -4,14 +4,14 @@ import type { CommandResult, KvFailureCode, WriteOperation } from '../../../prot
 import { DiskError } from '../../ports/index.js'
 
 /** A replica's answer to a request. `ageMsMax` is an upper bound on how stale the value is, in ms. */
-export type WorkResult =
+export type RequestResult =
   | { readonly kind: 'result', readonly result: CommandResult }
   | { readonly kind: 'value', readonly value: Uint8Array, readonly revision: Revision, readonly ageMsMax: number }
   | { readonly kind: 'missing', readonly revision: Revision, readonly ageMsMax: number }
   | { readonly kind: 'failed', readonly code: KvFailureCode, readonly master: MemberId | undefined, readonly reason: string }
 
 /** A client's write, to be run by the partition's master. The client can be on any node. `settle` is called exactly once, with the answer. */
-export interface WriteWork {
+export interface PendingWrite {
   /** The hash bucket of the key. */
   readonly bucket: Bucket
   /** The node to which the client sent the write. `peer`, `generation` and `sequence` together identify the write, even if it is sent again. */
@@ -22,18 +22,18 @@ export interface WriteWork {
   readonly floor: number
   readonly operation: WriteOperation
   readonly deadlineMs: number
-  settle (result: WorkResult): void
+  settle (result: RequestResult): void
 }
 
 /** One read at a replica. `settle` is called exactly once, with the answer. */
-export interface ReadWork {
+export interface PendingRead {
   readonly bucket: Bucket
   readonly key: Uint8Array
   readonly deadlineMs: number
-  settle (result: WorkResult): void
+  settle (result: RequestResult): void
 }
 
-export function failed (code: KvFailureCode, reason: string, master?: MemberId): WorkResult {
+export function failed (code: KvFailureCode, reason: string, master?: MemberId): RequestResult {
   return { kind: 'failed', code, master, reason }
 }
 
@@ -44,7 +44,7 @@ export const MOVED = 'the key has moved to another partition, or is about to mov
  * Fails a request whose key cannot be read from the disk, and reports the damage to the replica.
  * @throws `error` itself, unless it comes from the disk or from a damaged record
  */
-export function failUnreadable (work: WriteWork | ReadWork, error: unknown, replica: { readFailed (reason: string): void }): void {
+export function failUnreadable (work: PendingWrite | PendingRead, error: unknown, replica: { readFailed (reason: string): void }): void {
   if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error
   work.settle(failed('storage_failed', error.message))
   replica.readFailed(error.message)

@@ -5,7 +5,7 @@ import type { LargeWrites } from './large-writes.js'
 import type { Replica } from './replica.js'
 import type { ReplicaListener } from './replica-listener.js'
 import { failed, failUnreadable, MOVED } from './pending-request.js'
-import type { ReadWork, WorkResult, WriteWork } from './pending-request.js'
+import type { PendingRead, RequestResult, PendingWrite } from './pending-request.js'
 import { WriteProposer } from './write-proposer.js'
 
 const NO_STATE = 'this replica is being installed or has stopped'
@@ -23,15 +23,15 @@ const READ_WAIT_MS_MAX = 1000
 const READ_AGE_MS_MAX = 5000
 
 /** Reads that share one read index, which was requested at `askedMs`. */
-interface PendingReads {
+interface ReadBatch {
   readonly id: number
   readonly askedMs: number
-  reads: readonly ReadWork[]
+  reads: readonly PendingRead[]
 }
 
 /** A read that is ready, but waits for a later turn (pass of the main loop) because this turn's byte budget for reads is used up. */
 interface PostponedRead {
-  readonly work: ReadWork
+  readonly work: PendingRead
   /** For a linearizable read, the replica's applied index when the read was postponed: at least the read index. Undefined for a local read. */
   readonly appliedIndex: LogIndex | undefined
 }
@@ -56,13 +56,13 @@ export class RequestQueue implements ReplicaListener {
   #replica: Replica | undefined
   readonly #owner: RequestQueueOwner
   readonly #writes: WriteProposer
-  #reads: ReadWork[] = []
+  #reads: PendingRead[] = []
   readonly #postponed: PostponedRead[] = []
   /**
    * Oldest first, which is also the order of their answers. This is not a Map: when V8 rehashes a Map, it links the old hash table to the new one,
    * and that chain keeps answered requests in memory until the next full garbage collection.
    */
-  #pendingReads: PendingReads[] = []
+  #pendingReads: ReadBatch[] = []
   #nextReadId = 1
   /** The time at which a read last gave up after it had waited for `READ_WAIT_MS_MAX`. */
   #lateReadMs = -Infinity
@@ -105,7 +105,7 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /** Queues a write. If this replica is not the master, the write is refused at the end of the turn. */
-  write (work: WriteWork): void {
+  write (work: PendingWrite): void {
     this.#writes.add(work)
     this.#owner.busy(this)
   }
@@ -120,7 +120,7 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /** Queues a linearizable read. */
-  read (work: ReadWork): void {
+  read (work: PendingRead): void {
     this.#reads.push(work)
     this.#owner.busy(this)
   }
@@ -138,13 +138,13 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /** Answers a read from this replica's applied state: immediately, unless this turn's byte budget for reads is used up. */
-  readLocal (work: ReadWork, nowMs: number): void {
+  readLocal (work: PendingRead, nowMs: number): void {
     if (!this.replica.serves || this.isNew(nowMs)) work.settle(failed('misrouted', NO_STATE))
     else if (this.#owner.readRoomBytes > 0) this.#answer(work, this.ageMsMax(nowMs))
     else this.#postpone(work, undefined)
   }
 
-  #postpone (work: ReadWork, appliedIndex: LogIndex | undefined): void {
+  #postpone (work: PendingRead, appliedIndex: LogIndex | undefined): void {
     this.#postponed.push({ work, appliedIndex })
     this.#owner.busy(this)
   }
@@ -245,11 +245,11 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /** Removes and returns the reads that wait for the read index `id`. There are none if they have given up. */
-  #takeReads (id: number): readonly ReadWork[] {
+  #takeReads (id: number): readonly PendingRead[] {
     const pending = this.#pendingReads
-    if (pending[0]?.id === id) return (pending.shift() as PendingReads).reads
+    if (pending[0]?.id === id) return (pending.shift() as ReadBatch).reads
     const at = pending.findIndex((each) => each.id === id)
-    return at < 0 ? [] : (pending.splice(at, 1)[0] as PendingReads).reads
+    return at < 0 ? [] : (pending.splice(at, 1)[0] as ReadBatch).reads
   }
 
   mastershipLost (): void {
@@ -264,7 +264,7 @@ export class RequestQueue implements ReplicaListener {
     this.#settleAll(failed('misrouted', 'the replica has moved to another node'))
   }
 
-  #settleAll (answer: WorkResult): void {
+  #settleAll (answer: RequestResult): void {
     const reads = [...this.#reads, ...this.#postponed.splice(0).map(({ work }) => work), ...this.#pendingReads.flatMap(({ reads }) => reads)]
     const writes = this.#writes.takeWaiting()
     this.#reads = []
@@ -275,7 +275,7 @@ export class RequestQueue implements ReplicaListener {
   }
 
   /** Answers a read. While it waited for its read index, its key may have moved to another partition. */
-  #answer (work: ReadWork, ageMsMax: number): void {
+  #answer (work: PendingRead, ageMsMax: number): void {
     if (!this.replica.serves) { // the previous read has found the state to be damaged
       work.settle(failed('misrouted', NO_STATE))
       return

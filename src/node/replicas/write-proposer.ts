@@ -8,7 +8,7 @@ import type { KvMachine } from '../state-machines/kv-machine.js'
 import { AwaitedResults } from './awaited-results.js'
 import type { LargeWrites } from './large-writes.js'
 import { failed, failUnreadable, MOVED } from './pending-request.js'
-import type { WorkResult, WriteWork } from './pending-request.js'
+import type { RequestResult, PendingWrite } from './pending-request.js'
 import type { Replica } from './replica.js'
 
 /** The maximum number of commands in one log entry. */
@@ -37,7 +37,7 @@ interface WriteLimits {
 export class WriteProposer {
   readonly #queue: ProposingQueue
   readonly #limits: WriteLimits
-  #writes: WriteWork[] = []
+  #writes: PendingWrite[] = []
   readonly #proposed = new AwaitedResults()
 
   constructor (queue: ProposingQueue, limits: WriteLimits) {
@@ -55,12 +55,12 @@ export class WriteProposer {
     return this.#proposed.count
   }
 
-  add (work: WriteWork): void {
+  add (work: PendingWrite): void {
     this.#writes.push(work)
   }
 
   /** Removes and returns the writes that are not in the log yet. The caller has to answer them. */
-  takeWaiting (): readonly WriteWork[] {
+  takeWaiting (): readonly PendingWrite[] {
     const writes = this.#writes
     this.#writes = []
     return writes
@@ -83,7 +83,7 @@ export class WriteProposer {
   /** Proposes one log entry of waiting writes. @returns false if the writes have to wait, because mastership is being handed over */
   #proposeSome (nowMs: number): boolean {
     const { replica } = this.#queue
-    const taken: WriteWork[] = []
+    const taken: PendingWrite[] = []
     const origins = new Map<PeerId, { peer: PeerId, generation: Generation, floor: number, commands: Command[] }>()
     const { hasRoom, needsFullLog } = replica.group
     let bytes = 0
@@ -133,7 +133,7 @@ export class WriteProposer {
    * key's old value cannot be read.
    * @returns false if the write needs a log entry
    */
-  #settledEarly (work: WriteWork, hasRoom: boolean, needsFullLog: boolean): boolean {
+  #settledEarly (work: PendingWrite, hasRoom: boolean, needsFullLog: boolean): boolean {
     const result = this.#queue.machine.lookup(work.peer, work.generation, work.sequence)
     if (result !== undefined) {
       work.settle({ kind: 'result', result })
@@ -162,7 +162,7 @@ export class WriteProposer {
    * Whether a write deletes a stored key. Such writes are let through even if a slave's log is full. They may be the only way to make a snapshot fit
    * on that slave's disk, and there can only be as many of them as there are keys.
    */
-  #shrinksState ({ bucket, operation }: WriteWork): boolean {
+  #shrinksState ({ bucket, operation }: PendingWrite): boolean {
     try {
       return operation.op === 'delete' && this.#queue.machine.read(bucket, operation.key) !== undefined
     } catch (error) {
@@ -175,7 +175,7 @@ export class WriteProposer {
    * Reads the old value before a write is proposed, and fails the write if the disk cannot read it. Called only if this replica is the only voter. No
    * other replica could then repair it with a snapshot, so a logged write that cannot be applied would stop the whole partition.
    */
-  #failedUnread (work: WriteWork): boolean {
+  #failedUnread (work: PendingWrite): boolean {
     try {
       this.#queue.machine.prepare(work.bucket, work.operation.key)
       return false
@@ -206,7 +206,7 @@ export class WriteProposer {
   }
 
   /** Gives this answer to all writes that are in the log and have no result yet. */
-  settleProposed (answer: WorkResult): void {
+  settleProposed (answer: RequestResult): void {
     this.#proposed.settleAll(answer)
   }
 }

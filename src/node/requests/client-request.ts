@@ -2,7 +2,7 @@ import { assert, toRevision } from '../../base/index.js'
 import type { Bucket, Generation, PartitionId, PeerId } from '../../base/index.js'
 import type { CommandResult, Consistency, KvResponseMessage, WriteOperation } from '../../../protocols/kv/index.js'
 import type { AnswerCallback, KvAnswer } from '../../ports/index.js'
-import type { ReadWork, WorkResult, WriteWork } from '../replicas/pending-request.js'
+import type { PendingRead, RequestResult, PendingWrite } from '../replicas/pending-request.js'
 
 /** How long a request waits for a master to be found before it is sent through another node, in ms. Longer than an election takes. */
 const DETOUR_AFTER_MS = 1000
@@ -14,11 +14,11 @@ export interface RequestOwner {
   /** The lowest sequence number among the gateway's unanswered writes. */
   readonly floor: number
   /** A replica on this or another node has answered. */
-  settled (request: ClientRequest, result: WorkResult): void
+  settled (request: ClientRequest, result: RequestResult): void
 }
 
 /** A client's request in progress. It is answered exactly once. */
-export class ClientRequest implements ReadWork, WriteWork {
+export class ClientRequest implements PendingRead, PendingWrite {
   readonly key: Uint8Array
   readonly bucket: Bucket
   /** The partition that had the key when the request was last routed. It may change while the request waits, because partitions split and merge. */
@@ -107,13 +107,13 @@ export class ClientRequest implements ReadWork, WriteWork {
     return this.write
   }
 
-  settle (result: WorkResult): void {
+  settle (result: RequestResult): void {
     this.#gateway.settled(this, result)
   }
 }
 
 /** Converts a replica's answer into the answer for the client. */
-export function toAnswer (result: Exclude<WorkResult, { kind: 'failed' }>, request: ClientRequest): KvAnswer {
+export function toAnswer (result: Exclude<RequestResult, { kind: 'failed' }>, request: ClientRequest): KvAnswer {
   switch (result.kind) {
     case 'value': return { kind: 'value', value: result.value, revision: result.revision, ageMsMax: result.ageMsMax }
     case 'missing': return { kind: 'missing', ageMsMax: result.ageMsMax }

@@ -14,7 +14,7 @@ import { Deadlines } from './deadlines.js'
 import { ForwardedRequests } from './forwarded-requests.js'
 import { SequenceWindow } from './sequence-window.js'
 import { UnroutedRequests } from './unrouted-requests.js'
-import type { WorkResult } from '../replicas/pending-request.js'
+import type { RequestResult } from '../replicas/pending-request.js'
 
 /** How long a refused request waits before it is routed again, in ms, if the refusal named no other node to try. */
 const RETRY_DELAY_MS = 20
@@ -371,13 +371,13 @@ export class Gateway implements RequestOwner {
   }
 
   /** A replica on this or another node has answered. */
-  settled (request: ClientRequest, result: WorkResult): void {
+  settled (request: ClientRequest, result: RequestResult): void {
     if (request.stage === 'done') return
     if (result.kind === 'failed') this.#refused(request, result)
     else this.#finish(request, toAnswer(result, request))
   }
 
-  #refused (request: ClientRequest, result: WorkResult & { kind: 'failed' }): void {
+  #refused (request: ClientRequest, result: RequestResult & { kind: 'failed' }): void {
     const { code, reason, master } = result
     const isWrite = request.write !== undefined
     const mayAnswer = !request.uncertain

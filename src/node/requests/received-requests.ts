@@ -10,7 +10,7 @@ import type { Gateway } from './gateway.js'
 import { RelayedWrites } from './relayed-writes.js'
 import type { ReplicaSet } from '../replicas/replica-set.js'
 import { failed } from '../replicas/pending-request.js'
-import type { ReadWork, WorkResult, WriteWork } from '../replicas/pending-request.js'
+import type { PendingRead, RequestResult, PendingWrite } from '../replicas/pending-request.js'
 
 /** The parts of the node that `ReceivedRequests` needs. */
 export interface ReceivedRequestsParts {
@@ -62,7 +62,7 @@ export class ReceivedRequests {
     const { id } = request
     this.#waiting++
     let isSettled = false
-    const settle = (result: WorkResult): void => {
+    const settle = (result: RequestResult): void => {
       assert(!isSettled, 'a forwarded request is answered once')
       isSettled = true
       this.#waiting--
@@ -102,17 +102,17 @@ export class ReceivedRequests {
           return
         }
       }
-      const work: WriteWork = { bucket, peer: origin, generation, sequence: command.sequence, floor, operation: command.write, deadlineMs, settle }
+      const work: PendingWrite = { bucket, peer: origin, generation, sequence: command.sequence, floor, operation: command.write, deadlineMs, settle }
       queue.write(work)
       return
     }
-    const work: ReadWork = { bucket, key, deadlineMs, settle }
+    const work: PendingRead = { bucket, key, deadlineMs, settle }
     if (request.consistency === 'local') queue.readLocal(work, nowMs)
     else if (queue.sendsReadsToMaster(nowMs)) settle(failed('not_master', 'this replica does not keep up', queue.replica.master))
     else queue.read(work)
   }
 }
 
-function toResponse (id: number, result: WorkResult): KvResponseMessage {
+function toResponse (id: number, result: RequestResult): KvResponseMessage {
   return { id, ...result }
 }

@@ -3,14 +3,14 @@ import type { KvRequestMessage, KvResponseMessage } from '../../../protocols/kv/
 import type { Outbox } from '../connections/outbox.js'
 import type { Gateway } from './gateway.js'
 import { failed } from '../replicas/pending-request.js'
-import type { WorkResult } from '../replicas/pending-request.js'
+import type { RequestResult } from '../replicas/pending-request.js'
 
 type WriteRequest = KvRequestMessage & { readonly op: 'write' }
 
 interface WaitingWrite {
   readonly master: PeerId
   readonly deadlineMs: number
-  settle (result: WorkResult): void
+  settle (result: RequestResult): void
 }
 
 /**
@@ -27,7 +27,7 @@ export class RelayedWrites {
     this.#gateway = gateway
   }
 
-  relay (request: WriteRequest, master: PeerId, deadlineMs: number, settle: (result: WorkResult) => void): void {
+  relay (request: WriteRequest, master: PeerId, deadlineMs: number, settle: (result: RequestResult) => void): void {
     const id = this.#gateway.nextId()
     this.#waiting.set(id, { master, deadlineMs, settle })
     this.#outbox.kv(master, { kind: 'request', request: { ...request, id } })
