@@ -26,6 +26,8 @@ interface Request {
   /** When the request was answered; Infinity as long as its outcome is unknown. */
   endUs: number
   isRefused: boolean
+  /** Whether the node has logged that this edit has to wait. */
+  wasPostponed?: boolean
 }
 
 /** Whether a request is new or only repeats an earlier edit. `open` means that this depends on the order of requests that overlap in time. */
@@ -70,6 +72,7 @@ export class SettingsWatch {
     if (fields?.['outcome'] === undefined) return
     const request = this.#requests.findLast((each) => each.node === node && each.before !== undefined && each.setting === fields['setting'])
     if (request?.endUs === Infinity) request.endUs = this.#world.events.nowUs
+    if (request !== undefined && fields['outcome'] === 'waiting') request.wasPostponed = true
   }
 
   /** An operator runs `gokeydb scale`. @returns a function to call once the command is known to be done or known to be refused */
@@ -117,9 +120,13 @@ export class SettingsWatch {
     const requests = this.#requests.filter((request) => request.setting === setting && !request.isRefused)
     const standings = new Map<Request, Standing>()
     for (const request of requests) standings.set(request, standingOf(request, requests, standings))
-    // A cancellation may have reverted any earlier request, and a leaving node may be gone before it can retry its postponed edit.
+    // A leaving node may be gone before it can retry its postponed edit. An earlier postponed edit that it has replaced is not carried out either.
+    const mayBeAbandoned = (request: Request): boolean => request.before !== undefined && this.#leaving.has(request.node)
+    const mayBeReplaced = (request: Request): boolean => request.wasPostponed === true &&
+      requests.some((other) => other.wasPostponed === true && other.endUs > request.beginUs && mayBeAbandoned(other))
+    // A cancellation may have reverted any earlier request.
     const isCertain = (request: Request): boolean => standings.get(request) === 'new' && request.endUs < Infinity &&
-      !(request.before !== undefined && this.#leaving.has(request.node)) && [...this.#cancellations].every(({ endUs }) => endUs < request.beginUs)
+      !mayBeAbandoned(request) && !mayBeReplaced(request) && [...this.#cancellations].every(({ endUs }) => endUs < request.beginUs)
     const newest = requests.filter((request) => standings.get(request) !== 'repeated' && !requests.some((later) => later.beginUs > request.endUs && isCertain(later)))
     if (newest.some((request) => isFollowed(request, map))) return undefined
     const found = setting === 'partitions' ? map.partitions.length : map.replicas ?? JSON.stringify(map.partitions.map(({ replicas }) => replicas))
