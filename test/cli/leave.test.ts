@@ -80,7 +80,7 @@ suite('gokeydb leave', ({ test }) => {
 
   test('a name is not reported as free if a new node is waiting for it', async () => {
     const name = { name: 'b c', peer: '', memberId: 5, replicas: 3, leaving: false }
-    for (const [health, last] of [['alive', /^b c is lost, and a new node with its name is waiting/], ['dead', /^for a node with another name/]] as const) {
+    for (const [health, last] of [['alive', /^b c is lost, and a new node with its name is waiting/], ['dead', /^to give its copies to a node with another name/]] as const) {
       await answeringInTurn([stays, leaving, members(name, { name: 'b c', peer: 'P3', memberId: null, health })], async (url) => {
         expect.match((await said(url, 'b c')).pop() ?? '', last)
       })
