@@ -17,7 +17,7 @@ export function readLogLine (line: string): LogLine | undefined {
   }
   const level = parsed['level']
   if (level !== 'warn' && level !== 'error') return undefined
-  const { message, msg, time, ts, level: _level, node, name, ...fields } = parsed
+  const { message, msg, time, ts, level: _level, node, ...fields } = parsed
   const text = typeof message === 'string' ? message : typeof msg === 'string' ? msg : ''
   const rest = Object.entries(fields)
     .filter(([, value]) => typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean')

@@ -74,6 +74,7 @@ suite('a log file', ({ test, before, after }) => {
 suite('a log line', ({ test }) => {
   for (const [line, shown] of [
     ['{"time":"2026","level":"warn","msg":"slow","ms":5,"peers":["a"],"ok":true}', { level: 'warn', message: 'slow ms=5 ok=true' }],
+    ['{"level":"warn","msg":"a node cannot be reached","name":"node1"}', { level: 'warn', message: 'a node cannot be reached name=node1' }],
     ['{"level":"error","message":"broken"}', { level: 'error', message: 'broken' }],
     ['{"level":"info","msg":"x"}', undefined],
     ['{"level":"warn"', undefined],
