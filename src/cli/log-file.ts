@@ -1,5 +1,5 @@
-import { closeSync, fstatSync, mkdirSync, openSync, renameSync, writeSync } from 'node:fs'
-import { join } from 'node:path'
+import { closeSync, existsSync, fstatSync, mkdirSync, openSync, renameSync, writeSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
 
 /** A log file that would exceed this size is renamed to `log.1.jsonl`, replacing the previous one. */
 export const LOG_SIZE_BYTES_MAX = 10 * 1024 * 1024
@@ -53,10 +53,21 @@ export class RotatingLogFile implements LogFile {
   }
 
   #open (): number {
-    mkdirSync(this.#directory, { recursive: true })
+    makeDirectory(resolve(this.#directory))
     const descriptor = openSync(join(this.#directory, 'log.jsonl'), 'a')
     this.#descriptor = descriptor
     this.#sizeBytes = fstatSync(descriptor).size
     return descriptor
+  }
+}
+
+/** Creates a directory and its missing parents. The recursive `mkdirSync` of Node.js would never return for a path under /proc. */
+function makeDirectory (path: string): void {
+  if (existsSync(path)) return
+  if (dirname(path) !== path) makeDirectory(dirname(path))
+  try {
+    mkdirSync(path)
+  } catch (problem) {
+    if (!existsSync(path)) throw problem // otherwise a node has just created it
   }
 }

@@ -1,4 +1,4 @@
-import { mkdir, open, rename } from 'node:fs/promises'
+import { mkdir, open, rename, stat } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 
 /** Makes a directory's entries durable: syncing a new file does not make its name durable. */
@@ -12,16 +12,21 @@ export async function syncDirectory (directory: string): Promise<void> {
   }
 }
 
-/** Creates a directory and its missing parents, durably. */
+/**
+ * Creates a directory and its missing parents, durably. It does not use the recursive `mkdir` of Node.js, which never returns if the system answers
+ * ENOENT although the parent exists, as it does under /proc.
+ */
 export async function makeDirectory (directory: string): Promise<void> {
-  const first = await mkdir(directory, { recursive: true })
-  if (first === undefined) return
-  const outermost = dirname(resolve(first))
-  for (let path = dirname(resolve(directory)); ; path = dirname(path)) {
-    await syncDirectory(path)
-    if (path === outermost || path === dirname(path)) return
-  }
+  if (await isDirectory(directory)) return
+  const parent = dirname(resolve(directory))
+  if (parent !== resolve(directory)) await makeDirectory(parent)
+  await mkdir(directory).catch(async (thrown: unknown) => {
+    if (!await isDirectory(directory)) throw thrown // otherwise another node has just created it
+  })
+  await syncDirectory(parent)
 }
+
+const isDirectory = (path: string): Promise<boolean> => stat(path).then((found) => found.isDirectory(), () => false)
 
 /** Writes a small file atomically: after a power failure it is either complete or absent. */
 export async function writeFileDurably (path: string, text: string): Promise<void> {

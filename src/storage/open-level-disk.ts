@@ -41,7 +41,7 @@ export async function openLevelDisk (directory: string, chosen: Partial<LevelDis
   }
 }
 
-/** The codes with which the system refuses to write. On a read-only file system, a recursive `mkdir` of Node.js reports ENOENT instead of EROFS. */
+/** The codes with which the system refuses to write. Under /proc, `mkdir` reports ENOENT. */
 const NOT_WRITABLE = ['EROFS', 'EACCES', 'EPERM', 'ENOENT']
 
 /** Creates the data directory if it is missing, and checks that this process may write in it. */

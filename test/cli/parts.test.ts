@@ -9,7 +9,7 @@ import { RotatingLogFile } from '../../src/cli/log-file.js'
 import { readLogLine, RepetitionFilter } from '../../src/cli/log-line.js'
 import { formatProblem } from '../../src/config/index.js'
 import { SAMPLE } from '../config/sample.js'
-import { expect, suite } from '../harness.js'
+import { expect, skipped, suite } from '../harness.js'
 
 suite('lines of a stream', ({ test }) => {
   const split = (...chunks: string[]): string[] => {
@@ -68,6 +68,13 @@ suite('a log file', ({ test, before, after }) => {
     log.append('b')
     expect.is(reasons.length, 1)
     expect.match(reasons[0] ?? '', 'ENOTDIR')
+  })
+
+  test('reports a directory under /proc at once', () => {
+    if (process.platform !== 'linux') return skipped('only Linux has /proc')
+    const reasons: string[] = []
+    new RotatingLogFile('/proc/d/e', (reason) => { reasons.push(reason) }).append('a')
+    expect.match(reasons.join(), 'mkdir')
   })
 })
 

@@ -228,6 +228,11 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
     }
   })
 
+  test('a directory under /proc is refused at once', async () => {
+    if (process.platform !== 'linux') return skipped('only Linux has /proc')
+    expect.match((await refusal('/proc/d/e')).message, /\/proc\/d\/e cannot be created: .* choose another one with --data/)
+  })
+
   test('a path that is not a directory is refused without a crash', async () => {
     writeFileSync(join(directory, 'file'), '')
     const failure = await refusal(join(directory, 'file'))
