@@ -40,7 +40,9 @@ export interface LeaveIo {
  */
 export async function leaveCluster (url: string, name: string | undefined, io: LeaveIo): Promise<void> {
   let node = clientFor(url, name ?? 'NAME')
-  const leavingMemberId = (await membersOf(node)).find((each) => name === undefined ? each.self === true : each.name === name)?.memberId
+  const listed = await node.members<Member>()
+  if (name === undefined) checkAdmitted(listed, url.replace('http://', ''))
+  const leavingMemberId = listed.filter(isAdmitted).find((each) => name === undefined ? each.self === true : each.name === name)?.memberId
   const query = name === undefined ? '' : `&member=${encodeURIComponent(name)}`
   const { status, body } = await node.ask(`/v1/cluster/leave?timeout=${DECISION_MS_MAX}${query}`, 'POST', 2 * DECISION_MS_MAX)
   const member = isObject(body) ? body['member'] : undefined
@@ -125,8 +127,20 @@ async function checkCoordinator (node: NodeClient, member: string): Promise<void
   if (status === 503) throw new Error(`${member} is still a member: its leave waits until the cluster has a coordinator again; "gokeydb members" shows what to do`)
 }
 
-/** Returns only members that the cluster map lists. Other peers were not admitted to the cluster, so their names cannot be trusted. */
-const membersOf = async (node: NodeClient): Promise<readonly Member[]> =>
-  (await node.members<Member>()).filter(isAdmitted)
+/**
+ * Checks that the asked node is a member. The node's own refusal says "try again", which is wrong for a node that waits to replace a lost member:
+ * once it is admitted, the same command makes the new node leave.
+ * @throws {Error} if it is not a member; the message names the next command
+ */
+function checkAdmitted (peers: readonly Member[], address: string): void {
+  const self = peers.find((each) => each.self === true)
+  if (self?.memberId !== null) return
+  const { name } = self
+  const isSuccessor = peers.some((each) => each.name === name && isAdmitted(each) && each.peer !== '' && isUnreachable(each.health ?? ''))
+  throw new Error(isSuccessor
+    ? `this node is not a member yet: it waits to replace the old ${name}, which cannot be reached; if the old one is lost for good: gokeydb leave ${address} -node=${name}`
+    : `${name} is not a member, so it has nothing to hand over: just stop its process. To see why it is not a member: gokeydb members ${address}`)
+}
 
+/** Whether the cluster map lists a peer. Other peers were not admitted to the cluster, so their names cannot be trusted. */
 const isAdmitted = ({ memberId }: Member): boolean => typeof memberId === 'number'

@@ -46,6 +46,16 @@ suite('gokeydb leave', ({ test }) => {
     expect.match(lines[1] ?? '', /^other is no longer a member/)
   })
 
+  test('without a name in the command, a node that is not a member is not asked to leave, and the next command is named', async () => {
+    for (const [health, next] of [['dead', 'leave ADDRESS -node=c'], ['alive', 'members ADDRESS']] as const) {
+      const listed = [{ name: 'c', peer: 'new', memberId: null, self: true, health: 'alive' }, { name: 'c', peer: 'old', memberId: 3, health }]
+      const asked = await answeringInTurn([[200, { members: listed }]], async (url) => {
+        expect.is((await said(url)).join().replace(url.replace('http://', ''), 'ADDRESS').split(': gokeydb ')[1], next)
+      })
+      expect.equal(asked, ['GET /v1/members'])
+    }
+  })
+
   test('a dead member is declared lost', async () => {
     await answeringInTurn([stays, leaving, members({ name: 'b c', peer: 'P2', memberId: 2, health: 'dead', replicas: 3, leaving: true }), members()], async (url) => {
       expect.equal(await said(url, 'b c'), ['b c is declared lost: the cluster no longer waits for it', 'b c: 3 partitions still list it as a replica', 'b c is no longer a member', REPLACE])
