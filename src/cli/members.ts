@@ -1,5 +1,6 @@
 import { SETTINGS } from '../config/index.js'
 import { adviceOf, fullDiskAdvice, isUnreachable } from './advice.js'
+import type { AdvisedStatus } from './advice.js'
 import { NodeClient, isObject } from './ask-node.js'
 import { alignedText, durationText, jsonText, sizeText, UNKNOWN } from './text.js'
 
@@ -46,7 +47,8 @@ export async function membersText (url: string, { json }: { readonly json: boole
   const node = new NodeClient(url, 'members', json ? ['--json'] : [])
   const members = await node.members<Member>('?verbose')
   const { body } = await node.ask('/status')
-  const advice = [...notesOf(members), ...adviceOf(members, isObject(body) ? body : {}, url.replace('http://', ''))]
+  const status = isObject(body) ? body : {}
+  const advice = [...notesOf(members), ...adviceOf(members, status, url.replace('http://', '')), ...await olderFileAdvice(node, status)]
   if (json) return jsonText({ members, advice })
   return `${renderMembers(members)}${advice.length === 0 ? '' : `\n${advice.join('\n')}\n`}`
 }
@@ -65,6 +67,18 @@ function notesOf (members: readonly Member[]): string[] {
     ...unaskedCount === 0 ? [] : [`the node skipped ${unaskedCount} of the members to save connections and time: run this command again to ask more of them`],
     ...others.filter(({ room }) => room === 'short' || room === 'none').map(({ name }) => fullDiskAdvice(name))
   ]
+}
+
+/**
+ * Returns the asked node's advice on which member to restart, if its configuration file places copies on it and the cluster follows an older file.
+ * Such a node can be ready. Its status then has no reasons, and only its readiness checks have the advice.
+ */
+async function olderFileAdvice (node: NodeClient, { reasons = [] }: AdvisedStatus): Promise<string[]> {
+  const isAdvice = (text: unknown): text is string => typeof text === 'string' && text.includes('the cluster follows an older file')
+  if (reasons.some(isAdvice)) return []
+  const { body } = await node.ask('/readyz?verbose')
+  const checks: readonly unknown[] = isObject(body) && Array.isArray(body['checks']) ? body['checks'] : []
+  return checks.map((check) => isObject(check) ? check['detail'] : undefined).filter(isAdvice).slice(0, 1)
 }
 
 function diskText ({ room, freeBytes }: Member): string {

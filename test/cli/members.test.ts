@@ -67,6 +67,15 @@ suite('gokeydb members', ({ test }) => {
     })
   })
 
+  test('names the member to restart once, if the cluster follows an older file, whether the asked node is ready or not', async () => {
+    const detail = 'the cluster follows an older file; restart a' // test/node/succession.test.ts checks that the node uses these first words
+    for (const reasons of [[], [`copies: ${detail}`]]) {
+      await answered(200, JSON.stringify({ members: [MEMBER], reasons, checks: [{ detail: 'running' }, { detail }] }), async (url) => {
+        expect.equal((await membersText(url)).match(/restart a|running/g), ['restart a'])
+      })
+    }
+  })
+
   test('says so if the asked node runs an older version', async () => {
     const old = { ...MEMBER, answer: undefined, version: undefined, ready: undefined, room: undefined, freeBytes: undefined }
     await answered(200, JSON.stringify({ members: [old] }), async (url) => {

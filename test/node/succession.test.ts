@@ -136,7 +136,7 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
     world.start('d')
     expect.ok(await world.until(() => d.driver?.readiness().ready === true, 20_000), 'it is a member')
     expect.is(copiesOf(world, 'd'), 0)
-    expect.match(d.driver?.readiness().checks.map(({ detail }) => detail).join() ?? '', /copy the new file to a, .* gokeydb -config=FILE -node=a/)
+    expect.match(d.driver?.readiness().checks.map(({ detail }) => detail).join() ?? '', /the cluster follows an older file; .* copy the new file to a, .* gokeydb -config=FILE -node=a/)
     world.node('a').origin = d.origin
     world.crash('a')
     world.start('a')
