@@ -113,6 +113,20 @@ suite('the replacement of a machine that was lost with its disk', ({ test }) => 
     await isReplaced(world, 'c', 4, 60_000)
   }, { limitMs: 60_000 })
 
+  test('of the only voter of two nodes says that no coordinator can admit it, and the recovery that it names works', async () => {
+    const world = new World({ seed: 'only voter' })
+    for (const name of 'ab') world.add(name, fileOf('ab', 'the coordinator'))
+    for (const name of 'ab') world.start(name)
+    expect.ok(await world.until(() => world.node('b').driver?.status().admitted === true, 20_000), 'the cluster is founded')
+    world.wipe('a')
+    world.start('a')
+    await world.run(15_000)
+    expect.match(world.node('a').driver?.status().reasons[0] ?? '', /no quorum, since the old a cannot be reached; .*: gokeydb recover HOST:PORT --lost a$/)
+    world.node('a').driver?.recover(['a'], { timeoutMs: 20_000 }, () => {})
+    expect.ok(await world.until(() => world.running().every(({ driver }) => driver?.readiness().ready === true), 60_000), 'both are ready')
+    expect.is((await world.set('a', 'after', 'a', 20_000)).kind, 'set')
+  }, { limitMs: 60_000 })
+
   test('can join through a given address, without a configuration file', async () => {
     const world = await founded('join', 'abc', 'the coordinator')
     world.crash('c')

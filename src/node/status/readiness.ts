@@ -26,7 +26,7 @@ export function readinessReport (view: NodeView): ReadinessReport {
   const decisive = [
     { name: 'cluster', ok: map !== undefined, detail: map === undefined ? cluster.situation : `cluster ${map.clusterId}, epoch ${map.epoch}` },
     // Without a map, this check would only repeat the first one.
-    ...map === undefined ? [] : [{ name: 'admitted', ok: cluster.selfMember !== undefined, detail: cluster.selfMember === undefined ? cluster.situation : `member ${cluster.selfMember}` }],
+    ...map === undefined ? [] : [{ name: 'admitted', ok: cluster.selfMember !== undefined, detail: cluster.selfMember === undefined ? lostVoterText(view) ?? cluster.situation : `member ${cluster.selfMember}` }],
     {
       name: 'identity',
       ok: cluster.isRecognised,
@@ -67,6 +67,19 @@ export function readinessReport (view: NodeView): ReadinessReport {
   ]
   const checks = [...decisive, ...informative]
   return { ready: checks.every((check) => check.ok), checks }
+}
+
+/**
+ * The text for a node that has the name of a voter of the cluster map, if that voter is absent and the map has no quorum: no coordinator can admit
+ * this node then. Undefined in all other cases, and while no member is present. A node with the wrong secret reaches none, and must not recover.
+ */
+function lostVoterText ({ cluster: { map }, options: { name }, rebalancer: { health } }: NodeView): string | undefined {
+  const absent = health.absentMapVoters
+  if (!absent.includes(name) || map?.members.some(({ id }) => health.isPresent(id)) !== true) return undefined
+  const others = absent.filter((each) => each !== name)
+  const isOne = others.length === 0
+  return `no coordinator can admit this node: the cluster map has no quorum, since ${[`the old ${name}`, ...others].join(', ')} cannot be reached; ` +
+    `start ${isOne ? 'it' : 'one of them'} again, with the disk it had, or only if ${isOne ? 'that disk cannot' : 'none of their disks can'} be read any more: gokeydb recover HOST:PORT --lost ${absent.join(',')}`
 }
 
 export const newcomerText = (missing: number | undefined): string => missing === undefined || missing === 0
