@@ -157,7 +157,7 @@ export class NodeDriver extends LocalApi implements Turn {
         return
       }
       case 'dial-failed':
-        this.parts.cluster.dialFailed(input.target, input.reason, nowMs)
+        this.parts.cluster.dialFailed(input.target, input.reason, nowMs, this.parts.peerManager)
         if (input.refused) this.parts.peerManager.refused(input.target, nowMs)
         if (!isPeerId(input.target)) return
         this.parts.peerManager.dialFailed(toPeerId(input.target), nowMs)

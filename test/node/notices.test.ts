@@ -18,6 +18,15 @@ suite('notices for operators', ({ test }) => {
     expect.equal(names, ['member', 'member', 'listed', undefined])
   })
 
+  test('name it by its membership record otherwise, unless several names have used the address', () => {
+    const names: unknown[] = []
+    const notices = new Notices({ ...silentLogger, warn (_, fields) { names.push(fields?.name) } }, { kind: 'joiner' }, 0)
+    const shared = '/ip4/10.0.0.9/tcp/9080'
+    const known = { members: () => [{ record: { name: 'a', peer: PEER, multiaddrs: [ADDRESS, shared] } }, { record: { name: 'b', peer: 'other', multiaddrs: [shared] } }] }
+    for (const target of [PEER, ADDRESS, shared]) notices.dialFailed(target, 'no answer', [], 60_000, known)
+    expect.equal(names, ['a', 'a', undefined])
+  })
+
   test('give the secret as the reason why a member cannot be reached, until a dial fails for another reason', () => {
     const notices = new Notices(silentLogger, { kind: 'named', peers: [] } as unknown as NodeOrigin, 0)
     const name = 'member' as NodeName

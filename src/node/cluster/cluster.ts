@@ -22,7 +22,7 @@ import type { IdentityOwner } from './identity.js'
 import { MapCopy } from './map-copy.js'
 import { MapExchange } from './map-exchange.js'
 import type { MapHistory } from './map-history.js'
-import { Notices } from './notices.js'
+import { Notices, type KnownNodes } from './notices.js'
 import { MapTrust } from './map-trust.js'
 import type { Outbox } from '../connections/outbox.js'
 import { OwnAdmission } from './own-admission.js'
@@ -287,9 +287,9 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   }
 
   /** A dial failed: logged once for each address and reason, and shown in `/status` while this node has no cluster. */
-  dialFailed (target: string, reason: string, nowMs: number): void {
+  dialFailed (target: string, reason: string, nowMs: number, known: KnownNodes): void {
     this.#nowMs = nowMs
-    this.notices.dialFailed(target, reason, this.map?.members, nowMs)
+    this.notices.dialFailed(target, reason, this.map?.members, nowMs, known)
   }
 
   /** A peer has announced the epoch of its map and its newest durable batch, in a failure detector probe or in the answer to such a probe. */

@@ -8,6 +8,17 @@ const START_MS = 10_000
 /** How many messages are remembered, so that they are not logged again. */
 const LOGGED_MAX = 1000
 
+/** The nodes that membership (gossip) lists, whether or not the cluster map does. */
+export interface KnownNodes {
+  members (): ReadonlyArray<{ readonly record: { readonly name: string, readonly peer: string, readonly multiaddrs: readonly string[] } }>
+}
+
+/** The name of the node with this peer id or address. Undefined if there is none, or if nodes with different names have used the address. */
+function nameAt (target: string, known: KnownNodes | undefined): string | undefined {
+  const names = new Set(known?.members().flatMap(({ record }) => target.endsWith(record.peer) || record.multiaddrs.includes(target) ? [record.name] : []))
+  return names.size === 1 ? [...names][0] : undefined
+}
+
 /**
  * Tells operators about problems with connecting to peers and joining the cluster. Each message is logged once, however often the attempt is
  * repeated. Until this node is a member, `/status` also shows the latest problem.
@@ -58,7 +69,7 @@ export class Notices {
    * @param target a peer id, or an address, which may end with one
    * @param members undefined if this node belongs to no cluster yet
    */
-  dialFailed (target: string, reason: string, members: ReadonlyArray<Pick<MapMember, 'name' | 'peer'>> | undefined, nowMs: number): void {
+  dialFailed (target: string, reason: string, members: ReadonlyArray<Pick<MapMember, 'name' | 'peer'>> | undefined, nowMs: number, known?: KnownNodes): void {
     const listed = this.#listed.find(({ multiaddr }) => multiaddr === target)
     if (members === undefined) {
       if (listed === undefined) this.#obstacle = `${target} cannot be reached: ${reason}`
@@ -70,7 +81,8 @@ export class Notices {
     // Nodes are started one after another, so some may not be running yet. A wrong secret is a mistake at any time.
     const level = nowMs - this.#startedMs < START_MS && reason !== WRONG_SECRET ? 'info' : 'warn'
     this.#once(`${target} ${reason} ${level}`, () => {
-      this.#log[level]('a node cannot be reached', { ...name === undefined ? {} : { name }, target, reason })
+      const shown = name ?? nameAt(target, known)
+      this.#log[level]('a node cannot be reached', { ...shown === undefined ? {} : { name: shown }, target, reason })
     })
   }
 
