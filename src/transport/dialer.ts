@@ -114,7 +114,7 @@ export class Dialer {
       resolve(await this.#connect(addresses, controller.signal))
     } catch (error) {
       this.#counters.dialsFailed++
-      reject(new DialError(this.#stopped ? STOPPING : describeDialError(error, this.#limits.dialTimeoutMs), { cause: error }))
+      reject(new DialError(this.#stopped ? STOPPING : describeDialError(error, controller.signal.aborted ? this.#limits.dialTimeoutMs : this.#limits.addressDialTimeoutMs), { cause: error }))
     } finally {
       clearTimeout(timer)
       this.#running.delete(controller)

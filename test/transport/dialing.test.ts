@@ -178,10 +178,10 @@ suite('transport dialling', ({ test, afterEach }) => {
 
   test('a dial to a host that accepts but sends nothing fails within its timeout', async () => {
     const silent = await listen()
-    const a = await startTestNode({ limits: { dialTimeoutMs: 500, addressDialTimeoutMs: 400 } })
+    const a = await startTestNode({ limits: { dialTimeoutMs: 5000, addressDialTimeoutMs: 400 } })
     a.transport.dial(`/ip4/127.0.0.1/tcp/${silent.port}` as Multiaddr)
     await until('an answer', () => a.of('dial-failed').length === 1, 1500 * slowness())
-    expect.match(a.of('dial-failed')[0]?.reason ?? '', /no answer within/)
+    expect.match(a.of('dial-failed')[0]?.reason ?? '', /no answer within 400 ms/)
     expect.is(a.of('dial-failed')[0]?.refused, false)
     silent.server.close()
   })
