@@ -19,6 +19,6 @@ suite('ids', ({ test }) => {
 suite('an empty slice', ({ test }) => {
   test('has no keys in each of its buckets', () => {
     const range = { first: toBucket(1021), last: toBucket(1023) }
-    expect.equal(emptySlice(range), { range, keyCounts: [0, 0, 0], sizeBytes: 0, sealed: 0, mapEpoch: 0 })
+    expect.equal(emptySlice(range), { range, keyCounts: [0, 0, 0], sizeBytes: 0, sealed: undefined, mapEpoch: undefined })
   })
 })
