@@ -1,3 +1,4 @@
+import { isPeerId } from '../../base/index.js'
 import type { Logger, Multiaddr, NodeName, PeerId } from '../../base/index.js'
 import type { MapMember, RefusalCode } from '../../../protocols/cluster/index.js'
 import { WRONG_SECRET } from '../../ports/index.js'
@@ -79,10 +80,12 @@ export class Notices {
     if (name !== undefined && reason === WRONG_SECRET) this.#withOtherSecret.add(name)
     else if (name !== undefined) this.#withOtherSecret.delete(name)
     // Nodes are started one after another, so some may not be running yet. A wrong secret is a mistake at any time.
-    const level = nowMs - this.#startedMs < START_MS && reason !== WRONG_SECRET ? 'info' : 'warn'
+    // A node that has left or was replaced is still dialled for a while, and is expected not to answer.
+    const isOutsider = members !== undefined && name === undefined && (isPeerId(target) || target.includes('/p2p/'))
+    const level = (isOutsider || nowMs - this.#startedMs < START_MS) && reason !== WRONG_SECRET ? 'info' : 'warn'
     this.#once(`${target} ${reason} ${level}`, () => {
       const shown = name ?? nameAt(target, known)
-      this.#log[level]('a node cannot be reached', { ...shown === undefined ? {} : { name: shown }, target, reason })
+      this.#log[level](isOutsider ? 'a node that is not a member cannot be reached' : 'a node cannot be reached', { ...shown === undefined ? {} : { name: shown }, target, reason })
     })
   }
 
