@@ -57,7 +57,7 @@ export class VirtualTransport implements Transport, EndOwner {
   /** Where others reach this process. `VirtualNetwork.readdress` changes it. */
   address: string
   readonly events: EventQueue
-  /** Addresses at which nobody can reach this process, but which it announces anyway, listed ahead of `address`. */
+  /** Unreachable addresses that this process announces, listed before its working `address`. */
   readonly #unreachable: readonly Multiaddr[]
   readonly #network: TransportNetwork
   readonly #deliver: (input: TransportInput) => void

@@ -23,7 +23,7 @@ const wordsOf = (command: CommandName): readonly string[] => [...commandInfo(com
 
 /**
  * The part of the completion function that bash and zsh share. It expects the words before the cursor in `typed`. If a flag takes a value, the next
- * word is that value, even if it looks like a command. Bash makes the `=` of `--flag=value` a word of its own.
+ * argument is its value, even if it looks like a command. Bash splits `--flag=value` into three arguments: `--flag`, `=` and `value`.
  */
 function decision (offers: Offers): string {
   const valued = [...flagTable].filter(([, { value }]) => value !== undefined)

@@ -7,7 +7,7 @@ const SMALL_BYTES = 64 * 1024
  * queue's size limit.
  */
 const PLACE_MS_MAX = 2000
-/** A body enters the queue once more than this many bytes of it have arrived. So a client that sends only headers blocks nobody. */
+/** A body enters the queue once more than this many bytes of it have arrived. So a client that sends only headers delays no other request. */
 export const PROGRESS_BYTES_MIN = 16 * 1024
 /** An incomplete body loses its place early if no more than `PROGRESS_BYTES_MIN` bytes arrive in this many ms. */
 const PROGRESS_MS = 250

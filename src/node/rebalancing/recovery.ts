@@ -24,7 +24,7 @@ const SETTLE_MS = 5000
 /**
  * Once this many ms have passed since the operator declared a member lost, that member counts as gone, unless it is certainly running. The failure
  * detector alone can take longer: in a large cluster, a node that has lost all other members suspects each of them for half a minute, because
- * nobody confirms their death.
+ * no other member is left to confirm the suspicions.
  */
 const SUSPECT_MS_MAX = 10_000
 /** How long an answer stays valid, in ms, while a group without a master might be electing one. */
