@@ -5,7 +5,7 @@ import type { StartSettings } from './cli/index.js'
 import { createHttpServer, httpOptionsDefault, middlewareOf } from './http/index.js'
 import type { HttpOptions, HttpServer } from './http/index.js'
 import { openDataDirectory } from './open-storage.js'
-import { EffectRunner, memoryBudgetsOf, nodeTuningOf } from './ports/index.js'
+import { EffectRunner, refuseCall, storeApiOf, memoryBudgetsOf, nodeTuningOf } from './ports/index.js'
 import { NodeDriver, Shutdown, SHUTDOWN_CHECK_MS } from './node/index.js'
 import type { MemoryBudgets, MemoryGauge, NodeApi, NodeInput, NodeOptions, NodeOrigin } from './ports/index.js'
 import type { NodePorts } from './node/index.js'
@@ -196,6 +196,11 @@ const delay = (ms: number): Promise<void> => new Promise((resolve) => { setTimeo
 function lateApi (driver: () => NodeDriver | undefined): NodeApi {
   const refusal = { kind: 'failed', detail: { code: 'not_ready', reason: 'it is still starting' } } as const
   return {
+    store: storeApiOf((call) => {
+      const found = driver()
+      if (found === undefined) refuseCall(call, refusal.detail)
+      else found.input({ kind: 'store', call })
+    }),
     get: (key, options, answer) => {
       const found = driver()
       if (found === undefined) answer(refusal)

@@ -32,3 +32,24 @@ export const ENTRY_COMMAND_COUNT_MAX = 16_384
 export const COMMAND_OVERHEAD_SIZE_BYTES_MAX = 24
 /** Upper bound of the bytes of one origin in a log entry, without its commands. */
 export const ORIGIN_OVERHEAD_SIZE_BYTES_MAX = 160
+
+/** The highest number of a database. */
+export const DATABASE_MAX = 0xffff
+/** A transaction has at most this many operations, and at most as many checks. */
+export const TRANSACTION_OPERATION_COUNT_MAX = 128
+/** Maximum bytes of the keys and values in one transaction, and of the values in its result. */
+export const TRANSACTION_SIZE_BYTES_MAX = 4 * MIB
+export const IDEMPOTENCY_KEY_SIZE_BYTES_MAX = 128
+/** The highest time in ms since 1970, and the longest time to live in ms: about 4,460 years. Their sum fits in the 48 bits that the disk has for it. */
+export const TIME_MS_MAX = 2 ** 47 - 1
+/** The range of the integers that `add` works with. */
+export const INTEGER_MIN = -(2n ** 63n)
+export const INTEGER_MAX = 2n ** 63n - 1n
+
+/**
+ * Which commands the members of a cluster know. Level 1 has set, get and delete of UTF-8 keys in database 0. Level 2 has transactions, expiry,
+ * databases, keys of any bytes, scans, clears and watches.
+ */
+export const COMMAND_LEVEL = { plain: 1, transactions: 2 } as const
+/** The level that this version knows. */
+export const COMMAND_LEVEL_KNOWN = COMMAND_LEVEL.transactions

@@ -12,6 +12,13 @@ export type KvErrorDetail =
   | { readonly code: 'route_unknown', readonly method: string, readonly path: string }
   | { readonly code: 'method_not_allowed', readonly method: string, readonly allowed: readonly string[] }
   | { readonly code: 'not_implemented', readonly feature: string }
+  | { readonly code: 'batch_too_large', readonly what: 'operations' | 'checks' | 'bytes', readonly count: number, readonly countMax: number }
+  /** Two keys of an atomic batch that lie in different buckets, in readable form. */
+  | { readonly code: 'keys_apart', readonly keys: readonly [string, string] }
+  | { readonly code: 'idempotency_key_reused' }
+  /** Some members run a version that does not know the request. */
+  | { readonly code: 'upgrade_pending', readonly feature: string, readonly reason: string }
+  | { readonly code: 'reader_too_slow' }
   | { readonly code: 'overloaded', readonly reason: string, readonly retryAfterSeconds: number }
   | { readonly code: 'no_quorum', readonly partition: number, readonly reason: string }
   | { readonly code: 'not_ready', readonly reason: string }
@@ -42,6 +49,11 @@ export const outcomeByCode = {
   route_unknown: 'unchanged',
   method_not_allowed: 'unchanged',
   not_implemented: 'unchanged',
+  batch_too_large: 'unchanged',
+  keys_apart: 'unchanged',
+  idempotency_key_reused: 'unchanged',
+  upgrade_pending: 'unchanged',
+  reader_too_slow: 'unchanged',
   overloaded: 'unchanged',
   no_quorum: 'unchanged',
   not_ready: 'unchanged',
@@ -85,6 +97,12 @@ export function describeKvError (detail: KvErrorDetail): string {
     case 'route_unknown': return `there is no route ${detail.method} ${detail.path}`
     case 'method_not_allowed': return `${detail.method} is not allowed here; allowed: ${detail.allowed.join(', ')}`
     case 'not_implemented': return `${detail.feature} is not implemented yet`
+    case 'batch_too_large': return `the batch has ${detail.count} ${detail.what}; at most ${detail.countMax} are allowed`
+    case 'keys_apart':
+      return `the keys ${detail.keys.join(' and ')} cannot be in one atomic batch; give them the same {tag}, as in {user1}:name and {user1}:mail, or use a database above 0`
+    case 'idempotency_key_reused': return 'this idempotency key was used for another request in the last ten minutes; use a new key for each request'
+    case 'upgrade_pending': return `${detail.feature} cannot be used until every member runs a version that knows it: ${detail.reason}`
+    case 'reader_too_slow': return 'the changes were not read fast enough; continue from the last position, or ask for the latest changes only'
     case 'overloaded': return `this node is overloaded (${detail.reason}); try again after ${detail.retryAfterSeconds} s`
     case 'no_quorum': return `partition ${detail.partition} cannot answer: ${detail.reason}; nothing was changed, try again`
     case 'not_ready': return `this node is not ready: ${detail.reason}; nothing was changed, try again`

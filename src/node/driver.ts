@@ -5,6 +5,7 @@ import { decodeKvFrame } from '../../protocols/kv/index.js'
 import { decodeMembershipFrame } from '../../protocols/membership/index.js'
 import { decodeReplicationFrame } from '../../protocols/replication/index.js'
 import type { Fitness } from '../replication/index.js'
+import { refuseCall } from '../ports/index.js'
 import type { AnswerCallback, DiskError, DiskUse, KvAnswer, NodeInput, NodeOptions, Turn } from '../ports/index.js'
 import { NodeParts } from './assembly.js'
 import type { NodePorts } from './assembly.js'
@@ -129,9 +130,8 @@ export class NodeDriver extends LocalApi implements Turn {
       case 'write':
         this.parts.gateway.write(input.operation, input, this.#atEnd(input.answer), nowMs)
         return
-      case 'frame':
-        this.#frame(input, nowMs)
-        return
+      case 'store': refuseCall(input.call, { code: 'not_implemented', feature: input.call.call }); return
+      case 'frame': this.#frame(input, nowMs); return
       case 'flushed':
         this.parts.commit.complete(input.error)
         if (input.error !== undefined) this.#diskFailed(input.error)

@@ -1,4 +1,5 @@
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
+import { storeApiOf } from '../ports/index.js'
 import type { AdminRequest, AnswerCallback, ChangeCallback, ChangeMemberOptions, MapCallback, MapReport, MemberReport, NodeApi, NodeCounts, NodeInput, PartitionReport, PlanCallback, ReadinessReport, SettingsCallback, StatusReport, SurveyedMember, SurveyedPartition } from '../ports/index.js'
 import type { NodeParts } from './assembly.js'
 import type { SurveyAnswer, SurveySource } from './coordination/survey.js'
@@ -15,6 +16,7 @@ import { surveyAnswer, surveyedMembers, surveyedPartitions } from './status/surv
  */
 export abstract class LocalApi implements NodeApi, SurveySource {
   protected abstract readonly parts: NodeParts
+  readonly store = storeApiOf((call) => { this.input({ kind: 'store', call }) })
 
   /** Queues an input and schedules a turn of the main loop. */
   abstract input (input: NodeInput): void

@@ -3,6 +3,7 @@ import type { PlanStage, PlanState, PlanStepKind } from '../../protocols/cluster
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import type { DiskRoom } from '../../protocols/replication/messages.js'
 import type { Counters } from './counters.js'
+import type { StoreApi } from './store-api.js'
 
 export type { PlanStage }
 
@@ -13,7 +14,7 @@ export const DEPARTED_MS = 2000
 export type KvAnswer =
   | { readonly kind: 'set', readonly revision: Revision }
   | { readonly kind: 'delete', readonly deleted: boolean, readonly revision: Revision }
-  | { readonly kind: 'value', readonly value: Uint8Array, readonly revision: Revision, readonly ageMsMax: number }
+  | { readonly kind: 'value', readonly value: Uint8Array, readonly revision: Revision, readonly ageMsMax: number, readonly expiresAtMs?: number }
   /** There is no such key. This is a successful answer to a get. */
   | { readonly kind: 'missing', readonly ageMsMax: number }
   | { readonly kind: 'failed', readonly detail: KvErrorDetail }
@@ -301,6 +302,8 @@ export interface ChangeMemberOptions {
 
 /** The requests that the HTTP server and embedding programs make to a node. Callbacks are called exactly once, possibly before the call returns. */
 export interface NodeApi {
+  /** Transactions, scans and watches. `get` and `write` are the short way to the same store for one UTF-8 key of database 0. */
+  readonly store: StoreApi
   get (key: Uint8Array, options: { readonly consistency: Consistency, readonly timeoutMs: number }, answer: AnswerCallback): void
   write (operation: WriteOperation, options: { readonly timeoutMs: number }, answer: AnswerCallback): void
   /**

@@ -2,6 +2,7 @@ import type { PartitionId } from '../base/index.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import type { AnswerCallback, ChangeCallback, ChangeMemberOptions, MapCallback, PlanCallback, SettingsCallback, SurveyedMember, SurveyedPartition } from './node-api.js'
 import type { DiskError, KeyRange } from './disk.js'
+import type { StoreCall } from './store-api.js'
 import type { TransportInput } from './transport.js'
 
 /** All inputs of a node. The node's main loop handles them in the order of arrival. One pass of the loop (a turn) handles all that are waiting. */
@@ -12,6 +13,7 @@ export type NodeInput =
   | { readonly kind: 'flushed', readonly error: DiskError | undefined }
   | { readonly kind: 'get', readonly key: Uint8Array, readonly consistency: Consistency, readonly timeoutMs: number, readonly answer: AnswerCallback }
   | { readonly kind: 'write', readonly operation: WriteOperation, readonly timeoutMs: number, readonly answer: AnswerCallback }
+  | { readonly kind: 'store', readonly call: StoreCall }
   /** A step of some background work has ended, so the next step can begin. */
   | { readonly kind: 'work-done', readonly completion: Completion }
   /** The disk could not delete a range of keys. */

@@ -7,6 +7,11 @@ import { type Fixture, RawClient, errorOf, post, startFixture, withFixture } fro
 const details: { readonly [Code in KvErrorDetail['code']]: Extract<KvErrorDetail, { code: Code }> } = {
   bad_request: { code: 'bad_request', field: 'key', reason: 'is odd' },
   key_missing: { code: 'key_missing' },
+  batch_too_large: { code: 'batch_too_large', what: 'operations', count: 129, countMax: 128 },
+  keys_apart: { code: 'keys_apart', keys: ['"a"', '"b"'] },
+  idempotency_key_reused: { code: 'idempotency_key_reused' },
+  upgrade_pending: { code: 'upgrade_pending', feature: 'expiry', reason: 'node2 runs an older version' },
+  reader_too_slow: { code: 'reader_too_slow' },
   key_too_large: { code: 'key_too_large', sizeBytes: 2000, sizeBytesMax: 1024 },
   value_too_large: { code: 'value_too_large', sizeBytes: 2000000, sizeBytesMax: 1048576 },
   body_too_large: { code: 'body_too_large', sizeBytesMax: 4096 },

@@ -1,3 +1,4 @@
+import { refuseCall, storeApiOf } from '../../src/ports/index.js'
 import { type KvErrorDetail, toPartitionId, toRevision } from '../../src/base/index.js'
 import type { AnswerCallback, ChangeCallback, KvAnswer, MapAnswer, MapCallback, MapReport, MemberReport, NodeApi, PartitionReport, PlanCallback, PlanReport, ReadinessReport, SettingsCallback, StatusReport, SurveyedMember, SurveyedPartition } from '../../src/ports/index.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
@@ -24,6 +25,7 @@ export type FakeCall =
  * callbacks that it has not called.
  */
 export class FakeNode implements NodeApi {
+  readonly store = storeApiOf((call) => { refuseCall(call, { code: 'not_implemented', feature: call.call }) })
   mode: FakeMode = { kind: 'at-once' }
   readonly calls: FakeCall[] = []
   /** In `never` mode: functions that answer each call. */

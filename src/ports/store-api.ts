@@ -1,0 +1,171 @@
+/**
+ * The store as its clients see it: transactions, scans, clears, counts and watches. HTTP and the simulator's clients use only this, and add no
+ * meaning of their own. Every method checks its arguments, so bad input gets a `failed` answer. Callbacks are called exactly once, possibly before the
+ * call returns.
+ */
+import type { KvErrorDetail, Revision } from '../base/index.js'
+import type { Consistency, Transaction, TransactionResult } from '../../protocols/kv/index.js'
+
+export interface Failed {
+  readonly kind: 'failed'
+  readonly detail: KvErrorDetail
+}
+
+export interface StoreOptions {
+  readonly timeoutMs: number
+  /** For requests that only read. Default: `linearizable`. */
+  readonly consistency?: Consistency
+}
+
+/** A conflict and an invalid operation are answers, not failures. `ageMsMax` bounds how stale a read is, in ms. It is 0 unless the read is `local`. */
+export type TransactionAnswer = (Exclude<TransactionResult, { readonly kind: 'refused' }> & { readonly ageMsMax: number }) | Failed
+
+/** One end of a range of keys. */
+export interface KeyBound {
+  readonly key: Uint8Array
+  readonly isIncluded: boolean
+}
+
+/** The most keys in one page of a scan. */
+export const SCAN_LIMIT_MAX = 10_000
+
+/** One page of a scan. `prefix`, `lower` and `upper` all narrow the range. `lower` is the end with the smaller keys, also if `reverse` is true. */
+export interface ScanRequest {
+  readonly database: number
+  readonly prefix?: Uint8Array | undefined
+  readonly lower?: KeyBound | undefined
+  readonly upper?: KeyBound | undefined
+  readonly reverse: boolean
+  /** `bytes`: sorted by key. `any`: bucket by bucket, which is faster in database 0. */
+  readonly order: 'bytes' | 'any'
+  readonly withValues: boolean
+  /** 1 to `SCAN_LIMIT_MAX`. A page has fewer keys if it is the last one, or if its keys and values would take more than a few MiB. */
+  readonly limit: number
+  /** The cursor of the page before, which had the same request otherwise. It is valid at every node of the cluster. */
+  readonly cursor?: string | undefined
+}
+
+export interface ScannedKey {
+  readonly key: Uint8Array
+  readonly revision: Revision
+  /** Absent unless the request has `withValues`. */
+  readonly value?: Uint8Array
+  readonly expiresAtMs?: number
+}
+
+/** `cursor` is safe in a URL. It is undefined if this is the last page. */
+export type ScanAnswer = { readonly kind: 'page', readonly keys: readonly ScannedKey[], readonly cursor: string | undefined } | Failed
+
+/** A whole database is cleared at once in each partition. A prefix is deleted page by page, which is not atomic. */
+export type ClearRequest =
+  | { readonly database: 'all' }
+  | { readonly database: number, readonly prefix?: Uint8Array | undefined }
+
+export type ClearAnswer = { readonly kind: 'cleared', readonly keyCount: number } | Failed
+
+/** Keys that have ended are counted until they are removed from the disk. `sizeBytes` counts keys and values. */
+export type CountAnswer = { readonly kind: 'count', readonly keyCount: number, readonly sizeBytes: number } | Failed
+
+/** The most keys, prefixes and databases in one watch. */
+export const WATCH_TARGET_COUNT_MAX = 1000
+
+/** What is watched. An empty prefix stands for the whole database. */
+export interface WatchTarget {
+  readonly database: number
+  readonly kind: 'key' | 'prefix'
+  readonly key: Uint8Array
+}
+
+export interface WatchRequest {
+  readonly targets: readonly WatchTarget[]
+  /** The position of an earlier event, from any node, to continue after it. `start`: begin with `reset` and the present state. Default: from now on. */
+  readonly since?: string | undefined
+  /** Whether changes have the value before them. */
+  readonly withPrevious: boolean
+  /** Whether a reader that falls behind gets only the newest change of each key, instead of being cut off. */
+  readonly latestOnly: boolean
+}
+
+export interface KeyChange {
+  readonly database: number
+  /** Empty for `cleared`, which concerns all keys of the database in the buckets of one partition. */
+  readonly key: Uint8Array
+  readonly kind: 'set' | 'delete' | 'expired' | 'cleared'
+  readonly revision: Revision
+  /** Only for `set`. */
+  readonly value?: Uint8Array
+  readonly expiresAtMs?: number
+  /** Only with `withPrevious`, and if the key existed. */
+  readonly previous?: Uint8Array
+}
+
+/** A position is safe in a URL and in an HTTP header. */
+export type WatchEvent =
+  /** One transaction. `position` is undefined if it is too long to come with every event; it then comes with marks only. */
+  | { readonly kind: 'changes', readonly changes: readonly KeyChange[], readonly position: string | undefined }
+  /** Everything up to `position` was delivered. A watch without `since` begins with a mark: every change after that will be delivered. */
+  | { readonly kind: 'mark', readonly position: string }
+  /** The history is gone: forget everything. The present state follows, as `changes` of kind `set` without positions, and then `current`. */
+  | { readonly kind: 'reset' }
+  | { readonly kind: 'current', readonly position: string }
+  /** The last event. If there is a `position`, a new watch can continue from it. A watch that is refused gets only this event. */
+  | { readonly kind: 'ended', readonly detail: KvErrorDetail, readonly position: string | undefined }
+
+export interface WatchReader {
+  /** @returns false if the reader cannot take more for now. It then gets nothing but `ended` until it calls `WatchHandle.resume` */
+  event (event: WatchEvent): boolean
+}
+
+export interface WatchHandle {
+  resume (): void
+  /** Ends the watch. The reader gets no further event. */
+  cancel (): void
+}
+
+export interface StoreApi {
+  /** A transaction that only reads is one read, and is not logged. */
+  transact (transaction: Transaction, options: StoreOptions, answer: (answer: TransactionAnswer) => void): void
+  /** A key that exists throughout a scan is in exactly one of its pages. */
+  scan (request: ScanRequest, options: StoreOptions, answer: (answer: ScanAnswer) => void): void
+  clear (request: ClearRequest, options: StoreOptions, answer: (answer: ClearAnswer) => void): void
+  count (database: number, options: StoreOptions, answer: (answer: CountAnswer) => void): void
+  /** The changes of one partition come in the order of its log, each once. */
+  watch (request: WatchRequest, reader: WatchReader): WatchHandle
+}
+
+/** A call of `StoreApi` as an input of the node. */
+export type StoreCall =
+  | { readonly call: 'transact', readonly transaction: Transaction, readonly options: StoreOptions, readonly answer: (answer: TransactionAnswer) => void }
+  | { readonly call: 'scan', readonly request: ScanRequest, readonly options: StoreOptions, readonly answer: (answer: ScanAnswer) => void }
+  | { readonly call: 'clear', readonly request: ClearRequest, readonly options: StoreOptions, readonly answer: (answer: ClearAnswer) => void }
+  | { readonly call: 'count', readonly database: number, readonly options: StoreOptions, readonly answer: (answer: CountAnswer) => void }
+  | { readonly call: 'watch', readonly request: WatchRequest, readonly reader: WatchReader }
+  | { readonly call: 'resume-watch' | 'cancel-watch', readonly reader: WatchReader }
+
+/** A `StoreApi` that turns each call into a `StoreCall`. A reader stands for its watch, so each watch needs a reader of its own. */
+export function storeApiOf (take: (call: StoreCall) => void): StoreApi {
+  return {
+    transact: (transaction, options, answer) => { take({ call: 'transact', transaction, options, answer }) },
+    scan: (request, options, answer) => { take({ call: 'scan', request, options, answer }) },
+    clear: (request, options, answer) => { take({ call: 'clear', request, options, answer }) },
+    count: (database, options, answer) => { take({ call: 'count', database, options, answer }) },
+    watch: (request, given) => {
+      let isCancelled = false
+      const reader: WatchReader = { event: (event) => isCancelled || given.event(event) }
+      take({ call: 'watch', request, reader })
+      return {
+        resume: () => { take({ call: 'resume-watch', reader }) },
+        cancel: () => {
+          isCancelled = true
+          take({ call: 'cancel-watch', reader })
+        }
+      }
+    }
+  }
+}
+
+/** Answers a call with a failure. */
+export function refuseCall (call: StoreCall, detail: KvErrorDetail): void {
+  if ('answer' in call) call.answer({ kind: 'failed', detail })
+  else if (call.call === 'watch') call.reader.event({ kind: 'ended', detail, position: undefined })
+}
