@@ -180,6 +180,7 @@ suite('JSON bodies', ({ test }) => {
 suite('error statuses', ({ test }) => {
   test('every code has the documented status', () => {
     const expected: Record<KvErrorCode, number> = {
+      keys_apart: 400, batch_too_large: 413, idempotency_key_reused: 422, reader_too_slow: 429, upgrade_pending: 501,
       bad_request: 400,
       origin_refused: 403,
       host_unknown: 421,
