@@ -9,7 +9,7 @@ import { EffectRunner, refuseCall, storeApiOf, memoryBudgetsOf, nodeTuningOf } f
 import { NodeDriver, Shutdown, SHUTDOWN_CHECK_MS } from './node/index.js'
 import type { MemoryBudgets, MemoryGauge, NodeApi, NodeInput, NodeOptions, NodeOrigin } from './ports/index.js'
 import type { NodePorts } from './node/index.js'
-import { createScheduler, descriptorsMax, nowMs, randomSeed, shareDescriptors } from './runtime/index.js'
+import { createScheduler, descriptorsMax, nowMs, randomSeed, shareDescriptors, wallClock } from './runtime/index.js'
 import { createSignatures, createTransport, transportLimits } from './transport/index.js'
 import { VERSION } from './version.js'
 
@@ -99,7 +99,7 @@ async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 
   const scheduler = createScheduler(() => { driver?.turn(nowMs()) })
   undo.push(() => { scheduler.stop(); return Promise.resolve() })
   const effects = new EffectRunner({ disk, transport }, (result) => { started.input(result) })
-  const started: NodeDriver = new NodeDriver(options, boot, { disk, transport, effects, scheduler, log, memory: settings.memory, signatures: createSignatures(identity.privateKey), fatal: ends.fatal, departed: ends.departed }, nowMs())
+  const started: NodeDriver = new NodeDriver(options, boot, { disk, transport, effects, scheduler, wallClock, log, memory: settings.memory, signatures: createSignatures(identity.privateKey), fatal: ends.fatal, departed: ends.departed }, nowMs())
   driver = started
   for (const each of early) started.input(each)
   disk.reclaim(() => started.diskUses)

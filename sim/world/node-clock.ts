@@ -1,7 +1,15 @@
 import type { Clock } from '../scenario/scenario.js'
 
-/** A node's monotonic clock: it has an arbitrary start, may drift and jump forward, and never goes back. */
+/** The true time at virtual time 0, in ms since 1970: the start of the year 2030. */
+export const TRUE_TIME_START_MS = 1_893_456_000_000
+
+/**
+ * A node's two clocks. The monotonic clock has an arbitrary start, may drift and jump forward, and never goes back. The wall clock shows the true
+ * time plus `wallErrorMs`, whatever the monotonic clock does.
+ */
 export class NodeClock {
+  /** How far the wall clock is ahead of the true time, in ms; negative if it is behind. Changing it makes the wall clock jump. */
+  wallErrorMs = 0
   #offsetUs: number
   #driftPpm: number
   #sinceUs = 0
@@ -14,6 +22,11 @@ export class NodeClock {
   /** The clock's reading, in ms, at virtual time `trueUs`. */
   nowMs (trueUs: number): number {
     return this.#localUs(trueUs) / 1000
+  }
+
+  /** The wall clock's reading, in ms since 1970, at virtual time `trueUs`. */
+  wallMs (trueUs: number): number {
+    return TRUE_TIME_START_MS + trueUs / 1000 + this.wallErrorMs
   }
 
   /** How long after `trueUs` the clock will show `atMs`, in µs of virtual time. Never negative. */

@@ -59,6 +59,8 @@ export class VirtualNode implements Machine {
   origin: NodeOrigin
   /** `cluster.name` in the file with which the next process starts. */
   clusterName = 'simulated'
+  /** The level of commands that the next process knows; undefined for that of this version. With 1 it plays the version before transactions. */
+  commandLevel: number | undefined
   /** Memory is not simulated, but a test can set `isShort` to signal a shortage. */
   readonly memory = { isShort: false }
   /** The class of the next process's main loop. A test may replace it with a subclass, for example to record the inputs. */
@@ -128,7 +130,7 @@ export class VirtualNode implements Machine {
       const figures = { ...defaultTuning, valueCacheBytes: 0, ...tuning }
       const { boot, operations } = claimDisk(loaded, { peer: this.peer, name, configuration: this.origin.kind === 'named' ? this.origin.configuration : '' }, new Prng(`${seed}/${this.name}/${processNumber}/mark`).uint32(), figures)
       const options: NodeOptions = {
-        peer: this.peer, name, clusterName: this.clusterName, origin: this.origin, join: this.join, http: '', version: '0.0.0',
+        peer: this.peer, name, clusterName: this.clusterName, origin: this.origin, join: this.join, http: '', version: '0.0.0', commandLevel: this.commandLevel,
         tuning: figures, seed: `${seed}/${this.name}/${processNumber}`,
         freshClusterId: toClusterId(hex32(new Prng(`${seed}/${this.name}/${processNumber}/id`)))
       }
@@ -168,6 +170,7 @@ export class VirtualNode implements Machine {
       log,
       memory: this.memory,
       scheduler: timing,
+      wallClock: { offsetMs: () => this.clock.wallMs(events.nowUs) - this.clock.nowMs(events.nowUs) },
       signatures: simulatedSignatures(this.#surroundings.signaturesKey, this.peer),
       fatal: (reason) => { this.#end(reason) },
       departed: () => {

@@ -4,11 +4,12 @@ import { ValueOverlay } from '../kv/index.js'
 import type { AppliedCommand } from '../kv/index.js'
 import { batchKey, encodeBatchNumber } from '../disk-format/index.js'
 import type { NodeRecord } from '../disk-format/index.js'
-import type { Completion, DiskReader, Effects, MemoryGauge, NodeOptions, Scheduler, TransportReader, Turn } from '../ports/index.js'
+import type { Completion, DiskReader, Effects, MemoryGauge, NodeOptions, Scheduler, TransportReader, Turn, WallClock } from '../ports/index.js'
 import type { ClusterMap, MapCommand, RebalancingMessage } from '../../protocols/cluster/index.js'
 import type { NodeHeartbeat, ReplicationMessage } from '../../protocols/replication/index.js'
 import type { Admission } from './cluster/admission.js'
 import type { ClusterOwner } from './cluster/cluster-owner.js'
+import { ClusterTime } from './cluster/cluster-time.js'
 import { Cluster } from './cluster/cluster.js'
 import { MapWatches } from './cluster/map-watches.js'
 import { EarlyFrames } from './connections/early-frames.js'
@@ -31,12 +32,13 @@ import { SnapshotSender } from './snapshots/snapshot-sender.js'
 import { FitnessMonitor } from './fitness-monitor.js'
 import { Housekeeping } from './housekeeping.js'
 
-/** The interfaces through which a node uses its disk, network, timers, log and keys, and ends its process. */
+/** The interfaces through which a node uses its disk, network, timers, clock, log and keys, and ends its process. */
 export interface NodePorts {
   readonly disk: DiskReader
   readonly transport: TransportReader
   readonly effects: Effects
   readonly scheduler: Scheduler
+  readonly wallClock: WallClock
   readonly log: Logger
   /** Undefined if the node has no memory limit. */
   readonly memory?: MemoryGauge | undefined
@@ -57,6 +59,7 @@ const REMOTE_REQUESTS_FACTOR = 4
  */
 export class NodeParts implements ClusterOwner, ReplicaSetOwner {
   readonly fitnessMonitor: FitnessMonitor
+  readonly time: ClusterTime
   readonly overlay: ValueOverlay
   readonly commit: GroupCommit
   readonly outbox: Outbox
@@ -82,6 +85,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     const random = new Prng(options.seed)
     const [peersRandom, replicasRandom, rebalancerRandom] = [new Prng(random.uint32()), new Prng(random.uint32()), new Prng(random.uint32())]
     this.fitnessMonitor = new FitnessMonitor(options.tuning, nowMs)
+    this.time = new ClusterTime(ports.wallClock)
     this.overlay = new ValueOverlay(options.tuning.valueCacheBytes)
     this.commit = new GroupCommit(disk, effects, boot.durableBatch, (number) => ({ kind: 'put', key: batchKey(), value: encodeBatchNumber(number) }), options.tuning.lazyFlushMs)
     this.outbox = new Outbox(transport, effects, (peer, isAnswer) => { this.peerManager.sent(peer, isAnswer) })

@@ -4,6 +4,9 @@ import { createClock } from './clock.js'
 /** Monotonic clock: returns the time since the process started, in fractional ms. For deadlines and intervals only, never shown to people. */
 export const nowMs = createClock()
 
+/** The system's wall clock, relative to `nowMs`. `Date.now` rounds down to whole ms, so half a ms is added. */
+export const wallClock = { offsetMs: (): number => Date.now() + 0.5 - nowMs() }
+
 /**
  * Returns a random number, called a mark. When a node starts, it normally appends a new mark to a list on its disk (see `Lineage`). A copy or an
  * older backup of the disk lacks the marks that were added later, so peers can distinguish it from the original.

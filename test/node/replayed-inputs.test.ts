@@ -17,11 +17,12 @@ const copy = <Data>(data: Data): Data => deserialize(serialize(data)) as Data
 const print = (effect: NodeEffect): string =>
   JSON.stringify(effect, (_name, value: unknown) => value instanceof Uint8Array ? Buffer.from(value).toString('base64') : value)
 
-/** Replaces each method of the node's disk and transport with a call of `read`, which gets the original call. */
+/** Replaces each method of the node's disk, transport and wall clock with a call of `read`, which gets the original call. */
 function withReads (ports: NodePorts, read: <Result>(original: () => Result) => Result): NodePorts {
-  const { disk, transport } = ports
+  const { disk, transport, wallClock } = ports
   return {
     ...ports,
+    wallClock: { offsetMs: () => read(() => wallClock.offsetMs()) },
     disk: {
       batchBytesMax: disk.batchBytesMax,
       get: (key) => read(() => disk.get(key)),

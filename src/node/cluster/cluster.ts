@@ -7,6 +7,7 @@ import type { NodeRecord } from '../../disk-format/index.js'
 import { promiseMsOf } from '../../replication/index.js'
 import { encodeClusterFrame, encodeClusterMap } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, ClusterMessage, MapCommand, RefusalCode, SettingEdit } from '../../../protocols/cluster/index.js'
+import { COMMAND_LEVEL_KNOWN } from '../../../protocols/kv/index.js'
 import type { Effects, NodeOptions, TransportReader, Turn } from '../../ports/index.js'
 import type { ClusterOwner } from './cluster-owner.js'
 import type { BootState } from '../persistence/boot.js'
@@ -124,6 +125,15 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   /** The map's epoch, or 0 if there is no map. */
   get epoch (): Epoch {
     return this.map?.epoch ?? toEpoch(0)
+  }
+
+  get level (): number {
+    return this.#options.commandLevel ?? COMMAND_LEVEL_KNOWN
+  }
+
+  /** For clients whose request needs a higher `level`: which members hold it back, and what to do. */
+  whyLevelIsLow (): string {
+    return `${this.#options.name} runs an older version: upgrade it (docs/upgrade.md)`
   }
 
   /** This node's number in the map; undefined until it is admitted. */
