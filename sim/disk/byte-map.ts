@@ -41,14 +41,16 @@ export class ByteMap implements ByteImage {
     return this.#table.entries.get(idOf(key))?.value
   }
 
-  /** The entries of a range in byte order of the keys. */
-  entries ({ from, to }: KeyRange): DiskEntry[] {
+  /** The entries of a range in byte order of the keys: the first `countMax` of them, or with `isFromEnd` the last ones. */
+  entries ({ from, to }: KeyRange, countMax = Infinity, isFromEnd = false): DiskEntry[] {
     const table = this.#table
     // Each character of an id is one byte of the key, so the default string sort puts the ids in byte order.
     const order = table.order ??= [...table.entries.keys()].sort()
     const found: DiskEntry[] = []
-    const end = lowerBound(order, idOf(to))
-    for (let at = lowerBound(order, idOf(from)); at < end; at++) found.push(table.entries.get(order[at] as string) as DiskEntry)
+    let [begin, end] = [lowerBound(order, idOf(from)), lowerBound(order, idOf(to))]
+    if (isFromEnd) begin = Math.max(begin, end - countMax)
+    else end = Math.min(end, begin + countMax)
+    for (let at = begin; at < end; at++) found.push(table.entries.get(order[at] as string) as DiskEntry)
     return found
   }
 

@@ -1,7 +1,7 @@
 import { assert } from '../../src/base/index.js'
 
-/** What the next step of a disk does: make a batch durable (`flush`), or call a callback (`notify`). */
-export type StepKind = 'flush' | 'notify'
+/** What the next step of a disk does: make a batch durable (`flush`), call its callback (`notify`), or finish reading ranges (`read`). */
+export type StepKind = 'flush' | 'notify' | 'read'
 
 /**
  * Runs `step` later, never during the call. The delay is the usual time for a step of this kind, multiplied by `factor`. The

@@ -1,7 +1,8 @@
+import { assert } from '../../src/base/index.js'
 import type { Prng } from '../../src/base/index.js'
 import { describeKey } from '../../src/disk-format/index.js'
 import { DiskError } from '../../src/ports/index.js'
-import type { Disk, DiskEntry, DiskOperation, DiskRoom, DiskSnapshot, KeyRange } from '../../src/ports/index.js'
+import type { Disk, DiskEntry, DiskOperation, DiskRoom, DiskSnapshot, KeyRange, RangeRead, RangeResult } from '../../src/ports/index.js'
 import { TraceHash } from '../kernel/trace-hash.js'
 import type { CrashLoss } from '../scenario/actions.js'
 import { ByteMap } from './byte-map.js'
@@ -12,6 +13,7 @@ import { Medium } from './medium.js'
 import type { MediumHooks } from './medium.js'
 import { PendingQueue } from './pending-queue.js'
 import type { Done, WriteToMedium } from './pending-queue.js'
+import { readRanges } from './range-reads.js'
 import { ReadFaults } from './read-faults.js'
 import { EVERYTHING } from './record-class.js'
 import type { RecordClass } from './record-class.js'
@@ -48,6 +50,7 @@ export type DiskImage = ByteImage
 export class VirtualDisk implements Disk {
   readonly batchBytesMax = 256 * 1024
   readonly #timer: StepTimer | undefined
+  readonly #defer: DeferStep | undefined
   readonly #medium: Medium
   readonly #pending: PendingQueue
   readonly #reads = new ReadFaults()
@@ -60,6 +63,7 @@ export class VirtualDisk implements Disk {
 
   constructor (options: VirtualDiskOptions = {}) {
     this.#timer = options.defer === undefined ? undefined : new StepTimer(options.defer, this.#runStep)
+    this.#defer = options.defer
     this.#medium = new Medium(options)
     this.#pending = new PendingQueue(options.clearKeysMax ?? 64, (range) => this.contents(range).map(({ key }) => key))
   }
@@ -85,6 +89,14 @@ export class VirtualDisk implements Disk {
       if (session !== this.#session) throw new DiskError('closed', 'the process that took this snapshot has ended')
       this.#checkReadable()
     })
+  }
+
+  /** Takes as long as a flush, but does not wait for writes, and is not held up by `stall`. Needs the option `defer`. */
+  readRanges (reads: readonly RangeRead[], done: (outcome: readonly RangeResult[] | DiskError) => void): void {
+    assert(this.#defer !== undefined, 'a disk without `defer` cannot read ranges')
+    const session = this.#session
+    const outcome = this.#medium.lost ?? this.#reads.failure ?? readRanges(this.#medium.visible, this.#reads, reads)
+    this.#defer(() => { if (session === this.#session) done(outcome) }, 'read', this.flushFactor)
   }
 
   freeBytes (pendingBytes = 0): number {

@@ -1,5 +1,5 @@
 import type { Multiaddr, PeerId } from '../../src/base/index.js'
-import type { ChannelName, Disk, DiskError, DiskOperation, DiskRoom, DiskSnapshot, KeyRange, Transport } from '../../src/ports/index.js'
+import type { ChannelName, Disk, DiskError, DiskOperation, DiskRoom, DiskSnapshot, KeyRange, RangeRead, RangeResult, Transport } from '../../src/ports/index.js'
 
 /**
  * Counts the effects of a process (disk batches, frames, streams, answers to clients), and ends the process after a given number of them. This allows
@@ -67,6 +67,10 @@ export class ProcessDisk implements Disk {
 
   snapshot (): DiskSnapshot {
     return this.#disk.snapshot()
+  }
+
+  readRanges (reads: readonly RangeRead[], done: (outcome: readonly RangeResult[] | DiskError) => void): void {
+    this.#disk.readRanges(reads, done)
   }
 
   freeBytes (pendingBytes?: number): number {

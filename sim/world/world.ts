@@ -120,7 +120,7 @@ export class World {
   #diskSpeed (name: string): DeferStep {
     const { flushUsMin = 100, flushUsMax = 400, seed } = this.#options
     const times = new Prng(`${seed}/${name}/disk`)
-    return (step, kind, factor) => { this.events.after(kind === 'flush' ? Math.min(FLUSH_US_MAX, factor * times.between(flushUsMin, flushUsMax)) : times.between(1, 50), step) }
+    return (step, kind, factor) => { this.events.after(kind !== 'notify' ? Math.min(FLUSH_US_MAX, factor * times.between(flushUsMin, flushUsMax)) : times.between(1, 50), step) }
   }
 
   /**

@@ -5,7 +5,7 @@
  */
 export { crc32 } from './crc32.js'
 export {
-  ALL_BUCKETS, ALL_FRONT, batchKey, dataKey, dataKeyOn, dataRange, draftKey, foundingKey, hardStateKey, installingKey, isDataKey, logKey, logRange, logStartKey, mapKey,
+  ALL_BUCKETS, ALL_FRONT, DATA_KEY_OVERHEAD_BYTES, batchKey, dataKey, dataKeyOn, dataRange, draftKey, foundingKey, hardStateKey, installingKey, isDataKey, logKey, logRange, logStartKey, mapKey,
   metaRange, nodeKey, recordRanges, peerKey, replicaStateKey, retiredKey, sessionKey, sessionRange, sidesKey, systemMapKey, systemMapRange, type KeyRange, type Sides
 } from './key-layout.js'
 export { describeKey, parseDataKey, parseMetaKey, type DataKey, type MetaKey } from './key-parser.js'

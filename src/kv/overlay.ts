@@ -82,6 +82,11 @@ export class ValueOverlay {
     return this.#writes.get(text) ?? this.#cache.get(text)
   }
 
+  /** All writes that are not in the database yet, in no order. A later write of the same key changes these objects. */
+  get unflushed (): Iterable<KvWrite> {
+    return this.#writes.values()
+  }
+
   /** Caches a value that was read from the database, or undefined for a missing key. The key must not have a newer write. */
   found (key: Uint8Array, value: StoredValue | undefined): void {
     this.#cache.put(keyText(key), value)

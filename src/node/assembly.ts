@@ -21,6 +21,7 @@ import { PeerManager } from './peers/peer-manager.js'
 import type { BootState } from './persistence/boot.js'
 import { BucketSides } from './persistence/bucket-sides.js'
 import { GroupCommit } from './persistence/group-commit.js'
+import { RangeReader } from './persistence/range-reader.js'
 import { Rebalancer } from './rebalancing/rebalancer.js'
 import { ReplicaDirectory } from './rebalancing/replica-directory.js'
 import { ReplicaSet } from './replicas/replica-set.js'
@@ -62,6 +63,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
   readonly time: ClusterTime
   readonly overlay: ValueOverlay
   readonly commit: GroupCommit
+  readonly ranges: RangeReader
   readonly outbox: Outbox
   readonly cluster: Cluster
   readonly requestLimits: RequestLimits
@@ -91,6 +93,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     this.outbox = new Outbox(transport, effects, (peer, isAnswer) => { this.peerManager.sent(peer, isAnswer) })
     const { commit, outbox, overlay } = this
     const sides = this.#sides = new BucketSides({ commit, effects }, boot)
+    this.ranges = new RangeReader({ effects, sides, overlay, turn })
     this.replicas = new ReplicaSet({ commit, disk, effects, sides, overlay, log, memory: ports.memory }, this, { tuning: options.tuning, promisedMs: boot.node.promiseMs }, replicasRandom)
     const { replicas } = this
     this.cluster = new Cluster({ system: replicas, commit, outbox, transport, effects, log, turn }, this, options, boot, nowMs)
@@ -132,6 +135,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     switch (completion.kind) {
       case 'retired-range-cleared': this.replicas.retired.clearRanges(completion.partition, completion.rest); return
       case 'draft-range-cleared': this.#sides.rangeCleared(completion.partition, completion.at); return
+      case 'ranges-read': this.ranges.completed(completion); return
       case 'snapshot-unreadable': this.replicas.get(completion.partition)?.readFailed(completion.reason); return
       case 'snapshot-sent': this.#sender.sent(completion.transfer, completion.error, nowMs); return
       default: this.snapshots.completed(completion, nowMs)

@@ -18,6 +18,27 @@ export interface KeyRange {
   readonly to: Uint8Array
 }
 
+/** Asks for the first entries of a range, or with `reverse` for the last ones, in descending order. */
+export interface RangeRead extends KeyRange {
+  readonly reverse: boolean
+  /** At least 1. */
+  readonly countMax: number
+  /** The read ends after the entry with which its keys and values exceed this many bytes. */
+  readonly bytesMax: number
+}
+
+export interface RangeResult {
+  readonly entries: readonly DiskEntry[]
+  /** True if the range has no other entries. False if the read has ended at a limit, even if nothing follows. */
+  readonly isExhausted: boolean
+}
+
+/**
+ * `Disk.readRanges` begins no further read once it has found this many bytes. Without this limit, one large value in each of 1,024 ranges would fill
+ * the memory. The reads that were left out have no entries and are not exhausted.
+ */
+export const RANGE_READS_BYTES_MAX = 8 * 1024 * 1024
+
 /** A range of keys that contains data of one kind, such as the log of one partition. */
 export interface DiskUse extends KeyRange {
   /** The approximate size of the live data in the range, in bytes, or Infinity if unknown. */
@@ -83,6 +104,11 @@ export interface Disk {
    */
   clear (range: KeyRange, done: (error: DiskError | undefined) => void, isAwaited?: () => boolean): void
   snapshot (): DiskSnapshot
+  /**
+   * Reads parts of ranges, all as they are at the moment of the call, and calls `done` with one result for each read, never before this call returns.
+   * Nothing stays open afterwards. See also `RANGE_READS_BYTES_MAX`.
+   */
+  readRanges (reads: readonly RangeRead[], done: (outcome: readonly RangeResult[] | DiskError) => void): void
   /**
    * How many bytes can still be written without using the disk's reserve. The reserve is free space that is kept for deletions and compactions. The
    * measurement is at most a second old.

@@ -1,11 +1,12 @@
 import type { Multiaddr, PeerId } from '../base/index.js'
 import { unreachable } from '../base/index.js'
-import type { Disk, DiskOperation, KeyRange } from './disk.js'
+import { DiskError } from './disk.js'
+import type { Disk, DiskOperation, KeyRange, RangeRead } from './disk.js'
 import type { Completion, NodeInput } from './node-input.js'
 import type { ChannelName, Transport } from './transport.js'
 
 /**
- * A change that a node asks of its disk or its network. Each kind stands for one method of `Disk` or `Transport`, which documents the fields. The
+ * A change, or a slow read, that a node asks of its disk or its network. Each kind stands for one method of `Disk` or `Transport`, which documents the fields. The
  * results come back as inputs.
  */
 export type NodeEffect =
@@ -13,6 +14,8 @@ export type NodeEffect =
   | { readonly kind: 'write-batch', readonly operations: readonly DiskOperation[] }
   /** The result is the input `work-done` with this `completion`, or `clear-failed`. The disk calls `isAwaited` while it deletes, to set its pace. */
   | { readonly kind: 'clear-range', readonly range: KeyRange, readonly completion: Completion, readonly isAwaited: () => boolean }
+  /** The result is the completion `ranges-read` with the same `job`. */
+  | { readonly kind: 'read-ranges', readonly job: number, readonly reads: readonly RangeRead[] }
   | { readonly kind: 'send', readonly peer: PeerId, readonly channel: ChannelName, readonly frame: Uint8Array }
   | { readonly kind: 'set-addresses', readonly peer: PeerId, readonly multiaddrs: readonly Multiaddr[] }
   | { readonly kind: 'dial', readonly multiaddr: Multiaddr }
@@ -55,6 +58,7 @@ export class EffectRunner implements Effects {
       case 'send': transport.send(effect.peer, effect.channel, effect.frame); return
       case 'write-batch': this.#write(effect.operations); return
       case 'clear-range': this.#clear(effect); return
+      case 'read-ranges': this.#read(effect); return
       case 'set-addresses': transport.setAddresses(effect.peer, effect.multiaddrs); return
       case 'dial': transport.dial(effect.multiaddr); return
       case 'hang-up': transport.hangUp(effect.peer); return
@@ -74,6 +78,13 @@ export class EffectRunner implements Effects {
 
   #clear ({ range, completion, isAwaited }: NodeEffect & { kind: 'clear-range' }): void {
     this.#disk.clear(range, (error) => { this.#deliver(error === undefined ? { kind: 'work-done', completion } : { kind: 'clear-failed', error }) }, isAwaited)
+  }
+
+  #read ({ job, reads }: NodeEffect & { kind: 'read-ranges' }): void {
+    this.#disk.readRanges(reads, (found) => {
+      const outcome = found instanceof DiskError ? { code: found.code, reason: found.message } : found
+      this.#deliver({ kind: 'work-done', completion: { kind: 'ranges-read', job, outcome } })
+    })
   }
 
   #sendSnapshot ({ peer, transfer, frames, isUrgent }: NodeEffect & { kind: 'send-snapshot' }): void {

@@ -1,7 +1,7 @@
 import type { PartitionId } from '../base/index.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import type { AnswerCallback, ChangeCallback, ChangeMemberOptions, MapCallback, PlanCallback, SettingsCallback, SurveyedMember, SurveyedPartition } from './node-api.js'
-import type { DiskError, KeyRange } from './disk.js'
+import type { DiskError, DiskErrorCode, KeyRange, RangeResult } from './disk.js'
 import type { StoreCall } from './store-api.js'
 import type { TransportInput } from './transport.js'
 
@@ -33,6 +33,8 @@ export type Completion =
   /** One range of obsolete data is deleted. It belonged to an abandoned snapshot, or to the old state that a complete snapshot has replaced. */
   | { readonly kind: 'draft-range-cleared', readonly partition: PartitionId, readonly at: number }
   | InstallCompletion
+  /** The disk has read the ranges of a job of the `RangeReader`, or could not read them. */
+  | { readonly kind: 'ranges-read', readonly job: number, readonly outcome: readonly RangeResult[] | { readonly code: DiskErrorCode, readonly reason: string } }
   /** The state for an outgoing snapshot could not be read from the disk. */
   | { readonly kind: 'snapshot-unreadable', readonly partition: PartitionId, readonly reason: string }
   /** The receiver has the whole snapshot, unless there is an `error`. */

@@ -1,10 +1,11 @@
 import { DiskError } from '../ports/index.js'
-import type { Disk, DiskEntry, DiskOperation, DiskRoom, DiskSnapshot, DiskUse, KeyRange } from '../ports/index.js'
+import type { Disk, DiskEntry, DiskOperation, DiskRoom, DiskSnapshot, DiskUse, KeyRange, RangeRead, RangeResult } from '../ports/index.js'
 import { removePid } from './claim.js'
 import { toDiskError } from './disk-errors.js'
 import { LAST_KEY } from './garbage.js'
 import { readChunks } from './level-entries.js'
 import type { Database } from './level-entries.js'
+import { readRanges } from './level-ranges.js'
 import { LevelSnapshot } from './level-snapshot.js'
 import { LevelTarget } from './level-target.js'
 import type { OpenedDirectory } from './opened-directory.js'
@@ -93,6 +94,10 @@ export class LevelDisk implements Disk {
 
   snapshot (): DiskSnapshot {
     return new LevelSnapshot(this.#database)
+  }
+
+  readRanges (reads: readonly RangeRead[], done: (outcome: readonly RangeResult[] | DiskError) => void): void {
+    void readRanges(this.#database, reads).then(done) // only `done` can throw, which would be a bug, and stops the process
   }
 
   freeBytes (pendingBytes = 0): number {

@@ -5,7 +5,7 @@ import { toDiskError } from './disk-errors.js'
 export type Database = ClassicLevel<Uint8Array, Uint8Array>
 
 /** Maximum number of entries in a chunk: converting 1000 into JavaScript objects blocks the event loop for about 1 ms. */
-const CHUNK_ENTRIES_MAX = 1000
+export const CHUNK_ENTRIES_MAX = 1000
 
 /**
  * A range of keys is deleted in steps of this many keys. With fewer keys, the fsync would be a large part of each step's cost. With more keys, writes

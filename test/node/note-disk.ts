@@ -14,6 +14,7 @@ export class NoteDisk implements Disk {
 
   clear (): void {}
   snapshot (): never { throw new Error('not used') }
+  readRanges (): never { throw new Error('not used') }
   freeBytes (): number { return 1 }
   room (): DiskRoom { return 'ample' }
 

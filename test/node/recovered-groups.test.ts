@@ -31,6 +31,7 @@ class Started {
     const disk = {
       batchBytesMax: 1000, get: () => undefined, write: (_operations: unknown, done: (error: undefined) => void) => { done(undefined) },
       clear: (_range: unknown, done: (error: undefined) => void) => { this.#deletions.push(() => { done(undefined) }) },
+      readRanges () {},
       snapshot: () => { throw new Error('not used') }, freeBytes: () => 1, room: () => 'ample' as const
     }
     const effects = diskEffects(disk, {

@@ -28,7 +28,7 @@ function start (map: ClusterMap, boot: PartitionBoot | undefined) {
   const disk = {
     batchBytesMax: 1000, get: () => undefined,
     write: (operations: readonly DiskOperation[]) => { for (const operation of operations) if (operation.kind === 'put') written.set(Buffer.from(operation.key).toString('hex'), operation.value) },
-    clear () {}, snapshot: () => { throw new Error('not used') }, freeBytes: () => 1, room: () => 'ample' as const
+    clear () {}, readRanges () {}, snapshot: () => { throw new Error('not used') }, freeBytes: () => 1, room: () => 'ample' as const
   }
   const effects = diskEffects(disk)
   const commit = new GroupCommit(disk, effects, toBatchNumber(1), () => ({ kind: 'put', key: Buffer.from('stamp'), value: Buffer.from('1') }), 0)

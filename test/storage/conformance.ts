@@ -1,6 +1,6 @@
 import { Prng } from '../../src/base/index.js'
-import { DiskError } from '../../src/ports/index.js'
-import type { Disk, DiskEntry, DiskOperation, DiskSnapshot, KeyRange } from '../../src/ports/index.js'
+import { DiskError, RANGE_READS_BYTES_MAX } from '../../src/ports/index.js'
+import type { Disk, DiskEntry, DiskOperation, DiskSnapshot, KeyRange, RangeRead, RangeResult } from '../../src/ports/index.js'
 import { expect, skipped, suite } from '../harness.js'
 
 /** A disk, and the functions that the suite needs in addition to the `Disk` interface. */
@@ -62,6 +62,15 @@ export function thrown (action: () => unknown): DiskError {
   }
   throw new Error('nothing was thrown')
 }
+
+export const part = (from: string, to: string, limits: Partial<RangeRead> = {}): RangeRead =>
+  ({ ...range(from, to), reverse: false, countMax: 10_000, bytesMax: 1_000_000, ...limits })
+
+export const readRanges = (disk: Disk, ...reads: RangeRead[]): Promise<readonly RangeResult[]> =>
+  new Promise((resolve, reject) => { disk.readRanges(reads, (found) => { if (found instanceof DiskError) reject(found); else resolve(found) }) })
+
+/** The keys of each result, and `…` if it is not exhausted. */
+const keysOf = (results: readonly RangeResult[]): string[] => results.map(({ entries, isExhausted }) => entries.map(({ key }) => text(key)).join('') + (isExhausted ? '' : '…'))
 
 const numbered = (prefix: string, index: number): string => `${prefix}${String(index).padStart(6, '0')}`
 
@@ -295,6 +304,41 @@ export function conformsToDisk (name: string, open: () => Promise<DiskUnderTest>
         expect.is(text(entries[index]?.key), numbered('k', index))
         expect.is(text(disk.get(Buffer.from(numbered('k', index)))), numbered('k', index))
       }
+    })
+
+    test('a range read ends at the end of its range, at its count, or after its bytes, in either direction', async () => {
+      await write(disk, ...'abcdef'.split('').map((key) => put(key, '123456789')))
+      const reads = [
+        part('b', 'e'), part('b', 'e', { countMax: 2 }), part('b', 'e', { countMax: 3 }), part('b', 'e', { countMax: 4 }), part('a', 'z', { bytesMax: 20 }),
+        part('a', 'z', { bytesMax: 0 }), part('x', 'z'), part('c', 'c'), part('d', 'b')
+      ]
+      expect.equal(keysOf(await readRanges(disk, ...reads)), ['bcd', 'bc…', 'bcd…', 'bcd', 'abc…', 'a…', '', '', ''])
+      expect.equal(keysOf(await readRanges(disk, ...reads.map((read) => ({ ...read, reverse: true })))), ['dcb', 'dc…', 'dcb…', 'dcb', 'fed…', 'f…', '', '', ''])
+      expect.equal(await readRanges(disk), [])
+    })
+
+    test('a long range read keeps its limits exactly', async () => {
+      await write(disk, ...Array.from({ length: 3500 }, (_, index) => put(numbered('k', index), 'abc')))
+      const results = await readRanges(disk, part('k', 'l', { countMax: 2002 }), part('k', 'l', { bytesMax: 25_000 }), part('k', 'l'))
+      expect.equal(results.map(({ entries, isExhausted }) => [entries.length, isExhausted]), [[2002, false], [2501, false], [3500, true]])
+    })
+
+    test('range reads see the moment of the call, and call back later', async () => {
+      await write(disk, put('a', '1'))
+      let isTold = false
+      disk.readRanges([], () => { isTold = true })
+      const reading = readRanges(disk, ...Array.from({ length: 500 }, () => part('a', 'z')))
+      expect.is(isTold, false)
+      await write(disk, put('a', '2'), put('b', '2'))
+      expect.equal([...new Set((await reading).map(({ entries }) => pairs(entries).join()))], ['a=1'])
+    })
+
+    test('range reads that would take too much memory together are left out', async () => {
+      await write(disk, put('a', Buffer.alloc(RANGE_READS_BYTES_MAX / 8)))
+      const keys = keysOf(await readRanges(disk, ...Array.from({ length: 100 }, () => part('a', 'z'))))
+      const count = keys.indexOf('…')
+      expect.ok(count >= 8 && count <= 16, `${count} reads were carried out`)
+      expect.equal(keys, keys.map((_, at) => at < count ? 'a…' : '…'))
     })
 
     test('free bytes are a whole number', () => {

@@ -13,7 +13,7 @@ import { expect, skipped, suite } from '../harness.js'
 import { eventually } from '../process/processes.js'
 import { mount, unmount } from '../process/small-disks.js'
 import { KEYS_PER_BATCH } from './child.js'
-import { ALL, clear, collect, conformsToDisk, outcome, put, range, readOn, text, thrown, write } from './conformance.js'
+import { ALL, clear, collect, conformsToDisk, outcome, part, put, readRanges, range, readOn, text, thrown, write } from './conformance.js'
 import type { DiskUnderTest } from './conformance.js'
 
 const makeDirectory = (): string => mkdtempSync(join(tmpdir(), 'gokeydb-disk-'))
@@ -325,6 +325,17 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
     expect.is(thrown(() => damaged.get(Buffer.from('k5'))).code, 'corrupt')
     const failure = await damaged.scan(ALL).catch((error: unknown) => error)
     expect.ok(failure instanceof DiskError && failure.code === 'corrupt', String(failure))
+  })
+
+  test('a range read that passes a damaged block fails, also if it ends at one of its limits', async () => {
+    await makeTable()
+    const table = database(tables()[0] ?? '')
+    writeFileSync(table, readFileSync(table).fill(0xff, 2000, 4000))
+    const disk = await opened()
+    for (const limit of [{ countMax: 600 }, { bytesMax: 60_000 }]) {
+      const failure = await readRanges(disk, part('k', 'l', limit)).catch((error: unknown) => error)
+      expect.ok(failure instanceof DiskError && failure.code === 'corrupt', `${JSON.stringify(limit)} gives no error`)
+    }
   })
 
   test('the thread that writes tables has a lower priority than all others', async () => {

@@ -1,0 +1,167 @@
+import { assert, DecodeError } from '../../base/index.js'
+import type { Bucket } from '../../base/index.js'
+import { DATA_KEY_OVERHEAD_BYTES, decodeValueRecord } from '../../disk-format/index.js'
+import type { StoredValue, ValueOverlay } from '../../kv/index.js'
+import type { Completion, Effects, KeyRange, RangeRead, RangeResult, Turn } from '../../ports/index.js'
+import type { BucketSides } from './bucket-sides.js'
+
+/** How many jobs the disk works on together. Each may hold `RANGE_READS_BYTES_MAX`, and a few reads more. */
+const RUNNING_MAX = 4
+/** How many jobs may wait for the disk. Further jobs fail. */
+const WAITING_MAX = 4096
+
+/** A read of record keys (`src/kv/record-keys.ts`) in one bucket. `bytesMax` counts the records as they are stored, with a few bytes of overhead. */
+export interface BucketRead extends RangeRead {
+  readonly bucket: Bucket
+}
+
+export interface BucketRecord {
+  /** The record key. */
+  readonly key: Uint8Array
+  readonly stored: StoredValue
+}
+
+export interface BucketResult {
+  /** In the order of the read. There may be fewer than the limits allow, even none, although the range has more. */
+  readonly records: readonly BucketRecord[]
+  /** The part of the range that is still to be read, or undefined if nothing is left. */
+  readonly rest: KeyRange | undefined
+}
+
+/** `isDamage` is false if the failure says nothing about the data: the reader is overloaded, or the database is being reopened. */
+export type RangeOutcome<Result> =
+  | { readonly kind: 'read', readonly results: readonly Result[] }
+  | { readonly kind: 'failed', readonly reason: string, readonly isDamage: boolean }
+
+/** The parts of the node that `RangeReader` works with. */
+export interface RangeReaderParts {
+  readonly effects: Effects
+  readonly sides: Pick<BucketSides, 'dataKey'>
+  readonly overlay: Pick<ValueOverlay, 'unflushed'>
+  readonly turn: Pick<Turn, 'input'>
+}
+
+interface Job {
+  readonly plan: () => readonly RangeRead[]
+  readonly done: (outcome: RangeOutcome<RangeResult>) => void
+}
+
+/** An applied write that the disk may not have yet. `stored` is undefined for a deletion. */
+interface Unflushed {
+  readonly key: Uint8Array
+  readonly stored: StoredValue | undefined
+}
+
+/**
+ * Reads ranges of the disk for the parts of a node, without blocking the main loop. Only a few jobs run together, and the others wait in order. So a
+ * job names its reads with a function, `plan`, which is called when the job begins: at once, unless it has to wait. All reads of the job see the
+ * state at that moment, so `plan` is the place to look at a replica's state. It may return no reads. `done` is called once, always in a later turn.
+ */
+export class RangeReader {
+  readonly #parts: RangeReaderParts
+  readonly #running = new Map<number, Job['done']>()
+  readonly #refused = new Map<number, Job['done']>()
+  readonly #waiting: Job[] = []
+  #jobCount = 0
+
+  constructor (parts: RangeReaderParts) {
+    this.#parts = parts
+  }
+
+  /** Reads records of buckets as they are in the applied state, including changes that are not on the disk yet. */
+  read (plan: () => readonly BucketRead[], done: (outcome: RangeOutcome<BucketResult>) => void): void {
+    const { sides, overlay } = this.#parts
+    let reads: readonly BucketRead[] = []
+    let unflushed: readonly Unflushed[][] = []
+    this.readRaw(() => {
+      reads = plan()
+      unflushed = unflushedOf(overlay, reads)
+      return reads.map(({ bucket, from, to, reverse, countMax, bytesMax }) => ({ from: sides.dataKey(bucket, from), to: sides.dataKey(bucket, to), reverse, countMax, bytesMax }))
+    }, (outcome) => { done(outcome.kind === 'read' ? decoded(reads, outcome.results, unflushed) : outcome) })
+  }
+
+  /** Reads storage keys as they are on the disk. Records that still wait in the group commit may be missing, and no checksum is verified. */
+  readRaw (plan: () => readonly RangeRead[], done: (outcome: RangeOutcome<RangeResult>) => void): void {
+    if (this.#waiting.length < WAITING_MAX) {
+      this.#waiting.push({ plan, done })
+      this.#begin()
+      return
+    }
+    const job = ++this.#jobCount
+    this.#refused.set(job, done)
+    this.#parts.turn.input({ kind: 'work-done', completion: { kind: 'ranges-read', job, outcome: { code: 'closed', reason: `${WAITING_MAX} range reads are waiting for the disk` } } })
+  }
+
+  completed ({ job, outcome }: Completion & { readonly kind: 'ranges-read' }): void {
+    const done = this.#running.get(job) ?? this.#refused.get(job)
+    assert(done !== undefined, 'a range read ended that was not begun')
+    if (!this.#running.delete(job)) this.#refused.delete(job)
+    done('code' in outcome ? { kind: 'failed', reason: outcome.reason, isDamage: outcome.code !== 'closed' } : { kind: 'read', results: outcome })
+    this.#begin()
+  }
+
+  #begin (): void {
+    while (this.#running.size < RUNNING_MAX) {
+      const next = this.#waiting.shift()
+      if (next === undefined) return
+      const job = ++this.#jobCount
+      this.#running.set(job, next.done)
+      this.#parts.effects.ask({ kind: 'read-ranges', job, reads: next.plan() })
+    }
+  }
+}
+
+/** For each read, copies of the overlay's writes in its range, in its order. */
+function unflushedOf (overlay: RangeReaderParts['overlay'], reads: readonly BucketRead[]): Unflushed[][] {
+  const found = reads.map((read) => ({ read, writes: [] as Unflushed[] }))
+  const byBucket = new Map<Bucket, typeof found>()
+  for (const each of found) byBucket.set(each.read.bucket, [...byBucket.get(each.read.bucket) ?? [], each])
+  for (const { bucket, key, value } of overlay.unflushed) {
+    const ofBucket = byBucket.get(bucket)
+    if (ofBucket === undefined) continue
+    for (const { read, writes } of ofBucket) if (Buffer.compare(key, read.from) >= 0 && Buffer.compare(key, read.to) < 0) writes.push({ key, stored: value })
+  }
+  return found.map(({ read, writes }) => writes.sort((a, b) => read.reverse ? Buffer.compare(b.key, a.key) : Buffer.compare(a.key, b.key)))
+}
+
+function decoded (reads: readonly BucketRead[], results: readonly RangeResult[], unflushed: readonly Unflushed[][]): RangeOutcome<BucketResult> {
+  try {
+    return { kind: 'read', results: reads.map((read, at) => merged(read, results[at] as RangeResult, unflushed[at] as Unflushed[])) }
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error
+    return { kind: 'failed', reason: error.message, isDamage: true }
+  }
+}
+
+/** Lays the unflushed writes over the disk's entries. Writes beyond the last entry count only if the disk has nothing more. @throws {DecodeError} */
+function merged (read: BucketRead, { entries, isExhausted }: RangeResult, unflushed: readonly Unflushed[]): BucketResult {
+  const records: BucketRecord[] = []
+  const direction = read.reverse ? -1 : 1
+  let [entryAt, writeAt, sizeBytes] = [0, 0, 0]
+  let last: Uint8Array | undefined
+  while (records.length < read.countMax && sizeBytes <= read.bytesMax) {
+    const [entry, write] = [entries[entryAt], unflushed[writeAt]]
+    if (entry === undefined && !isExhausted) break
+    let next = write
+    if (entry !== undefined) {
+      const key = entry.key.subarray(DATA_KEY_OVERHEAD_BYTES)
+      const order = write === undefined ? -1 : direction * Buffer.compare(key, write.key)
+      if (order <= 0) entryAt++
+      if (order < 0) next = { key, stored: decodeValueRecord(entry.key, entry.value) }
+    }
+    if (next === undefined) return { records, rest: undefined }
+    if (next === write) writeAt++
+    last = next.key
+    if (next.stored === undefined) continue
+    records.push(next as BucketRecord)
+    sizeBytes += next.key.length + next.stored.value.length
+  }
+  return { records, rest: last === undefined ? { from: read.from, to: read.to } : rangeAfter(read, last, read.reverse) }
+}
+
+/** The part of a range that follows `key`, in ascending order or with `reverse` in descending order. */
+export function rangeAfter ({ from, to }: KeyRange, key: Uint8Array, reverse: boolean): KeyRange {
+  return reverse ? { from, to: key } : { from: Buffer.concat([key, ZERO]), to }
+}
+
+const ZERO = Uint8Array.of(0)
