@@ -3,7 +3,7 @@
  * meaning of their own. Every method checks its arguments, so bad input gets a `failed` answer. Callbacks are called exactly once, possibly before the
  * call returns.
  */
-import type { KvErrorDetail, Revision } from '../base/index.js'
+import type { BucketRange, KvErrorDetail, Revision } from '../base/index.js'
 import type { Consistency, Transaction, TransactionResult } from '../../protocols/kv/index.js'
 
 export interface Failed {
@@ -78,7 +78,10 @@ export interface WatchTarget {
 
 export interface WatchRequest {
   readonly targets: readonly WatchTarget[]
-  /** The position of an earlier event, from any node, to continue after it. `start`: begin with `reset` and the present state. Default: from now on. */
+  /**
+   * The position of an earlier event, from any node, to continue after it. If all targets lie in one bucket, a revision in decimal will do too.
+   * `start`: begin with `reset` and the present state. Default: from now on.
+   */
   readonly since?: string | undefined
   /** Whether changes have the value before them. */
   readonly withPrevious: boolean
@@ -97,6 +100,10 @@ export interface KeyChange {
   readonly expiresAtMs?: number
   /** Only with `withPrevious`, and if the key existed. */
   readonly previous?: Uint8Array
+  /** The key existed, but `previous` is left out, because the previous values of one event may have 3 MiB in all. */
+  readonly isPreviousOmitted?: true
+  /** Only for `cleared` in database 0: the buckets whose keys are gone. Each partition reports its own. */
+  readonly buckets?: BucketRange
 }
 
 /** A position is safe in a URL and in an HTTP header. */
@@ -105,7 +112,10 @@ export type WatchEvent =
   | { readonly kind: 'changes', readonly changes: readonly KeyChange[], readonly position: string | undefined }
   /** Everything up to `position` was delivered. A watch without `since` begins with a mark: every change after that will be delivered. */
   | { readonly kind: 'mark', readonly position: string }
-  /** The history is gone: forget everything. The present state follows, as `changes` of kind `set` without positions, and then `current`. */
+  /**
+   * The history is gone: forget everything, also the last position, which is `start` from now on. `changes` without positions follow: the present
+   * state as changes of kind `set`, and whatever changes meanwhile. At `current`, they add up to exactly the state at its position.
+   */
   | { readonly kind: 'reset' }
   | { readonly kind: 'current', readonly position: string }
   /** The last event. If there is a `position`, a new watch can continue from it. A watch that is refused gets only this event. */
