@@ -16,6 +16,10 @@ export type KvErrorDetail =
   /** Two keys of an atomic batch that lie in different buckets, in readable form. */
   | { readonly code: 'keys_apart', readonly keys: readonly [string, string] }
   | { readonly code: 'idempotency_key_reused' }
+  /** The check with this index failed. `key` is in readable form. `revision` is the key's present one, or 0 if the key is absent. */
+  | { readonly code: 'condition_failed', readonly check: number, readonly key: string, readonly revision: number }
+  /** The operation with this index is impossible. */
+  | { readonly code: 'operation_invalid', readonly operation: number, readonly reason: string }
   /** Some members run a version that does not know the request. */
   | { readonly code: 'upgrade_pending', readonly feature: string, readonly reason: string }
   | { readonly code: 'reader_too_slow' }
@@ -52,6 +56,8 @@ export const outcomeByCode = {
   batch_too_large: 'unchanged',
   keys_apart: 'unchanged',
   idempotency_key_reused: 'unchanged',
+  condition_failed: 'unchanged',
+  operation_invalid: 'unchanged',
   upgrade_pending: 'unchanged',
   reader_too_slow: 'unchanged',
   overloaded: 'unchanged',
@@ -101,6 +107,8 @@ export function describeKvError (detail: KvErrorDetail): string {
     case 'keys_apart':
       return `the keys ${detail.keys.join(' and ')} cannot be in one atomic batch; give them the same {tag}, as in {user1}:name and {user1}:mail, or use a database above 0`
     case 'idempotency_key_reused': return 'this idempotency key was used for another request in the last ten minutes; use a new key for each request'
+    case 'condition_failed': return `the condition on ${detail.key} does not hold: the key ${detail.revision === 0 ? 'is absent' : `is at revision ${detail.revision}`}; nothing was changed`
+    case 'operation_invalid': return `operation ${detail.operation} is impossible: ${detail.reason}`
     case 'upgrade_pending': return `${detail.feature} cannot be used until every member runs a version that knows it: ${detail.reason}`
     case 'reader_too_slow': return 'the changes were not read fast enough; continue from the last position, or ask for the latest changes only'
     case 'overloaded': return `this node is overloaded (${detail.reason}); try again after ${detail.retryAfterSeconds} s`

@@ -1,6 +1,7 @@
 import { isUtf8 } from 'node:buffer'
 import { assert } from '../base/index.js'
 import type { KvAnswer } from '../ports/index.js'
+import { JsonWriter } from './json-writer.js'
 import { CommonHeaders, readJsonHeaders } from './reply.js'
 import type { Header, Reply } from './reply.js'
 
@@ -35,17 +36,22 @@ export function answerGet (reply: Reply, form: ReadForm, answer: KvAnswer): void
   if (answer.kind === 'failed') return reply.fail(answer.detail)
   if (answer.kind === 'missing') return reply.fail({ code: 'key_missing' }, form.local ? { more: ['X-Max-Age-Ms', answer.ageMsMax] } : {})
   assert(answer.kind === 'value', `the node answered a get with "${answer.kind}"`)
-  const more: Header[] = ['ETag', `"${answer.revision}"`]
-  if (form.local) more.push('X-Max-Age-Ms', answer.ageMsMax)
-  if (form.json) reply.succeed(jsonValue(form.key, answer.value, answer.revision), readJsonHeaders, more)
+  const more = valueHeaders(form, answer)
+  if (form.json) reply.succeed(jsonValue(form.key, answer), readJsonHeaders, more)
   else reply.succeed(answer.value, isUtf8(answer.value) ? asText : asBytes, more)
 }
 
-/** JSON has no byte strings, so a value that is not UTF-8 is sent as base64 and marked with an `encoding` field. */
-function jsonValue (key: Buffer, value: Uint8Array, revision: number): Buffer {
-  const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength)
-  const fields = isUtf8(bytes)
-    ? { key: key.toString(), value: bytes.toString(), revision }
-    : { key: key.toString(), value: bytes.toString('base64'), revision, encoding: 'base64' }
-  return Buffer.from(JSON.stringify(fields))
+type ValueAnswer = Extract<KvAnswer, { kind: 'value' }>
+
+/** The headers that describe a value. */
+export function valueHeaders (form: ReadForm, { revision, ageMsMax, expiresAtMs }: ValueAnswer): Header[] {
+  const headers: Header[] = ['ETag', `"${revision}"`]
+  if (form.local) headers.push('X-Max-Age-Ms', ageMsMax)
+  if (expiresAtMs !== undefined) headers.push('X-Expires-At', expiresAtMs)
+  return headers
+}
+
+function jsonValue (key: Buffer, { value, revision, expiresAtMs }: ValueAnswer): Buffer {
+  const json = new JsonWriter(key.length + value.length + 128)
+  return json.ascii('{').key(key).ascii(',').value(value).ascii(',"revision":').whole(revision).expiresAt(expiresAtMs).ascii('}').bytes
 }

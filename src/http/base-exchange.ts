@@ -1,7 +1,6 @@
 import { AssertionError, type KvErrorDetail } from '../base/index.js'
 import type { Connection } from './connections.js'
 import { errorText, statusByCode } from './error-status.js'
-import type { OrderedReply } from './hot-routes.js'
 import { LARGE_ANSWER_BYTES_MIN, type LargeAnswer, awaitLargeAnswer } from './large-answer.js'
 import { type CommonHeaders, type FailOptions, type Header, type Reply, answersOverloaded, bodiesOverloaded, errorHeaders, jsonHeaders, logUnexpected, noHeaders, readJsonHeaders, unexpected } from './reply.js'
 import type { AnsweredRequest, ArrivingRequest } from './middleware/hooks.js'
@@ -27,9 +26,9 @@ export interface Answer {
  * exchange is settled (answered or abandoned), the request's body counts against the server's memory limit for bodies. The subclasses send the
  * answers: `Exchange` for requests that node:http has read, and `FastExchange` for those that the faster parser in `fast/` has read.
  */
-export abstract class BaseExchange implements OrderedRequest, OrderedReply, ArrivingRequest, AnsweredRequest {
+export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingRequest, AnsweredRequest {
   readonly method: string
-  /** Without the query. */
+  /** Without the query, and with `{key}` or `{db}` in place of a key or a database. */
   readonly path: string
   readonly shared: HttpShared
   readonly isSafe: boolean
@@ -45,12 +44,13 @@ export abstract class BaseExchange implements OrderedRequest, OrderedReply, Arri
   readonly #readAtMs: number
   #settled = false
   #moreHeaders: Header[] | undefined
+  #whenSettled: Array<() => void> | undefined
 
   /** @param readAtMs the time at which the request was read, by `performance.now()` */
   constructor (method: string, path: string, connection: Connection, shared: HttpShared, readAtMs: number) {
     this.method = method
     this.path = path
-    this.isSafe = method !== 'POST' && method !== 'DELETE'
+    this.isSafe = method !== 'POST' && method !== 'PUT' && method !== 'DELETE'
     this.connection = connection
     this.shared = shared
     this.#readAtMs = readAtMs
@@ -58,6 +58,12 @@ export abstract class BaseExchange implements OrderedRequest, OrderedReply, Arri
   }
 
   abstract header (name: HeaderName): string | undefined
+
+  /** Whether the request has a header that a plain get or set cannot honour (`TERM_HEADERS`). */
+  abstract readonly hasTerms: boolean
+
+  /** Calls `use` with the whole body, unless the request is answered with an error first, for example because the body exceeds `sizeBytesMax`. */
+  abstract withBody (sizeBytesMax: number, use: (body: Buffer) => void): void
 
   /** The request's target, for the log. */
   protected abstract get url (): string
@@ -119,6 +125,39 @@ export abstract class BaseExchange implements OrderedRequest, OrderedReply, Arri
     }
   }
 
+  /** Wraps `give`, which sends the node's answer: an exception in it is logged and answered with 500. */
+  awaitAnswer<Given> (give: (given: Given) => void): (given: Given) => void {
+    return (given) => { this.run(() => { give(given) }) }
+  }
+
+  /** Calls `cleanUp` once the exchange is answered or abandoned, or now if it already is. */
+  whenSettled (cleanUp: () => void): void {
+    if (this.#settled) cleanUp()
+    else (this.#whenSettled ??= []).push(cleanUp)
+  }
+
+  /**
+   * Sets what happens if the client disconnects before it has its answer.
+   * @param cancel called if the connection closes; it should stop the work for the request
+   * @param shorten called if the client has only closed its sending side and may still read; it should make the answer come sooner
+   */
+  whenDisconnected (cancel: () => void, shorten: () => void): void {
+    const { onClose, onEnd, socket } = this.connection
+    const disconnect = (): void => {
+      this.abandon()
+      cancel()
+    }
+    if (this.#settled) return
+    if (socket.destroyed) return disconnect()
+    onClose.add(disconnect)
+    onEnd.add(shorten)
+    this.whenSettled(() => {
+      onClose.delete(disconnect)
+      onEnd.delete(shorten)
+    })
+  }
+
+  /** Writes the node's answer. An exception in `write` is a bug, and is logged and answered as an internal error. */
   writeAnswer<Form, Given> (write: (reply: Reply, form: Form, given: Given) => void, form: Form, given: Given): void {
     try {
       write(this, form, given)
@@ -131,7 +170,7 @@ export abstract class BaseExchange implements OrderedRequest, OrderedReply, Arri
     this.succeed(text, this.isSafe ? readJsonHeaders : jsonHeaders)
   }
 
-  succeed (body: string | Uint8Array, common: CommonHeaders, more: readonly Header[] = []): void {
+  succeed (body: string | Uint8Array, common: CommonHeaders, more: readonly Header[] = [], status = 200): void {
     if (this.#settled) return
     const { connection, shared } = this
     const sizeBytes = typeof body === 'string' ? Buffer.byteLength(body) : body.length
@@ -140,12 +179,11 @@ export abstract class BaseExchange implements OrderedRequest, OrderedReply, Arri
       if (!shared.answers.reserve(sizeBytes)) return this.fail(answersOverloaded)
       large = awaitLargeAnswer(connection, sizeBytes, shared)
     }
-    this.#settle(200, sizeBytes, { status: 200, common, headers: [...more, 'Content-Length', sizeBytes], body, large })
+    this.#settle(status, sizeBytes, { status, common, headers: [...more, 'Content-Length', sizeBytes], body, large })
   }
 
-  /** Answers 204, which has no body. */
-  succeedEmpty (headers: Header[]): void {
-    this.#settle(204, 0, { status: 204, common: noHeaders, headers, body: '', large: undefined })
+  succeedEmpty (headers: Header[], status = 204): void {
+    this.#settle(status, 0, { status, common: noHeaders, headers, body: '', large: undefined })
   }
 
   fail (detail: KvErrorDetail, { text = errorText(detail), more }: FailOptions = {}): void {
@@ -154,9 +192,14 @@ export abstract class BaseExchange implements OrderedRequest, OrderedReply, Arri
     this.#settle(status, Buffer.byteLength(text), { status, common: noHeaders, headers: errorHeaders(detail, text, more), body: text, large: undefined })
   }
 
-  /** Ends the exchange and sends nothing. Either the client has disconnected, or the caller writes an error with this `status` to the socket. */
+  /** Ends the exchange and sends nothing. Either the client has disconnected, or the caller writes an answer with this `status` itself. */
   abandon (status = CLIENT_GONE): void {
-    this.#settle(status, 0, undefined)
+    this.#settle(status, this.answerBytes, undefined)
+  }
+
+  /** The headers that middleware has added. */
+  protected get moreHeaders (): readonly Header[] {
+    return this.#moreHeaders ?? []
   }
 
   #settle (status: number, answerBytes: number, answer: Answer | undefined): void {
@@ -169,6 +212,7 @@ export abstract class BaseExchange implements OrderedRequest, OrderedReply, Arri
     if (this.#moreHeaders !== undefined) answer?.headers.push(...this.#moreHeaders)
     this.shared.middleware.answered(this)
     if (this.bodyBytes > 0) this.shared.bodies.release(this.bodyBytes)
+    if (this.#whenSettled !== undefined) for (const cleanUp of this.#whenSettled) cleanUp()
     this.send(answer)
     this.connection.order.leave(this)
   }

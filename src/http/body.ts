@@ -1,7 +1,8 @@
+import type { IncomingMessage } from 'node:http'
 import { KEY_BYTES_MAX, VALUE_BYTES_MAX } from '../ports/index.js'
 import { PROGRESS_BYTES_MIN } from './body-queue.js'
-import type { Exchange } from './exchange.js'
 import type { BodyFormat } from './media.js'
+import type { HttpShared } from './shared.js'
 
 /**
  * Maximum bytes of a body in addition to the key and the value: field names, separators, quotes, an encoding, a ttl, and in multipart forms the
@@ -21,12 +22,25 @@ export function keyBodyBytesMax (format: BodyFormat): number {
   return KEY_BYTES_MAX * ESCAPED_BYTES_MAX[format] + OVERHEAD_BYTES_MAX[format]
 }
 
+/** The part of an `Exchange` that reading its body needs. */
+interface BodyOwner {
+  readonly request: IncomingMessage
+  readonly shared: HttpShared
+  readonly settled: boolean
+  continueBody (): void
+  queueBody (): boolean
+  refuseBody (sizeBytesMax: number): void
+  reserveBodyBytes (sizeBytes: number): boolean
+  run (step: () => void): void
+  abandon (): void
+}
+
 /**
  * Reads the whole body and calls `done` with it, once. If the body exceeds `sizeBytesMax` or the server's limit on the total size of all
  * bodies, an error is sent instead. A body whose `Content-Length` is too large is refused before anything is read; otherwise the received bytes are
  * counted. If the client closes the connection, the request is abandoned.
  */
-export function readBody (exchange: Exchange, sizeBytesMax: number, done: (body: Buffer) => void): void {
+export function readBody (exchange: BodyOwner, sizeBytesMax: number, done: (body: Buffer) => void): void {
   const { request } = exchange
   // Without a length this is NaN, which is not greater than anything.
   if (Number(request.headers['content-length']) > sizeBytesMax) {

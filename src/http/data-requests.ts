@@ -1,9 +1,9 @@
 import type { Consistency } from '../../protocols/kv/messages.js'
-import { checkConsistency, checkKey, checkTimeout, checkValue, refuseTtl } from './fields.js'
+import { checkConsistency, checkKey, checkTimeout, checkTtl, checkValue } from './fields.js'
 import { type FormFields, formFields, parseForm } from './form.js'
-import { parseJsonSet } from './json-body.js'
+import { type SetRequest, parseJsonSet } from './json-body.js'
 import type { BodyFormat } from './media.js'
-import { Refusal } from './refusal.js'
+import { Refusal, badRequest } from './refusal.js'
 
 /** Parses and checks requests to `/get` and `/set`. */
 
@@ -36,19 +36,13 @@ export function parseSetQuery (query: Buffer, timeoutMsDefault: number): number 
 
 /**
  * Parses the query string of a write request that has its key in the body, and returns the timeout in ms.
- * @param known the query fields to look for: `timeout`, then optionally `ttl` (a request that sets `ttl` is refused)
+ * @param known the query fields to look for: `timeout`, then optionally `ttl` (which is refused with a hint)
  */
 export function parseWriteQuery (query: Buffer, known: FormFields, timeoutMsDefault: number): number | Refusal {
   if (query.length === 0) return timeoutMsDefault
   const fields = parseForm(query, known)
   if (fields instanceof Refusal) return fields
-  return fields[1] === undefined ? checkTimeout(fields[0], timeoutMsDefault) : refuseTtl()
-}
-
-/** A parsed request to `/set`. */
-export interface SetRequest {
-  readonly key: Buffer
-  readonly value: Buffer
+  return fields[1] === undefined ? checkTimeout(fields[0], timeoutMsDefault) : badRequest('ttl', 'belongs into the body, beside key and value')
 }
 
 /** Parses the body of `/set`. */
@@ -67,5 +61,6 @@ export function checkSet (fields: ReadonlyArray<Buffer | undefined> | Refusal): 
   if (key instanceof Refusal) return key
   const value = checkValue(fields[1])
   if (value instanceof Refusal) return value
-  return fields[2] === undefined ? { key, value } : refuseTtl()
+  const expiry = checkTtl(fields[2])
+  return expiry instanceof Refusal ? expiry : { key, value, expiry }
 }

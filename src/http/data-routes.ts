@@ -1,10 +1,9 @@
-import { answerDelete } from './answers.js'
 import { keyBodyBytesMax, readBody, setBodyBytesMax } from './body.js'
 import { checkSet, parseSet, parseSetQuery, parseWriteQuery, setFields } from './data-requests.js'
 import type { Exchange } from './exchange.js'
 import { checkKey, checkTimeout } from './fields.js'
 import { type FormFields, formFields, parseForm } from './form.js'
-import { getValue, setValue } from './hot-routes.js'
+import { deleteValue, getValue, setValue } from './hot-routes.js'
 import { parseJsonDelete } from './json-body.js'
 import { type BodyFormat, bodyFormat, charsetProblem, refuseMultipart } from './media.js'
 import { readMultipart } from './multipart.js'
@@ -26,13 +25,13 @@ export function set (exchange: Exchange, query: string): void {
   if (format instanceof Refusal) return exchange.fail(format.detail)
   readBody(exchange, setBodyBytesMax(format), (body) => {
     const parsed = format === 'multipart' ? checkSet(readMultipart(headers['content-type'] ?? '', body, setFields)) : parseSet(body, format)
-    setValue(exchange, exchange.shared, charsetProblem(headers['content-type'], format, body) ?? parsed, timeoutMs)
+    setValue(exchange, charsetProblem(headers['content-type'], format, body) ?? parsed, timeoutMs)
   })
 }
 
 /** `GET` and `HEAD /get` */
 export function get (exchange: Exchange, query: string): void {
-  getValue(exchange, exchange.shared, queryBytes(query), exchange.request.headers.accept)
+  getValue(exchange, queryBytes(query))
 }
 
 /** `POST /delete` */
@@ -44,7 +43,7 @@ export function deleteByBody (exchange: Exchange, query: string): void {
   readBody(exchange, keyBodyBytesMax(format), (body) => {
     const key = charsetProblem(exchange.request.headers['content-type'], format, body) ?? (format === 'form' ? parseFormDelete(body) : parseJsonDelete(body))
     if (key instanceof Refusal) return exchange.fail(key.detail)
-    writeDelete(exchange, key, timeoutMs)
+    deleteValue(exchange, key, timeoutMs)
   })
 }
 
@@ -61,15 +60,7 @@ export function deleteByQuery (exchange: Exchange, query: string): void {
   if (key instanceof Refusal) return exchange.fail(key.detail)
   const timeoutMs = checkTimeout(fields[1], exchange.shared.options.timeoutMsDefault)
   if (timeoutMs instanceof Refusal) return exchange.fail(timeoutMs.detail)
-  writeDelete(exchange, key, timeoutMs)
-}
-
-function writeDelete (exchange: Exchange, key: Buffer, timeoutMs: number): void {
-  exchange.runInOrder(key, () => {
-    exchange.shared.api.write({ op: 'delete', key }, { timeoutMs }, exchange.awaitAnswer((answer) => {
-      answerDelete(exchange, answer)
-    }))
-  })
+  deleteValue(exchange, key, timeoutMs)
 }
 
 /** Parses a query that node:http has read as text. node:http only accepts ASCII there, so each character is one byte. */
@@ -77,7 +68,7 @@ export function parseQuery (query: string, known: FormFields): Array<Buffer | un
   return parseForm(queryBytes(query), known)
 }
 
-function queryBytes (query: string): Buffer {
+export function queryBytes (query: string): Buffer {
   return Buffer.from(query, 'latin1')
 }
 

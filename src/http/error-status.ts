@@ -9,6 +9,8 @@ export const statusByCode = {
   member_unknown: 404,
   method_not_allowed: 405,
   change_refused: 409,
+  operation_invalid: 409,
+  condition_failed: 412,
   key_too_large: 413,
   value_too_large: 413,
   body_too_large: 413,
@@ -59,5 +61,7 @@ export function errorObject (detail: KvErrorDetail): { code: KvErrorCode, messag
 }
 
 function text (detail: KvErrorDetail): string {
-  return JSON.stringify({ error: errorObject(detail) })
+  const error = errorObject(detail)
+  if (detail.code === 'condition_failed') return JSON.stringify({ error, check: detail.check, revision: detail.revision })
+  return JSON.stringify(detail.code === 'operation_invalid' ? { error, operation: detail.operation } : { error })
 }

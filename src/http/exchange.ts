@@ -1,10 +1,13 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { KvErrorDetail } from '../base/index.js'
 import { type Answer, BaseExchange } from './base-exchange.js'
+import { readBody } from './body.js'
 import { PIPELINED_REQUESTS_MAX } from './connections.js'
 import type { Connection } from './connections.js'
-import type { HeaderName } from './fast/head.js'
+import { type HeaderName, TERM_HEADERS } from './fast/head.js'
 import type { LargeAnswer } from './large-answer.js'
-import { bodiesOverloaded } from './reply.js'
+import { splitPath } from './paths.js'
+import { type CommonHeaders, type FailOptions, bodiesOverloaded } from './reply.js'
 import type { HttpShared } from './shared.js'
 
 /** Unread bodies up to this announced length are read and discarded, so that the connection can be kept. */
@@ -16,25 +19,28 @@ export class Exchange extends BaseExchange {
   readonly response: ServerResponse
   /** The query string, without the leading `?`. */
   readonly query: string
+  /** The part of the path for which `path` has `{key}` or `{db}`, still escaped. */
+  readonly pathParameter: string
   readonly #number: number
   /** Whether `continueBody` was called. Until then, a client that sent `Expect: 100-continue` has no permission to send its body. */
   #isContinued = false
   #isBodyRefused = false
-  #onDisconnect: (() => void) | undefined
-  #onHalfClose: (() => void) | undefined
+  #onStreamFail: ((detail: KvErrorDetail) => void) | undefined
   #leaveBodyQueue: (() => void) | undefined
 
   constructor (request: IncomingMessage, response: ServerResponse, connection: Connection, shared: HttpShared) {
     const target = request.url ?? ''
     const mark = target.indexOf('?')
-    super(request.method ?? '', withoutOrigin(mark < 0 ? target : target.slice(0, mark)), connection, shared, performance.now())
+    const [path, parameter] = splitPath(withoutOrigin(mark < 0 ? target : target.slice(0, mark)))
+    super(request.method ?? '', path, connection, shared, performance.now())
+    this.pathParameter = parameter
     this.query = mark < 0 ? '' : target.slice(mark + 1)
     this.request = request
     this.response = response
     this.#number = ++connection.requestCount
-    // Only the body of a POST is used, and `readBody` decides whether the client should send it. With other methods the client is always told to
-    // continue. Otherwise node:http would close the connection of a client that expects `100 Continue`.
-    if (request.method !== 'POST') this.continueBody()
+    // Only the body of a POST or PUT is used, and `readBody` decides whether the client should send it. With other methods the client is always told
+    // to continue. Otherwise node:http would close the connection of a client that expects `100 Continue`.
+    if (request.method !== 'POST' && request.method !== 'PUT') this.continueBody()
     connection.newestRequest = this
     if (++connection.unansweredCount >= PIPELINED_REQUESTS_MAX) request.socket.pause()
     response.once('close', () => {
@@ -53,6 +59,10 @@ export class Exchange extends BaseExchange {
   /** Whether all of the request was read. */
   get isComplete (): boolean {
     return this.request.complete
+  }
+
+  override get hasTerms (): boolean {
+    return TERM_HEADERS.some((name) => this.request.headers[name] !== undefined)
   }
 
   override header (name: HeaderName): string | undefined {
@@ -83,32 +93,27 @@ export class Exchange extends BaseExchange {
     this.fail({ code: 'body_too_large', sizeBytesMax })
   }
 
-  /** Wraps `give`, which sends the node's answer: an exception in it is logged and answered with 500. */
-  awaitAnswer<Given> (give: (given: Given) => void): (given: Given) => void {
-    return (given) => { this.run(() => { give(given) }) }
+  override withBody (sizeBytesMax: number, use: (body: Buffer) => void): void {
+    readBody(this, sizeBytesMax, use)
   }
 
   /**
-   * Sets what happens if the client disconnects before it has its answer.
-   * @param cancel called if the connection closes; it should stop the work for the request
-   * @param shorten called if the client has only closed its sending side and may still read; it should make the answer come sooner
+   * Sends the head of an answer whose body follows piece by piece. The caller ends the response, and settles the exchange with `abandon(200)`.
+   * @param onFail called instead of `fail` from now on, because the status cannot be changed any more
    */
-  whenDisconnected (cancel: () => void, shorten: () => void): void {
-    if (this.settled) return
-    this.#onDisconnect = () => {
-      this.abandon()
-      cancel()
-    }
-    this.#onHalfClose = shorten
-    this.connection.onClose.add(this.#onDisconnect)
-    this.connection.onEnd.add(shorten)
+  beginStream (common: CommonHeaders, onFail: (detail: KvErrorDetail) => void): void {
+    this.#onStreamFail = onFail
+    this.response.writeHead(200, [...common.pairs, ...this.moreHeaders])
+  }
+
+  override fail (detail: KvErrorDetail, options?: FailOptions): void {
+    if (this.#onStreamFail === undefined) super.fail(detail, options)
+    else if (!this.settled) this.#onStreamFail(detail)
   }
 
   protected override send (answer: Answer | undefined): void {
     const { connection, response, request, shared } = this
     this.#leaveBodyQueue?.()
-    if (this.#onDisconnect !== undefined) connection.onClose.delete(this.#onDisconnect)
-    if (this.#onHalfClose !== undefined) connection.onEnd.delete(this.#onHalfClose)
     if (answer === undefined || request.socket.destroyed) return
     const { status, common, headers, body, large } = answer
     const hasUnread = status >= 400 && this.#hasUnread()

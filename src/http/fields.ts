@@ -1,6 +1,6 @@
 import { partitionCountProblem } from '../base/index.js'
 import { TIMEOUT_MS_MAX, keyProblem, valueProblem } from '../ports/index.js'
-import type { Consistency } from '../../protocols/kv/messages.js'
+import { type Consistency, DATABASE_MAX, type Expiry, TIME_MS_MAX } from '../../protocols/kv/index.js'
 import { Refusal, badRequest, quote } from './refusal.js'
 
 /** Refuses a key that is absent or not valid (`keyProblem`). */
@@ -49,6 +49,41 @@ export function checkConsistency (text: Buffer | undefined): Consistency | Refus
   return name === 'local' || name === 'linearizable' ? name : badRequest('consistency', 'must be "linearizable" or "local"')
 }
 
-export function refuseTtl (): Refusal {
-  return new Refusal({ code: 'not_implemented', feature: 'ttl' })
+/** A field as a form or a query gives it (bytes), or as JSON does (anything). */
+const textOf = (given: unknown): string => Buffer.isBuffer(given) ? given.toString('utf8', 0, 256) : typeof given === 'string' ? given : JSON.stringify(given)
+
+/** Refuses a field, and names its value. */
+export const badValue = (field: string, expected: string, given: unknown): Refusal => badRequest(field, `must be ${expected}, found "${quote(textOf(given))}"`)
+
+/** Parses a whole number from `least` to `most`, given as a number or as digits. */
+export function checkWhole (field: string, given: unknown, least: number, most: number): number | Refusal {
+  const number = typeof given === 'number' ? given : /^[0-9]{1,16}$/.test(textOf(given)) ? Number(textOf(given)) : NaN
+  return Number.isInteger(number) && number >= least && number <= most ? number : badValue(field, `a whole number from ${least} to ${most}`, given)
+}
+
+/** Parses the number of a database. The default is 0. */
+export const checkDatabase = (given: unknown): number | Refusal => given === undefined ? 0 : checkWhole('db', given, 0, DATABASE_MAX)
+
+/** Parses a positive number of seconds, which may have a fraction, and returns whole ms: at least 1, at most `msMax`. */
+export function checkSeconds (field: string, given: unknown, msMax: number): number | Refusal {
+  const seconds = typeof given === 'number' ? given : /^(?:[0-9]+\.?[0-9]*|\.[0-9]+)$/.test(textOf(given)) ? Number(textOf(given)) : NaN
+  const secondsMax = Math.floor(msMax / 1000)
+  if (seconds > 0 && seconds <= secondsMax) return Math.max(1, Math.round(seconds * 1000))
+  return badValue(field, `a number of seconds above 0 and up to ${secondsMax}, such as 60 or 0.5`, given)
+}
+
+/** Parses the `ttl` of a set: seconds, or `keep` for the key's present expiry. Returns undefined if it is absent. */
+export function checkTtl (given: unknown, field = 'ttl'): Expiry | 'keep' | undefined | Refusal {
+  if (given === undefined) return undefined
+  if (textOf(given) === 'keep') return 'keep'
+  const ms = checkSeconds(field, given, TIME_MS_MAX)
+  return ms instanceof Refusal ? ms : { kind: 'after', ms }
+}
+
+/** Parses a switch in a query. */
+export function checkSwitch (field: string, given: Buffer | undefined, fallback: boolean): boolean | Refusal {
+  if (given === undefined) return fallback
+  const text = textOf(given)
+  if (text === '1' || text === 'true') return true
+  return text === '0' || text === 'false' ? false : badValue(field, 'true, false, 1 or 0', given)
 }

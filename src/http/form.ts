@@ -38,8 +38,9 @@ export function formFields (...names: string[]): FormFields {
 /**
  * Returns the value of each of `fields`, by position. A value is undefined if the field is absent. Values without escapes are views of `form`. The
  * time is linear in the size of `form`.
+ * @param takeRepeatable gets each field first. If it returns true, the field is left out of the result, and may come again
  */
-export function parseForm (form: Buffer, fields: FormFields): Array<Buffer | undefined> | Refusal {
+export function parseForm (form: Buffer, fields: FormFields, takeRepeatable?: (name: string, value: Buffer) => boolean): Array<Buffer | undefined> | Refusal {
   // `curl -d` labels every body as a form, even JSON. No field name begins with a brace, so this check refuses no valid form.
   if (form[0] === OPENING_BRACE) return badRequest('form', 'looks like JSON; send JSON as the body, with "content-type: application/json"')
   const values: Array<Buffer | undefined> = []
@@ -57,7 +58,7 @@ export function parseForm (form: Buffer, fields: FormFields): Array<Buffer | und
     if (values[index] !== undefined) return badRequest(name, 'comes twice')
     const value = unescapeForm(form.subarray(equals + 1, end), name)
     if (value instanceof Refusal) return value
-    values[index] = value
+    if (takeRepeatable?.(name, value) !== true) values[index] = value
   }
   return values
 }
@@ -89,8 +90,11 @@ function isAt (bytes: Buffer, start: number, end: number, name: Buffer): boolean
   return true
 }
 
-/** Decodes one name or value. Returns `raw` itself if it has no escapes, otherwise a new buffer. */
-export function unescapeForm (raw: Buffer, field: string): Buffer | Refusal {
+/**
+ * Decodes one name or value. Returns `raw` itself if it has no escapes, otherwise a new buffer.
+ * @param plus the byte that `+` stands for
+ */
+export function unescapeForm (raw: Buffer, field: string, plus = SPACE): Buffer | Refusal {
   const firstPercent = indexOf(raw, PERCENT, 0)
   if (firstPercent < 0 && indexOf(raw, PLUS, 0) < 0) return raw
   const size = raw.length
@@ -110,11 +114,14 @@ export function unescapeForm (raw: Buffer, field: string): Buffer | Refusal {
       decoded[length++] = high * 16 + low
       at += 2
     } else {
-      decoded[length++] = byte === PLUS ? SPACE : byte
+      decoded[length++] = byte === PLUS ? plus : byte
     }
   }
   return decoded
 }
+
+/** Decodes a part of a URL's path, in which `+` is itself. */
+export const unescapePath = (raw: Buffer, field: string): Buffer | Refusal => unescapeForm(raw, field, PLUS)
 
 /** Like `Buffer.indexOf`, but quicker if the byte is near or the buffer is short, as with names and keys. */
 function indexOf (bytes: Buffer, byte: number, start: number): number {

@@ -1,36 +1,40 @@
-import { answerGet, answerSet } from './answers.js'
+import { isTextKey } from '../ports/index.js'
+import { answerDelete, answerGet, answerSet } from './answers.js'
+import type { BaseExchange } from './base-exchange.js'
 import { parseGet } from './data-requests.js'
-import type { SetRequest } from './data-requests.js'
-import type { HttpShared } from './shared.js'
+import type { SetRequest } from './json-body.js'
 import { wantsJson } from './media.js'
 import { Refusal } from './refusal.js'
-import type { Reply } from './reply.js'
+import { readKey, setOperation, writeKey } from './store/one-key.js'
 
-/** The handlers of `/get` and `/set`. They are used whether the request was parsed by node:http or by the faster parser in `fast/`. */
+/**
+ * The handlers of `/get`, `/set` and `/delete`. They are used whether the request was parsed by node:http or by the faster parser in `fast/`. A plain
+ * request takes the node's short way (`NodeApi.get` and `write`), any other is a transaction.
+ */
 
-/** The reply to a request. With pipelining, the request may have to wait for earlier requests on its connection. */
-export interface OrderedReply extends Reply {
-  /** Runs `step`, which reads or writes `key`, once this request no longer has to wait for earlier ones on its connection (`RequestOrder.begin`). */
-  runInOrder (key: Uint8Array, step: () => void): void
-  /** Writes the node's answer. An exception in `write` is a bug, and is logged and answered as an internal error. */
-  writeAnswer<Form, Answer> (write: (reply: Reply, form: Form, answer: Answer) => void, form: Form, answer: Answer): void
-}
-
-/** @param accept the `Accept` header, which decides whether the answer is the value's bytes or JSON */
-export function getValue (reply: OrderedReply, { api, options }: HttpShared, query: Buffer, accept: string | undefined): void {
-  const parsed = parseGet(query, options.timeoutMsDefault)
-  if (parsed instanceof Refusal) return reply.fail(parsed.detail)
+export function getValue (exchange: BaseExchange, query: Buffer): void {
+  const parsed = parseGet(query, exchange.shared.options.timeoutMsDefault)
+  if (parsed instanceof Refusal) return exchange.fail(parsed.detail)
   const { key, timeoutMs, consistency } = parsed
-  const form = { key, json: wantsJson(accept), local: consistency === 'local' }
-  reply.runInOrder(key, () => {
-    api.get(key, { consistency, timeoutMs }, (answer) => { reply.writeAnswer(answerGet, form, answer) })
+  const form = { key, json: wantsJson(exchange.header('accept')), local: consistency === 'local' }
+  const options = { consistency, timeoutMs }
+  exchange.runInOrder(key, () => {
+    readKey(exchange.shared.api, 0, key, options, (answer) => { exchange.writeAnswer(answerGet, form, answer) })
   })
 }
 
-export function setValue (reply: OrderedReply, { api }: HttpShared, parsed: SetRequest | Refusal, timeoutMs: number): void {
-  if (parsed instanceof Refusal) return reply.fail(parsed.detail)
-  const { key, value } = parsed
-  reply.runInOrder(key, () => {
-    api.write({ op: 'set', key, value }, { timeoutMs }, (answer) => { reply.writeAnswer(answerSet, key, answer) })
+export function setValue (exchange: BaseExchange, parsed: SetRequest | Refusal, timeoutMs: number): void {
+  if (parsed instanceof Refusal) return exchange.fail(parsed.detail)
+  const { key, value, expiry } = parsed
+  if (expiry !== undefined || exchange.hasTerms || !isTextKey(key)) return writeKey(exchange, 0, setOperation(key, value, expiry), timeoutMs)
+  exchange.runInOrder(key, () => {
+    exchange.shared.api.write({ op: 'set', key, value }, { timeoutMs }, (answer) => { exchange.writeAnswer(answerSet, key, answer) })
+  })
+}
+
+export function deleteValue (exchange: BaseExchange, key: Buffer, timeoutMs: number): void {
+  if (exchange.hasTerms || !isTextKey(key)) return writeKey(exchange, 0, { op: 'delete', key }, timeoutMs)
+  exchange.runInOrder(key, () => {
+    exchange.shared.api.write({ op: 'delete', key }, { timeoutMs }, exchange.awaitAnswer((answer) => { answerDelete(exchange, answer) }))
   })
 }

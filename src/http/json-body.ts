@@ -1,5 +1,6 @@
 import { DecodeError, decodeUtf8 } from '../base/index.js'
-import { checkKey, checkValue, refuseTtl } from './fields.js'
+import type { Expiry } from '../../protocols/kv/index.js'
+import { checkKey, checkTtl, checkValue } from './fields.js'
 import type { FormFields } from './form.js'
 import { Refusal, badRequest } from './refusal.js'
 
@@ -12,32 +13,31 @@ const BACKSLASH = 0x5c
  */
 const OUTSIDE_STRINGS_BYTES_MAX = 1024
 
-/** A parsed JSON body. JSON has no byte strings, so clients send binary values as base64 with `encoding: "base64"`. These values are decoded here. */
-export interface JsonSet {
+/** A parsed request to `/set`. */
+export interface SetRequest {
   readonly key: Buffer
   readonly value: Buffer
+  readonly expiry: Expiry | 'keep' | undefined
 }
 
-/** Parses `{"key":…,"value":…[,"encoding":"base64"]}`. Other fields are refused. */
-export function parseJsonSet (body: Buffer): JsonSet | Refusal {
-  const fields = parseObject(body, ['key', 'value', 'encoding', 'ttl'])
+/** The fields of a JSON object. */
+export type JsonFields = Readonly<Record<string, unknown>>
+
+/** Parses `{"key":…,"value":…}`, optionally with `keyEncoding`, `encoding` and `ttl`. Other fields are refused. */
+export function parseJsonSet (body: Buffer): SetRequest | Refusal {
+  const fields = parseObject(body, ['key', 'value', 'encoding', 'ttl', 'keyEncoding'])
   if (fields instanceof Refusal) return fields
   const key = jsonKey(fields)
   if (key instanceof Refusal) return key
-  const text = fields.get('value')
-  const encoding = fields.get('encoding')
-  const bytes = encoding === undefined ? textBytes('value', text)
-    : encoding === 'base64' ? base64Bytes(text)
-      : badRequest('encoding', 'must be "base64" or absent')
-  if (bytes instanceof Refusal) return bytes
-  const value = checkValue(bytes)
+  const value = jsonValue(fields)
   if (value instanceof Refusal) return value
-  return fields.has('ttl') ? refuseTtl() : { key, value }
+  const expiry = checkTtl(fields.ttl)
+  return expiry instanceof Refusal ? expiry : { key, value, expiry }
 }
 
-/** Parses `{"key":…}`. Other fields are refused. */
+/** Parses `{"key":…}`, optionally with `keyEncoding`. Other fields are refused. */
 export function parseJsonDelete (body: Buffer): Buffer | Refusal {
-  const fields = parseObject(body, ['key'])
+  const fields = parseObject(body, ['key', 'keyEncoding'])
   return fields instanceof Refusal ? fields : jsonKey(fields)
 }
 
@@ -47,7 +47,7 @@ export function parseJsonFields (body: Buffer, known: FormFields): Array<Buffer 
   if (fields instanceof Refusal) return fields
   const values: Array<Buffer | undefined> = []
   for (const name of known.names) {
-    const value = fields.get(name)
+    const value = fields[name]
     const bytes = textBytes(name, typeof value === 'number' ? String(value) : value)
     if (bytes instanceof Refusal) return bytes
     values.push(bytes)
@@ -55,41 +55,76 @@ export function parseJsonFields (body: Buffer, known: FormFields): Array<Buffer 
   return values
 }
 
-function jsonKey (fields: ReadonlyMap<string, unknown>): Buffer | Refusal {
-  const bytes = textBytes('key', fields.get('key'))
+/** The valid key in the fields `key` and `keyEncoding`. */
+export function jsonKey ({ key, keyEncoding }: JsonFields): Buffer | Refusal {
+  const bytes = encodedBytes('key', key, 'keyEncoding', keyEncoding)
   return bytes instanceof Refusal ? bytes : checkKey(bytes)
 }
 
-function parseObject (body: Buffer, known: readonly string[]): ReadonlyMap<string, unknown> | Refusal {
-  if (!isFlat(body)) return badRequest('body', `has more than ${OUTSIDE_STRINGS_BYTES_MAX} bytes outside its strings; it must be one flat JSON object`)
-  let parsed: unknown
+/** The valid value in the fields `value` and `encoding`. */
+export function jsonValue ({ value, encoding }: JsonFields): Buffer | Refusal {
+  const bytes = encodedBytes('value', value, 'encoding', encoding)
+  return bytes instanceof Refusal ? bytes : checkValue(bytes)
+}
+
+/** JSON has no byte strings, so clients send binary keys and values as base64, and say so in a second field. */
+function encodedBytes (field: string, text: unknown, encodingField: string, encoding: unknown): Buffer | undefined | Refusal {
+  if (encoding === undefined) return textBytes(field, text)
+  return encoding === 'base64' ? base64Bytes(field, text) : badRequest(encodingField, 'must be "base64" or absent')
+}
+
+function parseObject (body: Buffer, known: readonly string[]): JsonFields | Refusal {
+  if (!isMostlyStrings(body, OUTSIDE_STRINGS_BYTES_MAX)) {
+    return badRequest('body', `has more than ${OUTSIDE_STRINGS_BYTES_MAX} bytes outside its strings; it must be one flat JSON object`)
+  }
+  const parsed = parseJson(body)
+  return parsed instanceof Refusal ? parsed : checkObject('body', parsed, known)
+}
+
+/** Parses a body, which the caller has checked with `isMostlyStrings`. Returns its value, or a `Refusal`. */
+export function parseJson (body: Buffer): unknown {
   try {
-    parsed = JSON.parse(decodeUtf8(body))
+    return JSON.parse(decodeUtf8(body))
   } catch (error) {
     const reason = error instanceof DecodeError || error instanceof SyntaxError ? error.message : String(error)
     return badRequest('body', `is not JSON: ${reason}`)
   }
-  if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) {
-    return badRequest('body', 'must be one JSON object')
-  }
-  const fields = new Map<string, unknown>(Object.entries(parsed))
-  for (const name of fields.keys()) {
-    if (!known.includes(name)) return badRequest(name, `is not a field of this request; known here: ${known.join(', ')}`)
-  }
-  return fields
 }
 
-/** Whether at most `OUTSIDE_STRINGS_BYTES_MAX` bytes are outside the strings. Does not check the syntax. Linear time. */
-function isFlat (body: Buffer): boolean {
+/** Refuses what is not an object, and an object with other fields than `known`. */
+export function checkObject (field: string, parsed: unknown, known: readonly string[]): JsonFields | Refusal {
+  if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) return badRequest(field, 'must be one JSON object')
+  for (const name in parsed) {
+    if (!known.includes(name)) return badRequest(name, `is not a field of this request; known here: ${known.join(', ')}`)
+  }
+  return parsed as JsonFields
+}
+
+/** Whether at most `outsideBytesMax` bytes are outside the strings. Does not check the syntax. Linear time. */
+export function isMostlyStrings (body: Buffer, outsideBytesMax: number): boolean {
+  if (body.length <= outsideBytesMax) return true
   let outside = 0
   for (let at = 0; at < body.length;) {
     const open = body.indexOf(QUOTE, at)
     outside += (open < 0 ? body.length : open + 1) - at
-    if (outside > OUTSIDE_STRINGS_BYTES_MAX) return false
+    if (outside > outsideBytesMax) return false
     if (open < 0) return true
     at = endOfString(body, open + 1)
   }
   return true
+}
+
+/** Returns valid JSON with its integers of 16 or more digits put in quotes, because `JSON.parse` would round them. */
+export function quoteLongIntegers (body: Buffer): Buffer {
+  const pieces: Buffer[] = []
+  for (let at = 0; at < body.length;) {
+    const found = body.indexOf(QUOTE, at)
+    const open = found < 0 ? body.length : found
+    const outside = body.toString('latin1', at, open).replaceAll(/[-+.0-9eE]+/g, (number) => /^-?[0-9]{16,}$/.test(number) ? `"${number}"` : number)
+    at = found < 0 ? open : endOfString(body, open + 1)
+    pieces.push(Buffer.from(outside, 'latin1'), body.subarray(open, at))
+  }
+  return Buffer.concat(pieces)
 }
 
 /** The end of the string whose first character is at `start`: after its closing quote, or at the end of the body. */
@@ -111,10 +146,10 @@ function textBytes (field: string, text: unknown): Buffer | undefined | Refusal 
   return text.isWellFormed() ? Buffer.from(text) : badRequest(field, 'has a lone surrogate, which is no text')
 }
 
-function base64Bytes (text: unknown): Buffer | undefined | Refusal {
+function base64Bytes (field: string, text: unknown): Buffer | undefined | Refusal {
   if (text === undefined) return undefined
-  if (typeof text !== 'string') return badRequest('value', 'must be a string')
+  if (typeof text !== 'string') return badRequest(field, 'must be a string')
   const bytes = Buffer.from(text, 'base64')
   // `Buffer.from` skips invalid characters, so the text is validated by encoding the bytes again and comparing.
-  return bytes.toString('base64') === text ? bytes : badRequest('value', 'is not base64 (RFC 4648 section 4, with padding)')
+  return bytes.toString('base64') === text ? bytes : badRequest(field, 'is not base64 (RFC 4648 section 4, with padding)')
 }

@@ -16,9 +16,8 @@ const RAW_RANGES = ['*/*', 'application/*', 'application/octet-stream', 'text/*'
  * the body, by `charsetProblem`.
  */
 export function bodyFormat (contentType: string | undefined, contentEncoding: string | undefined): BodyFormat | Refusal {
-  if (contentEncoding !== undefined && contentEncoding.trim().toLowerCase() !== 'identity') {
-    return unsupported(`Content-Encoding: ${contentEncoding}`, 'the body without Content-Encoding')
-  }
+  const problem = encodingProblem(contentEncoding)
+  if (problem !== undefined) return problem
   if (contentType === undefined || contentType === FORM) return 'form'
   if (contentType === JSON_TYPE) return 'json'
   switch (contentType.split(';', 1)[0]?.trim().toLowerCase()) {
@@ -28,6 +27,12 @@ export function bodyFormat (contentType: string | undefined, contentEncoding: st
     case MULTIPART: return 'multipart'
     default: return unsupported(contentType, EXPECTED)
   }
+}
+
+/** Refuses a compressed body. */
+export function encodingProblem (contentEncoding: string | undefined): Refusal | undefined {
+  if (contentEncoding === undefined || contentEncoding.trim().toLowerCase() === 'identity') return undefined
+  return unsupported(`Content-Encoding: ${contentEncoding}`, 'the body without Content-Encoding')
 }
 
 /** A percent-encoded byte that is not ASCII. */

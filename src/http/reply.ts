@@ -46,8 +46,10 @@ export interface FailOptions {
 
 /** Answers a request, whether node:http or the faster parser in `fast/` has read it. The first answer counts; later calls do nothing. */
 export interface Reply {
-  /** Answers 200. `common` has the content type. */
-  succeed (body: string | Uint8Array, common: CommonHeaders, more?: readonly Header[]): void
+  /** Answers with a body, by default with status 200. `common` has the content type. */
+  succeed (body: string | Uint8Array, common: CommonHeaders, more?: readonly Header[], status?: number): void
+  /** Answers without a body, by default with status 204. */
+  succeedEmpty (headers: Header[], status?: number): void
   /** Answers 200 with JSON. */
   succeedJson (text: string): void
   /** Answers with an error. */
@@ -60,6 +62,7 @@ export function errorHeaders (detail: KvErrorDetail, text: string, more: readonl
   const seconds = retryAfterSeconds(detail)
   if (seconds !== undefined) headers.push('Retry-After', seconds)
   headers.push(...more)
+  if (detail.code === 'condition_failed' && detail.revision > 0) headers.push('ETag', `"${detail.revision}"`)
   if (detail.code === 'method_not_allowed') headers.push('Allow', detail.allowed.join(', '))
   return headers
 }

@@ -8,7 +8,7 @@ import type { KvErrorDetail } from '../base/index.js'
 export interface OrderedRequest {
   /** Whether the request changes nothing. */
   readonly isSafe: boolean
-  /** The key that the request reads or writes. Undefined if the key is not known yet, or if there is more than one. */
+  /** The key that the request reads or writes. Undefined if the key is not known yet, or if there is none. `MANY_KEYS` for several. */
   key: Uint8Array | undefined
   /** The request's deferred work. Set only while the request waits for earlier requests. */
   waiting: (() => void) | undefined
@@ -28,6 +28,9 @@ export interface OrderedRequest {
  * needed because node:http accepts any number of pipelined requests.
  */
 const CONCURRENT_MAX = 128
+
+/** Stands for the keys of a request that has more than one. */
+export const MANY_KEYS = new Uint8Array(0)
 
 /** The unanswered requests of one connection, in the order in which they arrived. */
 export class RequestOrder {
@@ -115,7 +118,7 @@ function errorAtStop ({ isBegun, isSafe, key }: OrderedRequest): KvErrorDetail {
 function mustWait ({ isSafe, key }: OrderedRequest, earlier: OrderedRequest): boolean {
   if (isSafe && earlier.isSafe) return false
   const earlierKey = earlier.key
-  return key === undefined || earlierKey === undefined || isSame(key, earlierKey)
+  return key === undefined || earlierKey === undefined || key === MANY_KEYS || earlierKey === MANY_KEYS || isSame(key, earlierKey)
 }
 
 /** Most keys differ in their last bytes, so `isSame` first compares the last `END_BYTES` with a loop, which is cheaper than `Buffer.compare`. */

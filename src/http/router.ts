@@ -1,11 +1,21 @@
 import type { IncomingMessage } from 'node:http'
 import type { KvErrorDetail } from '../base/index.js'
 import { cancelPlan, config, leave, plan, recover, scale, stay } from './cluster-routes.js'
-import { type Route, deleteByBody, deleteByQuery, get, set } from './data-routes.js'
+import { type Route, deleteByBody, deleteByQuery, get, queryBytes, set } from './data-routes.js'
 import type { Exchange } from './exchange.js'
 import { map } from './map-routes.js'
+import { DATABASE_PATH, KEY_PATH } from './paths.js'
 import { quote } from './refusal.js'
 import { livez, members, partitions, readyz, status } from './report-routes.js'
+import { batch } from './store/batch-route.js'
+import { clear, count } from './store/database-routes.js'
+import { keyRequest, namesKey } from './store/key-routes.js'
+import { scan } from './store/scan-route.js'
+import { watch } from './store/watch-route.js'
+
+const oneKey: Route = (exchange, query) => { keyRequest(exchange, queryBytes(exchange.pathParameter), queryBytes(query)) }
+/** `/v1/kv?key=…` is the same as `/v1/kv/{key}`. */
+const oneKeyOr = (manyKeys: Route): Route => (exchange, query) => { (namesKey(query) ? oneKey : manyKeys)(exchange, query) }
 
 /** The routes, by path and method. */
 const routes: ReadonlyMap<string, ReadonlyMap<string, Route>> = new Map([
@@ -13,6 +23,11 @@ const routes: ReadonlyMap<string, ReadonlyMap<string, Route>> = new Map([
   ['/set', methods({ POST: set })],
   ['/get', methods({ GET: get, HEAD: get })],
   ['/delete', methods({ POST: deleteByBody, DELETE: deleteByQuery })],
+  ['/v1/kv', methods({ GET: oneKeyOr(scan), HEAD: oneKeyOr(scan), PUT: oneKey, DELETE: oneKeyOr(clear) })],
+  [KEY_PATH, methods({ GET: oneKey, HEAD: oneKey, PUT: oneKey, DELETE: oneKey })],
+  ['/v1/batch', methods({ POST: (exchange, query) => { batch(exchange, queryBytes(query)) } })],
+  ['/v1/watch', methods({ GET: watch })],
+  [DATABASE_PATH, methods({ GET: count, HEAD: count })],
   ['/status', methods({ GET: status, HEAD: status })],
   ['/v1/members', methods({ GET: members, HEAD: members })],
   ['/v1/partitions', methods({ GET: partitions, HEAD: partitions })],
@@ -36,12 +51,12 @@ function methods (byMethod: Readonly<Record<string, Route>>): ReadonlyMap<string
 }
 
 /** Paths of the HTTP contract that are not implemented yet. These paths, and all paths below them, get 501. */
-const notImplementedPaths = ['/v1/kv', '/v1/batch', '/metrics', '/v1/cluster/transfer']
+const notImplementedPaths = ['/metrics', '/v1/cluster/transfer']
 
 /** Sends a request to its route. */
 export function route (exchange: Exchange): void {
   const { method, path, query, request } = exchange
-  const problem = hostProblem(request) ?? writeProblem(request)
+  const problem = hostProblem(request) ?? writeProblem(exchange)
   if (problem !== undefined) {
     exchange.fail(problem)
   } else if (isPreflight(request)) {
@@ -79,15 +94,14 @@ function hostProblem ({ headers: { host }, httpVersion, rawHeaders }: IncomingMe
 const badHost = (reason: string): KvErrorDetail => ({ code: 'bad_request', field: 'Host', reason })
 
 /**
- * Headers that change what a write means, and are not implemented. A write that has one is refused. If they were ignored, a conditional write would
- * succeed whatever the key's current revision is (RFC 9110 section 13.1), and the last piece of a file sent in pieces would replace the whole value
- * (section 14.5).
+ * Refuses a write with a header that changes its meaning, and that its route does not know. If `Content-Range` were ignored, the last piece of a file
+ * sent in pieces would replace the whole value (RFC 9110 section 14.5). If a condition were ignored, the write would succeed whatever it says
+ * (section 13.1).
  */
-const writeHeaders = ['If-Match', 'If-None-Match', 'Content-Range']
-
-function writeProblem ({ method, headers }: IncomingMessage): KvErrorDetail | undefined {
-  if (method !== 'POST' && method !== 'DELETE') return undefined
-  const feature = writeHeaders.find((name) => headers[name.toLowerCase()] !== undefined)
+function writeProblem ({ isSafe, path, request: { headers } }: Exchange): KvErrorDetail | undefined {
+  if (isSafe) return undefined
+  const unknown = path.startsWith('/v1/cluster/') ? ['Content-Range', 'If-Match', 'If-None-Match'] : ['Content-Range']
+  const feature = unknown.find((name) => headers[name.toLowerCase()] !== undefined)
   return feature === undefined ? undefined : { code: 'not_implemented', feature }
 }
 

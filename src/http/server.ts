@@ -7,6 +7,7 @@ import { ByteBudget } from './budget.js'
 import { Connections } from './connections.js'
 import { Exchange } from './exchange.js'
 import { FastFront } from './fast/front.js'
+import { LastingRequests } from './lasting-requests.js'
 import { type HttpOptions, assertHttpOptions } from './options.js'
 import { paths, route } from './router.js'
 import type { HttpShared } from './shared.js'
@@ -86,6 +87,7 @@ export class HttpServer {
       bodyQueue: options.queuedBodiesBytesMax === undefined ? undefined : new BodyQueue(options.queuedBodiesBytesMax),
       answers: new ByteBudget(options.answersBytesMax),
       connections: new Connections(),
+      lasting: new LastingRequests(options.connectionsMax),
       middleware: new MiddlewareChain([...middleware, counts]),
       counts,
       stopping: false
@@ -160,11 +162,13 @@ export class HttpServer {
 
   /**
    * From now on, each connection is closed after the answer to its last pending request. All requests are still answered. Clients with persistent
-   * connections thus move to other nodes before this server stops, and do not send requests on closing connections.
+   * connections thus move to other nodes before this server stops, and do not send requests on closing connections. Watches end with their
+   * position, and requests that wait for a change of a key are answered.
    */
   drain (): void {
     clearTimeout(this.#drainTimer)
     this.#shared.stopping = true
+    this.#shared.lasting.finishAll()
   }
 
   /**
@@ -192,6 +196,7 @@ export class HttpServer {
       const idleFromMs = performance.now() + idleMs
       const idle = setInterval(() => {
         const idledMs = performance.now() - idleFromMs
+        this.#shared.lasting.finishAll()
         if (idledMs >= 0) connections.endAllIdle()
         if (idledMs >= STRAY_BYTES_MS) this.#closeIdle()
       }, IDLE_CHECK_INTERVAL_MS)

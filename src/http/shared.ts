@@ -3,6 +3,7 @@ import type { NodeApi } from '../ports/index.js'
 import type { BodyQueue } from './body-queue.js'
 import type { ByteBudget } from './budget.js'
 import type { Connections } from './connections.js'
+import type { LastingRequests } from './lasting-requests.js'
 import type { HttpOptions } from './options.js'
 import type { MiddlewareChain } from './middleware/hooks.js'
 import type { RequestCounts } from './middleware/request-counts.js'
@@ -19,6 +20,7 @@ export interface HttpShared {
   /** Limits the total bytes of large answers that are held at once. */
   readonly answers: ByteBudget
   readonly connections: Connections
+  readonly lasting: LastingRequests
   readonly middleware: MiddlewareChain
   readonly counts: RequestCounts
   /** Set when the server prepares to stop. While it is true, each connection is closed after the answer to its last pending request. */

@@ -10,12 +10,15 @@ import type { KvErrorDetail } from '../base/index.js'
 export const KEY_BYTES_MAX = KEY_SIZE_BYTES_MAX
 export const VALUE_BYTES_MAX = VALUE_SIZE_BYTES_MAX
 
-/** Why a key is refused, or undefined if it is valid (1 to 1024 bytes of UTF-8). */
+/** Why a key is refused, or undefined if it is valid (1 to 1024 arbitrary bytes). */
 export function keyProblem (key: Uint8Array): KvErrorDetail | undefined {
   if (key.length === 0) return { code: 'bad_request', field: 'key', reason: 'is empty' }
   if (key.length > KEY_BYTES_MAX) return { code: 'key_too_large', sizeBytes: key.length, sizeBytesMax: KEY_BYTES_MAX }
-  return isShortAscii(key) || isUtf8(key) ? undefined : { code: 'bad_request', field: 'key', reason: 'is not UTF-8' }
+  return undefined
 }
+
+/** Whether a key is UTF-8. Only such keys may be given to `NodeApi.get` and `NodeApi.write`. */
+export const isTextKey = (key: Uint8Array): boolean => isShortAscii(key) || isUtf8(key)
 
 /** Keys of up to this many bytes are checked in a loop, which saves the call into C++ that `isUtf8` makes. */
 const LOOPED_BYTES_MAX = 64

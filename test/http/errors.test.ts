@@ -10,6 +10,8 @@ const details: { readonly [Code in KvErrorDetail['code']]: Extract<KvErrorDetail
   batch_too_large: { code: 'batch_too_large', what: 'operations', count: 129, countMax: 128 },
   keys_apart: { code: 'keys_apart', keys: ['"a"', '"b"'] },
   idempotency_key_reused: { code: 'idempotency_key_reused' },
+  condition_failed: { code: 'condition_failed', check: 1, key: '"a"', revision: 8 },
+  operation_invalid: { code: 'operation_invalid', operation: 1, reason: 'it is a text' },
   upgrade_pending: { code: 'upgrade_pending', feature: 'expiry', reason: 'node2 runs an older version' },
   reader_too_slow: { code: 'reader_too_slow' },
   key_too_large: { code: 'key_too_large', sizeBytes: 2000, sizeBytesMax: 1024 },
@@ -65,7 +67,7 @@ suite('errors', ({ test, before, after, beforeEach }) => {
           code: detail.code, message: describeKvError(detail), outcome: outcomeByCode[detail.code]
         })
         const retryAfter = response.headers.get('retry-after')
-        if (response.status === 429) expect.is(retryAfter, '3')
+        if (detail.code === 'overloaded') expect.is(retryAfter, '3')
         else if (response.status === 503) expect.match(retryAfter ?? '', /^[1-9]\d*$/)
         else expect.is(retryAfter, null)
         if (response.status === 405) expect.is(response.headers.get('allow'), 'GET, HEAD')
@@ -122,14 +124,8 @@ suite('errors', ({ test, before, after, beforeEach }) => {
 
   test('features that are not built yet are 501, with their name', async () => {
     const table: Array<[string, string, string]> = [
-      ['GET', '/v1/kv', '/v1/kv'],
-      ['GET', '/v1/kv?prefix=a', '/v1/kv'],
-      ['PUT', '/v1/kv/a%2Fb', '/v1/kv'],
-      ['DELETE', '/v1/kv/a/b', '/v1/kv'],
-      ['POST', '/v1/batch', '/v1/batch'],
       ['GET', '/metrics', '/metrics'],
-      ['POST', '/v1/cluster/transfer', '/v1/cluster/transfer'],
-      ['POST', '/set?ttl=5', 'ttl']
+      ['POST', '/v1/cluster/transfer', '/v1/cluster/transfer']
     ]
     for (const [method, path, feature] of table) {
       const { status, code, message } = await ask(method, path)
@@ -137,13 +133,10 @@ suite('errors', ({ test, before, after, beforeEach }) => {
       expect.is(code, 'not_implemented', path)
       expect.is(message, `${feature} is not implemented yet`)
     }
-    expect.is((await ask('POST', '/set', formOf('key=a&value=b&ttl=5'))).status, 501)
-    expect.is((await ask('POST', '/set', { body: '{"key":"a","value":"b","ttl":5}', headers: { 'content-type': 'application/json' } })).status, 501)
-    for (const header of ['If-Match', 'If-None-Match', 'Content-Range']) {
-      for (const [method, path] of [['POST', '/set'], ['POST', '/delete'], ['DELETE', '/delete?key=a']] as const) {
-        const { status, message } = await ask(method, path, { headers: { [header]: '"1"' }, ...method === 'POST' && { body: new URLSearchParams(path === '/set' ? 'key=a&value=b' : 'key=a') } })
-        expect.equal([status, message], [501, `${header} is not implemented yet`])
-      }
+    const ranges = [['POST', '/set'], ['POST', '/delete'], ['DELETE', '/delete?key=a'], ['PUT', '/v1/kv/a']].map((request) => [...request, 'Content-Range'])
+    for (const [method = '', path = '', header = ''] of [...ranges, ['POST', '/v1/cluster/leave', 'If-Match'], ['POST', '/v1/cluster/cancel', 'If-None-Match']]) {
+      const { status, message } = await ask(method, path, { headers: { [header]: '"1"' } })
+      expect.equal([status, message], [501, `${header} is not implemented yet`])
     }
     expect.equal(fixture.node.calls, [])
   })
@@ -154,7 +147,6 @@ suite('errors', ({ test, before, after, beforeEach }) => {
       ['GET', '/get?', {}, 'key'],
       ['GET', '/get?key=', {}, 'key'],
       ['GET', '/get?key', {}, 'key'],
-      ['GET', '/get?key=%FF', {}, 'key'],
       ['GET', '/get?key=%ZZ', {}, 'key'],
       ['GET', '/get?key=a&key=b', {}, 'key'],
       ['GET', '/get?key=a&timeout=0', {}, 'timeout'],
@@ -166,7 +158,8 @@ suite('errors', ({ test, before, after, beforeEach }) => {
       ['POST', '/set', formOf('value=b'), 'key'],
       ['POST', '/set', formOf('key=a'), 'value'],
       ['POST', '/set', formOf('key=&value=b'), 'key'],
-      ['POST', '/set', formOf('key=%C0%80&value=b'), 'key'],
+      ['POST', '/set', formOf('key=a&value=b&ttl=0'), 'ttl'],
+      ['POST', '/set?ttl=5', formOf('key=a&value=b'), 'ttl'],
       ['POST', '/set', formOf('key=a&value=%4'), 'value'],
       ['POST', '/set', formOf('key=a&value=b&value=c'), 'value'],
       ['POST', '/set', formOf('key=a&value=b&tll=5'), 'tll'],

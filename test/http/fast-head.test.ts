@@ -41,12 +41,12 @@ suite('request heads that the fast path reads itself', ({ test }) => {
     const first = set('Accept: application/json', LENGTH, 'Content-Type: text/x').replace('/set', '/set?timeout=100')
     const bytes = Buffer.from(`${first}${get()}`)
     expect.is(reader.read(bytes, 0), 'plain')
-    expect.is(reader.isSet, true)
+    expect.is(reader.route.path, '/set')
     expect.is(bytes.toString('latin1', reader.queryStart, reader.queryEnd), 'timeout=100')
     expect.is(bytes.toString('latin1', reader.bodyStart, reader.bodyEnd), 'key=a&value=b')
     expect.equal([reader.header('accept'), reader.header('content-type')], ['application/json', 'text/x'])
     expect.is(reader.read(bytes, reader.bodyEnd), 'plain')
-    expect.is(reader.isSet, false)
+    expect.is(reader.route.path, '/get')
     expect.is(bytes.toString('latin1', reader.queryStart, reader.queryEnd), 'key=a')
     expect.equal([reader.header('accept'), reader.header('content-type'), reader.bodyEnd], [undefined, undefined, bytes.length])
   })
@@ -73,7 +73,7 @@ suite('request heads that are left to node:http', ({ test }) => {
 
   test('have a header that changes the meaning of the request, a repeated one, or one in an unusual form', () => {
     const headers = ['Transfer-Encoding: chunked', 'transfer-encoding: identity', 'Expect: 100-continue', 'Upgrade: websocket', 'Connection: keep-alive, close', 'Connection: X-Other', 'Connection: close\r\nConnection: close', 'Proxy-Connection: close',
-      'Trailer: X', 'Content-Encoding: gzip', 'Content-Range: bytes 0-1/3', 'If-Match: "1"', 'If-None-Match: *', 'Origin: http://x', 'Sec-Fetch-Site: none', 'Accept-Language: de', 'Host: y', 'Host : y', 'X : y', ' folded', '\tfolded', 'no colon', ': no name', 'X: \u0000', 'X: \t', 'X: a\nY: b', 'X: a\rY: b', 'X\u00e4: y', 'X: \u00e4', 'Accept: ', 'Accept:  a', 'Accept: a ']
+      'Trailer: X', 'Content-Encoding: gzip', 'Content-Range: bytes 0-1/3', 'If-Match: "1"\r\nIf-Match: "2"', 'Idempotency-Key: ', 'Origin: http://x', 'Sec-Fetch-Site: none', 'Accept-Language: de', 'Host: y', 'Host : y', 'X : y', ' folded', '\tfolded', 'no colon', ': no name', 'X: \u0000', 'X: \t', 'X: a\nY: b', 'X: a\rY: b', 'X\u00e4: y', 'X: \u00e4', 'Accept: ', 'Accept:  a', 'Accept: a ']
     for (const header of headers) {
       expect.is(read(get(header)), 'unsupported', header)
       expect.is(read(set(LENGTH, header)), 'unsupported', header)

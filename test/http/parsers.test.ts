@@ -79,14 +79,14 @@ suite('content types', ({ test }) => {
 })
 
 suite('fields', ({ test }) => {
-  test('a key has 1 to 1024 bytes of UTF-8', () => {
+  test('a key has 1 to 1024 arbitrary bytes', () => {
     expect.instance(checkKey(Buffer.alloc(1024, 'k')), Buffer)
     expect.instance(checkKey(Buffer.from('\u0000')), Buffer)
     expect.is(refusal(checkKey(undefined))['reason'], 'is absent')
     expect.is(refusal(checkKey(Buffer.alloc(0)))['reason'], 'is empty')
     expect.equal(refusal(checkKey(Buffer.alloc(1025, 'k'))), { code: 'key_too_large', sizeBytes: 1025, sizeBytesMax: 1024 })
     for (const bytes of [[0xff], [0xc0, 0x80], [0xed, 0xa0, 0x80], [0xc3], [0xf4, 0x90, 0x80, 0x80]]) {
-      expect.is(refusal(checkKey(Buffer.from(bytes)))['reason'], 'is not UTF-8')
+      expect.instance(checkKey(Buffer.from(bytes)), Buffer)
     }
   })
 
@@ -149,8 +149,8 @@ suite('JSON bodies', ({ test }) => {
   })
 
   test('a ttl is never silently ignored, whatever its value', () => {
-    for (const ttl of ['5', '"5"', 'null', '{}']) {
-      expect.equal(refusal(parseJsonSet(Buffer.from(`{"key":"a","value":"b","ttl":${ttl}}`))), { code: 'not_implemented', feature: 'ttl' })
+    for (const ttl of ['0', '-5', '"five"', 'null', '{}', '[5]', '1e99']) {
+      expect.is(refusal(parseJsonSet(Buffer.from(`{"key":"a","value":"b","ttl":${ttl}}`)))['field'], 'ttl')
     }
   })
 
@@ -180,7 +180,7 @@ suite('JSON bodies', ({ test }) => {
 suite('error statuses', ({ test }) => {
   test('every code has the documented status', () => {
     const expected: Record<KvErrorCode, number> = {
-      keys_apart: 400, batch_too_large: 413, idempotency_key_reused: 422, reader_too_slow: 429, upgrade_pending: 501,
+      condition_failed: 412, operation_invalid: 409, keys_apart: 400, batch_too_large: 413, idempotency_key_reused: 422, reader_too_slow: 429, upgrade_pending: 501,
       bad_request: 400,
       origin_refused: 403,
       host_unknown: 421,

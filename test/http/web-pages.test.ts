@@ -77,7 +77,7 @@ suite('web pages', ({ test }) => {
       return (await client.answer()).headers
     }
     const read = await headersOf('GET /get?key=a', { Origin: SHOP })
-    expect.equal([read.get('access-control-allow-origin'), read.get('vary'), read.get('access-control-expose-headers')], [SHOP, 'Origin', 'ETag, Retry-After, X-Max-Age-Ms'])
+    expect.equal([read.get('access-control-allow-origin'), read.get('vary'), read.get('access-control-expose-headers')], [SHOP, 'Origin', 'ETag, Retry-After, X-Max-Age-Ms, X-Expires-At, Server-Timing'])
     expect.is(read.get('access-control-allow-credentials'), 'true')
     const preflight = await headersOf('OPTIONS /delete', { 'Origin': SHOP, 'Access-Control-Request-Method': 'DELETE', 'Access-Control-Request-Headers': 'content-type', 'Access-Control-Request-Private-Network': 'true' })
     expect.equal(['methods', 'headers', 'private-network', 'credentials'].map((name) => preflight.get(`access-control-allow-${name}`)), ['DELETE', 'content-type', 'true', 'true'])

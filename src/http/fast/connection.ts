@@ -14,8 +14,10 @@ import { bodyFormat, charsetProblem } from '../media.js'
 import { Refusal } from '../refusal.js'
 import type { HttpShared } from '../shared.js'
 import { cutShort, endWithError } from '../socket-errors.js'
+import { batch } from '../store/batch-route.js'
+import { keyRequest } from '../store/key-routes.js'
 
-const NO_QUERY = Buffer.alloc(0)
+const NOTHING = Buffer.alloc(0)
 const CR = 0x0d
 const LF = 0x0a
 
@@ -30,7 +32,7 @@ export interface FastConnections {
 }
 
 /**
- * A connection whose requests so far were all simple ones to `/get` and `/set`, which are parsed here. When any other request arrives, the earlier
+ * A connection whose requests so far were all simple ones (`head.ts`), which are parsed here. When any other request arrives, the earlier
  * requests are answered first, and then the connection is handed over to node:http.
  */
 export class FastConnection {
@@ -147,13 +149,15 @@ export class FastConnection {
 
   #begin (bytes: Buffer): void {
     const { headReader, shared } = this.#front
-    const { isSet } = headReader
-    const query = headReader.queryStart === headReader.queryEnd ? NO_QUERY : bytes.subarray(headReader.queryStart, headReader.queryEnd)
-    const body = isSet ? bytes.subarray(headReader.bodyStart, headReader.bodyEnd) : undefined
-    const exchange = new FastExchange(this, shared, headReader, query)
+    const { path, hasBody } = headReader.route
+    const query = headReader.queryStart === headReader.queryEnd ? NOTHING : bytes.subarray(headReader.queryStart, headReader.queryEnd)
+    const body = hasBody ? bytes.subarray(headReader.bodyStart, headReader.bodyEnd) : NOTHING
+    const exchange = new FastExchange(this, shared, headReader, query, body)
     this.#exchanges.push(exchange)
     exchange.begin(() => {
-      if (body === undefined) getValue(exchange, shared, query, headReader.header('accept'))
+      if (path === '/get') getValue(exchange, query)
+      else if (path === '/v1/batch') batch(exchange, query)
+      else if (path !== '/set') keyRequest(exchange, bytes.subarray(headReader.keyStart, headReader.keyEnd), query)
       else if (exchange.reserveBodyBytes(body.length)) this.#set(exchange, query, headReader.header('content-type'), body)
     })
   }
@@ -165,7 +169,7 @@ export class FastConnection {
     const format = bodyFormat(contentType, undefined)
     if (format instanceof Refusal) return exchange.fail(format.detail)
     assert(format !== 'multipart', 'such a request is left to node:http')
-    setValue(exchange, shared, charsetProblem(contentType, format, body) ?? parseSet(body, format), timeoutMs)
+    setValue(exchange, charsetProblem(contentType, format, body) ?? parseSet(body, format), timeoutMs)
   }
 
   #pause (unread: Buffer): void {

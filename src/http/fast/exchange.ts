@@ -9,19 +9,23 @@ interface AnswerQueue {
   sendAnswered (): void
 }
 
-/** A request to `/get` or `/set` that was read without node:http, and its answer. */
+/** A request that was read without node:http, and its answer. */
 export class FastExchange extends BaseExchange {
   /** Whether the client wants the connection closed after this answer. */
   readonly isLast: boolean
   /** The answer, once it is known. The queue sends it after the answers to earlier requests. */
   answer: Answer | undefined
+  override readonly hasTerms: boolean
   readonly #queue: AnswerQueue
+  readonly #body: Buffer
   readonly #query: Buffer
   readonly #head: HeadReader
 
-  constructor (queue: AnswerQueue, shared: HttpShared, head: HeadReader, query: Buffer) {
-    super(head.isSet ? 'POST' : 'GET', head.isSet ? '/set' : '/get', queue.record, shared, queue.record.activeAtMs)
+  constructor (queue: AnswerQueue, shared: HttpShared, head: HeadReader, query: Buffer, body: Buffer) {
+    super(head.route.method, head.route.path, queue.record, shared, queue.record.activeAtMs)
     this.isLast = head.isLast
+    this.hasTerms = head.hasTerms
+    this.#body = body
     this.#head = head
     this.#queue = queue
     this.#query = query
@@ -34,6 +38,11 @@ export class FastExchange extends BaseExchange {
   /** Works only until the next request is read. */
   override header (name: HeaderName): string | undefined {
     return this.#head.header(name)
+  }
+
+  /** Calls `use` at once. The body has arrived in one or two reads, so it is smaller than any route's limit. */
+  override withBody (_sizeBytesMax: number, use: (body: Buffer) => void): void {
+    if (this.reserveBodyBytes(this.#body.length)) use(this.#body)
   }
 
   protected override send (answer: Answer | undefined): void {

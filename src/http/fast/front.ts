@@ -14,8 +14,8 @@ import { HeadReader } from './head.js'
 const SMALL_ANSWERS_TIMEOUT_FACTOR = 2
 
 /**
- * Answers simple requests to `/get` and `/set` directly, to save the 20 µs that node:http needs per request. Every connection starts here. At the
- * first request of another kind, the connection is handed over to node:http, and stays there.
+ * Answers simple requests for one key, and batches, directly, to save the 20 µs that node:http needs per request. Every connection starts here. At
+ * the first request of another kind, the connection is handed over to node:http, and stays there.
  */
 export class FastFront implements FastConnections {
   readonly shared: HttpShared

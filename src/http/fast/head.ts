@@ -1,9 +1,10 @@
+import { KEY_PATH } from '../paths.js'
 import { type ParseResult, isNameAt, isNameByte, isPlainHost, isTextByte, match, readLength } from './bytes.js'
 
 /**
- * Parses the request line and headers of a simple request without node:http: `GET /get?…` or `POST /set` with a `Content-Length`. Everything else is
- * `unsupported` and left to node:http. This parser must never be more lenient than node:http, because that would allow request smuggling (RFC 9112
- * section 11.2).
+ * Parses the request line and headers of a simple request without node:http: one of `ROUTES`, and with a `Content-Length` if it has a
+ * body. Everything else is `unsupported` and left to node:http. This parser must never be more lenient than node:http, because that would allow
+ * request smuggling (RFC 9112 section 11.2).
  */
 
 const CR = 0x0d
@@ -16,14 +17,37 @@ const M = 0x6d
 const LOWER_CASE = 0x20
 const ONE = 0x31
 
-const GET = Buffer.from('GET /get?')
-const SET = Buffer.from('POST /set')
+/** A kind of request that is parsed here. */
+export interface FastRoute {
+  readonly method: string
+  readonly path: string
+  readonly hasBody: boolean
+  /** The bytes that the request begins with. */
+  readonly start: Buffer
+  /** Where the path ends, counted from the beginning of the request. For `KEY_PATH`, where the key begins. */
+  readonly pathEnd: number
+}
+
+function fastRoute (start: string, path: string): FastRoute {
+  const method = start.slice(0, start.indexOf(' '))
+  const mark = start.indexOf('?')
+  return { method, path, hasBody: method === 'POST' || method === 'PUT', start: Buffer.from(start), pathEnd: mark < 0 ? start.length : mark }
+}
+
+/** The most frequent ones come first. */
+const ROUTES = [
+  fastRoute('GET /get?', '/get'),
+  fastRoute('POST /set', '/set'),
+  fastRoute('POST /v1/batch', '/v1/batch'),
+  ...['PUT', 'GET', 'DELETE'].flatMap((method) => [fastRoute(`${method} /v1/kv/`, KEY_PATH), fastRoute(`${method} /v1/kv?key=`, '/v1/kv')])
+]
+
 const VERSION = Buffer.from(' HTTP/1.')
 const LINE_END = Buffer.from('\r\n')
 
 /**
  * How this parser treats each header. It ignores headers that are not listed, so the list must include every header that is read by node:http, by
- * the handlers of `/get` and `/set`, or by middleware. A header marked `text` may have any value. A request is left to node:http if it has a header
+ * the handlers of `ROUTES`, or by middleware. A header marked `text` or `term` may have any value. A request is left to node:http if it has a header
  * marked `unsupported`, or has any listed header twice.
  */
 const meanings = {
@@ -46,8 +70,9 @@ const meanings = {
   'accept-language': 'text',
   'sec-fetch-mode': 'text',
   expect: 'unsupported',
-  'if-match': 'unsupported',
-  'if-none-match': 'unsupported',
+  'if-match': 'term',
+  'if-none-match': 'term',
+  'idempotency-key': 'term',
   'proxy-connection': 'unsupported',
   trailer: 'unsupported',
   'transfer-encoding': 'unsupported',
@@ -76,6 +101,9 @@ function connectionOptionOf (connection: string): ConnectionOption | undefined {
 /** The name of a header that handlers can look up, whether the request was parsed here or by node:http. */
 export type HeaderName = keyof typeof meanings
 
+/** The headers that a plain get or set cannot honour. */
+export const TERM_HEADERS = (Object.keys(meanings) as HeaderName[]).filter((name) => meanings[name] === 'term')
+
 interface KnownHeader {
   readonly name: Buffer
   readonly meaning: typeof meanings[HeaderName]
@@ -102,8 +130,12 @@ const usualValues = ['application/x-www-form-urlencoded', 'application/json', '*
 /** Parses the heads (request line and headers) of requests, one after another. The fields describe the last head. */
 export class HeadReader {
   readonly #sizeBytesMax: number
-  /** Whether the request is `POST /set`; otherwise it is `GET /get`. */
-  isSet = false
+  route = ROUTES[0] as FastRoute
+  /** Whether the request has one of `TERM_HEADERS`. */
+  hasTerms = false
+  /** The key in the path, still escaped. Empty if there is none. */
+  keyStart = 0
+  keyEnd = 0
   /** The query without its `?`. */
   queryStart = 0
   queryEnd = 0
@@ -149,17 +181,18 @@ export class HeadReader {
     for (let index = 0; index < this.#ends.length; index++) this.#ends[index] = 0 // quicker than `fill`, which calls into C++
     this.#bodySizeBytes = -1
     this.#connection = undefined
+    this.hasTerms = false
     this.bodyEnd = 0
     const line = this.#readLine(bytes, start)
     if (line !== 'plain') return line
     const headers = this.#readHeaders(bytes, this.queryEnd + VERSION.length + 1 + LINE_END.length)
     if (headers !== 'plain') return headers
     if ((!this.#has(HOST) && !this.#isHttp10) || this.bodyStart - start >= this.#sizeBytesMax) return 'unsupported'
-    if (this.isSet ? this.#bodySizeBytes < 0 : this.#bodySizeBytes > 0) return 'unsupported'
+    if (this.route.hasBody ? this.#bodySizeBytes < 0 : this.#bodySizeBytes > 0) return 'unsupported'
     // Probably a browser, whose answer needs extra headers. The fetch of Node.js also sends `Accept-Language`, but with `Sec-Fetch-Mode`.
     if (this.#has(LANGUAGE) && !this.#has(MODE)) return 'unsupported'
     this.isLast = this.#isHttp10 ? this.#connection !== 'keep' : this.#connection === 'close'
-    this.bodyEnd = this.isSet ? this.bodyStart + this.#bodySizeBytes : this.bodyStart
+    this.bodyEnd = this.route.hasBody ? this.bodyStart + this.#bodySizeBytes : this.bodyStart
     return this.bodyEnd <= bytes.length ? 'plain' : 'unfinished'
   }
 
@@ -167,14 +200,25 @@ export class HeadReader {
     return this.#ends[index] !== 0
   }
 
+  #readRoute (bytes: Buffer, start: number): ParseResult {
+    for (const route of ROUTES) {
+      const found = match(bytes, start, route.start)
+      if (found === 'unsupported') continue
+      this.route = route
+      return found
+    }
+    return 'unsupported'
+  }
+
   #readLine (bytes: Buffer, start: number): ParseResult {
-    this.isSet = bytes[start] === SET[0]
-    const route = this.isSet ? SET : GET
-    const found = match(bytes, start, route)
+    const found = this.#readRoute(bytes, start)
     if (found !== 'plain') return found
-    let at = start + route.length
-    if (this.isSet && bytes[at] === QUESTION_MARK) at++
-    else if (this.isSet && at < bytes.length && bytes[at] !== SPACE) return 'unsupported'
+    let at = start + this.route.pathEnd
+    this.keyStart = at
+    if (this.route.path === KEY_PATH) while (at < bytes.length && bytes[at] !== SPACE && bytes[at] !== QUESTION_MARK && isTextByte(bytes[at] as number)) at++
+    this.keyEnd = at
+    if (bytes[at] === QUESTION_MARK) at++
+    else if (at < bytes.length && bytes[at] !== SPACE) return 'unsupported'
     this.queryStart = at
     while (at < bytes.length && bytes[at] !== SPACE && isTextByte(bytes[at] as number)) at++
     this.queryEnd = at
@@ -220,6 +264,10 @@ export class HeadReader {
       switch (meaning) {
         case 'unsupported': return false
         case 'text': return true
+        case 'term': {
+          this.hasTerms = true
+          return true
+        }
         case 'host': return isPlainHost(bytes, start, end)
         case 'type': return ((bytes[start] as number) | LOWER_CASE) !== M // a type that starts with "m" may be multipart/form-data
         case 'connection': {

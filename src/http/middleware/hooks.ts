@@ -6,7 +6,7 @@ import type { Header } from '../reply.js'
 export interface RequestInfo {
   /** Empty if the request was malformed. */
   readonly method: string
-  /** Without the query, which may contain keys. */
+  /** Has no keys: it lacks the query, and has `{key}` in place of a key. */
   readonly path: string
   /** Undefined if the client has disconnected. */
   readonly clientAddress: string | undefined

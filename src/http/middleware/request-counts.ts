@@ -24,7 +24,7 @@ export class RequestCounts implements Middleware {
 
   onAnswer ({ path, status, answerBytes, durationMs }: AnsweredRequest): void {
     const counts = this.#byPath.get(path) ?? this.#others
-    if (status < 300) counts['2xx']++
+    if (status < 400) counts['2xx']++ // 304 is a success too
     else if (status < 500) counts['4xx']++
     else counts['5xx']++
     counts.answerBytes += answerBytes

@@ -4,7 +4,7 @@ import { quote } from '../refusal.js'
 import type { ArrivingRequest, Middleware } from './hooks.js'
 
 /** Names of the response headers that an allowed page's script may read. */
-const READABLE_HEADERS = 'ETag, Retry-After, X-Max-Age-Ms'
+const READABLE_HEADERS = 'ETag, Retry-After, X-Max-Age-Ms, X-Expires-At, Server-Timing'
 /** How long a browser may cache the answer to a preflight request (`OPTIONS`), in seconds. */
 const PREFLIGHT_SECONDS = 7200
 

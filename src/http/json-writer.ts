@@ -1,0 +1,120 @@
+import { isUtf8 } from 'node:buffer'
+
+const QUOTE = 0x22
+const BACKSLASH = 0x5c
+const ZERO = 0x30
+const NOT_ASCII = 0xff
+
+/** For each byte, 0 if a JSON string has it as it is, `NOT_ASCII`, or else the letter after the backslash of its escape. */
+const escapes = new Uint8Array(256).fill('u'.charCodeAt(0), 0, 0x20).fill(NOT_ASCII, 0x80)
+for (const [byte, letter] of ['""', '\\\\', '\nn', '\rr', '\tt']) escapes[(byte as string).charCodeAt(0)] = (letter as string).charCodeAt(0)
+
+/**
+ * Writes JSON with keys and values straight into a buffer. Making a string of each for `JSON.stringify`, and bytes of the result, would cost three
+ * calls into C++ for each of the 20,000 keys and values of a page.
+ */
+export class JsonWriter {
+  #buffer: Buffer
+  #size = 0
+
+  /** @param sizeBytes the expected size; the buffer grows if that is too little */
+  constructor (sizeBytes = 256) {
+    this.#buffer = Buffer.allocUnsafe(sizeBytes)
+  }
+
+  /** What was written. */
+  get bytes (): Buffer {
+    return this.#buffer.subarray(0, this.#size)
+  }
+
+  /** Appends short ASCII text as it is. */
+  ascii (text: string): this {
+    const buffer = this.#room(text.length)
+    const start = this.#size
+    for (let at = 0; at < text.length; at++) buffer[start + at] = text.charCodeAt(at)
+    this.#size = start + text.length
+    return this
+  }
+
+  /** Appends any text as it is. */
+  text (text: string): this {
+    const written = this.#room(Buffer.byteLength(text)).write(text, this.#size)
+    this.#size += written
+    return this
+  }
+
+  /** Appends a whole number from 0 to 2^53. */
+  whole (number: number): this {
+    let digitCount = 1
+    for (let limit = 10; limit <= number; limit *= 10) digitCount++
+    const buffer = this.#room(digitCount)
+    for (let at = digitCount - 1, rest = number; at >= 0; at--) {
+      const digit = rest % 10
+      buffer[this.#size + at] = ZERO + digit
+      rest = (rest - digit) / 10
+    }
+    this.#size += digitCount
+    return this
+  }
+
+  /** Appends `"key":…`, and `keyEncoding` if the key is not UTF-8. */
+  key (key: Uint8Array): this {
+    return this.ascii('"key":').string(key, 'keyEncoding')
+  }
+
+  /** Appends `"value":…`, and `encoding` if the value is not UTF-8. */
+  value (value: Uint8Array): this {
+    return this.ascii('"value":').string(value, 'encoding')
+  }
+
+  /** Appends `,"expiresAt":…` if there is such a time. */
+  expiresAt (expiresAtMs: number | undefined): this {
+    return expiresAtMs === undefined ? this : this.ascii(',"expiresAt":').whole(expiresAtMs)
+  }
+
+  /** Appends bytes as a string. If they are not UTF-8, the string has them in base64, and is followed by the field `encodingField`. */
+  string (bytes: Uint8Array, encodingField: string): this {
+    const { length } = bytes
+    let buffer = this.#room(length + 2)
+    let size = this.#size
+    let isText = false
+    buffer[size++] = QUOTE
+    for (let at = 0; at < length; at++) {
+      const byte = bytes[at] as number
+      const escape = escapes[byte] as number
+      if (escape === 0 || (escape === NOT_ASCII && (isText ||= isUtf8(bytes)))) buffer[size++] = byte
+      else if (escape === NOT_ASCII) return this.#base64(bytes, encodingField)
+      else {
+        buffer = this.#room(size - this.#size + 6 + length - at)
+        buffer[size++] = BACKSLASH
+        buffer[size++] = escape
+        if (escape === escapes[0]) size = writeCodePoint(buffer, size, byte)
+      }
+    }
+    buffer[size++] = QUOTE
+    this.#size = size
+    return this
+  }
+
+  #base64 (bytes: Uint8Array, encodingField: string): this {
+    return this.text(`"${Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('base64')}","${encodingField}":"base64"`)
+  }
+
+  /** Returns the buffer, with room for `sizeBytes` after what is written. If it has to grow, it keeps all its contents. */
+  #room (sizeBytes: number): Buffer {
+    if (this.#size + sizeBytes <= this.#buffer.length) return this.#buffer
+    const grown = Buffer.allocUnsafe(Math.ceil((this.#size + sizeBytes) * 1.5))
+    this.#buffer.copy(grown)
+    this.#buffer = grown
+    return grown
+  }
+}
+
+/** Writes the four hex digits of a control character, and returns their end. */
+function writeCodePoint (buffer: Buffer, at: number, byte: number): number {
+  buffer[at] = ZERO
+  buffer[at + 1] = ZERO
+  buffer[at + 2] = ZERO + (byte >> 4)
+  buffer[at + 3] = '0123456789abcdef'.charCodeAt(byte & 15)
+  return at + 4
+}

@@ -1,0 +1,40 @@
+import type { KvErrorDetail } from '../base/index.js'
+
+/** The share of all connections that lasting requests may have. The rest stays free for reads, writes and health checks. */
+const CONNECTIONS_SHARE_MAX = 0.75
+
+/** The part of an exchange that `LastingRequests` needs. */
+interface LastingRequest {
+  readonly settled: boolean
+  fail (detail: KvErrorDetail): void
+  whenSettled (cleanUp: () => void): void
+}
+
+/** The requests that keep their connection busy for long: watches, scans as streams, and reads with `?wait=`. */
+export class LastingRequests {
+  readonly #countMax: number
+  readonly #finishers = new Map<LastingRequest, () => void>()
+
+  constructor (connectionsMax: number) {
+    this.#countMax = Math.ceil(connectionsMax * CONNECTIONS_SHARE_MAX)
+  }
+
+  /**
+   * Registers a request until it is settled.
+   * @param finish called, perhaps more than once, when the server stops. It should bring the request to an orderly end
+   * @returns false if the request is settled, for example because there are too many and it was refused
+   */
+  enter (request: LastingRequest, finish: () => void): boolean {
+    if (this.#finishers.size >= this.#countMax) {
+      request.fail({ code: 'overloaded', reason: `it has ${this.#countMax} watches, streams and waiting reads`, retryAfterSeconds: 1 })
+    }
+    if (request.settled) return false
+    this.#finishers.set(request, finish)
+    request.whenSettled(() => { this.#finishers.delete(request) })
+    return true
+  }
+
+  finishAll (): void {
+    for (const finish of this.#finishers.values()) finish()
+  }
+}

@@ -1,0 +1,112 @@
+import type { AnswerCallback, KvAnswer, WatchEvent, WatchHandle } from '../../ports/index.js'
+import type { BaseExchange } from '../base-exchange.js'
+import { type Revisions, matches } from './conditions.js'
+import { type ReadOptions, readKey } from './one-key.js'
+
+/** The longest `?wait=`, in ms. */
+export const WAIT_MS_MAX = 600_000
+/** The longest that a read keeps waiting once its client has half-closed the connection, in ms. Such a client might still read, or might be gone. */
+const HALF_CLOSED_MS_MAX = 1000
+/** A watch that has ended, for example because its partition has lost its master, is begun again after this many ms. */
+const WATCH_AGAIN_MS = 250
+
+export interface Wait {
+  readonly database: number
+  readonly key: Uint8Array
+  readonly options: ReadOptions
+  readonly waitMs: number
+  /** The revisions that are no news to the client. */
+  readonly known: Revisions
+}
+
+/**
+ * A read with `?wait=`: it is answered as soon as the key is at a revision that the client does not know, or else when the time is over. Each answer
+ * comes from a read. The watch only says when to read again: once it has begun, since the key may have changed just before, and at each change.
+ */
+export class WaitingRead {
+  readonly #exchange: BaseExchange
+  readonly #wait: Wait
+  readonly #answer: AnswerCallback
+  /** What the newest read found, if that was no news. */
+  #found: KvAnswer | undefined
+  #isReading = false
+  /** Whether the key may have changed since the read in progress began. */
+  #isOutdated = false
+  #isOver = false
+  #watch: WatchHandle | undefined
+  #hasWatchBegun = false
+  readonly #timers = new Set<NodeJS.Timeout>()
+
+  constructor (exchange: BaseExchange, wait: Wait, answer: AnswerCallback) {
+    this.#exchange = exchange
+    this.#wait = wait
+    this.#answer = answer
+  }
+
+  start (): void {
+    const exchange = this.#exchange
+    if (!exchange.shared.lasting.enter(exchange, this.#finish)) return
+    this.#after(this.#wait.waitMs, this.#finish)
+    exchange.whenSettled(() => {
+      for (const timer of this.#timers) clearTimeout(timer)
+      this.#watch?.cancel()
+    })
+    exchange.whenDisconnected(() => {}, () => { this.#after(HALF_CLOSED_MS_MAX, this.#finish) })
+    this.#read()
+  }
+
+  readonly #finish = (): void => {
+    this.#isOver = true
+    if (this.#found !== undefined && !this.#isReading) this.#answer(this.#found)
+  }
+
+  #after (ms: number, step: () => void): void {
+    const timer = setTimeout(() => {
+      this.#timers.delete(timer)
+      this.#exchange.run(step)
+    }, ms)
+    this.#timers.add(timer)
+  }
+
+  #read (): void {
+    if (this.#exchange.settled) return
+    this.#isOutdated = this.#isReading
+    if (this.#isReading) return
+    this.#isReading = true
+    const { database, key, options, known } = this.#wait
+    const isFirst = this.#found === undefined
+    // A local read after a change might not see that change yet, and nothing would make this class read again.
+    readKey(this.#exchange.shared.api, database, key, isFirst ? options : { ...options, consistency: 'linearizable' }, this.#exchange.awaitAnswer((found) => {
+      this.#isReading = false
+      if (this.#isOver || found.kind === 'failed' || !matches(known, found.kind === 'value' ? found.revision : 0)) return this.#answer(found)
+      this.#found = found
+      if (isFirst) this.#beginWatch()
+      else if (this.#isOutdated) this.#read()
+    }))
+  }
+
+  #beginWatch (): void {
+    const exchange = this.#exchange
+    if (exchange.settled) return
+    const { database, key } = this.#wait
+    this.#hasWatchBegun = false
+    const watch = exchange.shared.api.store.watch({ targets: [{ database, kind: 'key', key }], withPrevious: false, latestOnly: true }, {
+      event: (event) => {
+        exchange.run(() => { this.#onEvent(event) })
+        return true
+      }
+    })
+    if (exchange.settled) watch.cancel()
+    else this.#watch = watch
+  }
+
+  #onEvent (event: WatchEvent): void {
+    if (event.kind !== 'ended') {
+      if (event.kind === 'mark' && this.#hasWatchBegun) return
+      this.#hasWatchBegun = true
+      this.#read()
+    } else if (event.detail.code === 'stopping') this.#finish()
+    else if (!this.#hasWatchBegun) this.#exchange.fail(event.detail)
+    else this.#after(WATCH_AGAIN_MS, () => { this.#beginWatch() })
+  }
+}

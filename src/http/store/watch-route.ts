@@ -1,0 +1,120 @@
+import type { KvErrorDetail } from '../../base/index.js'
+import { WATCH_TARGET_COUNT_MAX, type WatchEvent, type WatchHandle, type WatchReader, type WatchRequest, type WatchTarget } from '../../ports/index.js'
+import { queryBytes } from '../data-routes.js'
+import { errorObject } from '../error-status.js'
+import type { Exchange } from '../exchange.js'
+import { badValue, checkDatabase, checkKey, checkSwitch } from '../fields.js'
+import { formFields, parseForm } from '../form.js'
+import { Refusal, badRequest } from '../refusal.js'
+import { CommonHeaders, answersOverloaded } from '../reply.js'
+import { MANY_KEYS } from '../request-order.js'
+import { AnswerStream, type StreamOwner } from './answer-stream.js'
+import { changesData } from './event-data.js'
+
+/** `X-Accel-Buffering` keeps nginx from collecting events. */
+const eventHeaders = new CommonHeaders('Content-Type', 'text/event-stream', 'Cache-Control', 'no-store', 'X-Accel-Buffering', 'no')
+const watchFields = formFields('since', 'previous', 'latest', 'key', 'prefix', 'db')
+/** The position that asks for `reset` and the present state. */
+const START = 'start'
+
+/** `GET /v1/watch`: changes as server-sent events (WHATWG HTML, section 9.2). */
+export function watch (exchange: Exchange, query: string): void {
+  const lastEventId = exchange.request.headers['last-event-id']
+  const request = parseWatch(queryBytes(query), typeof lastEventId === 'string' ? lastEventId : '')
+  if (request instanceof Refusal) return exchange.fail(request.detail)
+  exchange.runInOrder(MANY_KEYS, () => { new EventStream(exchange, request).start() })
+}
+
+/** @param lastEventId wins over `since`, because an `EventSource` connects again with the URL that it began with */
+function parseWatch (query: Buffer, lastEventId: string): WatchRequest | Refusal {
+  const repeated: Record<string, Buffer[]> = { key: [], prefix: [], db: [] }
+  const fields = parseForm(query, watchFields, (name, value) => repeated[name]?.push(value) !== undefined)
+  if (fields instanceof Refusal) return fields
+  const withPrevious = checkSwitch('previous', fields[1], false)
+  if (withPrevious instanceof Refusal) return withPrevious
+  const latestOnly = checkSwitch('latest', fields[2], false)
+  if (latestOnly instanceof Refusal) return latestOnly
+  const targets = targetsOf(repeated)
+  if (targets instanceof Refusal) return targets
+  const since = lastEventId === '' ? fields[0]?.toString() : lastEventId
+  if (since !== undefined && !/^[!-~]*$/.test(since)) return badValue('since', 'the position of an earlier event', since)
+  return { targets, since: since === '' ? undefined : since, withPrevious, latestOnly }
+}
+
+/** Each key and prefix is watched in each database. Without any, the whole databases are. */
+function targetsOf ({ key: keys = [], prefix: prefixes = [], db: dbs = [] }: Record<string, Buffer[]>): WatchTarget[] | Refusal {
+  if (keys.length + prefixes.length === 0) prefixes = [Buffer.alloc(0)]
+  const count = (keys.length + prefixes.length) * Math.max(1, dbs.length)
+  if (count > WATCH_TARGET_COUNT_MAX) return badRequest('key', `a watch has at most ${WATCH_TARGET_COUNT_MAX} keys, prefixes and databases, found ${count}`)
+  const targets: WatchTarget[] = []
+  for (const db of dbs.length === 0 ? [undefined] : dbs) {
+    const database = checkDatabase(db)
+    if (database instanceof Refusal) return database
+    for (const given of keys) {
+      const key = checkKey(given)
+      if (key instanceof Refusal) return key
+      targets.push({ database, kind: 'key', key: Buffer.from(key) })
+    }
+    for (const key of prefixes) targets.push({ database, kind: 'prefix', key: Buffer.from(key) })
+  }
+  return targets
+}
+
+/** One watch, from its request to its end. */
+class EventStream implements WatchReader, StreamOwner {
+  readonly #exchange: Exchange
+  readonly #request: WatchRequest
+  /** Undefined until the first event. Until then, an error is an ordinary answer. */
+  #stream: AnswerStream | undefined
+  #watch: WatchHandle | undefined
+  /** The position from which the client can continue. */
+  #position: string | undefined
+
+  constructor (exchange: Exchange, request: WatchRequest) {
+    this.#exchange = exchange
+    this.#request = request
+    this.#position = request.since
+  }
+
+  start (): void {
+    const exchange = this.#exchange
+    if (!exchange.shared.lasting.enter(exchange, () => { exchange.fail({ code: 'stopping' }) })) return
+    // A client that closes its connection in an orderly way looks as if it had only closed its sending side.
+    exchange.whenDisconnected(() => {}, () => { exchange.request.socket.destroy() })
+    const watch = exchange.shared.api.store.watch(this.#request, this)
+    this.#watch = watch
+    exchange.whenSettled(() => { watch.cancel() })
+  }
+
+  event (event: WatchEvent): boolean {
+    const exchange = this.#exchange
+    if (exchange.settled) return true
+    if (event.kind === 'ended') {
+      // Between `reset` and `current` the client has an incomplete state, and has to begin again.
+      if (this.#stream !== undefined && this.#position !== START) this.#position = event.position ?? this.#position
+      exchange.fail(event.detail)
+      return true
+    }
+    const stream = this.#stream ??= new AnswerStream(exchange, eventHeaders, this)
+    if (event.kind === 'changes') {
+      const { position } = event
+      if (stream.write(changesData(event.changes), position === undefined ? '' : `id: ${position}\n`)) this.#position = position ?? this.#position
+      else exchange.fail(answersOverloaded)
+    } else {
+      this.#position = event.kind === 'reset' ? START : event.position
+      stream.writeText(`event: ${event.kind}\nid: ${this.#position}\ndata: {"position":"${this.#position}"}\n\n`)
+    }
+    return exchange.settled || stream.hasRoom()
+  }
+
+  onRoom (): void {
+    this.#watch?.resume()
+  }
+
+  onFail (detail: KvErrorDetail): void {
+    const position = this.#position
+    const data = Buffer.from(JSON.stringify({ error: errorObject(detail), position })).toString('latin1')
+    this.#stream?.writeText(`event: ended\n${position === undefined ? '' : `id: ${position}\n`}data: ${data}\n\n`)
+    this.#stream?.end('complete')
+  }
+}
