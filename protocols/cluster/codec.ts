@@ -13,6 +13,7 @@ import {
 import {
   CLUSTER_FRAME_SIZE_BYTES_MAX, CLUSTER_FRAME_SIZE_BYTES_TARGET, CLUSTER_NAME_SIZE_BYTES_MAX, CONFIGURATION_SIZE_BYTES_MAX, FORWARD_MEMBER_COUNT_MAX
 } from './limits.js'
+import { readLevelReply, readLevelRequest, writeLevelReply, writeLevelRequest } from './levels.js'
 import { mapSizeGuess, readMap, writeMap } from './map.js'
 import { CHANGE_SIZE_GUESS, readMapChanges, readMapRequest, writeMapChanges, writeMapRequest } from './map-changes.js'
 import { readMembers, writeMembers } from './members.js'
@@ -30,7 +31,7 @@ const fieldByKind = {
   'hello': 1, 'refuse': 2, 'found-propose': 3, 'found-accept': 4, 'map-request': 5, 'map': 6, 'admit-request': 7,
   'placement-report': 8, 'change-request': 9, 'change-reply': 10, 'plan-request': 11, 'plan-reply': 12, 'map-changes': 13,
   'welcome': 14, 'doubled': 15, 'mark': 16, 'forward': 17, 'copies-request': 18, 'copies-reply': 19, 'survey-request': 20, 'survey-reply': 21,
-  'settings-request': 22, 'settings-reply': 23
+  'settings-request': 22, 'settings-reply': 23, 'level-request': 24, 'level-reply': 25
 } as const satisfies Record<ClusterMessage['kind'], number>
 
 function writeHello (writer: Writer, hello: Hello): void {
@@ -41,11 +42,12 @@ function writeHello (writer: Writer, hello: Hello): void {
   writeMultiaddrs(writer, 6, hello.multiaddrs)
   writeHttp(writer, 7, hello.http)
   writer.uint(8, hello.epoch).uint(9, hello.durableBatch).uint(10, hello.heardBatch)
-  if (hello.lineage === undefined) return
-  const { length, marks } = hello.lineage
-  const list = writer.uint(11, length).begin(12)
-  for (const mark of marks) writer.varint(mark)
-  writer.end(list)
+  if (hello.lineage !== undefined) {
+    const list = writer.uint(11, hello.lineage.length).begin(12)
+    for (const mark of hello.lineage.marks) writer.varint(mark)
+    writer.end(list)
+  }
+  if (hello.level !== undefined) writer.uint(13, hello.level)
 }
 
 const HELLO_REQUIRED = fieldSet(1, 2, 4, 5, 7, 8, 9, 10)
@@ -64,6 +66,7 @@ function readHello (reader: Reader): Hello {
   let heardBatch = 0
   let length = 0
   let marks: readonly number[] = []
+  let level: number | undefined
   for (;;) {
     const field = reader.field()
     switch (field) {
@@ -74,7 +77,7 @@ function readHello (reader: Reader): Hello {
         return {
           kind: 'hello', version, clusterName, clusterId, name, generation: generationFrom(generation), multiaddrs, http,
           epoch: epochFrom(epoch), durableBatch: batchNumberFrom(durableBatch), heardBatch: batchNumberFrom(heardBatch),
-          ...(length === 0 ? {} : { lineage: { length, marks } })
+          ...(length === 0 ? {} : { lineage: { length, marks } }), ...(level === undefined ? {} : { level })
         }
       case 1: version = reader.uint(); break
       case 2: clusterName = reader.string(CLUSTER_NAME_SIZE_BYTES_MAX); break
@@ -88,6 +91,7 @@ function readHello (reader: Reader): Hello {
       case 10: heardBatch = reader.uint(); break
       case 11: length = reader.uint(); break
       case 12: marks = readMarks(reader.message()); break
+      case 13: level = reader.uint(); break
       default: reader.skip(); continue
     }
     seen = markSeen(seen, field)
@@ -254,6 +258,8 @@ function write (writer: Writer, message: ClusterMessage): void {
     case 'survey-reply': writeSurveyReply(writer, message); return
     case 'settings-request': writeSettingsRequest(writer, message); return
     case 'settings-reply': writeSettingsReply(writer, message); return
+    case 'level-request': writeLevelRequest(writer, message); return
+    case 'level-reply': writeLevelReply(writer, message); return
     case 'forward': writeForward(writer, message); return
     case 'doubled': writeMultiaddrs(writer, 1, [message.multiaddr]); return
     case 'mark': writer.string(1, message.peer).uint(2, message.mark.position).uint(3, message.mark.mark); return
@@ -287,7 +293,8 @@ const codec: FrameCodec<ClusterMessage> = {
     undefined, readHello, readRefuse, readFoundPropose, readFoundAccept, readMapRequest,
     (reader) => ({ kind: 'map', map: readMap(reader) }), readAdmitRequest, readPlacementReport, readChangeRequest, readChangeReply,
     readPlanRequest, readPlanReply, readMapChanges, readWelcome, readDoubled, readMark,
-    readForward, readCopiesRequest, readCopiesReply, readSurveyRequest, readSurveyReply, readSettingsRequest, readSettingsReply
+    readForward, readCopiesRequest, readCopiesReply, readSurveyRequest, readSurveyReply, readSettingsRequest, readSettingsReply,
+    readLevelRequest, readLevelReply
   ]
 }
 

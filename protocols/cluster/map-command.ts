@@ -4,6 +4,7 @@ import { epochFrom, fieldSet, generationFrom, memberFrom, markSeen, partitionFro
 import { decodeOneof } from '../frames.js'
 import { REASON_SIZE_BYTES_MAX } from '../limits.js'
 import { MAP_GROUP_COUNT_MAX, MAP_MEMBER_COUNT_MAX, PARTITION_REPLICA_COUNT_MAX } from './limits.js'
+import { readRaise } from './levels.js'
 import { mapCommandProblem } from './map-command-problem.js'
 import { readSealPosition, writeSealPosition } from './map.js'
 import { readGroup, readMembers, writeGroup, writeMembers } from './members.js'
@@ -12,7 +13,7 @@ import { readRecover, writeRecover } from './recovery.js'
 import type { ConfiguredPlacement, MapCommand, SealPosition } from './messages.js'
 
 const fieldByCommand = {
-  bind: 1, admit: 2, place: 3, leave: 4, stay: 5, remove: 6, scale: 7, cancel: 8, finish: 9, split: 10, seal: 11, 'commit-merge': 12, unseal: 13, merged: 14, lose: 15, recover: 16
+  bind: 1, admit: 2, place: 3, leave: 4, stay: 5, remove: 6, scale: 7, cancel: 8, finish: 9, split: 10, seal: 11, 'commit-merge': 12, unseal: 13, merged: 14, lose: 15, recover: 16, raise: 17
 } as const satisfies Record<MapCommand['kind'], number>
 
 /** Writes a `MapCommand` (a change to the cluster map) as a oneof: one field, whose number gives the kind. Asserts that the command is valid. */
@@ -60,6 +61,7 @@ export function writeMapCommand (writer: Writer, command: MapCommand): void {
     case 'merged':
       writer.uint(1, command.partition).uint(2, command.epoch)
       break
+    case 'raise': writer.uint(1, command.level).uint(2, command.epoch); break
     case 'recover': writeRecover(writer, command)
   }
   writer.end(mark)
@@ -256,5 +258,5 @@ const readBinding = (kind: 'bind' | 'admit') => (reader: Reader): MapCommand => 
 const commandDecoders = [
   undefined, readBinding('bind'), readBinding('admit'), readPlacing, readLeaving, readMembership('stay'), readMembership('remove'),
   readScale, readCancel, readFinish, readSplit, readSeal, readCommitMerge, readAttempt('unseal'), readAttempt('merged'),
-  readMembership('lose'), readRecover
+  readMembership('lose'), readRecover, readRaise
 ]

@@ -58,6 +58,7 @@ export function writeMap (writer: Writer, map: ClusterMap): void {
     writer.end(mark)
   }
   writeSettingRequests(writer, 13, map.requests ?? [])
+  if (map.level !== undefined) writer.uint(14, map.level)
 }
 
 function writeMerge (writer: Writer, field: number, { epoch, sealedAt }: PartitionMerge): void {
@@ -98,6 +99,7 @@ export function readMap (reader: Reader): ClusterMap {
   let partitionIdMax: number | undefined
   let foundingPartitionCount: number | undefined
   let plan: ScalePlan | undefined
+  let level: number | undefined
   for (;;) {
     const field = reader.field()
     switch (field) {
@@ -108,7 +110,7 @@ export function readMap (reader: Reader): ClusterMap {
           clusterId, clusterName, epoch: epochFrom(epoch), members, memberIdMax: memberFrom(memberIdMax > 0 ? memberIdMax : Math.max(1, ...members.map(({ id }) => id))),
           systemVoters, systemInitialVoters: systemInitialVoters ?? systemVoters, replicaCount, partitions: arrange(found),
           partitionIdMax: partitionFrom(partitionIdMax ?? Math.max(0, found.length - 1)), foundingPartitionCount: foundingPartitionCount ?? found.length, plan,
-          ...(requests.length === 0 ? {} : { requests })
+          ...(requests.length === 0 ? {} : { requests }), ...(level === undefined ? {} : { level })
         }
         const problem = clusterMapProblem(map)
         if (problem !== undefined) throw new DecodeError(problem)
@@ -133,6 +135,7 @@ export function readMap (reader: Reader): ClusterMap {
       case 11: foundingPartitionCount = reader.uint(); break
       case 12: plan = readScalePlan(reader.message()); break
       case 13: readSettingRequest(reader.message(), requests); continue
+      case 14: level = reader.uint(); break
       default: reader.skip(); continue
     }
     seen = markSeen(seen, field)

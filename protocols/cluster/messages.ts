@@ -112,6 +112,8 @@ export interface ClusterMap {
    * on the list, because older versions drop it.
    */
   readonly requests?: readonly SettingRequest[]
+  /** The level of commands that all members know and that logs may contain (`COMMAND_LEVEL`). It never falls. Absent at level 1. */
+  readonly level?: number
 }
 
 /** A change of the map, one log entry of the system partition. */
@@ -171,6 +173,8 @@ export type MapCommand =
   | { readonly kind: 'unseal', readonly partition: PartitionId, readonly epoch: Epoch }
   /** Completes the merge: the left neighbour has absorbed the partition. */
   | { readonly kind: 'merged', readonly partition: PartitionId, readonly epoch: Epoch }
+  /** Raises `ClusterMap.level`. All members of the map with this `epoch` have promised the level, so any other map refuses the command. */
+  | { readonly kind: 'raise', readonly level: number, readonly epoch: Epoch }
   /**
    * Removes permanently lost members from the map. `groups` are the groups that have no quorum without these members, and continue from remaining
    * copies. In a request, `groups` is empty: only the coordinator can fill it in.
@@ -271,7 +275,7 @@ export interface SealReport {
 
 /** Why a node refuses a peer, or a change that the peer requested. The connection stays open long enough for the peer to read the reason. */
 export type RefusalCode =
-  /** The peer speaks another version of the cluster protocol. */
+  /** The peer speaks another version of the protocol: one of the two nodes does not know the level of the other's cluster. */
   | 'version'
   /** The peer belongs to another cluster. */
   | 'foreign_cluster'
@@ -301,7 +305,10 @@ export type ClusterMessage =
   /** The first message in each direction of every connection. */
   | {
     readonly kind: 'hello'
+    /** The level of the sender's cluster, or 1 if it has none. A receiver that does not know this level refuses the sender. */
     readonly version: number
+    /** The highest level of commands that the sender knows. Absent if that is 1. */
+    readonly level?: number
     readonly clusterName: string
     /** Undefined if the sender belongs to no cluster yet. */
     readonly clusterId: ClusterId | undefined
@@ -397,6 +404,13 @@ export type ClusterMessage =
   | { readonly kind: 'copies-request', readonly id: number }
   /** The answer to a copies request: all replicas that the sender has. `epoch` is that of the sender's copy of the cluster map. */
   | { readonly kind: 'copies-reply', readonly id: number, readonly epoch: Epoch, readonly copies: readonly GroupCopy[] }
+  /**
+   * The coordinator asks a member about its level of commands. If the member knows the level `promise`, it first records on its disk that no version
+   * below that level may start there.
+   */
+  | { readonly kind: 'level-request', readonly promise: number }
+  /** `known`: the highest level that the sender's version knows. `promised`: no version that knows less can start on the sender's disk. */
+  | { readonly kind: 'level-reply', readonly known: number, readonly promised: number }
   | SurveyRequest
   | SurveyReply
   | SettingsRequest
@@ -410,7 +424,7 @@ export type ForwardableMessage = Extract<ClusterMessage, { readonly kind: typeof
 /** Messages between nodes about the placement of replicas, about members that leave, and for the reports that operators ask for. */
 export type RebalancingMessage = Extract<ClusterMessage, { readonly kind: ForwardableMessage['kind'] | 'forward' }>
 
-export const FORWARDABLE_KINDS = ['placement-report', 'change-request', 'change-reply', 'plan-request', 'plan-reply', 'copies-request', 'copies-reply', 'survey-request', 'survey-reply', 'settings-request', 'settings-reply'] as const
+export const FORWARDABLE_KINDS = ['placement-report', 'change-request', 'change-reply', 'plan-request', 'plan-reply', 'copies-request', 'copies-reply', 'survey-request', 'survey-reply', 'settings-request', 'settings-reply', 'level-request', 'level-reply'] as const
 
 export type ChangeOutcome =
   | { readonly kind: 'done' }

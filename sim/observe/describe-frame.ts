@@ -117,6 +117,7 @@ function describeMapCommand (command: MapCommand): string {
     case 'scale':
     case 'split': return `${command.kind} to ${command.partitionCount} partitions`
     case 'cancel': return `cancel the plan${command.epoch === undefined ? '' : ` of epoch ${command.epoch}`}`
+    case 'raise': return `raise the level to ${command.level}`
     case 'finish': return `finish the plan of epoch ${command.epoch}`
     case 'seal': return `seal ${command.partition}`
     case 'commit-merge':
@@ -146,6 +147,8 @@ function describeCluster (message: ClusterMessage): string {
     case 'plan-request': return `plan-request #${message.id} ${message.partitionCount === undefined ? 'of the plan' : `to ${message.partitionCount} partitions`}`
     case 'copies-request': return `copies-request #${message.id}`
     case 'copies-reply': return `copies-reply #${message.id} of ${message.copies.map(({ partition }) => partition).join(' ')}`
+    case 'level-request': return `level-request promise ${message.promise}`
+    case 'level-reply': return `level-reply known ${message.known} promised ${message.promised}`
     case 'survey-request': return `survey-request #${message.id}`
     case 'survey-reply': return `survey-reply #${message.id} from the master of ${message.mastered.length} partitions`
     case 'settings-request': return `settings-request #${message.id}${message.file === undefined ? '' : ` with edits of ${message.file.edits.map(({ setting }) => setting).join(' and ')}`}`

@@ -3,6 +3,7 @@ import type { Multiaddr, PeerId } from '../../src/base/index.js'
 import type { ChannelName } from '../../src/ports/index.js'
 import { decodeClusterFrame, encodeClusterFrames } from '../../protocols/cluster/index.js'
 import type { ClusterMessage } from '../../protocols/cluster/index.js'
+import { COMMAND_LEVEL_KNOWN } from '../../protocols/kv/index.js'
 import { VirtualTransport } from '../network/virtual-transport.js'
 import { strangerAddressAt } from './identities.js'
 import type { World } from './world.js'
@@ -77,7 +78,7 @@ export class Stranger {
    */
   greet (more: Partial<Hello> = {}): void {
     this.say({
-      kind: 'hello', version: 1, clusterName: 'simulated', clusterId: this.hello?.clusterId, name: toNodeName('nobody'), generation: toGeneration(1),
+      kind: 'hello', version: 1, level: COMMAND_LEVEL_KNOWN, clusterName: 'simulated', clusterId: this.hello?.clusterId, name: toNodeName('nobody'), generation: toGeneration(1),
       multiaddrs: [], http: '', epoch: toEpoch(0), durableBatch: toBatchNumber(1), heardBatch: toBatchNumber(0), ...more
     })
   }

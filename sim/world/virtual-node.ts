@@ -126,7 +126,7 @@ export class VirtualNode implements Machine {
     const name = toNodeName(this.name)
     try {
       this.#surroundings.watcher?.started(events.nowUs, this.name, this.peer, (range) => this.disk.contents(range))
-      const loaded = loadBoot(this.disk.entries(metaRange()))
+      const loaded = loadBoot(this.disk.entries(metaRange()), this.commandLevel)
       const figures = { ...defaultTuning, valueCacheBytes: 0, ...tuning }
       const { boot, operations } = claimDisk(loaded, { peer: this.peer, name, configuration: this.origin.kind === 'named' ? this.origin.configuration : '' }, new Prng(`${seed}/${this.name}/${processNumber}/mark`).uint32(), figures)
       const options: NodeOptions = {

@@ -25,6 +25,8 @@ export interface FoundingSetup {
   readonly replicaSets: ReadonlyArray<readonly number[]> | undefined
   /** How many replicas each partition should have, if the cluster places them automatically. Ignored if the configuration places the replicas. */
   readonly replicaCount: number
+  /** The level of commands with which this node would found a cluster. Default: 1. */
+  readonly level?: number
   /** A new random id at each start. Used if this node has not proposed or founded a cluster before. */
   readonly freshClusterId: ClusterId
 }

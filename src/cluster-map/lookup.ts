@@ -75,3 +75,6 @@ export function membersBeside (map: ClusterMap, member: MemberId): readonly Memb
   const groups = [map.systemVoters, ...map.partitions.map(({ replicas }) => replicas)]
   return [...new Set(groups.filter((replicas) => replicas.includes(member)).flat())]
 }
+
+/** The level of commands that the cluster's logs may contain (`COMMAND_LEVEL`); 1 without a map. */
+export const levelOf = (map: ClusterMap | undefined): number => map?.level ?? 1

@@ -1,7 +1,7 @@
-import { SYSTEM_PARTITION, toMemberId, toNodeName, type Generation, type MemberId, type NodeName, type PartitionId, type PeerId } from '../base/index.js'
+import { SYSTEM_PARTITION, toMemberId, toNodeName, type Epoch, type Generation, type MemberId, type NodeName, type PartitionId, type PeerId } from '../base/index.js'
 import { MAP_MEMBER_COUNT_MAX, PLACED_BY_FILE, clusterMapProblem, type ClusterMap, type MapCommand, type MapMember } from '../../protocols/cluster/index.js'
 import { isSameList } from './group-roles.js'
-import { findPartition, memberById, memberByName, memberByPeer } from './lookup.js'
+import { findPartition, levelOf, memberById, memberByName, memberByPeer } from './lookup.js'
 import { applyLose, applyRecover, replacedPlan } from './lost-members.js'
 import { changed, refuse, unchanged, type MapStep } from './map-step.js'
 import { leavingMember, MEMBER_ID_MAX, stayingMember, stayingMembers, withMember } from './member-steps.js'
@@ -33,7 +33,13 @@ export function applyMapCommand (map: ClusterMap, command: MapCommand): MapStep 
     case 'unseal': return applyDecision(map, command.partition, command.epoch, undefined)
     case 'merged': return applyMerged(map, command.partition, command.epoch)
     case 'recover': return applyRecover(map, command)
+    case 'raise': return applyRaise(map, command.level, command.epoch)
   }
+}
+
+function applyRaise (map: ClusterMap, level: number, epoch: Epoch): MapStep {
+  if (level <= levelOf(map)) return unchanged(map)
+  return epoch === map.epoch ? changed(map, { level }) : refuse(map, 'outdated', 'the map has changed since its members promised the level')
 }
 
 function applyBind (map: ClusterMap, name: NodeName, peer: PeerId): MapStep {

@@ -19,6 +19,8 @@ export interface FoundingPlan {
   readonly replicaSets: ReadonlyArray<readonly number[]> | undefined
   /** How many replicas of each partition the cluster maintains automatically. Ignored if `replicaSets` is given. */
   readonly replicaCount: number
+  /** The highest level of commands that all nodes in `bound` know. Default: 1. */
+  readonly level?: number
 }
 
 /**
@@ -26,7 +28,7 @@ export interface FoundingPlan {
  * been validated, so an input that exceeds the limits of protocols/cluster is a bug.
  */
 export function foundMap (plan: FoundingPlan): ClusterMap {
-  const { names, bound, replicaSets, replicaCount, partitionCount } = plan
+  const { names, bound, replicaSets, replicaCount, partitionCount, level = 1 } = plan
   assert([...bound.keys()].every((name) => names.includes(name)), 'a peer is bound to a name that is not in the configuration')
   assert(BUCKET_COUNT % partitionCount === 0, 'the first map would be refused by every other node: partitions must divide the buckets evenly')
   assert(replicaSets === undefined || replicaSets.length === partitionCount, 'there must be one replica set per partition')
@@ -52,7 +54,8 @@ export function foundMap (plan: FoundingPlan): ClusterMap {
     partitions,
     partitionIdMax: toPartitionId(partitionCount - 1),
     foundingPartitionCount: partitionCount,
-    plan: undefined
+    plan: undefined,
+    ...level > 1 ? { level } : {}
   }
   const problem = clusterMapProblem(map)
   assert(problem === undefined, `the first map would be refused by every other node: ${problem}`)

@@ -5,13 +5,13 @@
  */
 export { crc32 } from './crc32.js'
 export {
-  ALL_BUCKETS, ALL_FRONT, DATA_KEY_OVERHEAD_BYTES, batchKey, dataKey, dataKeyOn, dataRange, draftKey, foundingKey, hardStateKey, installingKey, isDataKey, logKey, logRange, logStartKey, mapKey,
+  ALL_BUCKETS, ALL_FRONT, DATA_KEY_OVERHEAD_BYTES, batchKey, dataKey, dataKeyOn, dataRange, draftKey, foundingKey, hardStateKey, installingKey, isDataKey, levelKey, logKey, logRange, logStartKey, mapKey,
   metaRange, nodeKey, recordRanges, peerKey, replicaStateKey, retiredKey, sessionKey, sessionRange, sidesKey, systemMapKey, systemMapRange, type KeyRange, type Sides
 } from './key-layout.js'
 export { describeKey, parseDataKey, parseMetaKey, type DataKey, type MetaKey } from './key-parser.js'
 export {
-  CONFIGURATION_BYTES_MAX, KNOWN_ADDRESS_COUNT_MAX, decodeBatchNumber, decodeFoundingRecord, decodeKnownPeer, decodeNodeRecord,
-  encodeBatchNumber, encodeFoundingRecord, encodeKnownPeer, encodeNodeRecord, type FoundingRecord, type KnownPeerRecord, type NodeRecord
+  CONFIGURATION_BYTES_MAX, KNOWN_ADDRESS_COUNT_MAX, decodeBatchNumber, decodeFoundingRecord, decodeKnownPeer, decodeLevel, decodeNodeRecord,
+  encodeBatchNumber, encodeFoundingRecord, encodeKnownPeer, encodeLevel, encodeNodeRecord, type FoundingRecord, type KnownPeerRecord, type NodeRecord
 } from './node-records.js'
 export {
   decodeInstalling, decodeLogStart, decodeReplicaState, decodeRetired, encodeInstalling, encodeLogStart, encodeReplicaState, encodeRetired,

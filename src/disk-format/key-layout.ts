@@ -29,6 +29,11 @@ export const KEY_PREFIX = {
   systemMap: 0x06,
   /** The buckets whose data is on the back side. Missing if there are none. */
   sides: 0x07,
+  /**
+   * The level of commands that a version must know to start on this disk. Missing at level 1. The version before levels refuses the disk because it
+   * does not know this key.
+   */
+  level: 0x08,
   /** `‖ peer id`: another node's last known addresses, generation (number of starts) and newest batch. */
   peer: 0x10,
   /** `‖ partition(4)`: term, vote and commit index. */
@@ -94,6 +99,7 @@ export const foundingKey = (): Buffer => FOUNDING_KEY
 export const mapKey = (): Buffer => MAP_KEY
 export const systemMapKey = (): Buffer => SYSTEM_MAP_KEY
 export const sidesKey = (): Buffer => SIDES_KEY
+export const levelKey = (): Buffer => single(KEY_PREFIX.level)
 export const peerKey = (peer: PeerId): Buffer => withText(single(KEY_PREFIX.peer), peer)
 export const hardStateKey = (partition: PartitionId): Buffer => numbered(KEY_PREFIX.hardState, partition)
 export const logStartKey = (partition: PartitionId): Buffer => numbered(KEY_PREFIX.logStart, partition)

@@ -4,7 +4,7 @@ import {
 } from '../base/index.js'
 import { DATA_KEY_OVERHEAD_BYTES, KEY_PREFIX, isDataKey } from './key-layout.js'
 
-type SingleKind = 'node' | 'batch' | 'founding' | 'map' | 'system-map' | 'sides'
+type SingleKind = 'node' | 'batch' | 'founding' | 'map' | 'system-map' | 'sides' | 'level'
 type PartitionKind = 'hard-state' | 'log-start' | 'replica-state' | 'installing' | 'retired' | 'draft'
 
 /** A parsed storage key of a metadata record, that is, of anything except client data. */
@@ -27,7 +27,8 @@ const SINGLE_KINDS = new Map<number, SingleKind>([
   [KEY_PREFIX.founding, 'founding'],
   [KEY_PREFIX.map, 'map'],
   [KEY_PREFIX.systemMap, 'system-map'],
-  [KEY_PREFIX.sides, 'sides']
+  [KEY_PREFIX.sides, 'sides'],
+  [KEY_PREFIX.level, 'level']
 ])
 
 const PARTITION_KINDS = new Map<number, PartitionKind>([

@@ -5,7 +5,7 @@ import {
 } from '../base/index.js'
 import { readSettingEdit, writeSettingEdits } from '../../protocols/cluster/index.js'
 import type { SettingEdit } from '../../protocols/cluster/index.js'
-import { batchKey, foundingKey, nodeKey, peerKey } from './key-layout.js'
+import { batchKey, foundingKey, levelKey, nodeKey, peerKey } from './key-layout.js'
 import { decodeWithChecksum, encodeWithChecksum, readClusterId, readMemberId, readNodeName, readOneNumber, readPeerId, required } from './record-codec.js'
 
 /** The size limit of `NodeRecord.configuration`, in bytes of UTF-8. */
@@ -120,6 +120,14 @@ export function encodeBatchNumber (batch: BatchNumber): Buffer {
 export function decodeBatchNumber (record: Uint8Array): BatchNumber {
   return decodeWithChecksum(batchKey(), record, (reader) => toBatchNumber(readOneNumber(reader)))
 }
+
+/** Encodes the level of commands that a version must know to start on this disk. */
+export function encodeLevel (level: number): Buffer {
+  return encodeWithChecksum(levelKey(), (writer) => { writer.uint(1, level) })
+}
+
+/** @throws {DecodeError} */
+export const decodeLevel = (record: Uint8Array): number => decodeWithChecksum(levelKey(), record, readOneNumber)
 
 /** The promises that this node has made to other nodes while a cluster was being founded (src/cluster-map). */
 export interface FoundingRecord {

@@ -167,6 +167,10 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     this.rebalancer.checkSoon()
   }
 
+  isPresent (member: MemberId): boolean {
+    return this.peerManager.isPresent(member)
+  }
+
   isMajorityPresent (members: readonly MemberId[]): boolean {
     return 2 * members.filter((member) => this.peerManager.isPresent(member)).length > members.length
   }

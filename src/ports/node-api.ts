@@ -33,6 +33,7 @@ export interface StatusReport extends Counters {
   readonly clusterName: string
   /** The version of the cluster map that this node has. */
   readonly epoch: number
+  readonly level: LevelReport
   /**
    * Name of the coordinator, which is the master of the system partition (the Raft group that replicates the cluster map). Only nodes with a replica
    * of that partition know it.
@@ -56,6 +57,24 @@ export interface StatusReport extends Counters {
    * the number only when a client requests the status, so the first answer is undefined.
    */
   readonly failureTolerance: number | undefined
+}
+
+/** Which commands the cluster accepts (`COMMAND_LEVEL`). */
+export interface LevelReport {
+  /** The cluster's level according to this node's map; 1 without a map. */
+  readonly cluster: number
+  /** The highest level that this node's version knows. */
+  readonly known: number
+  /** The members that keep the cluster from its next level. Empty if it has the level `known`, or is about to rise. */
+  readonly heldBackBy: readonly LevelHolder[]
+  /** Why `cluster` is below `known` and what to do, for people. Undefined if it is not, or if there is no map. */
+  readonly advice: string | undefined
+}
+
+/** A member that runs an `older` version, is `absent`, or runs but is `unconnected` to this node, which therefore does not know its version. */
+export interface LevelHolder {
+  readonly name: string
+  readonly reason: 'older' | 'absent' | 'unconnected'
 }
 
 export interface MemberReport {
@@ -283,6 +302,8 @@ export type MapChange = { readonly epoch: number } & (
   | { readonly kind: 'seal' | 'join' | 'unseal' | 'merged', readonly id: number }
   /** Lost members were removed together in a recovery. */
   | { readonly kind: 'recover', readonly lost: readonly string[] }
+  /** The cluster's level of commands rose. */
+  | { readonly kind: 'raise', readonly level: number }
 )
 
 export type MapAnswer =

@@ -43,3 +43,7 @@ export function createClock ({ monotonicMs, wallMs, uptimeMs }: ClockSources = s
     return nowMs + suspendedMs
   }
 }
+
+/** Returns the wall clock as its distance from the monotonic clock `nowMs`. The system's reading is rounded down to whole ms, so half a ms is added. */
+export const createWallClock = (nowMs: () => number, { wallMs }: Pick<ClockSources, 'wallMs'> = systemClocks): { offsetMs (): number } =>
+  ({ offsetMs: () => wallMs() + 0.5 - nowMs() })

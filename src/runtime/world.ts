@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto'
-import { createClock } from './clock.js'
+import { createClock, createWallClock } from './clock.js'
 
 /** Monotonic clock: returns the time since the process started, in fractional ms. For deadlines and intervals only, never shown to people. */
 export const nowMs = createClock()
 
-/** The system's wall clock, relative to `nowMs`. `Date.now` rounds down to whole ms, so half a ms is added. */
-export const wallClock = { offsetMs: (): number => Date.now() + 0.5 - nowMs() }
+/** The system's wall clock, relative to `nowMs`. */
+export const wallClock = createWallClock(nowMs)
 
 /**
  * Returns a random number, called a mark. When a node starts, it normally appends a new mark to a list on its disk (see `Lineage`). A copy or an

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { DecodeError, PARTITION_ID_MAX, SYSTEM_PARTITION, toBucket, toLogIndex, toPartitionId, toPeerId } from '../../src/base/index.js'
 import {
-  batchKey, dataKey, dataRange, describeKey, foundingKey, hardStateKey, installingKey, logKey, logRange, logStartKey, mapKey, retiredKey,
+  batchKey, dataKey, dataRange, describeKey, foundingKey, hardStateKey, installingKey, levelKey, logKey, logRange, logStartKey, mapKey, retiredKey,
   metaRange, nodeKey, parseDataKey, parseMetaKey, peerKey, replicaStateKey, sessionKey, sessionRange, sidesKey, draftKey,
   systemMapKey, systemMapRange, isDataKey, type KeyRange
 } from '../../src/disk-format/index.js'
@@ -19,6 +19,7 @@ const GOLDEN: ReadonlyArray<readonly [name: string, key: Buffer, hex: string]> =
   ['map', mapKey(), '04'],
   ['system-map', systemMapKey(), '06'],
   ['sides', sidesKey(), '07'],
+  ['level', levelKey(), '08'],
   [`peer (peer ${PEER})`, peerKey(PEER), '10' + Buffer.from(PEER).toString('hex')],
   ['hard-state (partition 65535)', hardStateKey(SYSTEM_PARTITION), '210000ffff'],
   ['log-start (partition 3)', logStartKey(P3), '2200000003'],
@@ -72,7 +73,7 @@ suite('storage keys', ({ test }) => {
 
   test('that no node has written are refused', () => {
     for (const hex of [
-      '', '00', '08', '0600', '0100', '10', '1031', '110400', '1103', '2000000003', '21000003', '210000000300', '3000000003', '300000000300000000000001',
+      '', '00', '09', '0800', '0600', '0100', '10', '1031', '110400', '1103', '2000000003', '21000003', '210000000300', '3000000003', '300000000300000000000001',
       '3000000003ffffffffffffffff', '4100000003', '410000000331', '7f', '80', '80000161', 'ff'
     ]) expect.throws(() => parseMetaKey(Buffer.from(hex, 'hex')), (error: unknown) => error instanceof DecodeError, hex)
     for (const hex of ['', '80', '800001', '80040061', '01']) expect.throws(() => parseDataKey(Buffer.from(hex, 'hex')), (error: unknown) => error instanceof DecodeError, hex)

@@ -149,7 +149,7 @@ export class FakeNode implements NodeApi {
       clusterId: undefined,
       clusterName: 'test',
       epoch: 1,
-      coordinator: 'node1',
+      level: { cluster: 2, known: 2, heldBackBy: [], advice: undefined }, coordinator: 'node1',
       generation: 1,
       uptimeMs: 5,
       multiaddrs: [],

@@ -19,7 +19,7 @@ class HandshakeNode {
     transport: { self, multiaddrs: () => [] },
     effects: { ask: (effect) => { if (effect.kind === 'hang-up') this.hungUp.push(effect.peer) } },
     cluster: {
-      introduction: { clusterName: '', clusterId, generation: toGeneration(1), epoch: toEpoch(1), durableBatch: toBatchNumber(1), lineage: { length: 1, marks: [7] } },
+      introduction: { version: 1, clusterName: '', clusterId, generation: toGeneration(1), epoch: toEpoch(1), durableBatch: toBatchNumber(1), lineage: { length: 1, marks: [7] } },
       isMember: (peer) => this.members.has(peer),
       peerIntroduced () {},
       peerAccepted () {},

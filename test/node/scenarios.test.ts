@@ -162,7 +162,7 @@ suite('a cluster of three whole nodes in virtual time', ({ test }) => {
     await world.run(5000) // membership probes tell b the number of the last batch that c wrote to disk
     const status = world.node('c').driver?.status()
     const late: ClusterMessage = {
-      kind: 'hello', version: 1, clusterName: 'simulated', clusterId: toClusterId(status?.clusterId ?? ''), name: toNodeName('c'), generation: toGeneration(1),
+      kind: 'hello', version: 1, level: 2, clusterName: 'simulated', clusterId: toClusterId(status?.clusterId ?? ''), name: toNodeName('c'), generation: toGeneration(1),
       multiaddrs: [world.node('c').address], http: '', epoch: toEpoch(1), durableBatch: toBatchNumber(2), heardBatch: toBatchNumber(0)
     }
     for (const payload of encodeClusterFrames([late])) world.node('b').driver?.input({ kind: 'frame', peer: world.node('c').peer, channel: 'cluster', payload })

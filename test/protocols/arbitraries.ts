@@ -271,7 +271,7 @@ export const clusterMap: fc.Arbitrary<ClusterMap> = mapMembers.chain((members) =
     systemVoters: group(5),
     systemInitialVoters: group(5),
     replicaCount: fc.nat(7)
-  })).map(([shared, rest]) => ({ ...rest, ...shared }))
+  }), fc.nat(3)).map(([shared, rest, level]) => ({ ...rest, ...shared, ...level > 1 ? { level } : {} }))
 })
 
 const placement: fc.Arbitrary<ConfiguredPlacement> = fc.uniqueArray(nodeName, { minLength: 1, maxLength: 9 }).chain((names) => fc.record({
@@ -288,6 +288,7 @@ export const mapCommand: fc.Arbitrary<MapCommand> = fc.oneof(
   fc.record({ kind: fc.constant('leave' as const), member, generation: process }, { requiredKeys: ['kind', 'member'] }),
   fc.record({ kind: fc.constant('scale' as const), partitionCount, stepCount: count, sizeBytes: count, placement: fc.option(placement, { nil: undefined }), keepsPartitionCount: fc.constant(true as const) }, { requiredKeys: ['kind', 'partitionCount', 'stepCount', 'sizeBytes', 'placement'] }),
   fc.record({ kind: fc.constant('cancel' as const), epoch: fc.option(mapEpoch, { nil: undefined }), reason: text(200), byOperator: fc.constant(true as const) }, { requiredKeys: ['kind', 'epoch', 'reason'] }),
+  fc.record({ kind: fc.constant('raise' as const), level: count, epoch }),
   fc.record({ kind: fc.constant('finish' as const), epoch: mapEpoch }),
   fc.record({ kind: fc.constant('split' as const), partitionCount }),
   fc.record({ kind: fc.constant('seal' as const), partition }),
@@ -336,6 +337,8 @@ const forwardable: fc.Arbitrary<ForwardableMessage> = fc.oneof(
   fc.record({ kind: fc.constant('placement-report' as const), placements: fc.array(groupPlacement, { maxLength: 5 }), diskHangsMs: fc.integer({ min: 1, max: 1e9 }) }, { requiredKeys: ['kind', 'placements'] }),
   fc.record({ kind: fc.constant('copies-request' as const), id: count }),
   fc.record({ kind: fc.constant('copies-reply' as const), id: count, epoch, copies: fc.array(groupCopy, { maxLength: 5 }) }),
+  fc.record({ kind: fc.constant('level-request' as const), promise: count }),
+  fc.record({ kind: fc.constant('level-reply' as const), known: count, promised: count }),
   fc.record({ kind: fc.constant('survey-request' as const), id: count, wantsReported: fc.boolean() }),
   fc.record({
     kind: fc.constant('survey-reply' as const), id: count,
@@ -364,7 +367,7 @@ const forwardable: fc.Arbitrary<ForwardableMessage> = fc.oneof(
 export const clusterMessage: fc.Arbitrary<ClusterMessage> = fc.oneof(
   fc.record({
     kind: fc.constant('hello' as const), version: count, clusterName: text(60), clusterId: maybeClusterId, name: nodeName,
-    generation, multiaddrs, http, epoch, durableBatch: batchNumber, heardBatch: batchNumber, lineage
+    generation, multiaddrs, http, epoch, durableBatch: batchNumber, heardBatch: batchNumber, lineage, level: count
   }, { requiredKeys: ['kind', 'version', 'clusterName', 'clusterId', 'name', 'generation', 'multiaddrs', 'http', 'epoch', 'durableBatch', 'heardBatch'] }),
   fc.constant({ kind: 'welcome' as const }),
   fc.record({ kind: fc.constant('mark' as const), peer, mark: fc.record({ position: fc.integer({ min: 1, max: 1e6 }), mark: fc.nat(2 ** 31 - 1) }) }),

@@ -205,7 +205,7 @@ export function clusterMapPlain (map: ClusterMap): Plain {
     replicaCount: map.replicaCount, systemInitialVoters: map.systemInitialVoters, memberIdMax: map.memberIdMax,
     ...optional('partitionIdMax', map.partitionIdMax === count - 1 ? undefined : map.partitionIdMax),
     ...optional('foundingPartitionCount', map.foundingPartitionCount === count ? undefined : map.foundingPartitionCount),
-    ...optional('plan', map.plan === undefined ? undefined : scalePlanPlain(map.plan)), ...requestsPlain(map.requests ?? [])
+    ...optional('plan', map.plan === undefined ? undefined : scalePlanPlain(map.plan)), ...requestsPlain(map.requests ?? []), ...optional('level', map.level)
   }
 }
 
@@ -292,6 +292,8 @@ function clusterMessagePlain (message: ClusterMessage): Plain {
     case 'copies-reply': return { copiesReply: { id: message.id, epoch: message.epoch, ...repeated('copies', message.copies.map(groupCopyPlain)) } }
     case 'settings-request': return { settingsRequest: { id: message.id, ...optional('file', message.file && filePlain(message.file)) } }
     case 'settings-reply': return { settingsReply: { id: message.id, epoch: message.epoch, refusal: message.refusal, ...requestsPlain(message.requests) } }
+    case 'level-request': return { levelRequest: { promise: message.promise } }
+    case 'level-reply': return { levelReply: { known: message.known, promised: message.promised } }
     case 'survey-request': return { surveyRequest: { id: message.id, wantsReported: message.wantsReported } }
     case 'survey-reply': {
       const { id, condition: { unreached, ...condition }, mastered, reported } = message

@@ -18,6 +18,8 @@ export interface ClusterOwner {
   changesHeard (after: Epoch, commands: readonly MapCommand[]): void
   /** A message has arrived about replica placement, a cluster change, a plan (to change the partition count) or a survey (a status query). */
   rebalancingMessage (from: PeerId, message: RebalancingMessage): void
+  /** Whether a member has a peer that has neither died nor left, according to membership (the failure detector). */
+  isPresent (member: MemberId): boolean
   /** Whether most of these members are present, according to membership (the failure detector). This node counts as present. */
   isMajorityPresent (members: readonly MemberId[]): boolean
   /** A new map no longer lists this node: it has left the cluster. */

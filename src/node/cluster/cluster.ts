@@ -1,6 +1,6 @@
 import { newestMark, toEpoch } from '../../base/index.js'
-import type { BatchNumber, ClusterId, Epoch, Generation, LineageMark, Logger, MemberId, Multiaddr, NodeName, PeerId } from '../../base/index.js'
-import { findMapProblem, memberById, memberByPeer, membersBeside } from '../../cluster-map/index.js'
+import type { BatchNumber, ClusterId, Epoch, Generation, LineageMark, MemberId, Multiaddr, NodeName, PeerId } from '../../base/index.js'
+import { findMapProblem, levelOf, memberById, memberByPeer, membersBeside } from '../../cluster-map/index.js'
 import type { FoundingSetup } from '../../cluster-map/index.js'
 import { mapKey, withChecksum } from '../../disk-format/index.js'
 import type { NodeRecord } from '../../disk-format/index.js'
@@ -8,42 +8,29 @@ import { promiseMsOf } from '../../replication/index.js'
 import { encodeClusterFrame, encodeClusterMap } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, ClusterMessage, MapCommand, RefusalCode, SettingEdit } from '../../../protocols/cluster/index.js'
 import { COMMAND_LEVEL_KNOWN } from '../../../protocols/kv/index.js'
-import type { Effects, NodeOptions, TransportReader, Turn } from '../../ports/index.js'
+import type { NodeOptions } from '../../ports/index.js'
+import { admit } from './admitter.js'
 import type { ClusterOwner } from './cluster-owner.js'
+import type { ClusterParts } from './cluster-parts.js'
 import type { BootState } from '../persistence/boot.js'
 import type { ClusterView } from './cluster-view.js'
-import { Founder } from './founder.js'
-import type { FounderOwner } from './founder.js'
+import { Founder, type FounderOwner } from './founder.js'
 import { foundingSetup } from './founding-setup.js'
-import type { GroupCommit } from '../persistence/group-commit.js'
-import { Handshakes } from '../connections/handshakes.js'
-import type { HandshakesOwner, Hello, SelfIntroduction } from '../connections/handshakes.js'
-import { Identity } from './identity.js'
-import type { IdentityOwner } from './identity.js'
+import { Handshakes, levelKnownBy } from '../connections/handshakes.js'
+import type { HandshakesOwner, Hello, SelfIntroduction } from '../connections/handshakes-owner.js'
+import { Identity, type IdentityOwner } from './identity.js'
+import { Levels } from './levels.js'
 import { MapCopy } from './map-copy.js'
 import { MapExchange } from './map-exchange.js'
 import type { MapHistory } from './map-history.js'
 import { Notices, type KnownNodes } from './notices.js'
 import { MapTrust } from './map-trust.js'
-import type { Outbox } from '../connections/outbox.js'
 import { OwnAdmission } from './own-admission.js'
 import { OwnNodeRecord } from './own-record.js'
-import { describeStaleDisk, TRY_COPIES } from '../persistence/stale-disk.js'
-import type { SystemPartition } from '../replicas/system-partition.js'
+import { describeCopy, describeStaleDisk } from '../persistence/stale-disk.js'
 
 /** If the coordinator has at most this many connected peers, it sends them each change of the map. Otherwise, nodes learn of changes by gossip. */
 const MAP_PUSH_PEERS_MAX = 32
-
-/** The parts of the node that `Cluster` works with. */
-export interface ClusterParts {
-  readonly system: SystemPartition
-  readonly commit: GroupCommit
-  readonly outbox: Outbox
-  readonly transport: TransportReader
-  readonly effects: Effects
-  readonly log: Logger
-  readonly turn: Turn
-}
 
 /**
  * The cluster that this node belongs to: how it is founded, how nodes become members, and how this node gets new versions (epochs) of the cluster map
@@ -58,6 +45,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   readonly #identity: Identity
   readonly #handshakes: Handshakes
   readonly notices: Notices
+  readonly levels: Levels
   readonly #founder: Founder
   readonly #copy: MapCopy
   readonly #exchange: MapExchange
@@ -82,6 +70,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     this.#copy = new MapCopy(commit, (map) => { this.#mapStored(map) })
     if (boot.node.clusterId !== undefined && boot.map !== undefined) this.#copy.begin(boot.map)
     this.#handshakes = new Handshakes({ cluster: this, outbox, transport, effects, turn }, options, boot.knownPeers)
+    this.levels = new Levels({ cluster: this, owner, handshakes: this.#handshakes, commit }, { known: options.commandLevel ?? COMMAND_LEVEL_KNOWN, stored: boot.level })
     this.#exchange = new MapExchange(this.#copy, outbox, this.#handshakes)
     this.#founder = new Founder({ cluster: this, exchange: this.#exchange, commit, outbox }, this.#setup, boot, boot.node.clusterId, nowMs)
   }
@@ -128,12 +117,12 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   }
 
   get level (): number {
-    return this.#options.commandLevel ?? COMMAND_LEVEL_KNOWN
+    return levelOf(this.map)
   }
 
   /** For clients whose request needs a higher `level`: which members hold it back, and what to do. */
   whyLevelIsLow (): string {
-    return `${this.#options.name} runs an older version: upgrade it (docs/upgrade.md)`
+    return this.levels.whyLow()
   }
 
   /** This node's number in the map; undefined until it is admitted. */
@@ -245,7 +234,8 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
 
   /** This node's description of itself in its handshakes. */
   get introduction (): SelfIntroduction {
-    return { clusterName: this.map?.clusterName ?? this.#setup.clusterName, clusterId: this.#clusterId, generation: this.#record.now.generation, epoch: this.epoch, durableBatch: this.announcedBatch, lineage: this.#identity.lineage }
+    const levels = { version: this.level, ...this.levels.known > 1 ? { level: this.levels.known } : {} }
+    return { ...levels, clusterName: this.map?.clusterName ?? this.#setup.clusterName, clusterId: this.#clusterId, generation: this.#record.now.generation, epoch: this.epoch, durableBatch: this.announcedBatch, lineage: this.#identity.lineage }
   }
 
   introduceAgain (): void {
@@ -351,8 +341,9 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
       this.#handshakes.hello(from, message, nowMs)
       return
     }
-    const { name, clusterId } = this.#handshakes.helloOf(from) ?? {}
-    if (name === undefined) return // messages before the handshake are ignored
+    const hello = this.#handshakes.helloOf(from)
+    if (hello === undefined) return // messages before the handshake are ignored
+    const { name, clusterId } = hello
     const isAccepted = this.isAccepted(from)
     switch (message.kind) {
       case 'refuse':
@@ -374,6 +365,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
         this.#founder.step({ kind: 'proposal', peer: from, name, clusterId: message.clusterId, configuration: message.configuration, supersedes: message.supersedes }, this.#nowMs)
         return
       case 'found-accept':
+        this.#founder.limitLevel(levelKnownBy(hello))
         this.#founder.step({ kind: 'acceptance', peer: from, name, clusterId: message.clusterId }, this.#nowMs)
         return
       case 'map-request':
@@ -381,6 +373,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
         if (message.epoch === undefined || this.epoch > message.epoch) this.#exchange.offer(from, isAccepted ? message.epoch : undefined, message.changesOnly)
         return
       case 'map':
+        if (levelOf(message.map) > this.levels.known) return
         if (this.#clusterId === undefined) this.#founder.step({ kind: 'map', peer: from, name, map: message.map }, this.#nowMs)
         else if (isAccepted && this.#believes(from) && findMapProblem(message.map) === undefined) this.takeMap(message.map, undefined)
         return
@@ -391,7 +384,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
         }
         return
       case 'admit-request':
-        if (isAccepted) this.#admit(from, message.name)
+        if (isAccepted) admit({ cluster: this, owner: this.#owner, system: this.#parts.system, handshakes: this.#handshakes, exchange: this.#exchange, levels: this.levels }, from, message.name, nowMs)
         return
       case 'change-request': // requests of clients, which any peer of the cluster may pass on
       case 'plan-request':
@@ -427,21 +420,16 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     if (this.#handshakes.isWelcome) this.#identity.welcomed(this.#nowMs)
   }
 
-  peerRefused (peer: PeerId, code: RefusalCode, reason: string): void {
-    const name = this.#handshakes.helloOf(peer)?.name ?? (this.map === undefined ? undefined : memberByPeer(this.map, peer)?.name)
+  peerRefused (peer: PeerId, code: RefusalCode, reason: string, named?: NodeName): void {
+    const name = named ?? this.#handshakes.helloOf(peer)?.name ?? (this.map === undefined ? undefined : memberByPeer(this.map, peer)?.name)
     this.notices.refusing(peer, name, code, reason, this.map === undefined)
   }
 
   #refused (from: PeerId, name: NodeName, code: RefusalCode, reason: string): void {
-    if (code === 'disk_rolled_back' && this.#handshakes.mayJudge(from)) {
-      this.#parts.turn.fatal(describeStaleDisk(`${name} refused this node: ${reason}`))
-      return
-    }
-    if (code === 'identity_in_use' && this.#handshakes.mayJudge(from) && !this.#identity.isEstablished(this.#nowMs, from)) {
-      this.#parts.turn.fatal(`${name} refused this node: ${reason}. One identity can run only once: this data directory is a copy of that of ${this.#options.name}, or a copy of it took this node's place while it was down. Stop the one that is not wanted. ${TRY_COPIES}`)
-      return
-    }
-    this.notices.refused(from, name, code, reason, this.selfMember !== undefined)
+    const isFatal = this.#handshakes.mayJudge(from) && (code === 'disk_rolled_back' || (code === 'identity_in_use' && !this.#identity.isEstablished(this.#nowMs, from)))
+    const text = `${name} refused this node: ${reason}`
+    if (isFatal) this.#parts.turn.fatal(code === 'disk_rolled_back' ? describeStaleDisk(text) : describeCopy(text, this.#options.name))
+    else this.notices.refused(from, name, code, reason, this.selfMember !== undefined)
   }
 
   /**
@@ -452,11 +440,13 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     const { commit, log } = this.#parts
     const memberId = memberByPeer(map, this.#options.peer)?.id
     this.#record.belong({ clusterId: map.clusterId, memberId })
+    this.levels.promise(levelOf(map))
     commit.put(mapKey(), withChecksum(mapKey(), encodeClusterMap(map)))
     commit.afterUrgentFlush(() => {
       log.info('this node belongs to a cluster', { clusterId: map.clusterId, epoch: map.epoch, admitted: memberId !== undefined })
       this.#clusterId = map.clusterId
       this.#copy.begin(map)
+      this.#handshakes.refuseOlder(levelOf(map), this.#nowMs)
       this.notices.clearObstacle()
       this.#owner.mapStored(map)
       this.#admission.begin(this.#nowMs)
@@ -471,8 +461,14 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   takeMap (map: ClusterMap, command: MapCommand | undefined): void {
     const { commit } = this.#parts
     if (map.clusterId !== this.#clusterId || map.epoch <= this.epoch) return
-    const before = this.selfMember
+    if (levelOf(map) > this.levels.known) return // no correct member sends it: they refuse this node first
+    const [before, levelBefore] = [this.selfMember, this.level]
+    this.levels.promise(levelOf(map))
     this.#copy.take(map, command)
+    if (this.level > levelBefore) {
+      this.#parts.log.info('the level of the cluster has risen: new operations are available, and older versions can no longer run in it', { level: this.level })
+      this.#handshakes.refuseOlder(this.level, this.#nowMs)
+    }
     const memberId = this.selfMember
     if (memberId !== undefined && before === undefined) {
       this.notices.clearObstacle()
@@ -492,19 +488,5 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     this.#handshakes.mapChanged(this.#nowMs)
     this.#noteWelcome()
     this.#owner.mapStored(map)
-  }
-
-  /** Handles a peer's request to be admitted. Only the coordinator decides; other nodes forward the request to it if the peer has waited too long. */
-  #admit (peer: PeerId, name: NodeName): void {
-    const map = this.#parts.system.coordinatorMap
-    if (map === undefined && this.memberOf(peer) === undefined && this.#handshakes.isAdmissionOverdue(peer, this.#nowMs)) this.#owner.passAdmission(peer, name)
-    if (map === undefined) return
-    if (memberByPeer(map, peer) !== undefined) {
-      this.#exchange.offer(peer, this.#handshakes.helloOf(peer)?.epoch)
-      return
-    }
-    const admission = this.#owner.admissionOf(map, { name, peer })
-    if (admission.kind === 'refuse') this.#handshakes.refuse(peer, admission.code, admission.reason)
-    else if (admission.kind === 'propose') this.#parts.system.proposeMap(admission.command)
   }
 }

@@ -31,7 +31,7 @@ export interface FounderParts {
  */
 export class Founder {
   readonly #parts: FounderParts
-  readonly #setup: FoundingSetup
+  #setup: FoundingSetup
   #state: FoundingState
   /** The effects that `startFounding` returned. `begin` carries them out, once the rest of the node exists. */
   #firstEffects: readonly FoundingEffect[]
@@ -66,6 +66,11 @@ export class Founder {
     if (nowMs < this.#wakeAtMs) return
     this.#wakeAtMs = Infinity
     this.step({ kind: 'tick' }, nowMs)
+  }
+
+  /** A peer that knows only this level of commands is about to be counted as a founding member, so the cluster must not begin with a higher one. */
+  limitLevel (level: number): void {
+    if (level < (this.#setup.level ?? 1)) this.#setup = { ...this.#setup, level }
   }
 
   step (input: FoundingInput, nowMs: number): void {

@@ -3,6 +3,7 @@ import { placementOf } from '../../cluster-map/index.js'
 import type { FoundingRole, FoundingSetup } from '../../cluster-map/index.js'
 import { placeGroups } from '../../placement/index.js'
 import type { FileSettings } from '../../../protocols/cluster/index.js'
+import { COMMAND_LEVEL_KNOWN } from '../../../protocols/kv/index.js'
 import type { NodeOptions } from '../../ports/index.js'
 
 /** The settings in this node's configuration file, or undefined if it was started without one. */
@@ -13,8 +14,8 @@ export function configuredSettings (origin: NodeOptions['origin']): Omit<FileSet
 
 /** How this node was started, in the form needed for founding (bootstrapping) a cluster. */
 export function foundingSetup (options: NodeOptions): FoundingSetup {
-  const { origin, name, peer, clusterName, freshClusterId } = options
-  const own = { ownName: name, ownPeer: peer, clusterName, freshClusterId }
+  const { origin, name, peer, clusterName, freshClusterId, commandLevel: level = COMMAND_LEVEL_KNOWN } = options
+  const own = { ownName: name, ownPeer: peer, clusterName, freshClusterId, level }
   switch (origin.kind) {
     case 'lone': return { ...own, role: 'lone', names: [name], configuration: '', partitionCount: origin.partitions, replicaSets: undefined, replicaCount: origin.replicas }
     case 'joiner': return { ...own, role: 'joiner', names: [], configuration: '', partitionCount: 1, replicaSets: undefined, replicaCount: 0 }

@@ -59,6 +59,7 @@ export function mapChange (epoch: Epoch, command: MapCommand, nameOf: NameOf): M
     case 'seal':
     case 'unseal':
     case 'merged': return { epoch, kind: command.kind, id: command.partition }
+    case 'raise': return { epoch, kind: command.kind, level: command.level }
     case 'recover': return { epoch, kind: command.kind, lost: command.lost.map(nameOf) }
     default: return unreachable(command)
   }

@@ -1,13 +1,12 @@
 import { descentOf, newestMark, withoutPeer } from '../../base/index.js'
-import type { BatchNumber, ClusterId, Epoch, Generation, Lineage, LineageMark, NodeName, PeerId } from '../../base/index.js'
+import type { BatchNumber, LineageMark, NodeName, PeerId } from '../../base/index.js'
 import type { KnownPeerRecord } from '../../disk-format/index.js'
-import type { ClusterMessage, RefusalCode } from '../../../protocols/cluster/index.js'
+import type { RefusalCode } from '../../../protocols/cluster/index.js'
 import type { Effects, NodeOptions, TransportReader, Turn } from '../../ports/index.js'
+import type { HandshakesOwner, Hello } from './handshakes-owner.js'
 import type { Outbox } from './outbox.js'
 import { describeStaleDisk } from '../persistence/stale-disk.js'
 
-/** The version of the protocol between nodes. A peer that speaks another version is refused, with the reason. */
-const PROTOCOL_VERSION = 1
 /**
  * How often this node repeats its handshake to a peer that has not sent one, in ms. A handshake is lost if its stream breaks. Without repetition, two
  * connected nodes might never learn who the other is.
@@ -34,7 +33,10 @@ const REFUSAL_READ_MS = 300
  */
 const ADMITTED_WITHIN_MS = 3000
 
-export type Hello = ClusterMessage & { readonly kind: 'hello' }
+export type { Hello }
+
+/** The highest level of commands that the sender of a handshake knows. */
+export const levelKnownBy = ({ level = 1 }: Hello): number => level
 
 interface Link {
   hello: Hello | undefined
@@ -65,40 +67,6 @@ interface KnownBefore {
   readonly heardBatch: BatchNumber
   /** The time at which the first handshake of the newest process arrived. */
   readonly sinceMs: number
-}
-
-/** A node's description of itself in its handshake. */
-export interface SelfIntroduction {
-  readonly clusterName: string
-  /** Undefined if the node does not belong to a cluster yet. */
-  readonly clusterId: ClusterId | undefined
-  readonly generation: Generation
-  readonly epoch: Epoch
-  /** The newest durable batch that the node is allowed to announce (`Identity.announcedBatch`). */
-  readonly durableBatch: BatchNumber
-  /** The random marks that distinguish the node's disk from copies of it. Marks that are not durable yet are left out. */
-  readonly lineage: Lineage
-}
-
-/** The properties of the cluster that `Handshakes` reads, and the methods that it calls when handshakes arrive. `Cluster` implements it. */
-export interface HandshakesOwner {
-  readonly introduction: SelfIntroduction
-  /**
-   * Whether this node's own cluster map lists the peer. An unlisted peer can claim to belong to the same cluster, but what it says about this node
-   * is ignored.
-   */
-  isMember (peer: PeerId): boolean
-  /** A peer has sent a valid handshake, so this node can now send it messages. */
-  peerIntroduced (peer: PeerId, hello: Hello): void
-  /** A connected peer belongs to the same cluster as this node. */
-  peerAccepted (peer: PeerId, hello: Hello): void
-  /**
-   * This node has learned a mark (`LineageMark`) that should be stored: a newer mark of a member's disk, or the mark of a disk that this node
-   * refused.
-   */
-  memberMarked (peer: PeerId): void
-  /** This node refuses a peer. */
-  peerRefused (peer: PeerId, code: RefusalCode, reason: string): void
 }
 
 /** The parts of the node that `Handshakes` works with. */
@@ -291,11 +259,15 @@ export class Handshakes {
   hello (from: PeerId, hello: Hello, nowMs: number): void {
     const link = this.#links.get(from)
     if (link === undefined) return
-    if (hello.version !== PROTOCOL_VERSION) {
-      this.refuse(from, 'version', `this node speaks protocol version ${PROTOCOL_VERSION}, not ${hello.version}`)
+    const { durableBatch, version, level = 1 } = this.#parts.cluster.introduction
+    if (hello.version < 1 || hello.version > level) {
+      this.refuse(from, 'version', `this node knows commands up to level ${level}, and the cluster of ${hello.name} uses level ${hello.version}: upgrade this node`)
       return
     }
-    const { durableBatch } = this.#parts.cluster.introduction
+    if (levelKnownBy(hello) < version) {
+      this.#parts.cluster.peerRefused(from, 'version', this.#tellOlder(from, link, hello, version, nowMs), hello.name)
+      return
+    }
     if (hello.heardBatch > durableBatch && this.#mayJudge(from, hello)) {
       this.#parts.turn.fatal(describeStaleDisk(`${hello.name} knows that this node announced batch ${hello.heardBatch} as durable, and the disk ends at batch ${durableBatch}`))
       return
@@ -334,8 +306,8 @@ export class Handshakes {
   }
 
   /**
-   * Closes the connection to a process that was refused because of its disk, so that the original node can connect. The time limit for the handshake
-   * is shortened to `REFUSAL_READ_MS`, after which `tick` closes the connection.
+   * Closes the connection to a process that was refused because of its disk or version, so that the right one can connect. The time limit for the
+   * handshake is shortened to `REFUSAL_READ_MS`, after which `tick` closes the connection.
    */
   #hangUpSoon (link: Link, nowMs: number): void {
     link.sinceMs = nowMs + REFUSAL_READ_MS - HANDSHAKE_MS_MAX
@@ -458,7 +430,6 @@ export class Handshakes {
     const { transport } = this.#parts
     return {
       kind: 'hello',
-      version: PROTOCOL_VERSION,
       ...this.#parts.cluster.introduction,
       name: this.#options.name,
       multiaddrs: transport.multiaddrs().map(withoutPeer),
@@ -474,6 +445,30 @@ export class Handshakes {
   refuse (peer: PeerId, code: RefusalCode, reason: string, mark?: number): void {
     this.#parts.cluster.peerRefused(peer, code, reason)
     this.#parts.outbox.cluster(peer, { kind: 'refuse', code, reason, clusterId: this.#parts.cluster.introduction.clusterId, ...(mark === undefined ? {} : { mark }) })
+  }
+
+  /** Refuses the connected peers that do not know `level`, or only the one that is named. Nothing more is taken from them. */
+  refuseOlder (level: number, nowMs: number, only?: PeerId): void {
+    for (const [peer, link] of this.#links) {
+      const { hello } = link
+      if (hello === undefined || levelKnownBy(hello) >= level || (only ?? peer) !== peer) continue
+      this.#parts.cluster.peerRefused(peer, 'version', this.#tellOlder(peer, link, hello, level, nowMs), hello.name)
+    }
+  }
+
+  /**
+   * An older version reads a refusal only after a handshake that it understands. That handshake names no cluster: otherwise the peer would accept
+   * this node, and apply the log entries that it is sent, skipping those that it cannot decode.
+   * @returns the reason that the peer was given
+   */
+  #tellOlder (peer: PeerId, link: Link, hello: Hello, level: number, nowMs: number): string {
+    const { outbox } = this.#parts
+    const reason = `the cluster uses commands of level ${level}, and ${hello.name} runs an older version that knows only level ${levelKnownBy(hello)}: upgrade ${hello.name} (docs/upgrade.md)`
+    outbox.cluster(peer, { ...this.introduction(peer), version: 1, clusterId: undefined })
+    outbox.cluster(peer, { kind: 'refuse', code: 'version', reason, clusterId: undefined })
+    Object.assign(link, { hello: undefined, accepted: false, hasWelcomed: false })
+    this.#hangUpSoon(link, nowMs)
+    return reason
   }
 
   #refuseDisk (peer: PeerId, { lineage }: Hello, code: RefusalCode, reason: string): void {

@@ -3,14 +3,15 @@ import type { BatchNumber, BucketRange, Generation, LogIndex, NodeName, Partitio
 import type { Session } from '../../kv/index.js'
 import { decodeSession } from '../../kv/index.js'
 import {
-  ALL_BUCKETS, ALL_FRONT, batchKey, decodeBatchNumber, decodeDraft, decodeFoundingRecord, decodeInstalling, decodeKnownPeer, decodeLogStart, decodeNodeRecord,
-  decodeReplicaState, decodeRetired, decodeSides, encodeBatchNumber, encodeNodeRecord, nodeKey, parseMetaKey, verifiedPayload
+  ALL_BUCKETS, ALL_FRONT, batchKey, decodeBatchNumber, decodeDraft, decodeFoundingRecord, decodeInstalling, decodeKnownPeer, decodeLevel, decodeLogStart, decodeNodeRecord,
+  decodeReplicaState, decodeRetired, decodeSides, encodeBatchNumber, encodeNodeRecord, levelKey, nodeKey, parseMetaKey, verifiedPayload
 } from '../../disk-format/index.js'
 import type { FoundingRecord, InstallingRecord, KnownPeerRecord, LogStartRecord, MetaKey, NodeRecord, RetiredRecord, Sides } from '../../disk-format/index.js'
 import { findBootProblem, promiseMsOf, recoveredTermAt } from '../../replication/index.js'
 import type { GroupBoot } from '../../replication/index.js'
 import { decodeClusterMap } from '../../../protocols/cluster/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
+import { COMMAND_LEVEL_KNOWN } from '../../../protocols/kv/index.js'
 import { decodeHardState, decodeLogEntries } from '../../../protocols/replication/index.js'
 import type { HardState, LogEntry, LoggedConfiguration } from '../../../protocols/replication/index.js'
 import { withEdits } from './file-edits.js'
@@ -53,6 +54,8 @@ export interface BootState {
   /** The node's own record, written by an earlier process, or undefined if the disk is new. */
   readonly node: NodeRecord | undefined
   readonly founding: FoundingRecord
+  /** The level of commands that a version must know to start on this disk. */
+  readonly level: number
   /** The newest cluster map that this node has stored. */
   readonly map: ClusterMap | undefined
   readonly knownPeers: ReadonlyMap<PeerId, KnownPeerRecord>
@@ -141,9 +144,11 @@ class PartitionLoader {
 /**
  * Reads all records except clients' keys and values. A damaged record of one replica keeps only that replica from running (`PartitionBoot.failure`).
  * A damaged record of the node itself keeps the node from starting.
- * @throws {DiskError} code `corrupt`
+ * @param knownLevel the highest level of commands that this process knows
+ * @throws {DiskError} code `corrupt`, also if the disk requires a higher level
  */
-export function loadBoot (records: readonly DiskEntry[]): BootState {
+export function loadBoot (records: readonly DiskEntry[], knownLevel: number = COMMAND_LEVEL_KNOWN): BootState {
+  const level = requiredLevel(records, knownLevel)
   const loaders = new Map<PartitionId, PartitionLoader>()
   const knownPeers = new Map<PeerId, KnownPeerRecord>()
   let node: NodeRecord | undefined
@@ -187,7 +192,7 @@ export function loadBoot (records: readonly DiskEntry[]): BootState {
         case 'system-map': systemMap = decodeClusterMap(verifiedPayload(key, value)); break
         case 'sides': sides = decodeSides(value); break
         case 'peer': loadPeer(knownPeers, meta.peer, value); break
-        default: // never reached: `parseMetaKey` refuses keys of unknown kinds
+        default: // the level, which was read first
       }
     } catch (error) {
       if (meta.kind !== 'system-map') throw unreadable(record, error)
@@ -202,7 +207,21 @@ export function loadBoot (records: readonly DiskEntry[]): BootState {
   }
   const partitions = new Map<PartitionId, PartitionBoot>()
   for (const [partition, each] of loaders) partitions.set(partition, each.finish(partition === SYSTEM_PARTITION ? systemMap : undefined))
-  return { generation: toGeneration((node?.generation ?? 0) + 1), durableBatch, node, founding, map, knownPeers, partitions, sides, drafts }
+  return { generation: toGeneration((node?.generation ?? 0) + 1), durableBatch, node, founding, level, map, knownPeers, partitions, sides, drafts }
+}
+
+/** Checks the level before any other record, because a disk with a higher level may have records that this version would call damaged. */
+function requiredLevel (records: readonly DiskEntry[], knownLevel: number): number {
+  const key = levelKey()
+  const record = records.find((each) => key.equals(each.key))
+  let level = 1
+  try {
+    if (record !== undefined) level = decodeLevel(record.value)
+  } catch (error) {
+    throw record === undefined ? error : unreadable(record, error)
+  }
+  if (level <= knownLevel) return level
+  throw new DiskError('corrupt', `this node's cluster uses commands of level ${level}, and this version knows only level ${knownLevel}. A cluster's level never falls: start the version that ran here last, or a newer one (docs/upgrade.md)`)
 }
 
 /**

@@ -24,6 +24,7 @@ import type { ReplicaSet } from '../replicas/replica-set.js'
 import { CoordinatorService } from './coordinator-service.js'
 import { Coordinator } from './coordinator.js'
 import { Departures } from './departures.js'
+import { LevelRaiser } from './level-raiser.js'
 import { PlacementReports } from './placement-reports.js'
 import { Reconciler } from './reconciler.js'
 import { Recovery } from './recovery.js'
@@ -60,6 +61,7 @@ export class Rebalancer {
   readonly #parts: RebalancerParts
   readonly #coordinator: Coordinator
   readonly #departures: Departures
+  readonly #levelRaiser: LevelRaiser
   readonly #reconciler: Reconciler
   readonly #changes: Changes
   readonly #recovery: Recovery
@@ -93,6 +95,7 @@ export class Rebalancer {
     this.#coordinator = coordinator
     this.#recovery = recovery
     this.#departures = new Departures(replicas, health, coordinator, log)
+    this.#levelRaiser = new LevelRaiser({ cluster, levels: cluster.levels, system: replicas, health, relay, commit: parts.commit })
     this.#reconciler = new Reconciler({ replicas, health, reports, log }, tuning)
     this.#changes = new Changes({ cluster, system: replicas, relay, health, review: service, self: name }, random)
     this.#questions = new PlanQuestions(cluster, relay, service, random)
@@ -145,7 +148,7 @@ export class Rebalancer {
   }
 
   get nextDeadlineMs (): number {
-    return Math.min(this.#coordinator.nextDeadlineMs, this.#isPlaced ? this.#reconciler.nextDeadlineMs : Infinity, this.#changes.nextDeadlineMs, this.#questions.nextDeadlineMs, this.#newcomer.nextDeadlineMs, this.#tolerance.nextDeadlineMs, this.#file.nextDeadlineMs, this.surveys.nextDeadlineMs, this.settings.nextDeadlineMs, this.#settingsService.nextDeadlineMs)
+    return Math.min(this.#coordinator.nextDeadlineMs, this.#isPlaced ? this.#reconciler.nextDeadlineMs : Infinity, this.#changes.nextDeadlineMs, this.#questions.nextDeadlineMs, this.#newcomer.nextDeadlineMs, this.#tolerance.nextDeadlineMs, this.#file.nextDeadlineMs, this.surveys.nextDeadlineMs, this.settings.nextDeadlineMs, this.#settingsService.nextDeadlineMs, this.#levelRaiser.nextDeadlineMs)
   }
 
   tick (nowMs: number): void {
@@ -157,6 +160,7 @@ export class Rebalancer {
     if (this.#hanging.tick(lateMs, nowMs)) this.reports.send([], lateMs)
     if (map !== undefined && self !== undefined) this.#reconciler.tick(replicas.all, replicas.activity, map, self, nowMs)
     this.#settingsService.tick(nowMs)
+    this.#levelRaiser.tick(nowMs)
     this.#departures.tick(nowMs)
     this.#coordinator.tick(nowMs)
     this.#file.tick(nowMs)
@@ -191,6 +195,8 @@ export class Rebalancer {
       case 'survey-reply': if (member !== undefined) this.surveys.reply(member, message); return
       case 'settings-request': this.settings.request(from, message, nowMs); return
       case 'settings-reply': this.settings.reply(message); return
+      case 'level-request': if (member !== undefined) this.#levelRaiser.request(from, message.promise); return
+      case 'level-reply': if (member !== undefined) this.#levelRaiser.reply(from, member, message); return
       case 'copies-request': this.#recovery.request(from, message.id); return
       case 'copies-reply': if (member !== undefined) this.#recovery.reply(member, message, nowMs)
     }

@@ -20,6 +20,7 @@ export function statusReport (view: NodeView): StatusReport {
     clusterId: cluster.clusterId,
     clusterName: cluster.map?.clusterName ?? options.clusterName,
     epoch: cluster.epoch,
+    level: cluster.levels.report,
     coordinator: coordinatorOf(view),
     generation: view.boot.generation,
     uptimeMs: Math.round(view.nowMs - view.startedMs),

@@ -1,0 +1,40 @@
+import type { NodeName, PeerId } from '../../base/index.js'
+import { memberByPeer } from '../../cluster-map/index.js'
+import { levelKnownBy } from '../connections/handshakes.js'
+import type { Handshakes } from '../connections/handshakes.js'
+import type { SystemPartition } from '../replicas/system-partition.js'
+import type { ClusterOwner } from './cluster-owner.js'
+import type { ClusterView } from './cluster-view.js'
+import type { Levels } from './levels.js'
+import type { MapExchange } from './map-exchange.js'
+
+/** The parts of the node that are needed to admit a peer. */
+export interface AdmitterParts {
+  readonly cluster: ClusterView
+  readonly owner: ClusterOwner
+  readonly system: SystemPartition
+  readonly handshakes: Handshakes
+  readonly exchange: MapExchange
+  readonly levels: Levels
+}
+
+/** Handles a peer's request to be admitted. Only the coordinator decides; other nodes forward the request to it if the peer has waited too long. */
+export function admit ({ cluster, owner, system, handshakes, exchange, levels }: AdmitterParts, peer: PeerId, name: NodeName, nowMs: number): void {
+  const map = system.coordinatorMap
+  const hello = handshakes.helloOf(peer)
+  const isMember = cluster.memberOf(peer) !== undefined
+  // The command that raises the level may be in the log already, so the map's level is not enough to go by.
+  if (!isMember && hello !== undefined && levelKnownBy(hello) < levels.required) {
+    handshakes.refuseOlder(levels.required, nowMs, peer)
+    return
+  }
+  if (map === undefined && !isMember && handshakes.isAdmissionOverdue(peer, nowMs)) owner.passAdmission(peer, name)
+  if (map === undefined) return
+  if (memberByPeer(map, peer) !== undefined) {
+    exchange.offer(peer, hello?.epoch)
+    return
+  }
+  const admission = owner.admissionOf(map, { name, peer })
+  if (admission.kind === 'refuse') handshakes.refuse(peer, admission.code, admission.reason)
+  else if (admission.kind === 'propose') system.proposeMap(admission.command)
+}

@@ -1,0 +1,16 @@
+import type { Logger } from '../../base/index.js'
+import type { Effects, TransportReader, Turn } from '../../ports/index.js'
+import type { Outbox } from '../connections/outbox.js'
+import type { GroupCommit } from '../persistence/group-commit.js'
+import type { SystemPartition } from '../replicas/system-partition.js'
+
+/** The parts of the node that `Cluster` works with. */
+export interface ClusterParts {
+  readonly system: SystemPartition
+  readonly commit: GroupCommit
+  readonly outbox: Outbox
+  readonly transport: TransportReader
+  readonly effects: Effects
+  readonly log: Logger
+  readonly turn: Turn
+}

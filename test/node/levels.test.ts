@@ -1,0 +1,172 @@
+import { silentLogger, toMemberId, toNodeName } from '../../src/base/index.js'
+import type { Logger } from '../../src/base/index.js'
+import { applyMapCommand } from '../../src/cluster-map/index.js'
+import { levelKey } from '../../src/disk-format/index.js'
+import type { LevelReport, NodeOrigin } from '../../src/ports/index.js'
+import { addressAt } from '../../sim/world/identities.js'
+import { World } from '../../sim/world/world.js'
+import type { WorldOptions } from '../../sim/world/world.js'
+import { expect, suite } from '../harness.js'
+import { isReady, mapOn } from './scaling-world.js'
+
+const levelAt = (world: World, name: string): LevelReport | undefined => world.node(name).driver?.status().level
+const hasPromised = (world: World, name: string): boolean => world.node(name).disk.get(levelKey()) !== undefined
+const hasRisen = (world: World): boolean => world.running().every(({ name }) => levelAt(world, name)?.cluster === 2)
+const reasonsAt = (world: World, name: string): string => world.node(name).driver?.status().reasons.join('; ') ?? ''
+
+function join (world: World, name: string, commandLevel: number | undefined, through = 'a'): void {
+  world.add(name, { kind: 'joiner' }, [world.node(through).address]).commandLevel = commandLevel
+  world.start(name)
+}
+
+/** A cluster whose nodes, one for each letter, all know only level 1. */
+async function oldCluster (seed: string, names = 'abc', options: Partial<WorldOptions> = {}): Promise<World> {
+  const world = new World({ seed, ...options })
+  world.add('a', { kind: 'lone', partitions: 2, replicas: 3 }).commandLevel = 1
+  world.start('a')
+  for (const name of names) {
+    if (name !== 'a') join(world, name, 1)
+    await isReady(world, name)
+  }
+  expect.ok(await world.until(() => (world.node('a').driver?.status().failureTolerance ?? 0) > 0, 60_000), 'the copies are made')
+  return world
+}
+
+async function restart (world: World, name: string, commandLevel: number | undefined): Promise<void> {
+  if (world.node(name).isUp) world.crash(name)
+  world.node(name).commandLevel = commandLevel
+  world.start(name)
+  await isReady(world, name)
+}
+
+/** Adds the nodes of a configuration file, and starts those in `started`. Upper-case letters know only level 1. */
+function startFile (seed: string, names: string, started: string): World {
+  const world = new World({ seed })
+  const peers = names.split('').map((name, index) => ({ name: toNodeName(name.toLowerCase()), multiaddr: addressAt(index) }))
+  const origin: NodeOrigin = { kind: 'named', peers, partitions: 2, groups: undefined, replicas: 3, configuration: '{}' }
+  for (const name of names) world.add(name.toLowerCase(), origin).commandLevel = name === name.toLowerCase() ? undefined : 1
+  for (const name of started) world.start(name)
+  return world
+}
+
+suite('the level of a new cluster', ({ test }) => {
+  test('is 2 in the first map of a lone node, and of a file whose nodes have not all started', async () => {
+    const lone = new World({ seed: 'lone' })
+    lone.add('a', { kind: 'lone', partitions: 1, replicas: 1 })
+    lone.start('a')
+    for (const world of [lone, startFile('file', 'abcd', 'abc')]) {
+      expect.ok(await world.until(() => world.node('a').driver?.status().clusterId !== undefined, 10_000))
+      expect.equal([world.node('a').driver?.status().epoch, levelAt(world, 'a')], [1, { cluster: 2, known: 2, heldBackBy: [], advice: undefined }])
+      expect.ok(hasPromised(world, 'a'))
+    }
+  })
+
+  test('is 1 if a founding member runs the older version, and rises once that one is upgraded', async () => {
+    for (const names of ['abC', 'Abc']) {
+      const world = startFile(names, names, 'abc')
+      const old = names === 'abC' ? 'c' : 'a'
+      for (const name of 'abc') await isReady(world, name)
+      expect.equal(levelAt(world, 'b')?.heldBackBy, [{ name: old, reason: 'older' }])
+      await restart(world, old, undefined)
+      expect.ok(await world.until(() => hasRisen(world), 10_000))
+    }
+  })
+
+  test('keeps out a node of the file that comes late with the older version, and tells it why', async () => {
+    const world = startFile('late', 'abcD', 'abc')
+    await isReady(world, 'a')
+    world.start('d')
+    expect.ok(await world.until(() => reasonsAt(world, 'd').includes('upgrade d'), 10_000), reasonsAt(world, 'd'))
+    await world.run(5000)
+    expect.equal([world.node('d').driver?.status().clusterId, mapOn(world, 'a').members[3]?.peer], [undefined, undefined])
+    await restart(world, 'd', undefined)
+  })
+})
+
+suite('the level in an upgrade', ({ test }) => {
+  test('rises only with the last member, and until then a node can go back', async () => {
+    const world = await oldCluster('rolling')
+    await restart(world, 'a', undefined)
+    await restart(world, 'b', undefined)
+    await world.run(5000)
+    expect.equal(levelAt(world, 'a'), { cluster: 1, known: 2, heldBackBy: [{ name: 'c', reason: 'older' }], advice: 'c runs an older version: upgrade it (docs/upgrade.md)' })
+    await restart(world, 'b', 1)
+    await restart(world, 'c', undefined)
+    await world.run(5000)
+    expect.equal(levelAt(world, 'c')?.heldBackBy, [{ name: 'b', reason: 'older' }])
+    expect.equal(['a', 'b', 'c'].map((name) => hasPromised(world, name)), [false, false, false])
+    await restart(world, 'b', undefined)
+    expect.ok(await world.until(() => hasRisen(world), 10_000))
+
+    world.crash('b')
+    world.node('b').commandLevel = 1
+    world.start('b')
+    expect.match(world.node('b').fatal ?? '', /uses commands of level 2, and this version knows only level 1/)
+  })
+
+  test('waits for an absent member, until it is removed', async () => {
+    const world = await oldCluster('absent', 'abcd')
+    await restart(world, 'd', undefined) // it could go back while it is away
+    world.lose('d')
+    for (const name of 'abc') await restart(world, name, undefined)
+    await world.run(20_000)
+    expect.equal([levelAt(world, 'a')?.cluster, levelAt(world, 'a')?.heldBackBy], [1, [{ name: 'd', reason: 'absent' }]])
+    world.node('a').driver?.changeMember(toNodeName('d'), 'leave', { timeoutMs: 10_000 }, () => {})
+    expect.ok(await world.until(() => hasRisen(world), 60_000))
+    expect.equal(mapOn(world, 'a').members.map(({ name }) => name), ['a', 'b', 'c'])
+  })
+
+  test('does not rise past a member that goes back after the others have promised', async () => {
+    const world = await oldCluster('race')
+    for (const name of 'abc') await restart(world, name, undefined)
+    expect.ok(await world.until(() => ['a', 'b', 'c'].some((name) => hasPromised(world, name)), 10_000))
+    const late = ['a', 'b', 'c'].find((name) => !hasPromised(world, name)) ?? ''
+    world.crash(late, 'everything')
+    await restart(world, late, 1)
+    await world.run(10_000)
+    expect.equal(['a', 'b', 'c'].map((name) => levelAt(world, name)?.cluster), [1, 1, 1])
+    expect.is((await world.set(late, 'k', 'v')).kind, 'set')
+    await restart(world, late, undefined)
+    expect.ok(await world.until(() => hasRisen(world), 10_000))
+  })
+
+  test('never has a member with the older version, whenever that one asks to join', async () => {
+    const outcomes = new Set<string>()
+    for (const delayMs of [0, 150, 400, 700, 1500]) {
+      const world = await oldCluster('join')
+      for (const name of 'ab') await restart(world, name, undefined)
+      await world.run(3000)
+      world.crash('c')
+      world.node('c').commandLevel = undefined
+      world.start('c')
+      await world.run(delayMs)
+      join(world, 'x', 1)
+      await world.run(8000)
+      const isMember = mapOn(world, 'a').members.some(({ name }) => name === 'x')
+      expect.is(levelAt(world, 'a')?.cluster, isMember ? 1 : 2)
+      if (!isMember) expect.match(reasonsAt(world, 'x'), /upgrade (x|this node)/)
+      outcomes.add(isMember ? 'admitted' : 'refused')
+    }
+    expect.is(outcomes.size, 2, 'both sides of the race were seen')
+  })
+
+  test('rises in a cluster whose members are not all connected, and logs it once on each node', async () => {
+    const risen: string[] = []
+    const log = (node: string): Logger => ({ ...silentLogger, info: (message) => { if (message.includes('level of the cluster has risen')) risen.push(node) } })
+    const names = 'abcdefghij'
+    const world = await oldCluster('overlay', names, { tuning: { meshMembersMax: 3 }, log })
+    for (const name of names) await restart(world, name, undefined)
+    expect.ok(await world.until(() => hasRisen(world), 60_000))
+    expect.is(risen.sort().join(''), names)
+  })
+
+  test('is raised only in the map whose members have promised it, and never lowered', async () => {
+    const map = mapOn(await oldCluster('command'), 'a')
+    const raised = applyMapCommand(map, { kind: 'raise', level: 2, epoch: map.epoch }).map
+    expect.equal([raised.level, raised.epoch], [2, map.epoch + 1])
+    const other = applyMapCommand(map, { kind: 'lose', member: toMemberId(3) }).map
+    expect.is(applyMapCommand(other, { kind: 'raise', level: 2, epoch: map.epoch }).map, other)
+    expect.is(applyMapCommand(raised, { kind: 'raise', level: 1, epoch: raised.epoch }).map, raised)
+    expect.is(applyMapCommand(raised, { kind: 'recover', lost: [toMemberId(3)], groups: [] }).map.level, 2)
+  })
+})
