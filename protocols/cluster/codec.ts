@@ -4,6 +4,8 @@ import {
   batchNumberFrom, epochFrom, fieldSet, generationFrom, memberFrom, markSeen, readClusterId, readHttp, readMultiaddr, readNodeName, readPeerId,
   requireFields, writeHttp, writeMultiaddrs
 } from '../fields.js'
+import { readClockReading, writeClockReading } from '../clock.js'
+import type { ClockReading } from '../clock.js'
 import { decodeFrame, decodeOneof, encodeFrame, encodeFrames } from '../frames.js'
 import type { FrameCodec } from '../frames.js'
 import {
@@ -48,6 +50,7 @@ function writeHello (writer: Writer, hello: Hello): void {
     writer.end(list)
   }
   if (hello.level !== undefined) writer.uint(13, hello.level)
+  if (hello.askedMs !== undefined) writer.uint(14, hello.askedMs)
 }
 
 const HELLO_REQUIRED = fieldSet(1, 2, 4, 5, 7, 8, 9, 10)
@@ -66,7 +69,7 @@ function readHello (reader: Reader): Hello {
   let heardBatch = 0
   let length = 0
   let marks: readonly number[] = []
-  let level: number | undefined
+  const optional: { level?: number, askedMs?: number } = {}
   for (;;) {
     const field = reader.field()
     switch (field) {
@@ -77,7 +80,7 @@ function readHello (reader: Reader): Hello {
         return {
           kind: 'hello', version, clusterName, clusterId, name, generation: generationFrom(generation), multiaddrs, http,
           epoch: epochFrom(epoch), durableBatch: batchNumberFrom(durableBatch), heardBatch: batchNumberFrom(heardBatch),
-          ...(length === 0 ? {} : { lineage: { length, marks } }), ...(level === undefined ? {} : { level })
+          ...(length === 0 ? {} : { lineage: { length, marks } }), ...optional
         }
       case 1: version = reader.uint(); break
       case 2: clusterName = reader.string(CLUSTER_NAME_SIZE_BYTES_MAX); break
@@ -91,7 +94,8 @@ function readHello (reader: Reader): Hello {
       case 10: heardBatch = reader.uint(); break
       case 11: length = reader.uint(); break
       case 12: marks = readMarks(reader.message()); break
-      case 13: level = reader.uint(); break
+      case 13: optional.level = reader.uint(); break
+      case 14: optional.askedMs = reader.uint(); break
       default: reader.skip(); continue
     }
     seen = markSeen(seen, field)
@@ -110,8 +114,17 @@ function readMarks (list: Reader): readonly number[] {
 }
 
 function readWelcome (reader: Reader): ClusterMessage {
-  while (reader.field() !== 0) reader.skip()
-  return { kind: 'welcome' }
+  let seen = 0
+  let clock: ClockReading | undefined
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    if (field !== 1) {
+      reader.skip()
+      continue
+    }
+    seen = markSeen(seen, field)
+    clock = readClockReading(reader.message())
+  }
+  return { kind: 'welcome', ...(clock === undefined ? {} : { clock }) }
 }
 
 function readDoubled (reader: Reader): ClusterMessage {
@@ -263,7 +276,7 @@ function write (writer: Writer, message: ClusterMessage): void {
     case 'forward': writeForward(writer, message); return
     case 'doubled': writeMultiaddrs(writer, 1, [message.multiaddr]); return
     case 'mark': writer.string(1, message.peer).uint(2, message.mark.position).uint(3, message.mark.mark); return
-    case 'welcome': // a welcome has no fields
+    case 'welcome': if (message.clock !== undefined) writeClockReading(writer, 1, message.clock)
   }
 }
 

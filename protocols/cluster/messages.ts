@@ -1,4 +1,5 @@
 import type { BatchNumber, Bucket, BucketRange, ClusterId, Epoch, Generation, Lineage, LineageMark, LogIndex, MemberId, Multiaddr, NodeName, PartitionId, PeerId, Term } from '../types/index.js'
+import type { ClockReading } from '../clock.js'
 import type { PlanView, ScalePlan } from './plan-messages.js'
 import type { ConfiguredPlacement, SettingRequest, SettingsReply, SettingsRequest } from './settings-messages.js'
 import type { SurveyReply, SurveyRequest } from './survey-messages.js'
@@ -328,9 +329,11 @@ export type ClusterMessage =
      * if the sender's version has no marks.
      */
     readonly lineage?: Lineage
+    /** Asks for the receiver's clock, which comes with its `welcome`. */
+    readonly askedMs?: number
   }
   /** The sender has accepted the receiver's identity. */
-  | { readonly kind: 'welcome' }
+  | { readonly kind: 'welcome', readonly clock?: ClockReading }
   /** Another process connected to the sender with the receiver's identity, from this address, and was refused. */
   | { readonly kind: 'doubled', readonly multiaddr: Multiaddr }
   /**

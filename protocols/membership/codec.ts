@@ -1,5 +1,7 @@
 import { assert, DecodeError } from '../types/index.js'
 import type { PeerId, Reader, Writer } from '../types/index.js'
+import { readClockReading, writeClockReading } from '../clock.js'
+import type { ClockReading } from '../clock.js'
 import { batchNumberFrom, epochFrom, fieldSet, markSeen, readPeerId, requireFields } from '../fields.js'
 import { decodeFrame, encodeFrame, encodeFrames } from '../frames.js'
 import type { FrameCodec } from '../frames.js'
@@ -19,6 +21,8 @@ function writeProbe (writer: Writer, probe: ProbeHeader, target: PeerId | undefi
   writer.uint(1, probe.sequence).uint(2, probe.epoch).uint(3, probe.durableBatch)
   for (const update of probe.updates) writeRecord(writer, 4, update)
   if (target !== undefined) writer.string(5, target)
+  if (probe.askedMs !== undefined) writer.uint(6, probe.askedMs)
+  if (probe.clock !== undefined) writeClockReading(writer, 7, probe.clock)
 }
 
 /** Reads a `Probe` or a `TargetedProbe` (see membership.proto). Only the latter has a target. */
@@ -30,12 +34,13 @@ function readProbe (reader: Reader): { readonly header: ProbeHeader, readonly ta
   let durableBatch = 0
   let updateCount = 0
   let target: PeerId | undefined
+  const time: { askedMs?: number, clock?: ClockReading } = {}
   for (;;) {
     const field = reader.field()
     switch (field) {
       case 0:
         requireFields('probe', seen, PROBE_REQUIRED)
-        return { header: { sequence, epoch: epochFrom(epoch), durableBatch: batchNumberFrom(durableBatch), updates }, target }
+        return { header: { sequence, epoch: epochFrom(epoch), durableBatch: batchNumberFrom(durableBatch), updates, ...time }, target }
       case 1: sequence = reader.uint(); break
       case 2: epoch = reader.uint(); break
       case 3: durableBatch = reader.uint(); break
@@ -47,6 +52,8 @@ function readProbe (reader: Reader): { readonly header: ProbeHeader, readonly ta
         continue
       }
       case 5: target = readPeerId(reader); break
+      case 6: time.askedMs = reader.uint(); break
+      case 7: time.clock = readClockReading(reader.message()); break
       default: reader.skip(); continue
     }
     seen = markSeen(seen, field)
@@ -142,7 +149,7 @@ function sizeGuess (message: MembershipMessage): number {
   switch (message.kind) {
     case 'sync': return 8 + recordsSizeGuess(message.records)
     case 'digest': return 8 + (message.listed.length + message.remembered.length) * (VERSION_SIZE_GUESS + 2)
-    default: return 96 + recordsSizeGuess(message.updates)
+    default: return 128 + recordsSizeGuess(message.updates)
   }
 }
 

@@ -1,4 +1,7 @@
 import type { BatchNumber, Epoch, Generation, Incarnation, Multiaddr, NodeName, PeerId } from '../types/index.js'
+import type { ClockReading } from '../clock.js'
+
+export type { ClockReading }
 
 /** A member's state according to the failure detector (SWIM sections 4.2 and 4.3; `left` is serf's graceful leave). */
 export type MemberHealth = 'alive' | 'suspect' | 'dead' | 'left'
@@ -47,6 +50,10 @@ export interface ProbeHeader {
   readonly durableBatch: BatchNumber
   /** Member records that are spread by gossip. */
   readonly updates: readonly MemberRecord[]
+  /** Only in a ping: asks for the receiver's clock (`ClockReading`). */
+  readonly askedMs?: number
+  /** Only in an ack: the answer to `askedMs`. */
+  readonly clock?: ClockReading
 }
 
 export type MembershipMessage =

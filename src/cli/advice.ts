@@ -23,6 +23,8 @@ export interface AdvisedStatus {
   readonly reasons?: readonly string[]
   /** null if not known yet. */
   readonly failureTolerance?: number | null
+  readonly level?: { readonly cluster: number, readonly advice?: string | null }
+  readonly time?: { readonly warning?: string | null }
   readonly storage?: { readonly room?: string }
   /** `count` is 0 if the node belongs to no cluster yet. */
   readonly partitions?: { readonly count: number, readonly masterless?: number }
@@ -38,7 +40,7 @@ export const MEMBERS_TO_LOSE_ONE = 3
  * @param address the address of the queried node, as it is written on the command line
  */
 export function adviceOf (members: readonly AdvisedMember[], status: AdvisedStatus, address: string): readonly string[] {
-  const { name = 'this node', reasons = [], failureTolerance, storage, partitions } = status
+  const { name = 'this node', reasons = [], failureTolerance, storage, partitions, level, time } = status
   const admitted = members.filter(({ memberId, leaving }) => typeof memberId === 'number' && leaving !== true)
   const missing = admitted.filter(({ health }) => isUnreachable(health))
   const away = members.filter(({ memberId, peer, health }) => typeof memberId === 'number' && peer !== '' && isUnreachable(health)) // including leaving members: one of them may have the only copy of a partition
@@ -53,6 +55,8 @@ export function adviceOf (members: readonly AdvisedMember[], status: AdvisedStat
     ...masterless > 0
       ? [`${masterless} of ${partitions?.count} partitions ${masterless === 1 ? 'has no master: it accepts' : 'have no master: they accept'} no writes, and can only be read with consistency=local`, ...isSecretWrong ? [] : masterlessAdvice(away, address, members.some(({ memberId, health }) => typeof memberId === 'number' && !isUnreachable(health)))]
       : missing.map((member) => missingAdvice(member, members, address)),
+    ...typeof level?.advice === 'string' ? [`the cluster is at level ${level.cluster}, and refuses the operations of newer versions: ${level.advice}`] : [],
+    ...typeof time?.warning === 'string' ? [time.warning.replace('this node', name)] : [],
     ...unreachedAdvice(members),
     // A node of an older version omits `cannotReach` and reports only its own connections.
     ...admitted.filter(({ cannotReach, health, reached, sinceMs = 0 }) => cannotReach === undefined && health === 'alive' && reached === false && sinceMs >= CONNECT_GRACE_MS)

@@ -49,7 +49,7 @@ export async function membersText (url: string, { json }: { readonly json: boole
   const { body } = await node.ask('/status')
   const status = isObject(body) ? body : {}
   const advice = [...notesOf(members), ...adviceOf(members, status, url.replace('http://', '')), ...await olderFileAdvice(node, status)]
-  if (json) return jsonText({ members, advice })
+  if (json) return jsonText({ members, ...'level' in status ? { level: status['level'] } : {}, advice })
   return `${renderMembers(members)}${advice.length === 0 ? '' : `\n${advice.join('\n')}\n`}`
 }
 

@@ -87,7 +87,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     const random = new Prng(options.seed)
     const [peersRandom, replicasRandom, rebalancerRandom] = [new Prng(random.uint32()), new Prng(random.uint32()), new Prng(random.uint32())]
     this.fitnessMonitor = new FitnessMonitor(options.tuning, nowMs)
-    this.time = new ClusterTime(ports.wallClock)
+    this.time = new ClusterTime(ports.wallClock, log, options)
     this.overlay = new ValueOverlay(options.tuning.valueCacheBytes)
     this.commit = new GroupCommit(disk, effects, boot.durableBatch, (number) => ({ kind: 'put', key: batchKey(), value: encodeBatchNumber(number) }), options.tuning.lazyFlushMs)
     this.outbox = new Outbox(transport, effects, (peer, isAnswer) => { this.peerManager.sent(peer, isAnswer) })
@@ -96,13 +96,13 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     this.ranges = new RangeReader({ effects, sides, overlay, turn })
     this.replicas = new ReplicaSet({ commit, disk, effects, sides, overlay, log, memory: ports.memory }, this, { tuning: options.tuning, promisedMs: boot.node.promiseMs }, replicasRandom)
     const { replicas } = this
-    this.cluster = new Cluster({ system: replicas, commit, outbox, transport, effects, log, turn }, this, options, boot, nowMs)
+    this.cluster = new Cluster({ system: replicas, time: this.time, commit, outbox, transport, effects, log, turn }, this, options, boot, nowMs)
     const { cluster } = this
     this.requestLimits = new RequestLimits(cluster)
     this.watches = new MapWatches(cluster)
-    this.peerManager = new PeerManager({ cluster, commit, outbox, transport, effects, signatures, log, turn }, options, boot, peersRandom, nowMs)
+    this.peerManager = new PeerManager({ cluster, time: this.time, commit, outbox, transport, effects, signatures, log, turn }, options, boot, peersRandom, nowMs)
     this.rebalancer = new Rebalancer({ cluster, replicas, peers: this.peerManager, commit, outbox, log, source: turn }, options, boot, rebalancerRandom, nowMs)
-    this.housekeeping = new Housekeeping([cluster, this.peerManager, this.rebalancer, this.watches])
+    this.housekeeping = new Housekeeping([cluster, this.time, this.peerManager, this.rebalancer, this.watches])
     this.gateway = this.#newGateway()
     this.receivedRequests = new ReceivedRequests({ cluster, replicas, gateway: this.gateway, outbox, turn, mapComparisons: new RequestLimits(cluster) }, REMOTE_REQUESTS_FACTOR * options.tuning.requestsMax)
     this.snapshots = new SnapshotReceiver({ cluster, replicas, commit, sides, effects, log, turn }, options.tuning)
@@ -200,6 +200,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
   mapStored (map: ClusterMap): void {
     this.watches.changed(map, this.#given.turn.nowMs)
     if (map !== this.cluster.map) return
+    this.time.mapChanged(map)
     this.peerManager.mapChanged()
     this.#startReplicas(map)
     this.rebalancer.checkSoon()

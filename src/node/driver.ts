@@ -278,8 +278,7 @@ export class NodeDriver extends LocalApi implements Turn {
     return {
       options: this.#options,
       boot: this.#boot,
-      cluster: this.parts.cluster,
-      peerManager: this.parts.peerManager,
+      cluster: this.parts.cluster, time: this.parts.time, peerManager: this.parts.peerManager,
       replicas: this.parts.replicas,
       gateway: this.parts.gateway,
       commit: this.parts.commit,

@@ -34,6 +34,7 @@ export interface StatusReport extends Counters {
   /** The version of the cluster map that this node has. */
   readonly epoch: number
   readonly level: LevelReport
+  readonly time: TimeReport
   /**
    * Name of the coordinator, which is the master of the system partition (the Raft group that replicates the cluster map). Only nodes with a replica
    * of that partition know it.
@@ -57,6 +58,23 @@ export interface StatusReport extends Counters {
    * the number only when a client requests the status, so the first answer is undefined.
    */
   readonly failureTolerance: number | undefined
+}
+
+/** A node's estimate of the time, by which keys expire. */
+export interface TimeReport {
+  /** In ms since 1970. */
+  readonly estimateMs: number
+  /**
+   * `median`: of the members' clocks. `own`: this node's clock, because the cluster has one or two members. `guess`: too few clocks have been heard,
+   * or they disagree, so this node does not act on the estimate.
+   */
+  readonly source: 'median' | 'own' | 'guess'
+  /** How many members' clocks this node hears at the moment, including its own. */
+  readonly clocks: number
+  /** Negative if this node's clock is behind the estimate. */
+  readonly ownClockAheadMs: number
+  /** For people, if this node's clock is more than two seconds from the estimate. */
+  readonly warning: string | undefined
 }
 
 /** Which commands the cluster accepts (`COMMAND_LEVEL`). */

@@ -9,6 +9,12 @@ const advice = (all: readonly AdvisedMember[], status: AdvisedStatus): readonly 
 const NOT_YET = 'no node may be lost now; one may once each partition has 3 copies that have caught up: if a node has just started, ask again in a moment'
 
 suite('advice below the table of members', ({ test }) => {
+  test('names who holds the level back, and a clock that is far off', () => {
+    const status = { name: 'a', level: { cluster: 1, advice: 'c runs an older version' }, time: { warning: 'the clock of this node is 9.0 s behind' } }
+    expect.equal(advice(members('alive', 'alive', 'alive'), status), ['the cluster is at level 1, and refuses the operations of newer versions: c runs an older version', 'the clock of a is 9.0 s behind'])
+    expect.equal(advice(members('alive', 'alive', 'alive'), { level: { cluster: 2, advice: null }, time: { warning: null } }), [])
+  })
+
   test('says how many nodes may be lost', () => {
     expect.equal(advice(members('alive', 'alive', 'alive'), { failureTolerance: 1 }), ['any one node may be lost now, and everything can still be read and written'])
     expect.match(advice(members('alive', 'alive', 'alive', 'alive', 'alive'), { failureTolerance: 2 }).join(), /^any 2 nodes may/)

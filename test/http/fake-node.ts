@@ -149,7 +149,7 @@ export class FakeNode implements NodeApi {
       clusterId: undefined,
       clusterName: 'test',
       epoch: 1,
-      level: { cluster: 2, known: 2, heldBackBy: [], advice: undefined }, coordinator: 'node1',
+      time: { estimateMs: 1, source: 'own', clocks: 1, ownClockAheadMs: 0, warning: undefined }, level: { cluster: 2, known: 2, heldBackBy: [], advice: undefined }, coordinator: 'node1',
       generation: 1,
       uptimeMs: 5,
       multiaddrs: [],

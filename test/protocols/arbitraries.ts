@@ -75,9 +75,10 @@ const version: fc.Arbitrary<MemberVersion> = fc.record({
 const probe: fc.Arbitrary<ProbeHeader> = fc.record({
   sequence: count, epoch, durableBatch: batchNumber, updates: fc.array(record, { maxLength: 6 })
 })
+const clock = fc.record({ askedMs: count, clockMs: count, estimateMs: fc.integer({ min: 1, max: 2 ** 47 }) }, { requiredKeys: ['askedMs', 'clockMs'] })
 
 export const membershipMessage: fc.Arbitrary<MembershipMessage> = fc.oneof(
-  fc.tuple(fc.constantFrom('ping' as const, 'ack' as const), probe).map(([kind, header]) => ({ kind, ...header })),
+  fc.tuple(fc.constantFrom('ping' as const, 'ack' as const), probe, fc.record({ askedMs: count, clock }, { requiredKeys: [] })).map(([kind, header, time]) => ({ kind, ...header, ...time })),
   fc.tuple(fc.constantFrom('ping-request' as const, 'nack' as const), peer, probe).map(([kind, target, header]) => ({ kind, target, ...header })),
   fc.record({ kind: fc.constant('sync' as const), records: fc.array(record, { maxLength: 8 }) }),
   fc.record({ kind: fc.constant('digest' as const), reply: fc.boolean(), listed: fc.array(version, { maxLength: 8 }), remembered: fc.array(version, { maxLength: 3 }) })
@@ -367,9 +368,9 @@ const forwardable: fc.Arbitrary<ForwardableMessage> = fc.oneof(
 export const clusterMessage: fc.Arbitrary<ClusterMessage> = fc.oneof(
   fc.record({
     kind: fc.constant('hello' as const), version: count, clusterName: text(60), clusterId: maybeClusterId, name: nodeName,
-    generation, multiaddrs, http, epoch, durableBatch: batchNumber, heardBatch: batchNumber, lineage, level: count
+    generation, multiaddrs, http, epoch, durableBatch: batchNumber, heardBatch: batchNumber, lineage, level: count, askedMs: count
   }, { requiredKeys: ['kind', 'version', 'clusterName', 'clusterId', 'name', 'generation', 'multiaddrs', 'http', 'epoch', 'durableBatch', 'heardBatch'] }),
-  fc.constant({ kind: 'welcome' as const }),
+  fc.record({ kind: fc.constant('welcome' as const), clock }, { requiredKeys: ['kind'] }),
   fc.record({ kind: fc.constant('mark' as const), peer, mark: fc.record({ position: fc.integer({ min: 1, max: 1e6 }), mark: fc.nat(2 ** 31 - 1) }) }),
   fc.record({ kind: fc.constant('doubled' as const), multiaddr: multiaddrs.filter(({ length }) => length > 0).map(([first]) => first as Multiaddr) }),
   fc.record({

@@ -58,8 +58,8 @@ function recordPlain (record: MemberRecord): Plain {
 
 const versionPlain = ({ health, ...rest }: MemberVersion): Plain => ({ ...rest, health: healthNumber[health] })
 
-function probePlain ({ sequence, epoch, durableBatch, updates }: ProbeHeader): Plain {
-  return { sequence, epoch, durableBatch, ...repeated('updates', updates.map(recordPlain)) }
+function probePlain ({ sequence, epoch, durableBatch, updates, askedMs, clock }: ProbeHeader): Plain {
+  return { sequence, epoch, durableBatch, ...optional('askedMs', askedMs), ...optional('clock', clock && { ...clock }), ...repeated('updates', updates.map(recordPlain)) }
 }
 
 export function membershipPlain (messages: readonly MembershipMessage[]): Plain {
@@ -300,7 +300,7 @@ function clusterMessagePlain (message: ClusterMessage): Plain {
       const room = { ample: 1, short: 2, none: 3 }[condition.room]
       return { surveyReply: { id, ...condition, room, ...repeated('unreached', unreached), ...repeated('mastered', mastered.map((each) => ({ ...each }))), ...repeated('reported', reported.map((each) => ({ ...each }))) } }
     }
-    case 'welcome': return { welcome: {} }
+    case 'welcome': return { welcome: optional('clock', message.clock && { ...message.clock }) }
     case 'mark': return { mark: { peer: message.peer, position: message.mark.position, mark: message.mark.mark } }
     case 'doubled': return { doubled: { multiaddr: message.multiaddr } }
     case 'map-changes': return { mapChanges: { after: message.after, ...repeated('commands', message.commands.map(mapCommandPlain)) } }

@@ -176,7 +176,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   }
 
   get perPeer (): Readonly<Record<string, number>> {
-    return { connected: this.#handshakes.linkCount, knownDisks: this.knownDisks.size, askedForChanges: this.#exchange.askedCount }
+    return { connected: this.#handshakes.linkCount, knownDisks: this.knownDisks.size, askedForChanges: this.#exchange.askedCount, clocks: this.#parts.time.readingCount }
   }
 
   /** Peers for which this node keeps information about the peer's disk, such as the values of `heardBatch` and `markOf`. */
@@ -235,7 +235,11 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   /** This node's description of itself in its handshakes. */
   get introduction (): SelfIntroduction {
     const levels = { version: this.level, ...this.levels.known > 1 ? { level: this.levels.known } : {} }
-    return { ...levels, clusterName: this.map?.clusterName ?? this.#setup.clusterName, clusterId: this.#clusterId, generation: this.#record.now.generation, epoch: this.epoch, durableBatch: this.announcedBatch, lineage: this.#identity.lineage }
+    return { ...levels, ...this.#parts.time.question(this.#parts.turn.nowMs), clusterName: this.map?.clusterName ?? this.#setup.clusterName, clusterId: this.#clusterId, generation: this.#record.now.generation, epoch: this.epoch, durableBatch: this.announcedBatch, lineage: this.#identity.lineage }
+  }
+
+  welcomeFor ({ askedMs }: Hello): ClusterMessage {
+    return { kind: 'welcome', ...this.#parts.time.answer(askedMs, this.#parts.turn.nowMs) }
   }
 
   introduceAgain (): void {
@@ -284,6 +288,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   disconnected (peer: PeerId): void {
     this.#handshakes.disconnected(peer)
     this.#exchange.disconnected(peer)
+    this.#parts.time.disconnected(peer)
   }
 
   /** A dial failed: logged once for each address and reason, and shown in `/status` while this node has no cluster. */
@@ -352,6 +357,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
         this.#founder.step({ kind: 'refusal', peer: from, name, code: message.code, clusterId: message.clusterId, isFounded: clusterId === message.clusterId }, this.#nowMs)
         return
       case 'welcome':
+        if (isAccepted && message.clock !== undefined) this.#parts.time.heard(from, message.clock, nowMs)
         this.#handshakes.welcomed(from)
         this.#noteWelcome()
         return

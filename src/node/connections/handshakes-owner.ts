@@ -9,6 +9,8 @@ export interface SelfIntroduction {
   readonly version: number
   /** The highest level that the node knows; absent if that is 1. */
   readonly level?: number
+  /** Asks for the peer's clock (`ClusterTime`). */
+  readonly askedMs?: number
   readonly clusterName: string
   /** Undefined if the node does not belong to a cluster yet. */
   readonly clusterId: ClusterId | undefined
@@ -28,6 +30,8 @@ export interface HandshakesOwner {
    * is ignored.
    */
   isMember (peer: PeerId): boolean
+  /** The message with which this node accepts a handshake. It answers the handshake's question for the clock. */
+  welcomeFor (hello: Hello): ClusterMessage
   /** A peer has sent a valid handshake, so this node can now send it messages. */
   peerIntroduced (peer: PeerId, hello: Hello): void
   /** A connected peer belongs to the same cluster as this node. */

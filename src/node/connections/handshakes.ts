@@ -413,7 +413,7 @@ export class Handshakes {
     this.#parts.effects.ask({ kind: 'trust', peer, isMember })
     this.#remember(peer, hello)
     if (hello.lineage === undefined) link.hasWelcomed = true // the peer runs an older version, which sends no `welcome`
-    this.#parts.outbox.cluster(peer, { kind: 'welcome' }) // also after a repeated handshake, since the first `welcome` may be lost
+    this.#parts.outbox.cluster(peer, this.#parts.cluster.welcomeFor(hello)) // also after a repeated handshake, since the first `welcome` may be lost
     if (!isNew) return
     // A new node needs the marks of all disks. A member only needs those of disks that have been copied.
     for (const [member, known] of this.#marks) if (!isMember || this.#copied.has(member)) this.#parts.outbox.cluster(peer, { kind: 'mark', peer: member, mark: known })

@@ -7,6 +7,7 @@ import type { MemberRecord, MembershipMessage } from '../../../protocols/members
 import type { Effects, NodeOptions, NodeTuning, TransportReader, Turn } from '../../ports/index.js'
 import type { BootState } from '../persistence/boot.js'
 import type { Cluster } from '../cluster/cluster.js'
+import type { ClusterTime } from '../cluster/cluster-time.js'
 import type { Hello } from '../connections/handshakes.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import { IDLE_CHECK_EVERY_MS, IdleConnections } from './idle-connections.js'
@@ -54,6 +55,7 @@ const DEAD_HANG_UP_PROBES = 2
 /** The parts of the node that the peer manager works with. */
 export interface PeerManagerParts {
   readonly cluster: Cluster
+  readonly time: ClusterTime
   readonly commit: GroupCommit
   readonly outbox: Outbox
   readonly transport: TransportReader
@@ -102,6 +104,8 @@ export class PeerManager implements PeerHealth {
    * that a faulty peer cannot fill the log.
    */
   #unsignedLogAt = 1
+  /** The questions for this node's clock in pings whose acks are not sent yet. */
+  readonly #askedMs = new Map<PeerId, number>()
 
   constructor (parts: PeerManagerParts, options: NodeOptions, boot: BootState, random: Prng, nowMs: number) {
     this.#parts = parts
@@ -260,7 +264,16 @@ export class PeerManager implements PeerHealth {
   }
 
   step (from: PeerId, message: MembershipMessage, nowMs: number): void {
+    if (message.kind === 'ping' && message.askedMs !== undefined) this.#askedMs.set(from, message.askedMs)
+    if (message.kind === 'ack' && message.clock !== undefined) this.#parts.time.heard(from, message.clock, nowMs)
     this.#membership.step(from, message, nowMs)
+  }
+
+  /** Adds the question for the peer's clock to a ping, and the answer to an ack. */
+  #withClock (to: PeerId, message: MembershipMessage): MembershipMessage {
+    const { time, turn: { nowMs } } = this.#parts
+    if (message.kind === 'ping') return { ...message, ...time.question(nowMs) }
+    return message.kind === 'ack' ? { ...message, ...time.answer(this.#askedMs.get(to), nowMs) } : message
   }
 
   tick (nowMs: number): void {
@@ -433,7 +446,8 @@ export class PeerManager implements PeerHealth {
     const { outbox, transport, effects, commit, cluster, log } = this.#parts
     const asked = this.#membership.takeEffects()
     if (asked === noMembershipEffects) return
-    for (const { to, message } of asked.sends) outbox.membership(to, message)
+    for (const { to, message } of asked.sends) outbox.membership(to, this.#withClock(to, message))
+    this.#askedMs.clear()
     for (const { kind, record, previous } of asked.events) {
       if (kind === 'died') this.#hangUpAtMs.set(record.peer, this.#nowMs + DEAD_HANG_UP_PROBES * this.#options.tuning.probeIntervalMs)
       if (record.health === 'dead' || record.health === 'left') this.#unreached.forget(record.peer)

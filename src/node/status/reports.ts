@@ -4,6 +4,7 @@ import { memberById } from '../../cluster-map/index.js'
 import type { MemberReport, NodeCounts, NodeOptions, PartitionReport } from '../../ports/index.js'
 import type { BootState } from '../persistence/boot.js'
 import type { Cluster } from '../cluster/cluster.js'
+import type { ClusterTime } from '../cluster/cluster-time.js'
 import type { PeerManager } from '../peers/peer-manager.js'
 import type { Gateway } from '../requests/gateway.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
@@ -18,6 +19,7 @@ export interface NodeView {
   readonly options: NodeOptions
   readonly boot: BootState
   readonly cluster: Cluster
+  readonly time: ClusterTime
   readonly peerManager: PeerManager
   readonly replicas: ReplicaSet
   readonly gateway: Gateway

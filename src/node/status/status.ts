@@ -21,6 +21,7 @@ export function statusReport (view: NodeView): StatusReport {
     clusterName: cluster.map?.clusterName ?? options.clusterName,
     epoch: cluster.epoch,
     level: cluster.levels.report,
+    time: view.time.report(view.nowMs),
     coordinator: coordinatorOf(view),
     generation: view.boot.generation,
     uptimeMs: Math.round(view.nowMs - view.startedMs),
