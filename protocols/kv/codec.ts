@@ -4,10 +4,12 @@ import type { FrameCodec } from '../frames.js'
 import { commandSizeGuess } from './commands.js'
 import { KV_FRAME_SIZE_BYTES_MAX, KV_FRAME_SIZE_BYTES_TARGET } from './limits.js'
 import type { KvMessage } from './messages.js'
-import { readGet, readWrite, writeRequest } from './requests.js'
+import { queryResultSizeGuess, querySizeGuess } from './queries.js'
+import { readGet, readQueryRequest, readWrite, writeRequest } from './requests.js'
 import {
-  readDeleteResult, readExpired, readFailed, readMissing, readSetResult, readValueResponse, writeResponse
+  readDeleteResult, readExpired, readFailed, readMissing, readQueryResponse, readSetResult, readStoreResponse, readValueResponse, writeResponse
 } from './responses.js'
+import { resultSizeGuess } from './result-codec.js'
 
 const GET = 1
 const WRITE = 2
@@ -17,46 +19,60 @@ const EXPIRED = 5
 const VALUE = 6
 const MISSING = 7
 const FAILED = 8
+const STORE_RESULT = 9
+const QUERY = 10
+const QUERY_RESULT = 11
 
 function kindField (message: KvMessage): number {
-  if (message.kind === 'request') return message.request.op === 'get' ? GET : WRITE
+  if (message.kind === 'request') return message.request.op === 'get' ? GET : message.request.op === 'write' ? WRITE : QUERY
   const { response } = message
   switch (response.kind) {
     case 'value': return VALUE
     case 'missing': return MISSING
     case 'failed': return FAILED
+    case 'query': return QUERY_RESULT
     case 'result':
       switch (response.result.kind) {
         case 'set': return SET_RESULT
         case 'delete': return DELETE_RESULT
         case 'expired': return EXPIRED
-        default: return unreachable(response.result)
+        default: return STORE_RESULT
       }
     default: return unreachable(response)
   }
 }
 
-function sizeGuess (message: KvMessage): number {
+/** About how many bytes a message takes. */
+export function kvMessageSizeGuess (message: KvMessage): number {
   if (message.kind === 'request') {
     const { request } = message
-    return 48 + (request.op === 'get' ? request.key.length : commandSizeGuess(request.command))
+    return 48 + (request.op === 'get' ? request.key.length : request.op === 'write' ? commandSizeGuess(request.command) : querySizeGuess(request.query))
   }
   const { response } = message
-  if (response.kind === 'value') return 32 + response.value.length
-  return response.kind === 'failed' ? 32 + response.reason.length : 24
+  switch (response.kind) {
+    case 'value': return 40 + response.value.length
+    case 'failed': return 32 + response.reason.length
+    case 'query': return 32 + queryResultSizeGuess(response.result)
+    case 'missing': return 24
+    case 'result': {
+      const { result } = response
+      return result.kind === 'set' || result.kind === 'delete' || result.kind === 'expired' ? 24 : 16 + resultSizeGuess(result)
+    }
+  }
 }
 
 const codec: FrameCodec<KvMessage> = {
   frameSizeBytesMax: KV_FRAME_SIZE_BYTES_MAX,
   frameSizeBytesTarget: KV_FRAME_SIZE_BYTES_TARGET,
-  sizeGuess,
+  sizeGuess: kvMessageSizeGuess,
   write: (writer, message) => {
     if (message.kind === 'request') writeRequest(writer, message.request)
     else writeResponse(writer, message.response)
   },
   kindField,
   decoders: [
-    undefined, readGet, readWrite, readSetResult, readDeleteResult, readExpired, readValueResponse, readMissing, readFailed
+    undefined, readGet, readWrite, readSetResult, readDeleteResult, readExpired, readValueResponse, readMissing, readFailed,
+    readStoreResponse, readQueryRequest, readQueryResponse
   ]
 }
 

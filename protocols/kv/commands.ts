@@ -1,15 +1,34 @@
 import { assert, DecodeError, Reader, Writer } from '../types/index.js'
-import type { Generation, PeerId } from '../types/index.js'
-import { fieldSet, generationFrom, markSeen, readPeerId, requireFields } from '../fields.js'
+import type { Bucket, BucketRange, Generation, PeerId } from '../types/index.js'
+import { bucketFrom, fieldSet, generationFrom, markSeen, namesByNumber, readPeerId, requireFields } from '../fields.js'
+import { readDatabase, readKey, readTimeMs, readValue, writeKey, writeValue } from './keys-and-values.js'
 import {
-  COMMAND_OVERHEAD_SIZE_BYTES_MAX, ENTRY_COMMAND_COUNT_MAX, ENTRY_ORIGIN_COUNT_MAX, KEY_SIZE_BYTES_MAX,
-  ORIGIN_OVERHEAD_SIZE_BYTES_MAX, VALUE_SIZE_BYTES_MAX
+  COMMAND_OVERHEAD_SIZE_BYTES_MAX, ENTRY_COMMAND_COUNT_MAX, ENTRY_ORIGIN_COUNT_MAX, ENTRY_REMOVAL_COUNT_MAX,
+  ORIGIN_OVERHEAD_SIZE_BYTES_MAX, RECORD_KEY_SIZE_BYTES_MAX
 } from './limits.js'
+import { readTransaction, transactionSizeGuess, writeTransaction } from './transaction-codec.js'
+import { transactionBytes } from './transaction.js'
+import type { Transaction } from './transaction.js'
 
-/** A change of one key. Keys are 1–1024 bytes of UTF-8, values 0–1 MiB of any bytes. */
+/**
+ * The short form of a transaction with one operation, no check and no expiry in database 0. Keys are 1–1024 bytes of UTF-8, values 0–1 MiB of any
+ * bytes. Members of every level know it.
+ */
 export type WriteOperation =
   | { readonly op: 'set', readonly key: Uint8Array, readonly value: Uint8Array }
   | { readonly op: 'delete', readonly key: Uint8Array }
+
+/** What a command does. */
+export type LoggedWrite =
+  | WriteOperation
+  | { readonly op: 'transaction', readonly transaction: Transaction }
+  /**
+   * Goes to the partition that has the first of these buckets, and clears the database in as many of them as that partition has. The result says
+   * where it ended, so that the rest can be cleared by another command.
+   */
+  | { readonly op: 'clear', readonly database: number | 'all', readonly buckets: BucketRange }
+  /** Does nothing but make the master of this bucket log its time. */
+  | { readonly op: 'time', readonly bucket: Bucket }
 
 /**
  * One write. The process that received it from a client (its origin) gives it a sequence number. This number ensures that the write is applied only
@@ -17,7 +36,7 @@ export type WriteOperation =
  */
 export interface Command {
   readonly sequence: number
-  readonly write: WriteOperation
+  readonly write: LoggedWrite
 }
 
 /** The commands of one origin in one log entry. An origin is a process, identified by its node's peer id and generation (count of starts). */
@@ -29,86 +48,113 @@ export interface OriginCommands {
   readonly commands: readonly Command[]
 }
 
-const OP_SET = 1
-const OP_DELETE = 2
+/** A record that the master has found to have ended, or to belong to a database that was cleared. `record` is its key in the bucket (src/kv). */
+export interface Removal {
+  readonly bucket: Bucket
+  readonly record: Uint8Array
+}
+
+/** The payload of a `commands` log entry. Its parts take effect in this order: the time, the removals, the commands. */
+export interface CommandEntry {
+  readonly origins: readonly OriginCommands[]
+  /** Raises the partition's logged time, in ms since 1970. Absent while nothing in the partition depends on the time. */
+  readonly timeMs?: number
+  /** How far `timeMs` is ahead of the master's estimate of the true time, if it is. Clients' points in time are shifted by as much. */
+  readonly aheadMs?: number
+  readonly removals?: readonly Removal[]
+}
+
+const numberByOp = { set: 1, delete: 2, transaction: 3, clear: 4, time: 5 } as const satisfies Record<LoggedWrite['op'], number>
+const opByNumber = namesByNumber<LoggedWrite['op']>(numberByOp)
+
+/** The bytes of the values that a write carries. For a transaction, its keys are counted too. */
+export function writeValueBytes (write: LoggedWrite): number {
+  return write.op === 'set' ? write.value.length : write.op === 'transaction' ? transactionBytes(write.transaction) : 0
+}
 
 /** A tight upper bound on a command's encoded size, in bytes. */
 export function commandSizeGuess ({ write }: Command): number {
-  return COMMAND_OVERHEAD_SIZE_BYTES_MAX + write.key.length + (write.op === 'set' ? write.value.length : 0)
+  switch (write.op) {
+    case 'set': return COMMAND_OVERHEAD_SIZE_BYTES_MAX + write.key.length + write.value.length
+    case 'delete': return COMMAND_OVERHEAD_SIZE_BYTES_MAX + write.key.length
+    case 'transaction': return COMMAND_OVERHEAD_SIZE_BYTES_MAX + transactionSizeGuess(write.transaction)
+    default: return 2 * COMMAND_OVERHEAD_SIZE_BYTES_MAX
+  }
 }
-
-export function writeKey (writer: Writer, field: number, key: Uint8Array): void {
-  assert(key.length >= 1 && key.length <= KEY_SIZE_BYTES_MAX, 'a key must have 1 to 1024 bytes')
-  writer.bytes(field, key)
-}
-
-export function readKey (reader: Reader): Uint8Array {
-  const key = reader.utf8(KEY_SIZE_BYTES_MAX)
-  if (key.length === 0) throw new DecodeError('empty key')
-  return key
-}
-
-export function writeValue (writer: Writer, field: number, value: Uint8Array): void {
-  assert(value.length <= VALUE_SIZE_BYTES_MAX, 'a value must have at most 1 MiB')
-  writer.bytes(field, value)
-}
-
-export const readValue = (reader: Reader): Uint8Array => reader.bytes(VALUE_SIZE_BYTES_MAX)
 
 export function writeCommand (writer: Writer, field: number, command: Command): void {
   const { write } = command
-  const mark = writer.begin(field, commandSizeGuess(command))
-  writer.uint(1, command.sequence)
-  if (write.op === 'set') {
-    writer.uint(2, OP_SET)
-    writeKey(writer, 3, write.key)
-    writeValue(writer, 4, write.value)
-  } else {
-    writer.uint(2, OP_DELETE)
-    writeKey(writer, 3, write.key)
+  const size = commandSizeGuess(command)
+  const mark = writer.begin(field, size)
+  writer.uint(1, command.sequence).uint(2, numberByOp[write.op])
+  switch (write.op) {
+    case 'set':
+      writeKey(writer, 3, write.key)
+      writeValue(writer, 4, write.value)
+      break
+    case 'delete': writeKey(writer, 3, write.key); break
+    case 'transaction': {
+      const inner = writer.begin(5, size)
+      writeTransaction(writer, write.transaction)
+      writer.end(inner)
+      break
+    }
+    case 'clear':
+      writer.uint(6, write.buckets.first).uint(7, write.buckets.last)
+      if (write.database !== 'all') writer.uint(8, write.database)
+      break
+    case 'time': writer.uint(6, write.bucket)
   }
   writer.end(mark)
 }
 
-const COMMAND_REQUIRED = fieldSet(1, 2, 3)
+const COMMAND_REQUIRED = fieldSet(1, 2)
 
 /**
- * Decodes a command. Its key and value are views of the input, not copies. Returns undefined for an operation that only a newer version knows.
+ * Decodes a command. Its keys and values are views of the input, not copies. Returns undefined for an operation that only a newer version knows.
  * @throws {DecodeError}
  */
 export function readCommand (reader: Reader): Command | undefined {
   let seen = 0
   let sequence = 0
-  let op = 0
+  let op: LoggedWrite['op'] | undefined
   let key: Uint8Array | undefined
   let value: Uint8Array | undefined
-  for (;;) {
-    const field = reader.field()
+  let transaction: Transaction | undefined
+  let first: Bucket | undefined
+  let last: Bucket | undefined
+  let database: number | 'all' = 'all'
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
-      case 0:
-        requireFields('command', seen, COMMAND_REQUIRED)
-        return commandOf(sequence, op, key, value)
       case 1: sequence = reader.uint(); break
-      case 2: op = reader.uint(); break
+      case 2: op = opByNumber[reader.uint()]; break
       case 3: key = readKey(reader); break
       case 4: value = readValue(reader); break
+      case 5: transaction = readTransaction(reader.message()); break
+      case 6: first = bucketFrom(reader.uint()); break
+      case 7: last = bucketFrom(reader.uint()); break
+      case 8: database = readDatabase(reader); break
       default: reader.skip(); continue
     }
     seen = markSeen(seen, field)
   }
+  requireFields('command', seen, COMMAND_REQUIRED)
+  if (op === undefined) return undefined
+  if (op === 'set' || op === 'delete') return { sequence, write: plainWriteOf(op, key, value) }
+  if (op === 'transaction' && transaction !== undefined) return { sequence, write: { op, transaction } }
+  if (op === 'time' && first !== undefined) return { sequence, write: { op, bucket: first } }
+  if (op === 'clear' && first !== undefined && last !== undefined && first <= last) return { sequence, write: { op, database, buckets: { first, last } } }
+  throw new DecodeError(`a command "${op}" with the wrong fields`)
 }
 
-function commandOf (sequence: number, op: number, key: Uint8Array | undefined, value: Uint8Array | undefined): Command | undefined {
+function plainWriteOf (op: WriteOperation['op'], key: Uint8Array | undefined, value: Uint8Array | undefined): WriteOperation {
   if (key === undefined) throw new DecodeError('command without a key')
-  if (op === OP_SET) {
+  if (op === 'set') {
     if (value === undefined) throw new DecodeError('set without a value')
-    return { sequence, write: { op: 'set', key, value } }
+    return { op, key, value }
   }
-  if (op === OP_DELETE) {
-    if (value !== undefined) throw new DecodeError('delete with a value')
-    return { sequence, write: { op: 'delete', key } }
-  }
-  return undefined
+  if (value !== undefined) throw new DecodeError('delete with a value')
+  return { op, key }
 }
 
 function originSizeGuess (origin: OriginCommands): number {
@@ -118,7 +164,8 @@ function originSizeGuess (origin: OriginCommands): number {
 }
 
 /** Returns the payload of a `commands` log entry. Asserts that there are not too many commands: the caller has to limit their number. */
-export function encodeOriginCommands (origins: readonly OriginCommands[]): Buffer {
+export function encodeCommandEntry ({ origins, timeMs, aheadMs, removals = [] }: CommandEntry): Buffer {
+  assert(removals.length <= ENTRY_REMOVAL_COUNT_MAX, 'a log entry must not have more removals than the decoder accepts')
   assert(origins.length <= ENTRY_ORIGIN_COUNT_MAX, 'a log entry must not have more origins than the decoder accepts')
   let size = 0
   let count = 0
@@ -127,13 +174,16 @@ export function encodeOriginCommands (origins: readonly OriginCommands[]): Buffe
     count += origin.commands.length
   }
   assert(count <= ENTRY_COMMAND_COUNT_MAX, 'a log entry must not have more commands than the decoder accepts')
-  const writer = new Writer(size)
+  const writer = new Writer(size + 20)
   for (const origin of origins) {
     const mark = writer.begin(1, origins.length === 1 ? size : originSizeGuess(origin))
     writer.string(1, origin.peer).uint(2, origin.generation).uint(3, origin.floor)
     for (const command of origin.commands) writeCommand(writer, 4, command)
     writer.end(mark)
   }
+  if (timeMs !== undefined) writer.uint(2, timeMs)
+  if (aheadMs !== undefined) writer.uint(3, aheadMs)
+  for (const { bucket, record } of removals) writer.message(4, (removal) => { removal.uint(1, bucket).bytes(2, record) })
   return writer.finish()
 }
 
@@ -141,21 +191,43 @@ export function encodeOriginCommands (origins: readonly OriginCommands[]): Buffe
  * Decodes the payload of a `commands` log entry. Keys and values are views of the payload.
  * @throws {DecodeError} if the payload is malformed or contains an unknown operation (a replica must understand its whole log)
  */
-export function decodeOriginCommands (payload: Uint8Array): OriginCommands[] {
+export function decodeCommandEntry (payload: Uint8Array): CommandEntry {
   const reader = new Reader(payload)
   const origins: OriginCommands[] = []
+  const entry: { origins: OriginCommands[], timeMs?: number, aheadMs?: number, removals?: Removal[] } = { origins }
   let commandsLeft = ENTRY_COMMAND_COUNT_MAX
+  let seen = 0
   for (let field = reader.field(); field !== 0; field = reader.field()) {
-    if (field !== 1) {
-      reader.skip()
-      continue
+    switch (field) {
+      case 1: {
+        if (origins.length === ENTRY_ORIGIN_COUNT_MAX) throw new DecodeError('too many origins in a log entry')
+        const origin = readOrigin(reader.message(), commandsLeft)
+        origins.push(origin)
+        commandsLeft -= origin.commands.length
+        continue
+      }
+      case 2: entry.timeMs = readTimeMs(reader); break
+      case 3: entry.aheadMs = readTimeMs(reader); break
+      case 4:
+        if ((entry.removals ??= []).push(readRemoval(reader.message())) > ENTRY_REMOVAL_COUNT_MAX) throw new DecodeError('too many removals in a log entry')
+        continue
+      default: reader.skip(); continue
     }
-    if (origins.length === ENTRY_ORIGIN_COUNT_MAX) throw new DecodeError('too many origins in a log entry')
-    const origin = readOrigin(reader.message(), commandsLeft)
-    origins.push(origin)
-    commandsLeft -= origin.commands.length
+    seen = markSeen(seen, field)
   }
-  return origins
+  return entry
+}
+
+function readRemoval (reader: Reader): Removal {
+  let bucket: Bucket | undefined
+  let record: Uint8Array | undefined
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    if (field === 1) bucket = bucketFrom(reader.uint())
+    else if (field === 2) record = reader.bytes(RECORD_KEY_SIZE_BYTES_MAX)
+    else reader.skip()
+  }
+  if (bucket === undefined || record === undefined || record.length === 0) throw new DecodeError('a removal without a bucket or a record')
+  return { bucket, record }
 }
 
 const ORIGIN_REQUIRED = fieldSet(1, 2, 3)

@@ -10,7 +10,7 @@ export const KEY_SIZE_BYTES_MAX = 1024
 /** Maximum bytes of a value, which may be empty. */
 export const VALUE_SIZE_BYTES_MAX = MIB
 
-/** Maximum bytes of a frame: enough for several of the largest values, or for an atomic batch (a planned feature) of 4 MiB of values plus keys. */
+/** Maximum bytes of a frame: enough for several of the largest values, or for a transaction of 4 MiB. */
 export const KV_FRAME_SIZE_BYTES_MAX = 8 * MIB
 /**
  * Messages with more bytes than this in total are divided into several frames. A frame of this size is sent efficiently (`docs/measured.md`, "Many
@@ -28,6 +28,10 @@ export const KV_TIMEOUT_MS_MAX = 0xffffffff
 export const ENTRY_ORIGIN_COUNT_MAX = 1024
 /** Maximum number of commands that the decoder accepts in one log entry. Leaders of this version put at most 1024 into an entry. */
 export const ENTRY_COMMAND_COUNT_MAX = 16_384
+/** Maximum number of records that one log entry removes because they have ended or were cleared. */
+export const ENTRY_REMOVAL_COUNT_MAX = 1000
+/** Maximum bytes of the key of such a record: a client's key, with its database and generation. */
+export const RECORD_KEY_SIZE_BYTES_MAX = KEY_SIZE_BYTES_MAX + 16
 /** Upper bound of the bytes of one command in a log entry, without its key and value. */
 export const COMMAND_OVERHEAD_SIZE_BYTES_MAX = 24
 /** Upper bound of the bytes of one origin in a log entry, without its commands. */
@@ -40,7 +44,7 @@ export const TRANSACTION_OPERATION_COUNT_MAX = 128
 /** Maximum bytes of the keys and values in one transaction, and of the values in its result. */
 export const TRANSACTION_SIZE_BYTES_MAX = 4 * MIB
 export const IDEMPOTENCY_KEY_SIZE_BYTES_MAX = 128
-/** The highest time in ms since 1970, and the longest time to live in ms: about 4,460 years. Their sum fits in the 48 bits that the disk has for it. */
+/** The highest time in ms since 1970, and the longest time to live in ms: about 4,460 years. No key ends later than that. */
 export const TIME_MS_MAX = 2 ** 47 - 1
 /** The range of the integers that `add` works with. */
 export const INTEGER_MIN = -(2n ** 63n)

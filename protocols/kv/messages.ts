@@ -1,5 +1,7 @@
 import type { Bucket, Epoch, Generation, LogIndex, MemberId, PartitionId, PeerId, Revision, Term } from '../types/index.js'
 import type { Command } from './commands.js'
+import type { Query, QueryResult } from './queries.js'
+import type { StoreResult } from './transaction.js'
 
 /**
  * The command in a `slice` log entry: a split of the partition, or a step of a merge with its neighbour. A partition holds a range of buckets, which
@@ -30,6 +32,7 @@ export type SliceCommand = {
 
 /** The state machine's answer to a command. */
 export type CommandResult =
+  | StoreResult
   | { readonly kind: 'set', readonly revision: Revision }
   | { readonly kind: 'delete', readonly deleted: boolean, readonly revision: Revision }
   /**
@@ -51,6 +54,8 @@ export type KvRequestMessage = {
   readonly timeoutMs: number
 } & (
   | { readonly op: 'get', readonly key: Uint8Array, readonly consistency: Consistency }
+  /** For a replica of the partition that has `bucket`. */
+  | { readonly op: 'query', readonly bucket: Bucket, readonly query: Query, readonly consistency: Consistency }
   | {
     readonly op: 'write'
     readonly generation: Generation
@@ -85,7 +90,8 @@ export type KvFailureCode =
 
 export type KvResponseMessage = { readonly id: number } & (
   | { readonly kind: 'result', readonly result: CommandResult }
-  | { readonly kind: 'value', readonly value: Uint8Array, readonly revision: Revision, readonly ageMsMax: number }
+  | { readonly kind: 'value', readonly value: Uint8Array, readonly revision: Revision, readonly ageMsMax: number, readonly expiresAtMs?: number }
+  | { readonly kind: 'query', readonly result: QueryResult, readonly ageMsMax: number }
   | { readonly kind: 'missing', readonly revision: Revision, readonly ageMsMax: number }
   | { readonly kind: 'failed', readonly code: KvFailureCode, readonly master: MemberId | undefined, readonly reason: string }
 )

@@ -1,10 +1,13 @@
 import { DecodeError } from '../types/index.js'
 import type { PeerId, Reader, Writer } from '../types/index.js'
-import { epochFrom, fieldSet, generationFrom, namesByNumber, markSeen, partitionFrom, readPeerId, requireFields } from '../fields.js'
-import { readCommand, readKey, writeCommand, writeKey } from './commands.js'
+import { bucketFrom, epochFrom, fieldSet, generationFrom, namesByNumber, markSeen, partitionFrom, readPeerId, requireFields } from '../fields.js'
+import { readCommand, writeCommand } from './commands.js'
 import type { Command } from './commands.js'
+import { readKey, writeKey } from './keys-and-values.js'
 import { KV_TIMEOUT_MS_MAX } from './limits.js'
 import type { Consistency, KvMessage, KvRequestMessage } from './messages.js'
+import { readQuery, writeQuery } from './queries.js'
+import type { Query } from './queries.js'
 
 const numberByConsistency = { linearizable: 1, local: 2 } as const satisfies Record<Consistency, number>
 const consistencyByNumber = namesByNumber<Consistency>(numberByConsistency)
@@ -12,12 +15,15 @@ const consistencyByNumber = namesByNumber<Consistency>(numberByConsistency)
 /** Rounds down to whole ms, so that the receiver does not wait longer than the client. Returns 0 if no time is left. */
 const wholeTimeoutMs = (timeoutMs: number): number => Math.min(Math.max(Math.floor(timeoutMs), 0), KV_TIMEOUT_MS_MAX)
 
-/** Writes the fields of `GetRequest` or `WriteRequest`. */
+/** Writes the fields of `GetRequest`, `QueryRequest` or `WriteRequest`. */
 export function writeRequest (writer: Writer, request: KvRequestMessage): void {
   writer.uint(1, request.id).uint(2, request.partition).uint(3, request.epoch).uint(4, wholeTimeoutMs(request.timeoutMs))
   if (request.op === 'get') {
     writeKey(writer, 5, request.key)
     writer.uint(6, numberByConsistency[request.consistency])
+  } else if (request.op === 'query') {
+    writer.uint(5, request.bucket).uint(6, numberByConsistency[request.consistency])
+    writeQuery(writer, 7, request.query)
   } else {
     writer.uint(5, request.generation).uint(6, request.floor)
     writeCommand(writer, 7, request.command)
@@ -65,6 +71,32 @@ export function readGet (reader: Reader): KvMessage | undefined {
       default: reader.skip(); continue
     }
     seen = markSeen(seen, field)
+  }
+}
+
+const QUERY_REQUIRED = fieldSet(1, 2, 3, 4, 5, 6, 7)
+
+/** Returns undefined if the query or its consistency level is unknown to this version of the protocol. @throws {DecodeError} */
+export function readQueryRequest (reader: Reader): KvMessage | undefined {
+  const numbers = [0, 0, 0, 0, 0, 0, 0]
+  let seen = 0
+  let query: Query | undefined
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    if (field > 7) {
+      reader.skip()
+      continue
+    }
+    if (field === 7) query = readQuery(reader.message())
+    else numbers[field] = reader.uint()
+    seen = markSeen(seen, field)
+  }
+  requireFields('query', seen, QUERY_REQUIRED)
+  const [, id = 0, partition = 0, epoch = 0, timeoutMs = 0, bucket = 0, consistencyNumber = 0] = numbers
+  const consistency = consistencyByNumber[consistencyNumber]
+  if (query === undefined || consistency === undefined) return undefined
+  return {
+    kind: 'request',
+    request: { id, partition: partitionFrom(partition), epoch: epochFrom(epoch), timeoutMs: timeoutMsFrom(timeoutMs), op: 'query', bucket: bucketFrom(bucket), query, consistency }
   }
 }
 

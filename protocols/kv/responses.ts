@@ -1,8 +1,12 @@
 import type { Reader, Writer } from '../types/index.js'
 import { fieldSet, optionalMemberFrom, namesByNumber, markSeen, readUints, requireFields, revisionFrom, writeTruncatedString } from '../fields.js'
 import { REASON_SIZE_BYTES_MAX } from '../limits.js'
-import { readValue, writeValue } from './commands.js'
+import { readTimeMs, readValue, writeValue } from './keys-and-values.js'
 import type { KvFailureCode, KvMessage, KvResponseMessage } from './messages.js'
+import { readQueryResult, writeQueryResult } from './queries.js'
+import type { QueryResult } from './queries.js'
+import { readStoreResult, resultSizeGuess, withExpiry, writeStoreResult } from './result-codec.js'
+import type { StoreResult } from './transaction.js'
 
 /** Failure code 7 is reserved: no version of this software sends it, but earlier versions would read it as "outcome unknown". */
 const numberByFailure = {
@@ -18,14 +22,25 @@ const wholeAgeMs = (ageMs: number): number => Math.min(Math.ceil(ageMs), Number.
 export function writeResponse (writer: Writer, response: KvResponseMessage): void {
   writer.uint(1, response.id)
   switch (response.kind) {
-    case 'result':
-      if (response.result.kind === 'expired') return
-      writer.uint(2, response.result.revision)
-      if (response.result.kind === 'delete') writer.bool(3, response.result.deleted)
+    case 'result': {
+      const { result } = response
+      if (result.kind === 'set') writer.uint(2, result.revision)
+      else if (result.kind === 'delete') writer.uint(2, result.revision).bool(3, result.deleted)
+      else if (result.kind !== 'expired') {
+        const mark = writer.begin(2, resultSizeGuess(result))
+        writeStoreResult(writer, result)
+        writer.end(mark)
+      }
+      return
+    }
+    case 'query':
+      writer.uint(2, wholeAgeMs(response.ageMsMax))
+      writeQueryResult(writer, 3, response.result)
       return
     case 'value':
       writer.uint(2, response.revision).uint(3, wholeAgeMs(response.ageMsMax))
       writeValue(writer, 4, response.value)
+      if (response.expiresAtMs !== undefined) writer.uint(5, response.expiresAtMs)
       return
     case 'missing':
       writer.uint(2, response.revision).uint(3, wholeAgeMs(response.ageMsMax))
@@ -59,6 +74,41 @@ export function readMissing (reader: Reader): KvMessage {
   return { kind: 'response', response: { id, kind: 'missing', revision: revisionFrom(revision), ageMsMax } }
 }
 
+export function readStoreResponse (reader: Reader): KvMessage | undefined {
+  let seen = 0
+  let id = 0
+  let result: StoreResult | undefined
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1: id = reader.uint(); break
+      case 2: result = readStoreResult(reader.message()); break
+      default: reader.skip(); continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('store result', seen, fieldSet(1, 2))
+  return result && { kind: 'response', response: { id, kind: 'result', result } }
+}
+
+/** Returns undefined if the kind of result is unknown, which means that the sender runs a newer version. */
+export function readQueryResponse (reader: Reader): KvMessage | undefined {
+  let seen = 0
+  let id = 0
+  let ageMsMax = 0
+  let result: QueryResult | undefined
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1: id = reader.uint(); break
+      case 2: ageMsMax = reader.uint(); break
+      case 3: result = readQueryResult(reader.message()); break
+      default: reader.skip(); continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('query result', seen, fieldSet(1, 2, 3))
+  return result && { kind: 'response', response: { id, kind: 'query', result, ageMsMax } }
+}
+
 const VALUE_REQUIRED = fieldSet(1, 2, 3, 4)
 
 export function readValueResponse (reader: Reader): KvMessage | undefined {
@@ -67,17 +117,19 @@ export function readValueResponse (reader: Reader): KvMessage | undefined {
   let revision = 0
   let ageMsMax = 0
   let value: Uint8Array | undefined
+  let expiresAtMs: number | undefined
   for (;;) {
     const field = reader.field()
     switch (field) {
       case 0:
         requireFields('value', seen, VALUE_REQUIRED)
         if (value === undefined) return undefined
-        return { kind: 'response', response: { id, kind: 'value', value, revision: revisionFrom(revision), ageMsMax } }
+        return { kind: 'response', response: withExpiry({ id, kind: 'value', value, revision: revisionFrom(revision), ageMsMax }, expiresAtMs) }
       case 1: id = reader.uint(); break
       case 2: revision = reader.uint(); break
       case 3: ageMsMax = reader.uint(); break
       case 4: value = readValue(reader); break
+      case 5: expiresAtMs = readTimeMs(reader); break
       default: reader.skip(); continue
     }
     seen = markSeen(seen, field)

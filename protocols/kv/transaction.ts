@@ -1,5 +1,5 @@
 /** What a partition's log says about data: transactions, and their results. `src/kv/DESIGN.md`, "Transactions", says how they are evaluated. */
-import type { Revision } from '../types/index.js'
+import type { Bucket, Revision } from '../types/index.js'
 
 /** When a key ends: `ms` after the logged time of the transaction's entry, or at a time in ms since 1970. Both are whole numbers. */
 export type Expiry =
@@ -62,6 +62,13 @@ export type TransactionResult =
   | { readonly kind: 'invalid', readonly operation: number, readonly reason: InvalidReason }
   /** Nothing changed: the idempotency key belongs to another transaction, or the partition has no room for more idempotency keys. */
   | { readonly kind: 'refused', readonly reason: 'idempotency_key_reused' | 'idempotency_full' }
+
+/** The result of a command other than a plain set or delete. */
+export type StoreResult =
+  | TransactionResult
+  /** `keyCount` keys were cleared, in the buckets up to `last`. */
+  | { readonly kind: 'cleared', readonly revision: Revision, readonly keyCount: number, readonly last: Bucket }
+  | { readonly kind: 'time-logged' }
 
 /** Whether a transaction can change nothing. Such a transaction is not logged. */
 export const isReadOnly = ({ operations }: Transaction): boolean => operations.every(({ op }) => op === 'get')

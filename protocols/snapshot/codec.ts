@@ -1,5 +1,5 @@
-import { assert, BUCKET_COUNT, DecodeError, Reader, SYSTEM_PARTITION, toBucket, Writer } from '../types/index.js'
-import type { ClusterId, MemberId } from '../types/index.js'
+import { assert, BUCKET_COUNT, checkCatalog, DecodeError, readCatalog, Reader, SYSTEM_PARTITION, toBucket, writeCatalog, Writer } from '../types/index.js'
+import type { Catalog, ClusterId, MemberId } from '../types/index.js'
 import { optionalEpochFrom, fieldSet, indexFrom, markSeen, partitionFrom, readClusterId, readUints, requireFields, revisionFrom, termFrom } from '../fields.js'
 import { decodeOneof } from '../frames.js'
 import { readConfiguration, readMembers, writeConfiguration } from '../replication/index.js'
@@ -47,6 +47,7 @@ function writeHeader (writer: Writer, header: SnapshotHeader): void {
   const mark = writer.begin(11)
   writer.uint(1, slice.range.first).uint(2, slice.range.last).uint(3, slice.sizeBytes).uint(4, slice.sealed ?? 0).uint(5, slice.mapEpoch ?? 0)
   writer.end(mark)
+  if (slice.catalog !== undefined) writeCatalog(writer, 12, slice.catalog)
 }
 
 const hasExpectedSlice = ({ partition, slice }: Pick<SnapshotHeader, 'partition' | 'slice'>): boolean =>
@@ -95,6 +96,7 @@ function readHeader (reader: Reader): SnapshotFrame {
   let learners: readonly MemberId[] = []
   let configurationIndex = 0
   let slice: SnapshotHeader['slice']
+  let catalog: Catalog | undefined
   for (;;) {
     const field = reader.field()
     switch (field) {
@@ -102,6 +104,10 @@ function readHeader (reader: Reader): SnapshotFrame {
         requireFields('snapshot header', seen, HEADER_REQUIRED)
         if (clusterId === undefined) throw new DecodeError('snapshot header without a cluster id')
         if (!hasExpectedSlice({ partition: partitionFrom(partition), slice })) throw new DecodeError(`a snapshot of partition ${partition} ${slice === undefined ? 'without' : 'with'} buckets`)
+        if (slice !== undefined && catalog !== undefined) {
+          checkCatalog(catalog, slice.range)
+          slice = { ...slice, catalog }
+        }
         return {
           kind: 'header',
           header: {
@@ -121,6 +127,7 @@ function readHeader (reader: Reader): SnapshotFrame {
       case 9: learners = readMembers(reader.message(), CONFIGURATION_LEARNER_COUNT_MAX); break
       case 10: configurationIndex = reader.uint(); break
       case 11: slice = readSlice(reader.message()); break
+      case 12: catalog = readCatalog(reader.message()); break
       default: reader.skip(); continue
     }
     seen = markSeen(seen, field)

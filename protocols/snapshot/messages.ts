@@ -1,4 +1,4 @@
-import type { BucketRange, ClusterId, Epoch, LogIndex, PartitionId, Revision, Term } from '../types/index.js'
+import type { BucketRange, Catalog, ClusterId, Epoch, LogIndex, PartitionId, Revision, Term } from '../types/index.js'
 import type { LoggedConfiguration } from '../replication/index.js'
 
 /** The first frame of a snapshot stream: which partition's state follows, and its log position. */
@@ -19,7 +19,7 @@ export interface SnapshotHeader {
    * because it is about to be merged. The fields are those of the type `Slice` in src/base, except for the key count of each bucket: the receiver
    * counts the keys itself. Undefined for the system partition, which replicates the cluster map and holds no buckets.
    */
-  readonly slice: { readonly range: BucketRange, readonly sizeBytes: number, readonly sealed: Epoch | undefined, readonly mapEpoch: Epoch | undefined } | undefined
+  readonly slice: { readonly range: BucketRange, readonly sizeBytes: number, readonly sealed: Epoch | undefined, readonly mapEpoch: Epoch | undefined, readonly catalog?: Catalog } | undefined
 }
 
 /** A stream consists of one header, any number of frames with records, and an `end` frame with the total number of records. */

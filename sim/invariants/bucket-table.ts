@@ -56,10 +56,10 @@ export class BucketTable {
    * @param hash the record's hash, or 0 if the record was deleted
    * @returns the replica that the record belongs to
    */
-  put (bucket: number, key: number, hash: number, isBack: boolean): ReplicaModel | undefined {
+  put (bucket: number, key: number, hash: number, isBack: boolean, isKey: boolean): ReplicaModel | undefined {
     const before = this.#records.get(key)
     const holder = isBack === this.#sides[bucket] ? this.#holders[bucket] : undefined
-    const count = (hash === 0 ? 0 : 1) - (before === undefined ? 0 : 1)
+    const count = isKey ? (hash === 0 ? 0 : 1) - (before === undefined ? 0 : 1) : 0
     const place = this.#place(bucket, isBack)
     let sum = this.#sums[place] as number
     if (before !== undefined) sum = subtract(sum, before)

@@ -3,7 +3,7 @@ import type { ChannelName } from '../../src/ports/index.js'
 import { decodeClusterFrame } from '../../protocols/cluster/index.js'
 import type { ClusterMessage, MapCommand } from '../../protocols/cluster/index.js'
 import { decodeKvFrame } from '../../protocols/kv/index.js'
-import type { KvMessage } from '../../protocols/kv/index.js'
+import type { KvMessage, LoggedWrite } from '../../protocols/kv/index.js'
 import { decodeMembershipFrame } from '../../protocols/membership/index.js'
 import type { MembershipMessage } from '../../protocols/membership/index.js'
 import { decodeReplicationFrame } from '../../protocols/replication/index.js'
@@ -72,23 +72,38 @@ function keyText (key: Uint8Array): string {
   return JSON.stringify(text.length > KEY_CHARACTERS_MAX ? `${text.slice(0, KEY_CHARACTERS_MAX)}…` : text)
 }
 
+function describeWrite (write: LoggedWrite): string {
+  switch (write.op) {
+    case 'set': return `${keyText(write.key)} ${write.value.length} bytes`
+    case 'delete': return keyText(write.key)
+    case 'transaction': {
+      const { database, checks, operations } = write.transaction
+      return `in database ${database}: ${[...checks.map(({ kind, key }) => `if ${kind} ${keyText(key)}`), ...operations.map(({ op, key }) => `${op} ${keyText(key)}`)].join(', ')}`
+    }
+    case 'clear': return `database ${write.database} in buckets ${write.buckets.first} to ${write.buckets.last}`
+    case 'time': return `of bucket ${write.bucket}`
+  }
+}
+
 function describeKv (message: KvMessage): string {
   if (message.kind === 'request') {
     const { request } = message
     const place = `#${request.id} ${partitionName(request.partition)}`
     if (request.op === 'get') return `get ${place} ${keyText(request.key)} ${request.consistency} within ${request.timeoutMs} ms`
+    if (request.op === 'query') return `query ${place} ${request.query.kind} of bucket ${request.bucket} ${request.consistency} within ${request.timeoutMs} ms`
     const { write, sequence } = request.command
-    const what = write.op === 'set' ? `${keyText(write.key)} ${write.value.length} bytes` : keyText(write.key)
+    const what = describeWrite(write)
     return `${write.op} ${place} ${what} sequence ${request.generation}/${sequence} within ${request.timeoutMs} ms`
   }
   const { response } = message
   switch (response.kind) {
     case 'value': return `value #${response.id} revision ${response.revision} ${response.value.length} bytes`
     case 'missing': return `missing #${response.id}`
+    case 'query': return `${response.result.kind} answered #${response.id}`
     case 'failed': return `failed #${response.id} ${response.code}${response.master === undefined ? '' : ` master ${response.master}`}: ${response.reason}`
     case 'result': {
       const { result } = response
-      if (result.kind === 'expired') return `expired #${response.id}`
+      if (!('revision' in result)) return `${result.kind} #${response.id}`
       return `${result.kind} done #${response.id} revision ${result.revision}${result.kind === 'delete' && !result.deleted ? ' (was missing)' : ''}`
     }
     default: return unreachable(response)

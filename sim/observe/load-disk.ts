@@ -3,7 +3,7 @@ import { ALL_BUCKETS, dataRange, isDataKey, mapKey, metaRange, verifiedPayload, 
 import type { DiskEntry } from '../../src/ports/index.js'
 import { NodeModel } from '../invariants/node-model.js'
 import { ModelWriter } from './model-writer.js'
-import { bucketAt, isOnBack, placeOf, scanRecord } from './record-scan.js'
+import { bucketAt, holdsKey, isOnBack, placeOf, scanRecord } from './record-scan.js'
 import { hashBytes } from './record-hash.js'
 
 /**
@@ -48,7 +48,7 @@ function noteDamage (node: NodeModel, key: Uint8Array, damaged: Set<number>, bef
   if (isDataKey(key)) {
     const known = before?.data.record(keyHash)
     const holder = node.data.holder(bucketAt(key))
-    if (known !== undefined) node.data.put(bucketAt(key), keyHash, known, isOnBack(key))
+    if (known !== undefined) node.data.put(bucketAt(key), keyHash, known, isOnBack(key), holdsKey(key))
     else if (holder !== undefined) holder.isStateDamaged = true
     return
   }

@@ -128,8 +128,8 @@ export class ModelWriter implements RecordVisitor {
 
   draft (_partition: number, _isReplaced: boolean): void {}
 
-  data (bucket: number, key: number, hash: number, isBack: boolean): void {
-    const holder = this.node.data.put(bucket, key, hash, isBack)
+  data (bucket: number, key: number, hash: number, isBack: boolean, isKey: boolean): void {
+    const holder = this.node.data.put(bucket, key, hash, isBack, isKey)
     if (holder !== undefined) this.#touch(holder.partition, CHANGED.state)
   }
 }

@@ -72,7 +72,7 @@ export interface RecordVisitor {
    * A client's key and its value on one side of its bucket. `hash` is 0 if the key was deleted. The same record has the same `hash` on either side,
    * but a different `key`.
    */
-  data (bucket: number, key: number, hash: number, isBack: boolean): void
+  data (bucket: number, key: number, hash: number, isBack: boolean, isKey: boolean): void
 }
 
 /** The content of a replica's state record. */
@@ -103,7 +103,7 @@ export function scanRecord (key: Uint8Array, value: Uint8Array | undefined, visi
   if (isDataKey(key)) {
     const keyHash = hashBytes(key)
     const isBack = isOnBack(key)
-    visitor.data(bucketAt(key), keyHash, value === undefined ? 0 : hashRecord(isBack ? hashBytes(dataKeyOn(false, key)) : keyHash, value), isBack)
+    visitor.data(bucketAt(key), keyHash, value === undefined ? 0 : hashRecord(isBack ? hashBytes(dataKeyOn(false, key)) : keyHash, value), isBack, holdsKey(key))
     return
   }
   switch (key[0]) {
@@ -195,6 +195,9 @@ function indexAt (key: Uint8Array): number {
   for (let at = 5; at < 13; at++) index = index * 0x100 + (key[at] ?? 0)
   return index
 }
+
+/** Whether a data record holds a client's key, and not the order by expiry or an idempotency key (src/kv/record-keys.ts). */
+export const holdsKey = (key: Uint8Array): boolean => key[3] !== 0xff || (key[4] as number) <= 1
 
 /** Reads the varint fields 1 to 8 of a record, after its checksum. @returns the position where other fields begin, or the record's end */
 function readNumbers (value: Uint8Array): number {

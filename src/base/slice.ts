@@ -1,9 +1,9 @@
-import type { BucketRange, Epoch } from '../../protocols/types/index.js'
+import type { BucketRange, Catalog, Epoch } from '../../protocols/types/index.js'
 
 /** The hash buckets that a partition holds, and how much data is in them. This is a part of the partition's replicated state. */
 export interface Slice {
   readonly range: BucketRange
-  /** Number of keys in each bucket of `range`, in order. They are kept so that splitting the partition does not require counting its keys. */
+  /** Number of keys in each bucket of `range`, also ended and cleared ones that are still on the disk. With them, a split need not count keys. */
   readonly keyCounts: readonly number[]
   /** Bytes of keys and values. Exact until the first split, which divides the bytes in proportion to the numbers of keys in the two parts. */
   readonly sizeBytes: number
@@ -17,6 +17,8 @@ export interface Slice {
    * these two fields. The epoch is undefined if neither has changed since the cluster was founded.
    */
   readonly mapEpoch: Epoch | undefined
+  /** Absent while the partition has seen nothing but plain sets and deletes. */
+  readonly catalog?: Catalog
 }
 
 /** A slice without any keys. */

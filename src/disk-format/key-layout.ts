@@ -55,7 +55,7 @@ export const KEY_PREFIX = {
    * and two bytes for the partition. The prefix had to change too, because old and new keys cannot be told apart by their length.
    */
   session: 0x41,
-  /** `‖ bucket(2) ‖ key`: a value with its revision. */
+  /** `‖ bucket(2) ‖ record key`: a value with its revision. `src/kv/record-keys.ts` says what the record key is. */
   data: 0x80,
   /** `‖ bucket(2) ‖ key`: the same, on the bucket's back side. */
   backData: 0x81

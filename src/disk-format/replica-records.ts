@@ -1,6 +1,6 @@
 import {
-  assert, BUCKET_COUNT, DecodeError, toBucket, toEpoch, toLogIndex, toRevision, toTerm, type BucketRange, type Epoch, type LogIndex, type MemberId,
-  type PartitionId, type Reader, type Revision, type Slice, type Term, type Writer
+  assert, BUCKET_COUNT, DecodeError, readCatalog, toBucket, toEpoch, toLogIndex, toRevision, toTerm, writeCatalog, type BucketRange, type Catalog, type Epoch,
+  type LogIndex, type MemberId, type PartitionId, type Reader, type Revision, type Slice, type Term, type Writer
 } from '../base/index.js'
 import { installingKey, logStartKey, replicaStateKey, retiredKey } from './key-layout.js'
 import { decodeWithChecksum, encodeWithChecksum, readMemberId, required } from './record-codec.js'
@@ -152,6 +152,7 @@ export function encodeReplicaState (partition: PartitionId, state: ReplicaStateR
       keyCount += count
     }
     writer.end(mark)
+    if (slice.catalog !== undefined) writeCatalog(writer, 11, slice.catalog)
     assert(slice.keyCounts.length === slice.range.last - slice.range.first + 1 && keyCount === state.keyCount, 'the key counts must match the buckets and their total')
   })
 }
@@ -161,9 +162,11 @@ export function decodeReplicaState (partition: PartitionId, record: Uint8Array):
   return decodeWithChecksum(replicaStateKey(partition), record, (reader) => {
     const numbers: Array<number | undefined> = []
     let keyCounts: number[] | undefined
+    let catalog: Catalog | undefined
     for (let field = reader.field(); field !== 0; field = reader.field()) {
       if (field <= 8 || field === 10) numbers[field] = reader.uint()
       else if (field === 9) keyCounts = readKeyCounts(reader.message())
+      else if (field === 11) catalog = readCatalog(reader.message())
       else reader.skip()
     }
     const state = {
@@ -177,7 +180,7 @@ export function decodeReplicaState (partition: PartitionId, record: Uint8Array):
     const slice: Slice = { range, keyCounts: required(keyCounts, 'key counts'), sizeBytes: required(numbers[7], 'size'), sealed: optionalEpoch(required(numbers[8], 'seal')), mapEpoch: optionalEpoch(required(numbers[10], 'map epoch')) }
     if (slice.keyCounts.length !== range.last - range.first + 1) throw new DecodeError(`${slice.keyCounts.length} key counts for buckets ${range.first} to ${range.last}`)
     if (slice.keyCounts.reduce((sum, count) => sum + count, 0) !== state.keyCount) throw new DecodeError(`the key counts of the buckets do not add up to ${state.keyCount}`)
-    return { ...state, slice }
+    return { ...state, slice: catalog === undefined ? slice : { ...slice, catalog } }
   })
 }
 

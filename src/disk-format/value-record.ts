@@ -6,21 +6,26 @@ import { CHECKSUM_BYTES, fillInChecksum, verifyChecksum } from './checksum.js'
 export interface ValueRecord {
   readonly revision: Revision
   readonly value: Uint8Array
+  /** When the key ends, in ms since 1970. Absent if it does not. */
+  readonly expiresAtMs?: number
 }
 
-/** The only format byte so far. A record with another format byte was written by a newer version, and is refused because it would be misread. */
+/** A record with another format byte was written by a newer version, and is refused because it would be misread. */
 const FORMAT_PLAIN = 0
+const FORMAT_EXPIRING = 1
+const EXPIRY_BYTES = 6
 
-/** Encodes checksum(4) ‖ format(1) ‖ revision(varint) ‖ value, with one allocation. `key` is the storage key of the record. */
-export function encodeValueRecord (key: Uint8Array, revision: Revision, value: Uint8Array): Buffer {
+/** Encodes checksum(4) ‖ format(1) ‖ revision(varint) ‖ expiry(6, if any) ‖ value, with one allocation. `key` is the storage key of the record. */
+export function encodeValueRecord (key: Uint8Array, revision: Revision, value: Uint8Array, expiresAtMs?: number): Buffer {
   let revisionSize = 1
   for (let rest: number = revision; rest >= 0x80; rest = Math.floor(rest / 0x80)) revisionSize++
-  const record = Buffer.allocUnsafe(CHECKSUM_BYTES + 1 + revisionSize + value.length)
-  record[CHECKSUM_BYTES] = FORMAT_PLAIN
+  const record = Buffer.allocUnsafe(CHECKSUM_BYTES + 1 + revisionSize + (expiresAtMs === undefined ? 0 : EXPIRY_BYTES) + value.length)
+  record[CHECKSUM_BYTES] = expiresAtMs === undefined ? FORMAT_PLAIN : FORMAT_EXPIRING
   let at = CHECKSUM_BYTES + 1
   let rest: number = revision
   for (; rest >= 0x80; rest = Math.floor(rest / 0x80)) record[at++] = (rest % 0x80) | 0x80
   record[at++] = rest
+  if (expiresAtMs !== undefined) at = record.writeUIntBE(expiresAtMs, at, EXPIRY_BYTES)
   record.set(value, at)
   return fillInChecksum(key, record)
 }
@@ -28,7 +33,8 @@ export function encodeValueRecord (key: Uint8Array, revision: Revision, value: U
 /** Decodes a record. The returned value is a view of `record`. @throws {DecodeError} with the key in its message */
 export function decodeValueRecord (key: Uint8Array, record: Uint8Array): ValueRecord {
   verifyChecksum(key, record)
-  if (record[CHECKSUM_BYTES] !== FORMAT_PLAIN) throw new DecodeError(`${describeKey(key)}: unknown value format ${record[CHECKSUM_BYTES]}`)
+  const format = record[CHECKSUM_BYTES]
+  if (format !== FORMAT_PLAIN && format !== FORMAT_EXPIRING) throw new DecodeError(`${describeKey(key)}: unknown value format ${format}`)
   let revision = 0
   let scale = 1
   let at = CHECKSUM_BYTES + 1
@@ -40,5 +46,9 @@ export function decodeValueRecord (key: Uint8Array, record: Uint8Array): ValueRe
     if (byte < 0x80) break
     scale *= 0x80
   }
-  return { revision: revision as Revision, value: record.subarray(at) }
+  if (format === FORMAT_PLAIN) return { revision: revision as Revision, value: record.subarray(at) }
+  if (at + EXPIRY_BYTES > record.length) throw new DecodeError(`${describeKey(key)}: truncated expiry`)
+  let expiresAtMs = 0
+  for (const end = at + EXPIRY_BYTES; at < end; at++) expiresAtMs = expiresAtMs * 0x100 + (record[at] as number)
+  return { revision: revision as Revision, value: record.subarray(at), expiresAtMs }
 }

@@ -2,11 +2,18 @@
  * The state machine of one partition. It applies each write at most once, and tracks revisions and key counts. Values that are applied but not in the
  * database yet are kept in memory, in the `ValueOverlay`.
  */
+export type { Amount, Counts } from './counts.js'
+export type { Evaluation } from './evaluation.js'
 export { ValueOverlay, type UnflushedWrite } from './overlay.js'
+export {
+  EXPIRY_ORDER_END, expiryRecordKey, generationRange, idempotencyRecordKey, isValueRecord, parseRecordKey, recordText, valueRecordKey, type RecordRange
+} from './record-keys.js'
+export { hasEnded, placeOf, RECORD_OVERHEAD_BYTES } from './records.js'
 export { decodeSession, encodeSession } from './session-codec.js'
 export { SEQUENCE_MAX, type Session } from './session.js'
 export { KvState, type KvBoot } from './state.js'
 export {
-  SESSION_LIMITS, type AppliedCommand, type AppliedCommands, type AppliedResult, type KvWrite, type SessionLimits, type StoredValue,
+  SESSION_LIMITS, type AppliedCommand, type AppliedCommands, type AppliedResult, type KvChange, type KvWrite, type SessionLimits, type StoredValue,
   type ValueReader
 } from './types.js'
+export { transactionBucket, writeBucket } from './write-bucket.js'

@@ -1,5 +1,6 @@
 import { assert, type BatchNumber, type BucketRange } from '../base/index.js'
 import { keyText } from './key-text.js'
+import { isExpiryRecord } from './record-keys.js'
 import type { KvWrite, StoredValue } from './types.js'
 import { type CachedValue, ValueCache } from './value-cache.js'
 
@@ -88,8 +89,8 @@ export class ValueOverlay {
   }
 
   /** Caches a value that was read from the database, or undefined for a missing key. The key must not have a newer write. */
-  found (key: Uint8Array, value: StoredValue | undefined): void {
-    this.#cache.put(keyText(key), value)
+  found (key: Uint8Array, value: StoredValue | undefined, text = keyText(key)): void {
+    this.#cache.put(text, value)
   }
 
   /** Empties the cache, because a change to the database bypassed `put`: a snapshot was installed, or a former replica's data was deleted. */
@@ -106,7 +107,7 @@ export class ValueOverlay {
       for (const write of writes) {
         if (write.batch !== stored) continue // written again since, or already released by an earlier entry for the same batch
         this.#remove(write)
-        this.#cache.put(write.text, write.value)
+        if (!isExpiryRecord(write.key)) this.#cache.put(write.text, write.value)
       }
     }
     this.#batches.splice(0, releasedCount)

@@ -1,8 +1,8 @@
 import { DecodeError, Reader, Writer, toGeneration, type Generation, type PeerId } from '../base/index.js'
-import { Outcomes, type OutcomeKind } from './outcomes.js'
+import { answerOf, Outcomes, type OutcomeKind } from './outcomes.js'
 import { SEQUENCE_MAX, STAMP_MAX, Session } from './session.js'
 
-const FIELD = { generation: 1, floor: 2, stamp: 3, runs: 4, sequences: 5, revisions: 6 } as const
+const FIELD = { generation: 1, floor: 2, stamp: 3, runs: 4, sequences: 5, revisions: 6, answers: 7 } as const
 
 /**
  * Encodes a session (the results of the commands that came from one node) as a record's payload. The node's peer id is in the record's key. Under
@@ -11,6 +11,8 @@ const FIELD = { generation: 1, floor: 2, stamp: 3, runs: 4, sequences: 5, revisi
  * - the absolute differences between successive revisions (a revision is the partition's change counter);
  * - the kind of each result and the sign of its revision difference, run-length encoded.
  *
+ * The answers to transactions and clears follow, if there are any: each with its position in the columns.
+ *
  * Equal sessions give equal bytes.
  */
 export function encodeSession (session: Session): Buffer {
@@ -18,11 +20,26 @@ export function encodeSession (session: Session): Buffer {
   const writer = new Writer(64 + 4 * outcomes.count)
   writer.uint(FIELD.generation, session.generation).uint(FIELD.floor, session.floor).uint(FIELD.stamp, session.stamp)
   if (outcomes.count === 0) return writer.finish()
-  return writer
+  writer
     .message(FIELD.runs, (runs) => { writeRuns(runs, outcomes) })
     .message(FIELD.sequences, (sequences) => { writeSequences(sequences, outcomes, session.floor) })
     .message(FIELD.revisions, (revisions) => { writeRevisions(revisions, outcomes) })
-    .finish()
+  if (outcomes.answerCount > 0) writer.message(FIELD.answers, (answers) => { writeAnswers(answers, outcomes) })
+  return writer.finish()
+}
+
+function writeAnswers (writer: Writer, outcomes: Outcomes): void {
+  for (let at = 0; at < outcomes.count; at++) {
+    const answer = outcomes.answer(outcomes.sequenceAt(at))
+    if (answer !== undefined) writer.bytes(at + 1, answer.bytes)
+  }
+}
+
+function readAnswers (reader: Reader, outcomes: Outcomes): void {
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    if (field > outcomes.count) throw new DecodeError('an answer to a command that the session does not have')
+    outcomes.setAnswer(outcomes.sequenceAt(field - 1), answerOf(reader.bytes()))
+  }
 }
 
 /**
@@ -73,6 +90,7 @@ export function decodeSession (peer: PeerId, payload: Uint8Array): Session {
   let runs = EMPTY
   let sequences = EMPTY
   let revisions = EMPTY
+  let answers = EMPTY
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case FIELD.generation: generation = toGeneration(reader.uint()); break
@@ -81,12 +99,15 @@ export function decodeSession (peer: PeerId, payload: Uint8Array): Session {
       case FIELD.runs: runs = reader.message(); break
       case FIELD.sequences: sequences = reader.message(); break
       case FIELD.revisions: revisions = reader.message(); break
+      case FIELD.answers: answers = reader.message(); break
       default: reader.skip()
     }
   }
   if (generation === undefined || floor === undefined || stamp === undefined) throw new DecodeError('a session lacks generation, floor or stamp')
   if (stamp > STAMP_MAX) throw new DecodeError('a stamp beyond 2^52')
-  return new Session({ peer, generation, floor, stamp, outcomes: readOutcomes(floor, runs, sequences, revisions) })
+  const outcomes = readOutcomes(floor, runs, sequences, revisions)
+  readAnswers(answers, outcomes)
+  return new Session({ peer, generation, floor, stamp, outcomes })
 }
 
 const EMPTY = new Reader(new Uint8Array(0))

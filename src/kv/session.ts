@@ -1,5 +1,5 @@
 import { assert, type Generation, type PeerId } from '../base/index.js'
-import { Outcomes, type KeptResult, type OutcomeKind } from './outcomes.js'
+import { Outcomes, type KeptResult } from './outcomes.js'
 
 /** The highest sequence number. The next number has to be a safe integer too, because it may become the session's floor (`Session.floor`). */
 export const SEQUENCE_MAX = Number.MAX_SAFE_INTEGER - 1
@@ -67,7 +67,9 @@ export class Session {
     const { outcomes } = other
     for (let at = 0; at < outcomes.count; at++) {
       const sequence = outcomes.sequenceAt(at)
-      if (sequence >= this.#floor && this.#outcomes.get(sequence) === undefined) this.#outcomes.add(sequence, outcomes.kindAt(at), outcomes.revisionAt(at))
+      if (sequence < this.#floor || this.#outcomes.get(sequence) !== undefined) continue
+      this.#outcomes.add(sequence, outcomes.kindAt(at), outcomes.revisionAt(at))
+      this.#outcomes.setAnswer(sequence, outcomes.answer(sequence))
     }
     if (other.stamp > this.stamp) this.stamp = other.stamp
   }
@@ -86,13 +88,14 @@ export class Session {
     this.#outcomes.dropBelow(floor)
   }
 
-  record (sequence: number, kind: OutcomeKind, revision: number): void {
+  record (sequence: number, result: KeptResult): void {
     assert(sequence >= this.#floor && sequence <= SEQUENCE_MAX, `sequence ${sequence} is outside the session`)
-    this.#outcomes.add(sequence, kind, revision)
+    this.#outcomes.record(sequence, result)
   }
 
-  /** Keeps the `count` results with the highest sequence numbers, and raises the floor above the others. */
+  /** Keeps the `count` results with the highest sequence numbers, and raises the floor above the others. Also limits their bytes. */
   keepHighest (count: number): void {
+    this.#outcomes.trimAnswers()
     const excess = this.#outcomes.count - count
     if (excess <= 0) return
     this.#floor = this.#outcomes.sequenceAt(excess - 1) + 1

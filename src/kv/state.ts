@@ -1,12 +1,15 @@
-import { DecodeError, assert, toBucket, toEpoch, toRevision, type Bucket, type Epoch, type Generation, type PeerId, type Revision, type Slice } from '../base/index.js'
-import type { Command, CommandResult, OriginCommands, WriteOperation } from '../../protocols/kv/index.js'
-import { keyText } from './key-text.js'
+import { assert, toEpoch, type Bucket, type Epoch, type Generation, type PeerId, type Revision, type Slice } from '../base/index.js'
+import type { Command, CommandEntry, CommandResult, Transaction } from '../../protocols/kv/index.js'
+import { Counts } from './counts.js'
+import { EntryChanges } from './entry-changes.js'
+import { Evaluation } from './evaluation.js'
 import type { Session } from './session.js'
 import { SessionTable } from './session-table.js'
-import {
-  SESSION_LIMITS, type AppliedCommand, type AppliedCommands, type AppliedResult, type KvWrite, type SessionLimits, type StoredValue,
-  type ValueReader
-} from './types.js'
+import { SESSION_LIMITS, type AppliedCommand, type AppliedCommands, type AppliedResult, type SessionLimits, type ValueReader } from './types.js'
+import { writeBucket, type BucketOf } from './write-bucket.js'
+
+/** Once the records of a partition's idempotency keys take this many bytes, transactions with new keys are refused until some records have ended. */
+const IDEMPOTENCY_BYTES_MAX = 64 * 1024 * 1024
 
 const EXPIRED: AppliedResult = { kind: 'expired' }
 const MISROUTED: AppliedResult = { kind: 'misrouted' }
@@ -16,45 +19,41 @@ export interface KvBoot {
   readonly revision: Revision
   readonly slice: Slice
   readonly sessions: Iterable<Session>
-  /** Returns a key's bucket, one of 1,024 parts of the key space (`bucketOf` of src/placement). */
-  readonly bucketOf: (key: Uint8Array) => Bucket
+  readonly bucketOf: BucketOf
   /** Default: `SESSION_LIMITS`. */
   readonly limits?: SessionLimits
+  /** Only tests change it, because all replicas must have the same limit. */
+  readonly idempotencyBytesMax?: number
 }
 
 /** The initial state of the partition that a split creates. */
 type SplitState = Pick<KvBoot, 'revision' | 'slice'> & { readonly sessions: readonly Session[] }
 
 /**
- * The state machine of one partition, without the values themselves. In memory, it keeps the revision counter, the partition's buckets with their key
- * counts, and one session for each node that has sent commands. A session holds the results of these commands.
+ * The state machine of one partition, without the values themselves. In memory, it keeps the revision counter, the counts and the logged time
+ * (`Counts`), and one session for each node that has sent commands. A session holds the results of these commands.
  *
  * The same log entries produce the same states, results and session records on every replica. It does not matter how the entries are grouped into
  * calls, or whether a replica has restarted in between.
  *
- * The operations and their fields are defined in `protocols/kv/commands.ts`: start there to add a new kind of operation.
+ * This class decides whether a command takes effect. What the command then does is in `entry-changes.ts` and `evaluation.ts`.
  */
 export class KvState {
-  readonly #bucketOf: (key: Uint8Array) => Bucket
+  /** The partition's buckets, its keys and bytes, and its logged time. Only this class and the entries that it applies change them. */
+  readonly counts: Counts
+  readonly #bucketOf: BucketOf
   readonly #sessions: SessionTable
+  readonly #idempotencyBytesMax: number
   #revision: Revision
-  #firstBucket: Bucket
-  /** Number of keys in each bucket, from the first bucket on. */
-  #keyCounts: number[]
-  #keyCount: number
-  #sizeBytes: number
   #sealed: Epoch | undefined
   #mapEpoch: Epoch | undefined
 
   /** @throws {DecodeError} if two of the sessions belong to the same node */
   constructor (boot: KvBoot) {
-    const { range, keyCounts, sizeBytes, sealed, mapEpoch } = boot.slice
-    assert(keyCounts.length === range.last - range.first + 1, 'a slice counts the keys of each of its buckets')
+    const { sealed, mapEpoch } = boot.slice
+    this.counts = new Counts(boot.slice)
     this.#revision = boot.revision
-    this.#firstBucket = range.first
-    this.#keyCounts = [...keyCounts]
-    this.#keyCount = keyCounts.reduce((sum, count) => sum + count, 0)
-    this.#sizeBytes = sizeBytes
+    this.#idempotencyBytesMax = boot.idempotencyBytesMax ?? IDEMPOTENCY_BYTES_MAX
     this.#sealed = sealed
     this.#mapEpoch = mapEpoch
     this.#bucketOf = boot.bucketOf
@@ -67,14 +66,13 @@ export class KvState {
   }
 
   get keyCount (): number {
-    return this.#keyCount
+    return this.counts.keyCount
   }
 
   get slice (): Slice {
-    return {
-      range: { first: this.#firstBucket, last: toBucket(this.#firstBucket + this.#keyCounts.length - 1) },
-      keyCounts: this.#keyCounts, sizeBytes: this.#sizeBytes, sealed: this.#sealed, mapEpoch: this.#mapEpoch
-    }
+    const { range, keyCounts, sizeBytes, catalog } = this.counts.slice
+    const slice = { range, keyCounts, sizeBytes, sealed: this.#sealed, mapEpoch: this.#mapEpoch }
+    return catalog === undefined ? slice : { ...slice, catalog }
   }
 
   /** The epoch (version) of the cluster map that sealed the partition, that is, closed it for a merge. Undefined if the partition is not sealed. */
@@ -89,7 +87,7 @@ export class KvState {
 
   /** Whether keys of this bucket are stored here, even if the partition is sealed. */
   holds (bucket: Bucket): boolean {
-    return bucket >= this.#firstBucket && bucket < this.#firstBucket + this.#keyCounts.length
+    return this.counts.holds(bucket)
   }
 
   session (peer: PeerId): Session | undefined {
@@ -101,18 +99,21 @@ export class KvState {
   }
 
   /**
-   * Applies committed commands, in order. A command takes effect, except in these cases:
+   * Applies a committed entry: its time, its removals, and then its commands in order. A command takes effect, except in these cases:
    * - The session of the node that sent the command already has a result for it: the command gets the same result again.
    * - The session no longer knows whether the command was applied: `expired`.
    * - The partition does not own the key's bucket, or is sealed (closed for a merge): `misrouted`, which is not recorded in the session.
    * @param read reads values as they were before this call
+   * @param listsChanges whether the result lists the changes for watchers
    * @throws what `read` throws, and {DecodeError} if the counters contradict the data; the state is then inconsistent and must be discarded
    */
-  apply (origins: readonly OriginCommands[], read: ValueReader): AppliedCommands {
-    const writes: KvWrite[] = []
+  apply ({ origins, timeMs, aheadMs = 0, removals }: CommandEntry, read: ValueReader, listsChanges = false): AppliedCommands {
     const results: AppliedCommand[] = []
     const changedSessions = new Set<PeerId>()
-    const readNewest = readThrough(writes, read)
+    const { counts } = this
+    const entry = new EntryChanges(counts, read, { revision: this.#revision, aheadMs, listsChanges, idempotencyBytesMax: this.#idempotencyBytesMax })
+    if (timeMs !== undefined && timeMs > counts.timeMs && this.#sealed === undefined) counts.timeMs = timeMs
+    for (const removal of removals ?? []) if (this.owns(removal.bucket)) entry.remove(removal)
     for (const origin of origins) {
       const { peer, generation } = origin
       if (this.#sealed !== undefined) {
@@ -124,12 +125,22 @@ export class KvState {
       }
       this.#sessions.enter(origin, changedSessions, (session) => {
         for (const command of origin.commands) {
-          const result = session === undefined ? EXPIRED : this.#applyOnce(session, command, { readNewest, writes })
+          const result = session === undefined ? EXPIRED : this.#applyOnce(session, command, entry)
           results.push({ peer, generation, sequence: command.sequence, result })
         }
       })
     }
-    return { writes, results, changedSessions: [...changedSessions], revision: this.#revision, keyCount: this.#keyCount }
+    this.#revision = entry.revision
+    return { writes: entry.writes, changes: entry.changes, results, changedSessions: [...changedSessions], revision: this.#revision, keyCount: counts.keyCount }
+  }
+
+  /**
+   * Evaluates a transaction without changing anything.
+   * @param timeMs keys that have ended by this time are absent, as are those that have ended by the logged time
+   */
+  evaluate (transaction: Transaction, bucket: Bucket, read: ValueReader, timeMs = 0): Evaluation {
+    const { counts } = this
+    return new Evaluation(transaction, { counts, bucket, read, revision: this.#revision, timeMs: Math.max(timeMs, counts.timeMs), aheadMs: 0 })
   }
 
   /** The answer to a repeated command: its earlier result, or `expired`. Returns undefined if the command has not been applied yet. */
@@ -140,51 +151,15 @@ export class KvState {
     return generation === session.generation ? session.result(sequence) : undefined
   }
 
-  #applyOnce (session: Session, { sequence, write }: Command, context: ApplyContext): AppliedResult {
+  #applyOnce (session: Session, { sequence, write }: Command, entry: EntryChanges): AppliedResult {
     if (session.isExpired(session.generation, sequence)) return EXPIRED
     const before = session.result(sequence)
     if (before !== undefined) return before
-    const bucket = this.#bucketOf(write.key)
-    if (!this.owns(bucket)) return MISROUTED
-    return this.#change(session, sequence, write, bucket, context)
-  }
-
-  #change (session: Session, sequence: number, write: WriteOperation, bucket: Bucket, { readNewest, writes }: ApplyContext): AppliedResult {
-    const text = keyText(write.key)
-    const before = readNewest(bucket, write.key, text)
-    if (write.op === 'delete' && before === undefined) {
-      session.record(sequence, 2, this.#revision)
-      return { kind: 'delete', deleted: false, revision: this.#revision }
-    }
-    if (this.#revision === Number.MAX_SAFE_INTEGER) throw new DecodeError('the revision counter has reached 2^53: the replica state is damaged')
-    const revision = toRevision(this.#revision + 1)
-    this.#revision = revision
-    const sizeBefore = before === undefined ? 0 : write.key.length + before.value.length
-    if (write.op === 'set') {
-      if (before === undefined) this.#count(bucket, 1)
-      this.#resize(write.key.length + write.value.length - sizeBefore)
-      writes.push({ bucket, key: write.key, text, value: { value: write.value, revision } })
-      session.record(sequence, 0, revision)
-      return { kind: 'set', revision }
-    }
-    this.#count(bucket, -1)
-    this.#resize(-sizeBefore)
-    writes.push({ bucket, key: write.key, text, value: undefined })
-    session.record(sequence, 1, revision)
-    return { kind: 'delete', deleted: true, revision }
-  }
-
-  #count (bucket: Bucket, change: 1 | -1): void {
-    const at = bucket - this.#firstBucket
-    const count = (this.#keyCounts[at] as number) + change
-    if (count < 0) throw new DecodeError(`a key exists although the key count of bucket ${bucket} is 0: the replica state is damaged`)
-    this.#keyCounts[at] = count
-    this.#keyCount += change
-  }
-
-  /** The size is clamped at 0. A split only estimates the bytes of each half, so more bytes may be deleted later than were counted. */
-  #resize (byBytes: number): void {
-    this.#sizeBytes = Math.max(0, this.#sizeBytes + byBytes)
+    const bucket = writeBucket(write, this.#bucketOf)
+    if (bucket === undefined || !this.owns(bucket)) return MISROUTED
+    const result = entry.run(write, bucket)
+    if (result.kind !== 'time-logged') session.record(sequence, result)
+    return result
   }
 
   /**
@@ -197,17 +172,12 @@ export class KvState {
     return true
   }
 
-  /** Moves bucket `at` and all higher buckets to a new partition, which starts with the same sessions and revision. */
+  /** Moves bucket `at` and all higher buckets to a new partition, which starts with the same sessions, revision and logged time. */
   split (at: Bucket): SplitState {
     const { range, sealed } = this.slice
     assert(at > range.first && at <= range.last && sealed === undefined, 'a partition splits between two of its buckets')
-    const keyCounts = this.#keyCounts.splice(at - range.first)
-    const count = keyCounts.reduce((sum, each) => sum + each, 0)
-    const sizeBytes = this.#keyCount === 0 ? 0 : Math.floor(this.#sizeBytes * (count / this.#keyCount))
-    this.#keyCount -= count
-    this.#sizeBytes -= sizeBytes
     return {
-      revision: this.#revision, slice: { range: { first: at, last: range.last }, keyCounts, sizeBytes, sealed: undefined, mapEpoch: this.#mapEpoch },
+      revision: this.#revision, slice: { ...this.counts.split(at), sealed: undefined, mapEpoch: this.#mapEpoch },
       sessions: [...this.#sessions.values()].map((session) => session.clone())
     }
   }
@@ -223,10 +193,8 @@ export class KvState {
    * @returns the peers whose sessions changed
    */
   absorb (right: KvState): readonly PeerId[] {
-    assert(this.#sealed === undefined && right.#sealed !== undefined && right.#firstBucket === this.#firstBucket + this.#keyCounts.length, 'a partition absorbs its sealed right neighbour')
-    this.#keyCounts.push(...right.#keyCounts)
-    this.#keyCount += right.#keyCount
-    this.#sizeBytes += right.#sizeBytes
+    assert(this.#sealed === undefined && right.#sealed !== undefined, 'a partition absorbs its neighbour once that is sealed')
+    this.counts.absorb(right.counts)
     if (right.#revision > this.#revision) this.#revision = right.#revision
     const changedSessions = new Set<PeerId>()
     this.#sessions.absorb(right.#sessions, changedSessions)
@@ -240,31 +208,12 @@ export class KvState {
    * @returns the peers whose sessions changed
    */
   extend (pieces: readonly KvState[], last: Bucket): readonly PeerId[] {
-    const addEmpty = (until: number): void => { while (this.#firstBucket + this.#keyCounts.length < until) this.#keyCounts.push(0) }
     const changedSessions = pieces.flatMap((piece) => {
-      addEmpty(piece.#firstBucket)
+      this.counts.padUntil(piece.counts.first)
       piece.seal(toEpoch(1))
       return this.absorb(piece)
     })
-    addEmpty(last + 1)
+    this.counts.padUntil(last + 1)
     return changedSessions
-  }
-}
-
-interface ApplyContext {
-  readonly readNewest: ValueReader
-  readonly writes: KvWrite[]
-}
-
-/** Returns a reader that also sees `writes`, the changes made by the current call. The writes are indexed only when a value is read. */
-function readThrough (writes: readonly KvWrite[], read: ValueReader): ValueReader {
-  const staged = new Map<string, StoredValue | undefined>()
-  let indexedCount = 0
-  return (bucket, key, text) => {
-    for (; indexedCount < writes.length; indexedCount++) {
-      const write = writes[indexedCount] as KvWrite
-      staged.set(write.text, write.value)
-    }
-    return staged.has(text) ? staged.get(text) : read(bucket, key, text)
   }
 }

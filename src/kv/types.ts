@@ -6,24 +6,43 @@ export interface StoredValue {
   readonly value: Uint8Array
   /** The revision of the change that wrote it. */
   readonly revision: Revision
+  /** The logged time at which the key ends, in ms since 1970. Absent if it does not end. */
+  readonly expiresAtMs?: number
 }
 
 /**
- * Reads a key's newest applied value, even if it is not on disk yet. Returns undefined if there is no such key. Throws if the value cannot be read,
+ * Reads a record's newest applied value, even if it is not on disk yet. Returns undefined if there is none. Throws if the value cannot be read,
  * and the replica then stops: a failed read never means "missing".
  */
 export interface ValueReader {
-  /** @param text `keyText(key)` */
+  /** @param key the record's key (`record-keys.ts`) @param text `recordText(bucket, key)` */
   (bucket: Bucket, key: Uint8Array, text: string): StoredValue | undefined
 }
 
-/** One change of the data; an undefined `value` deletes the key. */
+/** One change of a record; an undefined `value` deletes it. */
 export interface KvWrite {
   readonly bucket: Bucket
+  /** The record's key (`record-keys.ts`), and `recordText` of it. */
   readonly key: Uint8Array
-  /** `key` as a string, for use as the key of a Map (`keyText`). */
   readonly text: string
   readonly value: StoredValue | undefined
+}
+
+/** A change as watchers see it. Changes with the same revision were made by one command. */
+export interface KvChange {
+  readonly kind: 'set' | 'delete' | 'expired' | 'cleared'
+  /** The key's bucket, twice. If database 0 is cleared, the first and the last bucket in which it is. */
+  readonly bucket: Bucket
+  readonly lastBucket: Bucket
+  readonly database: number
+  /** The client's key. Empty for `cleared`. */
+  readonly key: Uint8Array
+  readonly revision: Revision
+  /** Only for `set`. */
+  readonly value?: Uint8Array
+  readonly expiresAtMs?: number
+  /** The value before the change, if the key existed. */
+  readonly previous: Uint8Array | undefined
 }
 
 /** `misrouted` means that another partition owns the key's hash bucket. Nothing was changed, and the request can be sent to that partition. */
@@ -40,6 +59,8 @@ export interface AppliedCommand {
 export interface AppliedCommands {
   /** In order. If several change the same key, the last one counts. */
   readonly writes: readonly KvWrite[]
+  /** In order. Undefined unless they were asked for. Keys and values are views of the log entry or of cached records. */
+  readonly changes: readonly KvChange[] | undefined
   /** One per command, in order. */
   readonly results: readonly AppliedCommand[]
   /** The peers whose sessions (see `SessionLimits`) changed, without duplicates. The records of these sessions have to be rewritten. */

@@ -1,3 +1,4 @@
+import { withExpiry } from '../../protocols/kv/index.js'
 import type { StoredValue } from './types.js'
 
 /** The memory that an entry needs besides its key and value: its JavaScript objects and its slot in the `Map`. */
@@ -20,7 +21,7 @@ class CacheGeneration {
   #used = 0
 
   put (text: string, stored: StoredValue | undefined): void {
-    this.entries.set(text, { value: stored === undefined ? undefined : { value: this.#copy(stored.value), revision: stored.revision } })
+    this.entries.set(text, { value: stored === undefined ? undefined : withExpiry({ value: this.#copy(stored.value), revision: stored.revision }, stored.expiresAtMs) })
     this.sizeBytes += ENTRY_OVERHEAD_BYTES + text.length + (stored?.value.length ?? 0)
   }
 

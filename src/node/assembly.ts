@@ -1,11 +1,12 @@
-import { Prng } from '../base/index.js'
-import type { Epoch, Logger, MemberId, NodeName, PartitionId, PeerId, Signatures } from '../base/index.js'
+import { assert, describeKvError, Prng } from '../base/index.js'
+import type { Bucket, Epoch, Logger, MemberId, NodeName, PartitionId, PeerId, Signatures } from '../base/index.js'
 import { ValueOverlay } from '../kv/index.js'
 import type { AppliedCommand } from '../kv/index.js'
 import { batchKey, encodeBatchNumber } from '../disk-format/index.js'
 import type { NodeRecord } from '../disk-format/index.js'
 import type { Completion, DiskReader, Effects, MemoryGauge, NodeOptions, Scheduler, TransportReader, Turn, WallClock } from '../ports/index.js'
 import type { ClusterMap, MapCommand, RebalancingMessage } from '../../protocols/cluster/index.js'
+import type { Query } from '../../protocols/kv/index.js'
 import type { NodeHeartbeat, ReplicationMessage } from '../../protocols/replication/index.js'
 import type { Admission } from './cluster/admission.js'
 import type { ClusterOwner } from './cluster/cluster-owner.js'
@@ -24,12 +25,18 @@ import { GroupCommit } from './persistence/group-commit.js'
 import { RangeReader } from './persistence/range-reader.js'
 import { Rebalancer } from './rebalancing/rebalancer.js'
 import { ReplicaDirectory } from './rebalancing/replica-directory.js'
+import type { PendingRead } from './replicas/pending-request.js'
 import { ReplicaSet } from './replicas/replica-set.js'
 import type { ReplicaSetOwner } from './replicas/replica-set-owner.js'
+import type { ReadMoment } from './replicas/queue-services.js'
+import { DeferredAnswers } from './requests/deferred-answers.js'
 import { Gateway } from './requests/gateway.js'
 import { ReceivedRequests } from './requests/received-requests.js'
 import { SnapshotReceiver } from './snapshots/snapshot-receiver.js'
 import { SnapshotSender } from './snapshots/snapshot-sender.js'
+import { Queries } from './store/queries.js'
+import { Reaper } from './store/reaper.js'
+import { StoreCalls } from './store/store-calls.js'
 import { FitnessMonitor } from './fitness-monitor.js'
 import { Housekeeping } from './housekeeping.js'
 
@@ -53,6 +60,8 @@ export interface NodePorts {
 
 /** The limit on waiting requests from other nodes, as a multiple of the limit for this node's own clients. Further requests are refused. */
 const REMOTE_REQUESTS_FACTOR = 4
+/** Reads wait at most this many ms for the master to log its time. Then they are routed again. */
+const LOG_TIME_TIMEOUT_MS = 1000
 
 /**
  * Creates the parts of a node and connects them. `ReplicaSet` and `Cluster` are created first, so they cannot call the later parts. Instead, they
@@ -75,7 +84,10 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
   readonly gateway: Gateway
   readonly receivedRequests: ReceivedRequests
   readonly snapshots: SnapshotReceiver
+  readonly store: StoreCalls
   readonly early = new EarlyFrames()
+  readonly answers = new DeferredAnswers()
+  readonly #queries = new Queries()
   readonly #sides: BucketSides
   readonly #sender: SnapshotSender
   readonly #given: { readonly options: NodeOptions, readonly boot: BootState & { readonly node: NodeRecord }, readonly ports: NodePorts, readonly turn: Turn }
@@ -102,9 +114,10 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     this.watches = new MapWatches(cluster)
     this.peerManager = new PeerManager({ cluster, time: this.time, commit, outbox, transport, effects, signatures, log, turn }, options, boot, peersRandom, nowMs)
     this.rebalancer = new Rebalancer({ cluster, replicas, peers: this.peerManager, commit, outbox, log, source: turn }, options, boot, rebalancerRandom, nowMs)
-    this.housekeeping = new Housekeeping([cluster, this.time, this.peerManager, this.rebalancer, this.watches])
+    this.housekeeping = new Housekeeping([cluster, this.time, this.peerManager, this.rebalancer, this.watches, new Reaper({ queues: replicas.queues, ranges: this.ranges, turn })])
     this.gateway = this.#newGateway()
     this.receivedRequests = new ReceivedRequests({ cluster, replicas, gateway: this.gateway, outbox, turn, mapComparisons: new RequestLimits(cluster) }, REMOTE_REQUESTS_FACTOR * options.tuning.requestsMax)
+    this.store = new StoreCalls({ cluster, gateway: this.gateway, answers: this.answers, turn })
     this.snapshots = new SnapshotReceiver({ cluster, replicas, commit, sides, effects, log, turn }, options.tuning)
     this.#sender = new SnapshotSender({ cluster, replicas, commit, disk, effects, log, turn })
   }
@@ -140,6 +153,21 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
       case 'snapshot-sent': this.#sender.sent(completion.transfer, completion.error, nowMs); return
       default: this.snapshots.completed(completion, nowMs)
     }
+  }
+
+  get nowMs (): number {
+    return this.#given.turn.nowMs
+  }
+
+  answerQuery (partition: PartitionId, work: PendingRead, query: Query, moment: ReadMoment): void {
+    const queue = this.replicas.queue(partition)
+    assert(queue !== undefined, 'a replica that serves has a queue')
+    this.#queries.answer(queue, work, query, moment)
+  }
+
+  logTime (bucket: Bucket, deadlineMs: number, done: (problem: string | undefined) => void): void {
+    const timeoutMs = Math.min(LOG_TIME_TIMEOUT_MS, Math.max(1, Math.ceil(deadlineMs - this.nowMs)))
+    this.gateway.command(bucket, { op: 'time', bucket }, { timeoutMs }, (answer) => { done(answer.kind === 'failed' ? describeKvError(answer.detail) : undefined) }, this.nowMs)
   }
 
   snapshotWanted (partition: PartitionId, to: MemberId): void {

@@ -5,8 +5,7 @@ import { decodeKvFrame } from '../../protocols/kv/index.js'
 import { decodeMembershipFrame } from '../../protocols/membership/index.js'
 import { decodeReplicationFrame } from '../../protocols/replication/index.js'
 import type { Fitness } from '../replication/index.js'
-import { refuseCall } from '../ports/index.js'
-import type { AnswerCallback, DiskError, DiskUse, KvAnswer, NodeInput, NodeOptions, Turn } from '../ports/index.js'
+import type { DiskError, DiskUse, NodeInput, NodeOptions, Turn } from '../ports/index.js'
 import { NodeParts } from './assembly.js'
 import type { NodePorts } from './assembly.js'
 import { isCostly } from './connections/request-limits.js'
@@ -34,8 +33,6 @@ export class NodeDriver extends LocalApi implements Turn {
   readonly #startedMs: number
   readonly #masterless = new MasterlessTime()
   #inputs: NodeInput[] = []
-  /** Answers to this node's clients, delivered at the end of the turn. */
-  #answers: Array<{ readonly tell: AnswerCallback, readonly answer: KvAnswer }> = []
   nowMs: number
   #expireAtMs = 0
   #fitness: Fitness = 'fit'
@@ -90,11 +87,7 @@ export class NodeDriver extends LocalApi implements Turn {
     this.parts.replicas.apply()
     this.parts.commit.flush(nowMs)
     this.parts.outbox.flush()
-    if (this.#answers.length > 0) {
-      const answers = this.#answers
-      this.#answers = []
-      this.#ports.scheduler.whenSent(() => { for (const { tell, answer } of answers) tell(answer) })
-    }
+    this.parts.answers.deliver(this.#ports.scheduler)
     if (this.parts.replicas.queues.endTurn() || this.parts.gateway.wantsTurn) this.#ports.scheduler.requestTurn()
     const wakeMs = Math.min(Math.ceil(this.#nextDeadlineMs() / TICK_MS) * TICK_MS, this.parts.replicas.queues.submitDeadlineMs)
     this.parts.fitnessMonitor.expect(wakeMs)
@@ -113,11 +106,6 @@ export class NodeDriver extends LocalApi implements Turn {
     this.parts.commit.afterUrgentFlush(() => {})
   }
 
-  /** Defers answers to the end of the turn: each answer is a system call, and disk and network work should start first. */
-  #atEnd (tell: AnswerCallback): AnswerCallback {
-    return (answer) => { this.#answers.push({ tell, answer }) }
-  }
-
   #nextDeadlineMs (): number {
     return Math.min(this.parts.replicas.nextDeadlineMs, this.parts.housekeeping.nextDeadlineMs, this.parts.gateway.nextDeadlineMs, this.parts.commit.nextDeadlineMs)
   }
@@ -125,12 +113,12 @@ export class NodeDriver extends LocalApi implements Turn {
   #take (input: NodeInput, nowMs: number): void {
     switch (input.kind) {
       case 'get':
-        this.parts.gateway.get(input.key, input, this.#atEnd(input.answer), nowMs)
+        this.parts.gateway.get(input.key, input, this.parts.answers.deferred(input.answer), nowMs)
         return
       case 'write':
-        this.parts.gateway.write(input.operation, input, this.#atEnd(input.answer), nowMs)
+        this.parts.gateway.write(input.operation, input, this.parts.answers.deferred(input.answer), nowMs)
         return
-      case 'store': refuseCall(input.call, { code: 'not_implemented', feature: input.call.call }); return
+      case 'store': this.parts.store.take(input.call); return
       case 'frame': this.#frame(input, nowMs); return
       case 'flushed':
         this.parts.commit.complete(input.error)

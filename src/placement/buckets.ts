@@ -12,8 +12,11 @@ const CLOSE = 0x7d // }
  *
  * A tag is the text between a `{` and the next `}`, as in Redis Cluster's hash tags. Unlike in Redis Cluster, an empty `{}` does not end the search:
  * `{}{a}` has the tag `a`.
+ *
+ * All of that holds in database 0. Each other database lies in one bucket (`databaseBucket`).
  */
-export function bucketOf (key: Uint8Array): Bucket {
+export function bucketOf (key: Uint8Array, database = 0): Bucket {
+  if (database !== 0) return databaseBucket(database)
   let open = indexOf(key, OPEN, 0)
   while (open !== -1) {
     const close = indexOf(key, CLOSE, open + 1)
@@ -22,6 +25,13 @@ export function bucketOf (key: Uint8Array): Bucket {
     open = indexOf(key, OPEN, close + 1)
   }
   return topBits(murmur3_32(key))
+}
+
+/** The bucket of a database above 0: the ten low bits of its number, reversed, so that neighbouring numbers fall to different partitions. */
+export function databaseBucket (database: number): Bucket {
+  let bucket = 0
+  for (let bit = 0; bit < BUCKET_BITS; bit++) bucket = (bucket << 1) | ((database >>> bit) & 1)
+  return bucket as Bucket
 }
 
 /** Used instead of `Buffer.indexOf`, whose call into C++ takes longer than hashing a short key. */

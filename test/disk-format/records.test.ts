@@ -119,7 +119,7 @@ suite('value records', ({ test }) => {
 
   test('with a correct checksum but an invalid content are refused with the name of their key', () => {
     for (const [hex, pattern] of [
-      ['', /unknown value format/], ['0101', /unknown value format 1/], ['00', /truncated revision/], ['0080', /truncated revision/],
+      ['', /unknown value format/], ['0201', /unknown value format 2/], ['01010000', /truncated expiry/], ['00', /truncated revision/], ['0080', /truncated revision/],
       ['00ffffffffffffffff7f', /beyond 2\^53/], ['008080808080808080808001', /beyond 2\^53/]
     ] as const) {
       expect.throws(() => decodeValueRecord(KEY, withChecksum(KEY, Buffer.from(hex, 'hex'))), isDecodeError(pattern), hex)

@@ -59,6 +59,7 @@ class ReferenceModel {
       if (origin.generation < session.generation || sequence < session.floor) return { kind: 'expired' }
       const before = session.results.get(sequence)
       if (before !== undefined) return before
+      if (write.op !== 'set' && write.op !== 'delete') throw new Error('the model knows only plain writes')
       const name = Buffer.from(write.key).toString('utf8')
       if (name === 'x') return { kind: 'misrouted' }
       let result: AppliedResult

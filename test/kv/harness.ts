@@ -1,11 +1,12 @@
 import { emptySlice, toBatchNumber, toBucket, toGeneration, toPeerId, toRevision, type Bucket, type PeerId } from '../../src/base/index.js'
 import { KvState, type ValueOverlay, type AppliedCommands, type AppliedResult, type SessionLimits, type StoredValue, type ValueReader } from '../../src/kv/index.js'
-import type { Command, OriginCommands } from '../../protocols/kv/index.js'
+import type { Command, OriginCommands, WriteOperation } from '../../protocols/kv/index.js'
 
 export const peerId = (number: number): PeerId => toPeerId(`12D3KooWTestPeer${'ABCDEFGHJKLMNPQRSTUVWXYZ'[Math.floor(number / 24)]}${'ABCDEFGHJKLMNPQRSTUVWXYZ'[number % 24]}aa`)
 export const key = (text: string): Buffer => Buffer.from(text, 'utf8')
-export const set = (sequence: number, name: string, value = `v${sequence}`): Command => ({ sequence, write: { op: 'set', key: key(name), value: key(value) } })
-export const del = (sequence: number, name: string): Command => ({ sequence, write: { op: 'delete', key: key(name) } })
+export type PlainCommand = Command & { readonly write: WriteOperation }
+export const set = (sequence: number, name: string, value = `v${sequence}`): PlainCommand => ({ sequence, write: { op: 'set', key: key(name), value: key(value) } })
+export const del = (sequence: number, name: string): PlainCommand => ({ sequence, write: { op: 'delete', key: key(name) } })
 
 /** Keys that begin with `x` are in bucket 1, all others in bucket 0. */
 export const bucketOf = (bytes: Uint8Array): Bucket => (bytes[0] === 0x78 ? 1 : 0) as Bucket
@@ -35,7 +36,7 @@ export class TestPartition {
   }
 
   apply (...origins: OriginCommands[]): AppliedCommands {
-    const applied = this.state.apply(origins, this.read)
+    const applied = this.state.apply({ origins }, this.read)
     for (const write of applied.writes) {
       const name = Buffer.from(write.key).toString('utf8')
       if (write.value === undefined) this.data.delete(name)

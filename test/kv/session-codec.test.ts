@@ -44,7 +44,7 @@ suite('session records', ({ test }) => {
     fc.assert(fc.property(results, (unsorted) => {
       const sorted = unsorted.sort(([left], [right]) => left - right)
       const session = decodeSession(PEER, payload({ floor: 100 }))
-      for (const [sequence, kind, revision] of sorted) session.record(sequence, kind as 0 | 1 | 2, revision)
+      for (const [sequence, kind, revision] of sorted) session.outcomes.add(sequence, kind as 0 | 1 | 2, revision)
       const decoded = decodeSession(PEER, encodeSession(session))
       expect.equal(outcomesOf(decoded), sorted)
       expect.equal([decoded.peer, decoded.generation, decoded.floor, decoded.stamp], [PEER, 7, 100, 1])
@@ -65,7 +65,7 @@ suite('session records', ({ test }) => {
   })
 
   test('skip fields of newer versions', () => {
-    expect.is(decodeSession(PEER, Buffer.concat([payload({}), Buffer.from('3a0161', 'hex')])).floor, 100)
+    expect.is(decodeSession(PEER, Buffer.concat([payload({}), Buffer.from('420161', 'hex')])).floor, 100)
   })
 
   test('that no node has written are refused', () => {

@@ -1,8 +1,8 @@
 import { Prng, emptySlice, toBucket, toEpoch, toGeneration, toRevision, type Bucket } from '../../src/base/index.js'
 import { KvState, decodeSession, encodeSession } from '../../src/kv/index.js'
-import type { Command, OriginCommands } from '../../protocols/kv/index.js'
+import type { OriginCommands } from '../../protocols/kv/index.js'
 import { expect, suite } from '../harness.js'
-import { TestPartition, del, from, peerId, set } from './harness.js'
+import { TestPartition, del, from, peerId, set, type PlainCommand } from './harness.js'
 
 const BUCKETS = 8
 /** The first character of a key, `0` to `7`, is its bucket. */
@@ -122,7 +122,7 @@ suite('partitions that split and merge at random', ({ test }) => {
       const results = new Map<string, string>()
       const revisions = new Map<string, number>()
       const values = new Map<string, string>()
-      const sent: Array<{ peer: number, command: Command }> = []
+      const sent: Array<{ peer: number, command: PlainCommand }> = []
       for (let step = 0; step < 200; step++) {
         if (random.chance(1, 12)) reshape(parts, random)
         const isRepeated = sent.length > 0 && random.chance(1, 3)

@@ -44,7 +44,7 @@ suite('commands', ({ test }) => {
   test('see earlier writes in the same call', () => {
     const partition = new TestPartition()
     let readCount = 0
-    const applied = partition.state.apply([from([set(0, 'a'), del(1, 'a'), del(2, 'a')]), from([set(0, 'a')], { peer: peerId(1) })], () => { readCount++; return undefined })
+    const applied = partition.state.apply({ origins: [from([set(0, 'a'), del(1, 'a'), del(2, 'a')]), from([set(0, 'a')], { peer: peerId(1) })] }, () => { readCount++; return undefined })
     expect.equal(applied.results.map(({ result }) => result), [
       { kind: 'set', revision: 1 }, { kind: 'delete', deleted: true, revision: 2 }, { kind: 'delete', deleted: false, revision: 2 }, { kind: 'set', revision: 3 }
     ])
@@ -70,16 +70,16 @@ suite('commands', ({ test }) => {
 
   test('whose read fails throw an error, and do not report the key as missing', () => {
     const failing = (): never => { throw new DecodeError('the disk is bad') }
-    expect.throws(() => stateOf().apply([from([set(0, 'a')])], failing), /the disk is bad/)
+    expect.throws(() => stateOf().apply({ origins: [from([set(0, 'a')])] }, failing), /the disk is bad/)
   })
 
   test('with impossible counters throw the same error as for a damaged disk', () => {
     const boot = { sessions: [], bucketOf, slice: emptySlice({ first: toBucket(0), last: toBucket(0) }) }
     const value = { value: key('v'), revision: toRevision(1) }
     const noKeys = new KvState({ ...boot, revision: toRevision(1) })
-    expect.throws(() => noKeys.apply([from([del(0, 'a')])], () => value), (error: unknown) => error instanceof DecodeError)
+    expect.throws(() => noKeys.apply({ origins: [from([del(0, 'a')])] }, () => value), (error: unknown) => error instanceof DecodeError)
     const used = new KvState({ ...boot, revision: toRevision(Number.MAX_SAFE_INTEGER) })
-    expect.throws(() => used.apply([from([set(0, 'a')])], () => undefined), (error: unknown) => error instanceof DecodeError)
+    expect.throws(() => used.apply({ origins: [from([set(0, 'a')])] }, () => undefined), (error: unknown) => error instanceof DecodeError)
   })
 })
 

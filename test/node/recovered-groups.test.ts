@@ -12,6 +12,7 @@ import { defaultTuning } from '../../src/ports/index.js'
 import type { ClusterMap } from '../../protocols/cluster/index.js'
 import { expect, suite } from '../harness.js'
 import { diskEffects } from './disk-effects.js'
+import { noQueueServices } from './no-queue-services.js'
 
 const SELF = toMemberId(1)
 const PARTITION = toPartitionId(0)
@@ -40,7 +41,7 @@ class Started {
     })
     const commit: GroupCommit = new GroupCommit(disk, effects, toBatchNumber(1), (batch) => ({ kind: 'put', key: batchKey(), value: encodeBatchNumber(batch) }), 0)
     const start = (): void => { this.replicas.start(map, SELF, boots, 0) }
-    const owner = { sendToMember () {}, snapshotWanted () {}, applied () {}, mapApplied () {}, resliced () {}, replicasMayStart: start, isMajorityPresent: () => true }
+    const owner = { ...noQueueServices, sendToMember () {}, snapshotWanted () {}, applied () {}, mapApplied () {}, resliced () {}, replicasMayStart: start, isMajorityPresent: () => true }
     this.#commit = commit
     this.replicas = new ReplicaSet({ commit, disk, effects, sides: new BucketSides({ commit, effects }, { sides: ALL_FRONT, drafts: new Map() }), overlay: new ValueOverlay(), log: silentLogger }, owner, { tuning: defaultTuning, promisedMs: 0 }, new Prng('recovered groups'))
     start()

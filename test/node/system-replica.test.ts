@@ -13,6 +13,7 @@ import type { ClusterMap } from '../../protocols/cluster/index.js'
 import { decodeClusterMap } from '../../protocols/cluster/index.js'
 import { expect, suite } from '../harness.js'
 import { diskEffects } from './disk-effects.js'
+import { noQueueServices } from './no-queue-services.js'
 
 const SELF = toMemberId(1)
 const NAMES = ['a', 'b', 'c'].map(toNodeName)
@@ -32,7 +33,7 @@ function start (map: ClusterMap, boot: PartitionBoot | undefined) {
   }
   const effects = diskEffects(disk)
   const commit = new GroupCommit(disk, effects, toBatchNumber(1), () => ({ kind: 'put', key: Buffer.from('stamp'), value: Buffer.from('1') }), 0)
-  const owner = { sendToMember () {}, snapshotWanted () {}, applied () {}, mapApplied () {}, resliced () {}, replicasMayStart () {}, isMajorityPresent: () => true }
+  const owner = { ...noQueueServices, sendToMember () {}, snapshotWanted () {}, applied () {}, mapApplied () {}, resliced () {}, replicasMayStart () {}, isMajorityPresent: () => true }
   const replicas = new ReplicaSet({ commit, disk, effects, sides: new BucketSides({ commit, effects }, { sides: ALL_FRONT, drafts: new Map() }), overlay: new ValueOverlay(), log: silentLogger }, owner, { tuning: defaultTuning, promisedMs: 0 }, new Prng('system replica'))
   replicas.start(map, SELF, new Map(boot === undefined ? [] : [[SYSTEM_PARTITION, boot]]), 0)
   commit.afterUrgentFlush(() => {})

@@ -1,4 +1,5 @@
-import { decodeKvFrame, decodeOriginCommands, decodeSnapshotFrame, encodeKvFrame, encodeOriginCommands, encodeSnapshotFrame } from '../../protocols/index.js'
+import { decodeKvFrame, decodeSnapshotFrame, encodeKvFrame, encodeSnapshotFrame } from '../../protocols/index.js'
+import { decodeOriginCommands, encodeOriginCommands } from '../protocols/origins.js'
 import type { Command } from '../../protocols/index.js'
 import { toBucket, toEpoch, toGeneration, toPartitionId, toRevision } from '../../src/base/index.js'
 import { dataKey, encodeValueRecord } from '../../src/disk-format/index.js'
@@ -28,7 +29,8 @@ suite('limits for clients', ({ test }) => {
     ])
     expect.is(decodeKvFrame(frame).length, 2)
     const origins = [{ peer: peerA, generation, floor: 1, commands: [command] }]
-    expect.is(decodeOriginCommands(encodeOriginCommands(origins))[0]?.commands[0]?.write.key.length, KEY_BYTES_MAX)
+    const logged = decodeOriginCommands(encodeOriginCommands(origins))[0]?.commands[0]?.write
+    expect.is(logged?.op === 'set' && logged.key.length, KEY_BYTES_MAX)
   })
 
   test('the largest record fits in a snapshot', () => {

@@ -5,11 +5,12 @@ import {
 } from '../../src/base/index.js'
 import type { BucketRange, Lineage, LogIndex, MemberId, Multiaddr, Term } from '../../src/base/index.js'
 import type {
-  ChangeOutcome, ClusterMap, ClusterMessage, ClusterShape, Command, Configuration, ConfiguredPlacement, EntryKind, ForwardableMessage, GroupCopy,
+  ChangeOutcome, ClusterMap, ClusterMessage, ClusterShape, Command, CommandEntry, Configuration, ConfiguredPlacement, EntryKind, ForwardableMessage, GroupCopy,
   GroupPlacement, GroupRecovery, HardState, KvMessage, KvResponseMessage, LogEntry, MapCommand, MapMember, MapPartition, MemberRecord,
   MembershipMessage, MemberVersion, NodeHeartbeat, OriginCommands, PlanStep, PlanView, ProbeHeader, ReplicationMessage, ScalePlan, SealPosition,
   SliceCommand, SliceReport, SnapshotFrame, SnapshotRecord
 } from '../../protocols/index.js'
+import { anyBucket, anyKey, query, queryResult, storeResult, storeWrite, timeMs } from './store-arbitraries.js'
 
 /** Values at which the length of a varint changes, and the limits of 31, 32 and 53 bits. `count` generates them often. */
 const edges = [0, 1, 127, 128, 16_383, 16_384, 2 ** 31 - 1, 2 ** 31, 2 ** 32 - 1, 2 ** 32, Number.MAX_SAFE_INTEGER]
@@ -157,12 +158,16 @@ export const snapshotFrame: fc.Arbitrary<SnapshotFrame> = fc.oneof(
 const command: fc.Arbitrary<Command> = fc.record({
   sequence: count,
   write: fc.oneof(
-    fc.record({ op: fc.constant('set' as const), key, value: payload }), fc.record({ op: fc.constant('delete' as const), key })
+    fc.record({ op: fc.constant('set' as const), key, value: payload }), fc.record({ op: fc.constant('delete' as const), key }), storeWrite
   )
 })
 
 export const originCommands: fc.Arbitrary<OriginCommands[]> =
   fc.array(fc.record({ peer, generation, floor: count, commands: fc.array(command, { maxLength: 5 }) }), { maxLength: 4 })
+
+export const commandEntry: fc.Arbitrary<CommandEntry> = fc.record({
+  origins: originCommands, timeMs, aheadMs: timeMs, removals: fc.array(fc.record({ bucket: anyBucket, record: anyKey }), { minLength: 1, maxLength: 3 })
+}, { requiredKeys: ['origins'] })
 
 export const sliceCommand: fc.Arbitrary<SliceCommand> = fc.oneof(
   fc.record({ kind: fc.constant('split' as const), mapEpoch, at: laterBucket, right: dataPartition, master: member }),
@@ -178,10 +183,12 @@ const response: fc.Arbitrary<KvResponseMessage> = fc.oneof(
     result: fc.oneof(
       fc.record({ kind: fc.constant('set' as const), revision }),
       fc.record({ kind: fc.constant('delete' as const), deleted: fc.boolean(), revision }),
-      fc.record({ kind: fc.constant('expired' as const) })
+      fc.record({ kind: fc.constant('expired' as const) }),
+      storeResult
     )
   }),
-  fc.record({ id: count, kind: fc.constant('value' as const), value: payload, revision, ageMsMax: count }),
+  fc.record({ id: count, kind: fc.constant('value' as const), value: payload, revision, ageMsMax: count, expiresAtMs: timeMs }, { requiredKeys: ['id', 'kind', 'value', 'revision', 'ageMsMax'] }),
+  fc.record({ id: count, kind: fc.constant('query' as const), result: queryResult, ageMsMax: count }),
   fc.record({ id: count, kind: fc.constant('missing' as const), revision, ageMsMax: count }),
   fc.record({
     id: count, kind: fc.constant('failed' as const), master: optionalMember, reason: text(200),
@@ -196,6 +203,8 @@ export const kvMessage: fc.Arbitrary<KvMessage> = fc.oneof(
   fc.record({ ...routed, op: fc.constant('get' as const), key, consistency: fc.constantFrom('linearizable', 'local') })
     .map((request) => ({ kind: 'request' as const, request })),
   fc.record({ ...routed, op: fc.constant('write' as const), generation, floor: count, command, origin: peer }, { requiredKeys: ['id', 'partition', 'epoch', 'timeoutMs', 'op', 'generation', 'floor', 'command'] })
+    .map((request) => ({ kind: 'request' as const, request })),
+  fc.record({ ...routed, op: fc.constant('query' as const), bucket: anyBucket, query, consistency: fc.constantFrom('linearizable', 'local') })
     .map((request) => ({ kind: 'request' as const, request })),
   response.map((response) => ({ kind: 'response' as const, response }))
 )

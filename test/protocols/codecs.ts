@@ -2,17 +2,17 @@ import fc from 'fast-check'
 import type { Arbitrary } from 'fast-check'
 import {
   decodeClusterFrame, decodeClusterMap, decodeHardState, decodeKvFrame, decodeLogEntries, decodeMapCommand,
-  decodeMembershipFrame, decodeOriginCommands, decodeReplicationFrame, decodeSliceCommand, decodeSnapshotFrame, encodeClusterFrame,
+  decodeMembershipFrame, decodeCommandEntry, decodeReplicationFrame, decodeSliceCommand, decodeSnapshotFrame, encodeClusterFrame,
   encodeClusterMap, encodeHardState, encodeKvFrame, encodeLogEntries, encodeMapCommand, encodeMembershipFrame,
-  encodeOriginCommands, encodeReplicationFrame, encodeSliceCommand, encodeSnapshotFrame
+  encodeCommandEntry, encodeReplicationFrame, encodeSliceCommand, encodeSnapshotFrame
 } from '../../protocols/index.js'
 import {
-  clusterMap, clusterMessage, hardState, kvMessage, logEntries, mapCommand, membershipMessage, originCommands,
+  clusterMap, clusterMessage, hardState, kvMessage, logEntries, mapCommand, membershipMessage, commandEntry,
   replicationMessage, sliceCommand, snapshotFrame
 } from './arbitraries.js'
 import {
   clusterMapPlain, clusterPlain, hardStatePlain, kvPlain, logRunPlain, mapCommandPlain, membershipPlain,
-  originCommandsPlain, replicationPlain, schemaType, sliceCommandPlain, snapshotPlain
+  commandEntryPlain, replicationPlain, schemaType, sliceCommandPlain, snapshotPlain
 } from './schema.js'
 import type { Plain } from './schema.js'
 
@@ -78,7 +78,7 @@ export const codecCases: readonly CodecCase[] = [
   codecCase('replication', 'LogRun', { arbitrary: logEntries, encode: encodeLogEntries, decode: decodeLogEntries, plain: logRunPlain }),
   codecCase('replication', 'HardState', { arbitrary: hardState, encode: encodeHardState, decode: decodeHardState, plain: hardStatePlain }),
   codecCase('kv', 'CommandBatch', {
-    arbitrary: originCommands, encode: encodeOriginCommands, decode: decodeOriginCommands, plain: originCommandsPlain
+    arbitrary: commandEntry, encode: encodeCommandEntry, decode: decodeCommandEntry, plain: commandEntryPlain
   }),
   codecCase('kv', 'SliceCommand', { arbitrary: sliceCommand, encode: encodeSliceCommand, decode: decodeSliceCommand, plain: sliceCommandPlain }),
   codecCase('cluster', 'ClusterMap', { arbitrary: clusterMap, encode: encodeClusterMap, decode: decodeClusterMap, plain: clusterMapPlain }),

@@ -4,11 +4,12 @@ import {
 import type { MemberId, Multiaddr, PartitionId } from '../../src/base/index.js'
 import {
   APPEND_ENTRY_COUNT_MAX, APPEND_PAYLOADS_SIZE_BYTES_MAX, CLUSTER_FRAME_SIZE_BYTES_MAX, COMMAND_OVERHEAD_SIZE_BYTES_MAX, decodeClusterFrame, decodeKvFrame,
-  decodeMembershipFrame, decodeOriginCommands, decodeReplicationFrame, decodeSnapshotFrame, encodeClusterFrame,
-  encodeClusterFrames, encodeClusterMap, encodeKvFrame, encodeKvFrames, encodeMapCommand, encodeMembershipFrame, encodeMembershipFrames, encodeOriginCommands,
+  decodeMembershipFrame, decodeReplicationFrame, decodeSnapshotFrame, encodeClusterFrame,
+  encodeClusterFrames, encodeClusterMap, encodeKvFrame, encodeKvFrames, encodeMapCommand, encodeMembershipFrame, encodeMembershipFrames,
   encodeReplicationFrame, encodeReplicationFrames, encodeSliceCommand, encodeSnapshotFrame, LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX,
   MEMBER_RECORD_SIZE_BYTES_MAX, ORIGIN_OVERHEAD_SIZE_BYTES_MAX
 } from '../../protocols/index.js'
+import { decodeOriginCommands, encodeOriginCommands } from './origins.js'
 import type { ClusterMap, ClusterMessage, KvMessage, LogEntry, MemberRecord, OriginCommands, ReplicationMessage, WriteOperation } from '../../protocols/index.js'
 import { expect, suite } from '../harness.js'
 import { expectSame } from './same.js'

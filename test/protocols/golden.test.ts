@@ -1,11 +1,12 @@
 import { toBucket, toEpoch, toGeneration, toLogIndex, toMemberId, toPartitionId, toTerm } from '../../src/base/index.js'
 import {
   CLUSTER_PROTOCOL, decodeClusterFrame, decodeClusterMap, decodeHardState, decodeKvFrame, decodeLogEntries, decodeMapCommand,
-  decodeMembershipFrame, decodeOriginCommands, decodeReplicationFrame, decodeSliceCommand, decodeSnapshotFrame, encodeClusterFrame,
+  decodeMembershipFrame, decodeReplicationFrame, decodeSliceCommand, decodeSnapshotFrame, encodeClusterFrame,
   encodeClusterMap, encodeHardState, encodeKvFrame, encodeLogEntries, encodeMapCommand, encodeMembershipFrame,
-  encodeOriginCommands, encodeReplicationFrame, encodeSliceCommand, encodeSnapshotFrame, KV_PROTOCOL, KV_VALUES_PROTOCOL, MEMBERSHIP_PROTOCOL, REPLICATION_PROTOCOL, URGENT_REPLICATION_PROTOCOL,
+  encodeReplicationFrame, encodeSliceCommand, encodeSnapshotFrame, KV_PROTOCOL, KV_VALUES_PROTOCOL, MEMBERSHIP_PROTOCOL, REPLICATION_PROTOCOL, URGENT_REPLICATION_PROTOCOL,
   SNAPSHOT_PROTOCOL
 } from '../../protocols/index.js'
+import { decodeOriginCommands, encodeOriginCommands } from './origins.js'
 import type { KvMessage, ScalePlan } from '../../protocols/index.js'
 import { expect, suite } from '../harness.js'
 import { goldenBytes } from './golden.js'
@@ -15,7 +16,7 @@ import {
 } from './samples.js'
 
 function kvName (message: KvMessage): string {
-  if (message.kind === 'request') return message.request.op === 'get' ? 'get' : message.request.command.write.op
+  if (message.kind === 'request') return message.request.op === 'write' ? message.request.command.write.op : message.request.op
   const { response } = message
   return response.kind === 'result' ? `result of ${response.result.kind}` : response.kind
 }

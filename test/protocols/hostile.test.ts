@@ -1,11 +1,12 @@
 import { DecodeError, Writer } from '../../src/base/index.js'
 import {
   APPEND_ENTRY_COUNT_MAX, CLUSTER_FRAME_SIZE_BYTES_MAX, decodeClusterFrame, decodeClusterMap, decodeKvFrame, decodeLogEntries, decodeMapCommand,
-  decodeMembershipFrame, decodeOriginCommands, decodeReplicationFrame, decodeSnapshotFrame, encodeClusterFrame, encodeClusterMap,
+  decodeMembershipFrame, decodeReplicationFrame, decodeSnapshotFrame, encodeClusterFrame, encodeClusterMap,
   encodeKvFrame, encodeMembershipFrame, encodeReplicationFrame, ENTRY_COMMAND_COUNT_MAX, ENTRY_ORIGIN_COUNT_MAX,
   FRAME_MESSAGE_COUNT_MAX, KV_FRAME_SIZE_BYTES_MAX, MAP_CHANGE_COUNT_MAX, MAP_GROUP_COUNT_MAX, MAP_MEMBER_COUNT_MAX, MAP_PARTITION_COUNT_MAX, MEMBERSHIP_FRAME_SIZE_BYTES_MAX, REPLICATION_FRAME_SIZE_BYTES_MAX,
   PLACEMENTS_PER_REPORT_MAX, PLAN_STAGE_COUNT_MAX, PLAN_STEP_COUNT_MAX, SNAPSHOT_FRAME_SIZE_BYTES_MAX, SNAPSHOT_RECORD_COUNT_MAX, SURVEY_PARTITION_COUNT_MAX, VERSION_SIZE_BYTES_MAX
 } from '../../protocols/index.js'
+import { decodeOriginCommands } from './origins.js'
 import { expect, suite } from '../harness.js'
 import { expectSame } from './same.js'
 import { clusterSamples, kvSamples, membershipSamples, peerA, record, replicationSamples, scalingMap, sync } from './samples.js'

@@ -1,8 +1,9 @@
 import { DecodeError } from '../../src/base/index.js'
 import {
   decodeClusterFrame, decodeClusterMap, decodeHardState, decodeKvFrame, decodeLogEntries, decodeMapCommand, decodeMembershipFrame,
-  decodeOriginCommands, decodeReplicationFrame, decodeSliceCommand, decodeSnapshotFrame
+  decodeReplicationFrame, decodeSliceCommand, decodeSnapshotFrame
 } from '../../protocols/index.js'
+import { decodeOriginCommands } from './origins.js'
 import { expect, suite } from '../harness.js'
 import {
   clusterSamples, header, kvSamples, map, membershipSamples, origins, peerA, peerB, record, records, replicationSamples, scalingMap, sync

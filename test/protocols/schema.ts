@@ -3,10 +3,11 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import protobuf from 'protobufjs'
 import type {
-  ClusterMap, ClusterMessage, ClusterShape, Command, ConfiguredPlacement, FileSettings, SettingRequest, GroupCopy, GroupPlacement, GroupRecovery, HardState, KvMessage, LogEntry,
+  ClusterMap, ClusterMessage, ClusterShape, Command, CommandEntry, ConfiguredPlacement, FileSettings, SettingRequest, GroupCopy, GroupPlacement, GroupRecovery, HardState, KvMessage, LogEntry,
   MapCommand, MapPartition, MemberRecord, MembershipMessage, MemberVersion, NodeHeartbeat, OriginCommands, PlanView, ProbeHeader, ReplicationMessage,
   ScalePlan, SliceCommand, SnapshotFrame
 } from '../../protocols/index.js'
+import { queryPlain, queryResultPlain, storeResultPlain, transactionPlain } from './store-schema.js'
 
 /** A message as a plain object for protobufjs, with camel-case field names. */
 export type Plain = Readonly<Record<string, unknown>>
@@ -142,7 +143,13 @@ export function snapshotPlain (frame: SnapshotFrame): Plain {
 }
 
 function commandPlain ({ sequence, write }: Command): Plain {
-  return write.op === 'set' ? { sequence, op: 1, key: write.key, value: write.value } : { sequence, op: 2, key: write.key }
+  switch (write.op) {
+    case 'set': return { sequence, op: 1, key: write.key, value: write.value }
+    case 'delete': return { sequence, op: 2, key: write.key }
+    case 'transaction': return { sequence, op: 3, transaction: transactionPlain(write.transaction) }
+    case 'clear': return { sequence, op: 4, firstBucket: write.buckets.first, lastBucket: write.buckets.last, ...write.database === 'all' ? {} : { database: write.database } }
+    case 'time': return { sequence, op: 5, firstBucket: write.bucket }
+  }
 }
 
 const failureNumber = {
@@ -156,16 +163,20 @@ export function kvPlain (messages: readonly KvMessage[]): Plain {
       const { request } = message
       const { op: _, ...fields } = request
       if (request.op === 'get') return { get: { ...fields, consistency: request.consistency === 'local' ? 2 : 1 } }
+      if (request.op === 'query') return { query: { ...fields, consistency: request.consistency === 'local' ? 2 : 1, query: queryPlain(request.query) } }
       return { write: { ...fields, command: commandPlain(request.command) } }
     }
     const { response } = message
     const { id } = response
     switch (response.kind) {
-      case 'value': return { value: { id, revision: response.revision, ageMsMax: response.ageMsMax, value: response.value } }
+      case 'value': return { value: { id, revision: response.revision, ageMsMax: response.ageMsMax, value: response.value, ...optional('expiresAtMs', response.expiresAtMs) } }
+      case 'query': return { queryResult: { id, ageMsMax: response.ageMsMax, result: queryResultPlain(response.result) } }
       case 'missing': return { missing: { id, revision: response.revision, ageMsMax: response.ageMsMax } }
       case 'failed': return { failed: { id, code: failureNumber[response.code], master: response.master ?? 0, reason: response.reason } }
       case 'result': {
-        const { kind, ...fields } = response.result
+        const { result } = response
+        if (result.kind !== 'set' && result.kind !== 'delete' && result.kind !== 'expired') return { storeResult: { id, result: storeResultPlain(result) } }
+        const { kind, ...fields } = result
         return { [kind === 'expired' ? kind : `${kind}Result`]: { id, ...fields } }
       }
     }
@@ -176,6 +187,8 @@ export function originCommandsPlain (origins: readonly OriginCommands[]): Plain 
   return repeated('origins', origins.map(({ peer, generation, floor, commands }) =>
     ({ peer, generation, floor, ...repeated('commands', commands.map(commandPlain)) })))
 }
+
+export const commandEntryPlain = ({ origins, removals = [], ...times }: CommandEntry): Plain => ({ ...originCommandsPlain(origins), ...times, ...repeated('removals', removals) })
 
 export const sliceCommandPlain = ({ kind, ...rest }: SliceCommand): Plain => ({ [kind]: rest })
 

@@ -1,7 +1,7 @@
 import type { PeerId } from '../../base/index.js'
 import { encodeClusterFrames } from '../../../protocols/cluster/index.js'
 import type { ClusterMessage } from '../../../protocols/cluster/index.js'
-import { encodeKvFrames } from '../../../protocols/kv/index.js'
+import { encodeKvFrames, kvMessageSizeGuess, writeValueBytes } from '../../../protocols/kv/index.js'
 import type { KvMessage } from '../../../protocols/kv/index.js'
 import { encodeMembershipFrames } from '../../../protocols/membership/index.js'
 import type { MembershipMessage } from '../../../protocols/membership/index.js'
@@ -107,7 +107,7 @@ export class Outbox {
 }
 
 function valueBytesOf (message: KvMessage): number {
-  if (message.kind === 'response') return message.response.kind === 'value' ? message.response.value.length : 0
+  if (message.kind === 'response') return message.response.kind === 'value' ? message.response.value.length : kvMessageSizeGuess(message)
   const { request } = message
-  return request.op === 'write' && request.command.write.op === 'set' ? request.command.write.value.length : 0
+  return request.op === 'write' ? writeValueBytes(request.command.write) : kvMessageSizeGuess(message)
 }

@@ -3,7 +3,7 @@ import { partitionById } from '../../cluster-map/index.js'
 import type { ClusterView } from '../cluster/cluster-view.js'
 import { absentNames } from '../presence/member-health.js'
 import type { PeerHealth } from '../presence/peer-health.js'
-import type { ReplicaLocations } from '../requests/gateway.js'
+import type { ReplicaLocations } from '../requests/gateway-parts.js'
 import type { PlacementReports } from './placement-reports.js'
 
 /** Tells which nodes have a partition's replicas, according to the cluster map and to the last report of the partition's master (Raft leader). */

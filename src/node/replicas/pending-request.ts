@@ -1,12 +1,13 @@
 import type { Bucket, Generation, MemberId, PeerId, Revision } from '../../base/index.js'
 import { DecodeError } from '../../base/index.js'
-import type { CommandResult, KvFailureCode, WriteOperation } from '../../../protocols/kv/index.js'
+import type { CommandResult, KvFailureCode, LoggedWrite, Query, QueryResult } from '../../../protocols/kv/index.js'
 import { DiskError } from '../../ports/index.js'
 
 /** A replica's answer to a request. `ageMsMax` is an upper bound on how stale the value is, in ms. */
 export type RequestResult =
   | { readonly kind: 'result', readonly result: CommandResult }
-  | { readonly kind: 'value', readonly value: Uint8Array, readonly revision: Revision, readonly ageMsMax: number }
+  | { readonly kind: 'value', readonly value: Uint8Array, readonly revision: Revision, readonly ageMsMax: number, readonly expiresAtMs?: number }
+  | { readonly kind: 'query', readonly result: QueryResult, readonly ageMsMax: number }
   | { readonly kind: 'missing', readonly revision: Revision, readonly ageMsMax: number }
   | { readonly kind: 'failed', readonly code: KvFailureCode, readonly master: MemberId | undefined, readonly reason: string }
 
@@ -20,7 +21,7 @@ export interface PendingWrite {
   readonly sequence: number
   /** The lowest sequence number among the writes of `peer` that were unfinished when `peer` sent this one. */
   readonly floor: number
-  readonly operation: WriteOperation
+  readonly operation: LoggedWrite
   readonly deadlineMs: number
   settle (result: RequestResult): void
 }
@@ -28,10 +29,17 @@ export interface PendingWrite {
 /** One read at a replica. `settle` is called exactly once, with the answer. */
 export interface PendingRead {
   readonly bucket: Bucket
+  /** The key of a plain get. Not used if there is a `query`. */
   readonly key: Uint8Array
+  readonly query?: Query | undefined
+  /** Whether the master has logged its time for this read (`LateReads`). */
+  isTimeLogged?: boolean
   readonly deadlineMs: number
   settle (result: RequestResult): void
 }
+
+/** The `key` of a request that is not about one key. */
+export const NO_KEY = new Uint8Array(0)
 
 export function failed (code: KvFailureCode, reason: string, master?: MemberId): RequestResult {
   return { kind: 'failed', code, master, reason }

@@ -2,9 +2,10 @@ import type { MemberId, PartitionId } from '../../base/index.js'
 import type { NodeHeartbeat, ReplicationMessage } from '../../../protocols/replication/index.js'
 import type { ResultListener } from '../state-machines/kv-machine.js'
 import type { MapListener } from '../state-machines/map-machine.js'
+import type { QueueServices } from './queue-services.js'
 
 /** The node that owns a `ReplicaSet`: it sends the replicas' messages, and reacts to their changes. `NodeParts` implements this interface. */
-export interface ReplicaSetOwner extends ResultListener, MapListener {
+export interface ReplicaSetOwner extends QueueServices, ResultListener, MapListener {
   /**
    * Sends a message to another member, in one frame with the other messages from this pass of the main loop.
    * @param isUrgent see `AddressedMessage.isUrgent`

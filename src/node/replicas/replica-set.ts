@@ -103,7 +103,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     this.#parts = parts
     this.#owner = owner
     this.#options = options
-    this.queues = new RequestQueues(commit, parts.memory, tuning)
+    this.queues = new RequestQueues(owner, commit, parts.memory, tuning)
     this.#schedule = new ReplicaSchedule(this, owner, tuning, random)
     this.#room = new RoomReports(commit, log)
     this.#replicaParts = { replicas: this, owner, liveness: this.#schedule.liveness, windows: this.windows, budget: new LogBudget(tuning, this), commit, log, random }

@@ -1,7 +1,11 @@
 import type { LogIndex } from '../../base/index.js'
 import type { AppliedCommand } from '../../kv/index.js'
+import { withExpiry } from '../../../protocols/kv/index.js'
 import type { KvMachine } from '../state-machines/kv-machine.js'
 import type { LargeWrites } from './large-writes.js'
+import { LateReads } from './late-reads.js'
+import { PartitionClock } from './partition-clock.js'
+import type { QueueServices, ReadMoment } from './queue-services.js'
 import type { Replica } from './replica.js'
 import type { ReplicaListener } from './replica-listener.js'
 import { failed, failUnreadable, MOVED } from './pending-request.js'
@@ -36,6 +40,8 @@ interface PostponedRead {
   readonly appliedIndex: LogIndex | undefined
 }
 
+const LINEARIZABLE: ReadMoment = { isLocal: false, ageMsMax: 0 }
+
 /** The set of all queues of the node. `RequestQueues` implements this interface. */
 export interface RequestQueueOwner {
   /** Whether this node cannot do a master's work at the moment, usually because its disk hangs. */
@@ -43,6 +49,9 @@ export interface RequestQueueOwner {
   /** What is left of this turn's byte budget for reads (`NodeTuning.turnReadBytesMax`). The queues subtract the size of each value they return. */
   readRoomBytes: number
   readonly largeWrites: Pick<LargeWrites, 'admits'>
+  readonly services: QueueServices
+  /** Set by a queue that has taken a read after this turn's reads were submitted. */
+  wantsTurn: boolean
   /** Reports that `queue` has waiting requests. The owner must then handle it in every turn of the main loop until `isBusy` is false. */
   busy (queue: RequestQueue): void
 }
@@ -53,6 +62,8 @@ export interface RequestQueueOwner {
  */
 export class RequestQueue implements ReplicaListener {
   readonly machine: KvMachine
+  readonly clock: PartitionClock
+  readonly #late: LateReads
   #replica: Replica | undefined
   readonly #owner: RequestQueueOwner
   readonly #writes: WriteProposer
@@ -72,7 +83,12 @@ export class RequestQueue implements ReplicaListener {
   constructor (owner: RequestQueueOwner, machine: KvMachine) {
     this.#owner = owner
     this.machine = machine
+    this.clock = new PartitionClock(owner.services.time)
     this.#writes = new WriteProposer(this, owner)
+    this.#late = new LateReads(owner.services, (work) => {
+      this.read(work)
+      owner.wantsTurn = true
+    })
   }
 
   attach (replica: Replica): void {
@@ -140,7 +156,7 @@ export class RequestQueue implements ReplicaListener {
   /** Answers a read from this replica's applied state: immediately, unless this turn's byte budget for reads is used up. */
   readLocal (work: PendingRead, nowMs: number): void {
     if (!this.replica.serves || this.isNew(nowMs)) work.settle(failed('misrouted', NO_STATE))
-    else if (this.#owner.readRoomBytes > 0) this.#answer(work, this.ageMsMax(nowMs))
+    else if (this.#owner.readRoomBytes > 0) this.#answer(work, { isLocal: true, ageMsMax: this.ageMsMax(nowMs) })
     else this.#postpone(work, undefined)
   }
 
@@ -159,7 +175,7 @@ export class RequestQueue implements ReplicaListener {
       if (read === undefined) return
       if (read.work.deadlineMs <= nowMs) read.work.settle(failed('read_timeout', 'too many large values were being read'))
       else if (read.appliedIndex === undefined) this.readLocal(read.work, nowMs)
-      else if (this.replica.group.appliedIndex >= read.appliedIndex) this.#answer(read.work, 0)
+      else if (this.replica.group.appliedIndex >= read.appliedIndex) this.#answer(read.work, LINEARIZABLE)
       else this.#reads.push(read.work)
     }
   }
@@ -235,7 +251,7 @@ export class RequestQueue implements ReplicaListener {
 
   readReady (id: number): void {
     for (const work of this.#takeReads(id)) {
-      if (this.#owner.readRoomBytes > 0) this.#answer(work, 0)
+      if (this.#owner.readRoomBytes > 0) this.#answer(work, LINEARIZABLE)
       else this.#postpone(work, this.replica.group.appliedIndex)
     }
   }
@@ -274,8 +290,26 @@ export class RequestQueue implements ReplicaListener {
     this.mastershipLost()
   }
 
+  /** The time that the master would log now, as far as this node can tell, in ms since 1970. The logged time if it cannot tell. */
+  get timeMs (): number {
+    const loggedMs = this.machine.counts.timeMs
+    return this.clock.timeMs(loggedMs, this.#owner.services.nowMs) ?? loggedMs
+  }
+
+  /** Keeps a linearizable read back if it has met a key that has ended by the clock, but not by the log. @returns whether it did */
+  waitsForTime (work: PendingRead, expiresAtMs: number | undefined): boolean {
+    if (expiresAtMs === undefined || work.isTimeLogged === true || expiresAtMs <= this.machine.counts.timeMs || expiresAtMs > this.timeMs) return false
+    this.#late.add(work)
+    return true
+  }
+
+  /** Charges the values of an answer to this turn's byte budget for reads. */
+  countRead (bytes: number): void {
+    this.#owner.readRoomBytes -= bytes
+  }
+
   /** Answers a read. While it waited for its read index, its key may have moved to another partition. */
-  #answer (work: PendingRead, ageMsMax: number): void {
+  #answer (work: PendingRead, moment: ReadMoment): void {
     if (!this.replica.serves) { // the previous read has found the state to be damaged
       work.settle(failed('misrouted', NO_STATE))
       return
@@ -285,14 +319,20 @@ export class RequestQueue implements ReplicaListener {
       return
     }
     try {
-      const stored = this.machine.read(work.bucket, work.key)
-      if (stored === undefined) work.settle({ kind: 'missing', revision: this.machine.revision, ageMsMax })
-      else {
-        this.#owner.readRoomBytes -= stored.value.length
-        work.settle({ kind: 'value', value: stored.value, revision: stored.revision, ageMsMax })
-      }
+      if (work.query === undefined) this.#get(work, moment)
+      else this.#owner.services.answerQuery(this.machine.partition, work, work.query, moment)
     } catch (error) {
       failUnreadable(work, error, this.replica)
+    }
+  }
+
+  #get (work: PendingRead, { isLocal, ageMsMax }: ReadMoment): void {
+    const stored = this.machine.read(work.bucket, work.key)
+    const expiresAtMs = stored?.expiresAtMs
+    if (stored === undefined || (isLocal && expiresAtMs !== undefined && expiresAtMs <= this.timeMs)) work.settle({ kind: 'missing', revision: this.machine.revision, ageMsMax })
+    else if (isLocal || !this.waitsForTime(work, expiresAtMs)) {
+      this.countRead(stored.value.length)
+      work.settle(withExpiry({ kind: 'value', value: stored.value, revision: stored.revision, ageMsMax }, expiresAtMs))
     }
   }
 }

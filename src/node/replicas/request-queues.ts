@@ -5,6 +5,7 @@ import type { GroupCommit } from '../persistence/group-commit.js'
 import type { KvMachine } from '../state-machines/kv-machine.js'
 import { CommitDelay } from './commit-delay.js'
 import { LargeWrites } from './large-writes.js'
+import type { QueueServices } from './queue-services.js'
 import { RequestQueue } from './request-queue.js'
 import type { RequestQueueOwner } from './request-queue.js'
 
@@ -18,7 +19,11 @@ export class RequestQueues implements RequestQueueOwner {
   /** Whether this node's disk and event loop are fast enough for it to be a master. */
   fitness: Fitness = 'fit'
   readRoomBytes: number
+  wantsTurn = false
+  /** When clients' writes were last proposed here. */
+  lastWriteMs = -Infinity
   readonly largeWrites: LargeWrites
+  readonly services: QueueServices
   readonly #turnReadBytesMax: number
   readonly #commit: GroupCommit
   readonly #delay: CommitDelay
@@ -31,9 +36,10 @@ export class RequestQueues implements RequestQueueOwner {
   /** Whether the last turn (pass of the main loop) used up its byte budget for reads, so that some reads may have been postponed. */
   #wasFull = false
 
-  constructor (commit: GroupCommit, memory: MemoryGauge | undefined, { commitDelayMsMax, turnReadBytesMax }: Pick<NodeTuning, 'commitDelayMsMax' | 'turnReadBytesMax'>) {
+  constructor (services: QueueServices, commit: GroupCommit, memory: MemoryGauge | undefined, { commitDelayMsMax, turnReadBytesMax }: Pick<NodeTuning, 'commitDelayMsMax' | 'turnReadBytesMax'>) {
     this.readRoomBytes = turnReadBytesMax
     this.#turnReadBytesMax = turnReadBytesMax
+    this.services = services
     this.#commit = commit
     this.largeWrites = new LargeWrites(memory)
     this.#delay = new CommitDelay(commitDelayMsMax)
@@ -86,6 +92,7 @@ export class RequestQueues implements RequestQueueOwner {
       const hasWrites = submitsWrites && queue.writesWaiting > 0
       if (hasWrites || queue.readsWaiting > 0) queue.replica.tick(nowMs) // an idle replica's clock is out of date
       if (hasWrites) {
+        this.lastWriteMs = nowMs
         queue.submitWrites(nowMs)
         this.#delay.proposed(queue.replica)
       }
@@ -109,11 +116,13 @@ export class RequestQueues implements RequestQueueOwner {
     }
   }
 
-  /** Called at the end of each turn. @returns whether reads may have been postponed, and need another turn */
+  /** Called at the end of each turn. @returns whether reads may be waiting for another turn */
   endTurn (): boolean {
     this.#wasFull = this.readRoomBytes <= 0
     this.readRoomBytes = this.#turnReadBytesMax
-    return this.#wasFull
+    const wantsTurn = this.#wasFull || this.wantsTurn
+    this.wantsTurn = false
+    return wantsTurn
   }
 
   /** The latest time at which `submit` must be called to release waiting writes, or Infinity if no writes are waiting. */

@@ -1,15 +1,17 @@
-import type { Generation, PeerId } from '../../base/index.js'
+import type { Bucket, Generation, PeerId } from '../../base/index.js'
 import { DecodeError } from '../../base/index.js'
 import type { AppliedCommand } from '../../kv/index.js'
-import { encodeOriginCommands } from '../../../protocols/kv/index.js'
-import type { Command } from '../../../protocols/kv/index.js'
+import { commandSizeGuess, encodeCommandEntry, writeValueBytes } from '../../../protocols/kv/index.js'
+import type { Command, CommandEntry, Transaction } from '../../../protocols/kv/index.js'
 import { DiskError } from '../../ports/index.js'
 import type { KvMachine } from '../state-machines/kv-machine.js'
 import { AwaitedResults } from './awaited-results.js'
 import type { LargeWrites } from './large-writes.js'
 import { failed, failUnreadable, MOVED } from './pending-request.js'
 import type { RequestResult, PendingWrite } from './pending-request.js'
+import type { PartitionClock } from './partition-clock.js'
 import type { Replica } from './replica.js'
+import { needsRoom, needsTime } from './write-needs.js'
 
 /** The maximum number of commands in one log entry. */
 const ENTRY_COMMANDS_MAX = 1024
@@ -23,6 +25,7 @@ const ENTRY_BYTES_MAX = 256 * 1024
 interface ProposingQueue {
   readonly replica: Replica
   readonly machine: KvMachine
+  readonly clock: PartitionClock
 }
 
 /** The limit on large values that all partitions of the node share. */
@@ -31,7 +34,7 @@ interface WriteLimits {
 }
 
 /**
- * Turns clients' writes to one partition into log entries. This is the only place where such entries are built. Writes wait here until `submit`
+ * Turns clients' writes to one partition into log entries. Writes wait here until `submit`
  * proposes them, many in one entry. They then wait in `AwaitedResults` until the entry is applied.
  */
 export class WriteProposer {
@@ -39,6 +42,8 @@ export class WriteProposer {
   readonly #limits: WriteLimits
   #writes: PendingWrite[] = []
   readonly #proposed = new AwaitedResults()
+  /** The index of the newest entry with a write that needs the time. */
+  #timedIndex = 0
 
   constructor (queue: ProposingQueue, limits: WriteLimits) {
     this.#queue = queue
@@ -88,19 +93,29 @@ export class WriteProposer {
     const { hasRoom, needsFullLog } = replica.group
     let bytes = 0
     let used = 0
+    let isTimed = false
     for (const work of this.#writes) {
       if (taken.length === ENTRY_COMMANDS_MAX || bytes >= ENTRY_BYTES_MAX) break
       const known = origins.get(work.peer)
       if (known !== undefined && known.generation !== work.generation) break
       used++
       if (this.#settledEarly(work, hasRoom, needsFullLog)) continue
-      if (work.operation.op === 'set' && !this.#limits.largeWrites.admits(work.operation.value.length, nowMs)) {
+      const command = { sequence: work.sequence, write: work.operation }
+      const { write } = command
+      const storedBytes = write.op === 'transaction' ? this.#storedBytesOf(write.transaction, work.bucket) : 0
+      if (!this.#limits.largeWrites.admits(writeValueBytes(write) + storedBytes, nowMs)) {
         work.settle(failed('overloaded', 'the master is short of memory, and takes only a few large values'))
         continue
       }
-      bytes += work.operation.key.length + (work.operation.op === 'set' ? work.operation.value.length : 0)
+      if (needsTime(write)) {
+        if (this.#stamp(nowMs) === undefined) {
+          work.settle(failed('misrouted', 'the master does not know the time yet: it has heard too few members\' clocks'))
+          continue
+        }
+        isTimed = true
+      }
+      bytes += write.op === 'set' ? write.key.length + write.value.length : write.op === 'delete' ? write.key.length : commandSizeGuess(command) + storedBytes
       taken.push(work)
-      const command = { sequence: work.sequence, write: work.operation }
       if (known === undefined) origins.set(work.peer, { peer: work.peer, generation: work.generation, floor: work.floor, commands: [command] })
       else {
         known.commands.push(command)
@@ -108,7 +123,7 @@ export class WriteProposer {
       }
     }
     if (taken.length > 0) {
-      const proposal = replica.propose('commands', encodeOriginCommands([...origins.values()]))
+      const proposal = replica.propose('commands', this.#encode([...origins.values()], isTimed, nowMs))
       if (proposal.kind === 'refused') {
         if (proposal.reason === 'transferring') {
           this.#writes = [...taken, ...this.#writes.slice(used)]
@@ -125,6 +140,32 @@ export class WriteProposer {
     }
     this.#writes.splice(0, used)
     return true
+  }
+
+  /** An entry carries the time only if one of its writes needs it, or if something in the partition is going to end. */
+  #encode (origins: CommandEntry['origins'], isTimed: boolean, nowMs: number): Buffer {
+    const { replica: { group }, machine } = this.#queue
+    if (isTimed) this.#timedIndex = group.lastIndex + 1
+    const isStamped = machine.counts.expiryBytes > 0 || group.appliedIndex < this.#timedIndex
+    return encodeCommandEntry(isStamped ? { origins, ...this.#stamp(nowMs) } : { origins })
+  }
+
+  #stamp (nowMs: number): ReturnType<PartitionClock['stamp']> {
+    return this.#queue.clock.stamp(this.#queue.machine.counts.timeMs, nowMs)
+  }
+
+  /**
+   * The bytes of the stored values that a transaction returns or writes again. They count towards the size of its entry, so that applying one entry
+   * takes little time and memory even if its operations are short.
+   */
+  #storedBytesOf ({ database, operations }: Transaction, bucket: Bucket): number {
+    let bytes = 0
+    try {
+      for (const { op, key } of operations) if (op === 'get' || op === 'expire' || op === 'persist') bytes += this.#queue.machine.read(bucket, key, database)?.value.length ?? 0
+    } catch (error) {
+      if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error // these two are dealt with when the entry is applied
+    }
+    return bytes
   }
 
   /**
@@ -147,7 +188,7 @@ export class WriteProposer {
       this.#proposed.add(work)
       return true
     }
-    if (work.operation.op === 'set' && !hasRoom) {
+    if (!hasRoom && needsRoom(work.operation)) {
       work.settle(failed('disk_full', 'that of the master, or those of most replicas'))
       return true
     }
@@ -164,7 +205,11 @@ export class WriteProposer {
    */
   #shrinksState ({ bucket, operation }: PendingWrite): boolean {
     try {
-      return operation.op === 'delete' && this.#queue.machine.read(bucket, operation.key) !== undefined
+      const { machine } = this.#queue
+      if (operation.op === 'clear') return machine.keyCount > machine.counts.clearedCount
+      if (operation.op !== 'transaction') return operation.op === 'delete' && machine.read(bucket, operation.key) !== undefined
+      const { database, operations } = operation.transaction
+      return !needsRoom(operation) && operations.some(({ op, key }) => op === 'delete' && machine.read(bucket, key, database) !== undefined)
     } catch (error) {
       if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error
       return false
@@ -177,7 +222,7 @@ export class WriteProposer {
    */
   #failedUnread (work: PendingWrite): boolean {
     try {
-      this.#queue.machine.prepare(work.bucket, work.operation.key)
+      this.#queue.machine.prepare(work.bucket, work.operation)
       return false
     } catch (error) {
       failUnreadable(work, error, this.#queue.replica)

@@ -1,11 +1,21 @@
 import { assert, toRevision } from '../../base/index.js'
 import type { Bucket, Generation, PartitionId, PeerId } from '../../base/index.js'
-import type { CommandResult, Consistency, KvResponseMessage, WriteOperation } from '../../../protocols/kv/index.js'
-import type { AnswerCallback, KvAnswer } from '../../ports/index.js'
+import { querySizeGuess, withExpiry, writeValueBytes } from '../../../protocols/kv/index.js'
+import type { CommandResult, Consistency, LoggedWrite, Query, QueryResult, StoreResult } from '../../../protocols/kv/index.js'
+import type { Failed, KvAnswer } from '../../ports/index.js'
 import type { PendingRead, RequestResult, PendingWrite } from '../replicas/pending-request.js'
 
 /** How long a request waits for a master to be found before it is sent through another node, in ms. Longer than an election takes. */
 const DETOUR_AFTER_MS = 1000
+
+export type CommandAnswer = { readonly kind: 'command', readonly result: StoreResult } | Failed
+export type QueryAnswer<Kind extends Query['kind'] = Query['kind']> =
+  | { readonly kind: 'query', readonly result: QueryResult & { readonly kind: Kind }, readonly ageMsMax: number }
+  | Failed
+export type GatewayAnswer = KvAnswer | CommandAnswer | QueryAnswer
+
+/** What is asked: a `write`, a `query`, or else a plain get of `key`. */
+export type RequestContent = Pick<ClientRequest, 'key' | 'bucket' | 'write' | 'query' | 'consistency'>
 
 /** What a request needs from the gateway, which routes it. */
 export interface RequestOwner {
@@ -23,12 +33,14 @@ export class ClientRequest implements PendingRead, PendingWrite {
   readonly bucket: Bucket
   /** The partition that had the key when the request was last routed. It may change while the request waits, because partitions split and merge. */
   partition: PartitionId
-  readonly write: WriteOperation | undefined
+  readonly write: LoggedWrite | undefined
+  readonly query: Query | undefined
+  isTimeLogged = false
   readonly consistency: Consistency
   readonly deadlineMs: number
   readonly timeoutMs: number
   readonly sequence: number
-  readonly answer: AnswerCallback
+  readonly answer: (answer: GatewayAnswer) => void
   readonly #gateway: RequestOwner
   /** The request is 'idle' while it waits to be routed, 'local' while it waits at a replica here, and 'forwarded' once sent to another node. */
   stage: 'idle' | 'local' | 'forwarded' | 'done' = 'idle'
@@ -68,16 +80,14 @@ export class ClientRequest implements PendingRead, PendingWrite {
   earlier: ClientRequest | undefined
   later: ClientRequest | undefined
 
-  constructor (gateway: RequestOwner, init: {
-    key: Uint8Array, bucket: Bucket, partition: PartitionId, write: WriteOperation | undefined, consistency: Consistency
-    deadlineMs: number, timeoutMs: number, sequence: number, answer: AnswerCallback
-  }) {
+  constructor (gateway: RequestOwner, content: RequestContent, init: Pick<ClientRequest, 'partition' | 'deadlineMs' | 'timeoutMs' | 'sequence' | 'answer'>) {
     this.#gateway = gateway
-    this.key = init.key
-    this.bucket = init.bucket
+    this.key = content.key
+    this.bucket = content.bucket
     this.partition = init.partition
-    this.write = init.write
-    this.consistency = init.consistency
+    this.write = content.write
+    this.query = content.query
+    this.consistency = content.consistency
     this.deadlineMs = init.deadlineMs
     this.timeoutMs = init.timeoutMs
     this.sequence = init.sequence
@@ -97,12 +107,12 @@ export class ClientRequest implements PendingRead, PendingWrite {
     return this.#gateway.floor
   }
 
-  /** Size of the value to be written, or 0 if the request writes no value. */
+  /** Size of the values that the request carries. */
   get bytes (): number {
-    return this.write?.op === 'set' ? this.write.value.length : 0
+    return this.write !== undefined ? writeValueBytes(this.write) : this.query === undefined ? 0 : querySizeGuess(this.query)
   }
 
-  get operation (): WriteOperation {
+  get operation (): LoggedWrite {
     assert(this.write !== undefined, 'a read has no operation')
     return this.write
   }
@@ -113,15 +123,16 @@ export class ClientRequest implements PendingRead, PendingWrite {
 }
 
 /** Converts a replica's answer into the answer for the client. */
-export function toAnswer (result: Exclude<RequestResult, { kind: 'failed' }>, request: ClientRequest): KvAnswer {
+export function toAnswer (result: Exclude<RequestResult, { kind: 'failed' }>, request: ClientRequest): GatewayAnswer {
   switch (result.kind) {
-    case 'value': return { kind: 'value', value: result.value, revision: result.revision, ageMsMax: result.ageMsMax }
+    case 'value': return withExpiry({ kind: 'value', value: result.value, revision: result.revision, ageMsMax: result.ageMsMax }, result.expiresAtMs)
+    case 'query': return result
     case 'missing': return { kind: 'missing', ageMsMax: result.ageMsMax }
     case 'result': return commandAnswer(result.result, request)
   }
 }
 
-function commandAnswer (result: CommandResult, request: ClientRequest): KvAnswer {
+function commandAnswer (result: CommandResult, request: ClientRequest): GatewayAnswer {
   switch (result.kind) {
     case 'set': return { kind: 'set', revision: toRevision(result.revision) }
     case 'delete': return { kind: 'delete', deleted: result.deleted, revision: result.revision }
@@ -130,10 +141,19 @@ function commandAnswer (result: CommandResult, request: ClientRequest): KvAnswer
         kind: 'failed',
         detail: { code: 'write_unknown', reason: `whether write ${request.sequence} of this node was applied is no longer known` }
       }
+    default: return { kind: 'command', result }
   }
 }
 
-/** Whether the kind of a response fits the request: only a write gets a `result`. */
-export function answers ({ kind }: KvResponseMessage, { write }: ClientRequest): boolean {
-  return kind === 'failed' || (kind === 'result') === (write !== undefined)
+/** Whether the kind of a response fits the request. A correct peer sends no other. */
+export function answers (response: RequestResult, { write, query }: ClientRequest): boolean {
+  switch (response.kind) {
+    case 'failed': return true
+    case 'query': return response.result.kind === query?.kind
+    case 'result': {
+      const { kind } = response.result
+      return write !== undefined && (kind === 'expired' || (kind === 'set' || kind === 'delete') === (write.op === 'set' || write.op === 'delete'))
+    }
+    default: return write === undefined && query === undefined
+  }
 }

@@ -3,17 +3,16 @@ import type { Bucket, Generation, KvErrorDetail, PartitionId, PeerId } from '../
 import { partitionAt } from '../../cluster-map/index.js'
 import type { AppliedCommand } from '../../kv/index.js'
 import { bucketOf } from '../../placement/index.js'
-import type { Consistency, KvRequestMessage, KvResponseMessage, WriteOperation } from '../../../protocols/kv/index.js'
-import type { AnswerCallback, KvAnswer, TransportReader } from '../../ports/index.js'
-import type { ClusterView } from '../cluster/cluster-view.js'
-import type { Outbox } from '../connections/outbox.js'
-import type { ReplicaSet } from '../replicas/replica-set.js'
+import type { Consistency, KvRequestMessage, KvResponseMessage, LoggedWrite, Query, WriteOperation } from '../../../protocols/kv/index.js'
+import type { AnswerCallback, StoreOptions } from '../../ports/index.js'
 import { answers, ClientRequest, toAnswer } from './client-request.js'
-import type { RequestOwner } from './client-request.js'
+import type { CommandAnswer, GatewayAnswer, QueryAnswer, RequestContent, RequestOwner } from './client-request.js'
 import { Deadlines } from './deadlines.js'
 import { ForwardedRequests } from './forwarded-requests.js'
+import type { GatewayOptions, GatewayParts } from './gateway-parts.js'
 import { SequenceWindow } from './sequence-window.js'
 import { UnroutedRequests } from './unrouted-requests.js'
+import { NO_KEY } from '../replicas/pending-request.js'
 import type { RequestResult } from '../replicas/pending-request.js'
 
 /** How long a refused request waits before it is routed again, in ms, if the refusal named no other node to try. */
@@ -34,33 +33,6 @@ const DETOUR_EVERY_MS = 1000
 const UNREACHED_MAX = 1024
 /** Milliseconds between two checks for requests that were forwarded to a node that is no longer the master. */
 const CHECK_EVERY_MS = 100
-
-/** Tells which nodes have a partition's replicas. `ReplicaDirectory` implements this interface. */
-export interface ReplicaLocations {
-  /** The peers that may have a replica, preferred master first, without this node. */
-  peersOf (partition: PartitionId): readonly PeerId[]
-  /** Names of the members that have a replica of the partition, and that cannot be reached. */
-  absentNamesOf (partition: PartitionId): readonly string[]
-}
-
-/** The parts of the node that are needed to route requests. */
-export interface GatewayParts {
-  readonly cluster: Pick<ClusterView, 'map' | 'epoch' | 'peerOf'>
-  /** The replicas on this node. */
-  readonly replicas: Pick<ReplicaSet, 'queueAt'>
-  /** The replicas on other nodes. */
-  readonly locations: ReplicaLocations
-  readonly transport: Pick<TransportReader, 'isConnected' | 'arrivedValueBytes'>
-  readonly outbox: Outbox
-}
-
-/** The identity of this process, and how many requests of its clients may wait at once. */
-export interface GatewayOptions {
-  readonly self: PeerId
-  readonly generation: Generation
-  readonly requestsMax: number
-  readonly unroutedBytesMax: number
-}
 
 /**
  * Each time a node starts (a new generation), it uses a different range of request ids, so that it ignores answers to requests from before the
@@ -137,7 +109,7 @@ export class Gateway implements RequestOwner {
     return Math.min(this.#deadlines.nextMs, this.#unrouted.nextDeadlineMs, this.#forwarded.size > 0 ? this.#checkAtMs : Infinity)
   }
 
-  /** Whether a request has failed at one replica and can be routed again immediately. */
+  /** Whether a request came, or failed at one replica, after this turn's requests were routed. */
   get wantsTurn (): boolean {
     return this.#rerouted
   }
@@ -158,15 +130,29 @@ export class Gateway implements RequestOwner {
   }
 
   get (key: Uint8Array, options: { readonly consistency: Consistency, readonly timeoutMs: number }, answer: AnswerCallback, nowMs: number): void {
-    this.#admit(key, undefined, options.consistency, options.timeoutMs, answer, nowMs)
+    this.#admit({ key, bucket: bucketOf(key), write: undefined, query: undefined, consistency: options.consistency }, options.timeoutMs, answer, nowMs)
   }
 
   write (operation: WriteOperation, options: { readonly timeoutMs: number }, answer: AnswerCallback, nowMs: number): void {
-    this.#admit(operation.key, operation, 'linearizable', options.timeoutMs, answer, nowMs)
+    this.#admit({ key: NO_KEY, bucket: bucketOf(operation.key), write: operation, query: undefined, consistency: 'linearizable' }, options.timeoutMs, answer, nowMs)
   }
 
-  #admit (key: Uint8Array, write: WriteOperation | undefined, consistency: Consistency, timeoutMs: number, answer: AnswerCallback, nowMs: number): void {
-    const bucket = bucketOf(key)
+  /** Logs a command of level 2 in the partition that has `bucket`. May be called at any point of a turn. */
+  command (bucket: Bucket, write: Exclude<LoggedWrite, WriteOperation>, options: { readonly timeoutMs: number }, answer: (answer: CommandAnswer) => void, nowMs: number): void {
+    this.#admit({ key: NO_KEY, bucket, write, query: undefined, consistency: 'linearizable' }, options.timeoutMs, answer, nowMs)
+    this.#rerouted = true
+  }
+
+  /** Has a replica of the partition that has `bucket` answer a query. May be called at any point of a turn. */
+  query<Asked extends Query> (bucket: Bucket, query: Asked, options: StoreOptions, answer: (answer: QueryAnswer<Asked['kind']>) => void, nowMs: number): void {
+    this.#admit({ key: NO_KEY, bucket, write: undefined, query, consistency: options.consistency ?? 'linearizable' }, options.timeoutMs, answer, nowMs)
+    this.#rerouted = true
+  }
+
+  /** @param tell is only called with a failure, or with the kind of answer that fits the request (`answers`) */
+  #admit (content: RequestContent, timeoutMs: number, tell: (answer: never) => void, nowMs: number): void {
+    const answer = tell as (answer: GatewayAnswer) => void
+    const { bucket, write } = content
     const partition = this.#partitionAt(bucket)
     const refusal = this.#refusal(partition)
     if (refusal !== undefined) {
@@ -181,7 +167,7 @@ export class Gateway implements RequestOwner {
     }
     const deadlineMs = nowMs + timeoutMs
     const sequence = write === undefined ? 0 : this.#writes.next
-    const request = new ClientRequest(this, { key, bucket, partition, write, consistency, deadlineMs, timeoutMs, sequence, answer })
+    const request = new ClientRequest(this, content, { partition, deadlineMs, timeoutMs, sequence, answer })
     if (write !== undefined) this.#writes.open(request)
     this.#waiting++
     this.#deadlines.add(request)
@@ -306,10 +292,11 @@ export class Gateway implements RequestOwner {
     return true
   }
 
-  /** Both object literals repeat the common fields, because V8 takes 4 µs to copy a shared object with `...` and add fields to the copy. */
-  #messageFor ({ id, partition, deadlineMs, key, write, consistency, sequence, isDetour }: ClientRequest, nowMs: number): KvRequestMessage {
+  /** The object literals repeat the common fields, because V8 takes 4 µs to copy a shared object with `...` and add fields to the copy. */
+  #messageFor ({ id, partition, deadlineMs, key, bucket, query, write, consistency, sequence, isDetour }: ClientRequest, nowMs: number): KvRequestMessage {
     const { epoch } = this.#parts.cluster
     const timeoutMs = Math.max(1, Math.ceil(deadlineMs - nowMs))
+    if (query !== undefined) return { id, partition, epoch, timeoutMs, op: 'query', bucket, query, consistency }
     if (write === undefined) return { id, partition, epoch, timeoutMs, op: 'get', key, consistency }
     return { id, partition, epoch, timeoutMs, op: 'write', generation: this.generation, floor: this.floor, command: { sequence, write }, origin: isDetour ? this.self : undefined }
   }
@@ -431,7 +418,7 @@ export class Gateway implements RequestOwner {
   /** This node's own replica has applied a write of one of this node's clients. The result is the same as the one that the master would send. */
   applied (result: AppliedCommand): void {
     const request = this.#writes.find(result.sequence)
-    if (request === undefined || request.stage === 'done' || result.result.kind === 'misrouted') return
+    if (request === undefined || request.stage === 'done' || result.result.kind === 'misrouted' || !answers({ kind: 'result', result: result.result }, request)) return
     this.#finish(request, toAnswer({ kind: 'result', result: result.result }, request))
   }
 
@@ -477,7 +464,7 @@ export class Gateway implements RequestOwner {
     return { code: 'no_quorum', partition, reason: absent.length === 0 ? reason : `${reason}, and ${absent.join(', ')} cannot be reached` }
   }
 
-  #finish (request: ClientRequest, answer: KvAnswer): void {
+  #finish (request: ClientRequest, answer: GatewayAnswer): void {
     if (request.stage === 'forwarded') this.#forwarded.delete(request)
     request.stage = 'done'
     this.#deadlines.remove(request)

@@ -1,6 +1,8 @@
 import { assert } from '../../base/index.js'
-import type { PeerId } from '../../base/index.js'
+import type { Bucket, PeerId } from '../../base/index.js'
+import { transactionBucket, writeBucket } from '../../kv/index.js'
 import { bucketOf } from '../../placement/index.js'
+import { COMMAND_LEVEL, isReadOnly } from '../../../protocols/kv/index.js'
 import type { KvRequestMessage, KvResponseMessage } from '../../../protocols/kv/index.js'
 import type { Turn } from '../../ports/index.js'
 import type { Cluster } from '../cluster/cluster.js'
@@ -9,12 +11,12 @@ import type { RequestLimits } from '../connections/request-limits.js'
 import type { Gateway } from './gateway.js'
 import { RelayedWrites } from './relayed-writes.js'
 import type { ReplicaSet } from '../replicas/replica-set.js'
-import { failed } from '../replicas/pending-request.js'
+import { failed, NO_KEY } from '../replicas/pending-request.js'
 import type { PendingRead, RequestResult, PendingWrite } from '../replicas/pending-request.js'
 
 /** The parts of the node that `ReceivedRequests` needs. */
 export interface ReceivedRequestsParts {
-  readonly cluster: Pick<Cluster, 'peerOf' | 'compare' | 'isMember'>
+  readonly cluster: Pick<Cluster, 'peerOf' | 'compare' | 'isMember' | 'level'>
   readonly replicas: Pick<ReplicaSet, 'queueAt'>
   readonly gateway: Pick<Gateway, 'nextId'>
   readonly outbox: Outbox
@@ -72,12 +74,16 @@ export class ReceivedRequests {
       settle(failed('overloaded', `${this.#waiting} forwarded requests are waiting`))
       return
     }
-    const key = request.op === 'get' ? request.key : request.command.write.key
-    const bucket = bucketOf(key)
+    const bucket = requestBucket(request)
+    if (bucket === undefined) {
+      settle(failed('misrouted', 'no partition takes this transaction'))
+      return
+    }
+    const isTooNew = !isPlain(request) && this.#parts.cluster.level < COMMAND_LEVEL.transactions
     const queue = this.#parts.replicas.queueAt(bucket)
-    if (queue === undefined) {
+    if (queue === undefined || isTooNew) {
       if (this.#parts.mapComparisons.allows(from, nowMs)) this.#parts.cluster.compare(from, request.epoch) // one of the two nodes has an old map
-      settle(failed('misrouted', 'this node holds no replica of the partition'))
+      settle(failed('misrouted', isTooNew ? 'this node has not heard yet that all members know such requests' : 'this node holds no replica of the partition'))
       return
     }
     const deadlineMs = nowMs + request.timeoutMs
@@ -106,12 +112,25 @@ export class ReceivedRequests {
       queue.write(work)
       return
     }
-    const work: PendingRead = { bucket, key, deadlineMs, settle }
+    const work: PendingRead = request.op === 'get' ? { bucket, key: request.key, query: undefined, deadlineMs, settle } : { bucket, key: NO_KEY, query: request.query, deadlineMs, settle }
     if (request.consistency === 'local') queue.readLocal(work, nowMs)
     else if (queue.sendsReadsToMaster(nowMs)) settle(failed('not_master', 'this replica does not keep up', queue.replica.master))
     else queue.read(work)
   }
 }
+
+/** The bucket that a request is about. Undefined for a transaction that no correct node sends: its keys lie apart, or it is a query but writes. */
+function requestBucket (request: KvRequestMessage): Bucket | undefined {
+  if (request.op === 'get') return bucketOf(request.key)
+  if (request.op === 'write') return writeBucket(request.command.write, bucketOf)
+  const { query } = request
+  if (query.kind !== 'transaction') return request.bucket
+  return isReadOnly(query.transaction) ? transactionBucket(query.transaction, bucketOf) : undefined
+}
+
+/** Whether members of every level know the request. */
+const isPlain = (request: KvRequestMessage): boolean =>
+  request.op === 'get' || (request.op === 'write' && (request.command.write.op === 'set' || request.command.write.op === 'delete'))
 
 function toResponse (id: number, result: RequestResult): KvResponseMessage {
   return { id, ...result }

@@ -51,7 +51,7 @@ export async function * snapshotFrames (
     const header: SnapshotHeader = {
       ...from, lastIndex: state.appliedIndex, lastTerm: state.appliedTerm, revision: state.revision, keyCount: state.keyCount,
       configuration: configurationAt(state.appliedIndex),
-      slice: slice === undefined ? undefined : { range: slice.range, sizeBytes: slice.sizeBytes, sealed: slice.sealed, mapEpoch: slice.mapEpoch }
+      slice: slice === undefined ? undefined : { range: slice.range, sizeBytes: slice.sizeBytes, sealed: slice.sealed, mapEpoch: slice.mapEpoch, ...slice.catalog && { catalog: slice.catalog } }
     }
     yield encodeSnapshotFrame({ kind: 'header', header })
     let recordCount = 0

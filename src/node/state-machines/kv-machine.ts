@@ -1,13 +1,13 @@
 import { assert, DecodeError, emptySlice, toBucket, toLogIndex, toRevision, unreachable } from '../../base/index.js'
 import type { Bucket, BucketRange, Epoch, Generation, Logger, LogIndex, PartitionId, PeerId, Revision, Slice } from '../../base/index.js'
-import { decodeSession, encodeSession, KvState } from '../../kv/index.js'
-import type { AppliedCommand, ValueOverlay, Session, StoredValue, UnflushedWrite } from '../../kv/index.js'
+import { decodeSession, encodeSession, hasEnded, idempotencyRecordKey, isValueRecord, KvState, placeOf, RECORD_OVERHEAD_BYTES, recordText } from '../../kv/index.js'
+import type { AppliedCommand, Counts, Evaluation, KvChange, ValueOverlay, Session, StoredValue, UnflushedWrite } from '../../kv/index.js'
 import {
   decodeReplicaState, decodeValueRecord, encodeReplicaState, encodeValueRecord, isDataKey, parseDataKey, parseMetaKey, replicaStateKey, sessionKey, verifiedPayload, withChecksum
 } from '../../disk-format/index.js'
 import { bucketOf } from '../../placement/index.js'
-import { decodeOriginCommands, decodeSliceCommand } from '../../../protocols/kv/index.js'
-import type { CommandResult, OriginCommands, SliceCommand } from '../../../protocols/kv/index.js'
+import { decodeCommandEntry, decodeSliceCommand } from '../../../protocols/kv/index.js'
+import type { CommandEntry, CommandResult, LoggedWrite, SliceCommand, Transaction } from '../../../protocols/kv/index.js'
 import type { LogEntry } from '../../../protocols/replication/index.js'
 import type { SnapshotHeader } from '../../../protocols/snapshot/index.js'
 import type { BucketSides } from '../persistence/bucket-sides.js'
@@ -22,15 +22,14 @@ import type { DiskReader } from '../../ports/index.js'
  */
 const UNSTORED_KEYS_MAX = 4096
 
-/** Bytes that a stored value takes in addition to the client's key and value: hash bucket, revision and checksum, and the database's overhead. */
-const ENTRY_OVERHEAD_BYTES = 32
-
 export type SplitCommand = SliceCommand & { readonly kind: 'split' }
 export type AbsorbCommand = SliceCommand & { readonly kind: 'absorb' }
 
 export interface ResultListener {
   /** Called with the result of every applied command, whichever node the command came from. */
   applied (partition: PartitionId, result: AppliedCommand): void
+  /** Asked before each entry with commands. If it returns a function, that gets the entry's changes, if there are any, once the entry is applied. */
+  changeListener? (machine: KvMachine): ((changes: readonly KvChange[]) => void) | undefined
 }
 
 /** The other partitions on this node, which have to change when this one is split or merged. `SplitAndMerge` implements it. */
@@ -91,6 +90,9 @@ export class KvMachine implements Machine {
     return known === undefined ? this.#stored(bucket, key) : known.value
   }
 
+  /** For each bucket, the earliest expiry that was written since the map was last emptied. `Reaper` empties it. */
+  readonly newExpiries = new Map<Bucket, number>()
+
   /**
    * Set while the rest of this replica's log is applied in a recovery, which restores a lost partition from a surviving copy. A split or merge that
    * cannot be carried out on this node is then skipped. Without this flag, the replica would give up its state and wait for a snapshot, which no
@@ -138,7 +140,13 @@ export class KvMachine implements Machine {
 
   /** Approximate bytes of the partition's values on the disk, plus the part of a snapshot that has arrived. */
   get storedBytes (): number {
-    return this.#state.slice.sizeBytes + this.#state.keyCount * ENTRY_OVERHEAD_BYTES + (this.#arriving?.bytes ?? 0)
+    const { sizeBytes, keyCount, expiryBytes, idempotencyBytes } = this.counts
+    return sizeBytes + keyCount * RECORD_OVERHEAD_BYTES + expiryBytes + idempotencyBytes + (this.#arriving?.bytes ?? 0)
+  }
+
+  /** The logged time, and the generations and counts of databases. For reading only. */
+  get counts (): Counts {
+    return this.#state.counts
   }
 
   /** The peers that have a session here. */
@@ -164,20 +172,41 @@ export class KvMachine implements Machine {
     return this.#state.owns(bucket)
   }
 
-  /** The newest applied value. @throws {DiskError | DecodeError} if it cannot be read */
-  read (bucket: Bucket, key: Uint8Array): StoredValue | undefined {
-    const { overlay } = this.#parts
-    const known = overlay.get(key)
+  /** The newest applied value of a key, unless it has ended by the logged time. @throws {DiskError | DecodeError} if it cannot be read */
+  read (bucket: Bucket, key: Uint8Array, database = 0): StoredValue | undefined {
+    const { record, text } = placeOf(this.counts, bucket, database, key)
+    const known = this.#parts.overlay.get(record, text)
+    if (known !== undefined) return this.#unlessEnded(known.value)
+    const stored = this.#stored(bucket, record)
+    if (stored !== undefined) this.#parts.overlay.found(record, stored, text)
+    return this.#unlessEnded(stored)
+  }
+
+  #unlessEnded (stored: StoredValue | undefined): StoredValue | undefined {
+    return stored === undefined || hasEnded(stored, this.counts.timeMs) ? undefined : stored
+  }
+
+  /** Reads a record, and keeps it in memory for the next reader, even if it is missing. @throws {DiskError | DecodeError} */
+  readonly readRecord = (bucket: Bucket, record: Uint8Array, text = recordText(bucket, record)): StoredValue | undefined => {
+    const known = this.#parts.overlay.get(record, text)
     if (known !== undefined) return known.value
-    const stored = this.#stored(bucket, key)
-    if (stored !== undefined) overlay.found(key, stored)
+    const stored = this.#stored(bucket, record)
+    this.#parts.overlay.found(record, stored, text)
     return stored
   }
 
-  /** Reads the old value into memory before a write of this key is applied. @throws {DiskError | DecodeError} if it cannot be read */
-  prepare (bucket: Bucket, key: Uint8Array): void {
-    const { overlay } = this.#parts
-    if (overlay.get(key) === undefined) overlay.found(key, this.#stored(bucket, key))
+  /** See `KvState.evaluate`. @throws {DiskError | DecodeError} */
+  evaluate (transaction: Transaction, bucket: Bucket, timeMs?: number): Evaluation {
+    return this.#state.evaluate(transaction, bucket, this.readRecord, timeMs)
+  }
+
+  /** Reads the records into memory that a write will need when it is applied. @throws {DiskError | DecodeError} if one cannot be read */
+  prepare (bucket: Bucket, write: LoggedWrite): void {
+    if (write.op === 'set' || write.op === 'delete') this.readRecord(bucket, placeOf(this.counts, bucket, 0, write.key).record)
+    if (write.op !== 'transaction') return
+    const { database, checks, operations, idempotencyKey } = write.transaction
+    for (const { key } of [...checks, ...operations]) this.readRecord(bucket, placeOf(this.counts, bucket, database, key).record)
+    if (idempotencyKey !== undefined) this.readRecord(bucket, idempotencyRecordKey(database, idempotencyKey))
   }
 
   #stored (bucket: Bucket, key: Uint8Array): StoredValue | undefined {
@@ -195,8 +224,8 @@ export class KvMachine implements Machine {
   apply (entry: LogEntry): boolean {
     switch (entry.kind) {
       case 'commands': {
-        const origins = this.#decoded(entry, decodeOriginCommands)
-        if (origins !== undefined) this.#applyCommands(origins)
+        const commands = this.#decoded(entry, decodeCommandEntry)
+        if (commands !== undefined) this.#applyCommands(commands)
         return true
       }
       case 'slice': {
@@ -222,14 +251,18 @@ export class KvMachine implements Machine {
   }
 
   /** Applies clients' commands. This is the only place that sees every change of a key. */
-  #applyCommands (origins: readonly OriginCommands[]): void {
-    const applied = this.#state.apply(origins, this.#read)
+  #applyCommands (commands: CommandEntry): void {
+    const listener = this.#parts.results.changeListener?.(this)
+    const applied = this.#state.apply(commands, this.#read, listener !== undefined)
     const { overlay } = this.#parts
     for (const write of applied.writes) {
       const unstored = overlay.put(write)
       if (unstored !== undefined) this.#unstored.push(unstored)
       this.#unstoredBytes += write.key.length + (write.value?.value.length ?? 0)
+      const expiresAtMs = write.value?.expiresAtMs
+      if (expiresAtMs !== undefined && expiresAtMs < (this.newExpiries.get(write.bucket) ?? Infinity)) this.newExpiries.set(write.bucket, expiresAtMs)
     }
+    if (applied.changes !== undefined && applied.changes.length > 0) listener?.(applied.changes)
     for (const peer of applied.changedSessions) this.#changedSessions.add(peer)
     for (const result of applied.results) this.#parts.results.applied(this.partition, result)
   }
@@ -344,7 +377,7 @@ export class KvMachine implements Machine {
     for (const { bucket, key, value } of this.#unstored) {
       const storageKey = sides.dataKey(bucket, key)
       if (value === undefined) commit.delete(storageKey)
-      else commit.put(storageKey, encodeValueRecord(storageKey, value.revision, value.value))
+      else commit.put(storageKey, encodeValueRecord(storageKey, value.revision, value.value, value.expiresAtMs))
     }
     if (this.#unstored.length > 0) overlay.store(this.#unstored, commit.gathering)
     this.#unstored = []
@@ -400,11 +433,12 @@ export class KvMachine implements Machine {
     const arriving = this.#arriving
     assert(arriving !== undefined, 'the records of a snapshot follow its header')
     if (isDataKey(key)) {
-      const at = parseDataKey(key).bucket - this.slice.range.first
+      const { bucket, key: record } = parseDataKey(key)
+      const at = bucket - this.counts.first
       const count = arriving.keyCounts[at]
       if (count === undefined) throw this.#foreign()
       decodeValueRecord(key, value)
-      arriving.keyCounts[at] = count + 1
+      if (isValueRecord(record)) arriving.keyCounts[at] = count + 1
       arriving.bytes += key.length + value.length
       return
     }

@@ -1,0 +1,76 @@
+import { DecodeError, type Reader, type Writer } from './binary.js'
+import { BUCKET_COUNT, toBucket, type Bucket, type BucketRange } from './ids.js'
+
+/** What one bucket holds of one database. */
+export interface DatabaseCounts {
+  readonly bucket: Bucket
+  readonly database: number
+  /** How often the database was cleared here. The keys of each generation have records of their own. */
+  readonly generation: number
+  /** The keys of this generation, and the bytes of these keys and their values. */
+  readonly keyCount: number
+  readonly sizeBytes: number
+  /** The same for the keys of older generations that are still on the disk. */
+  readonly clearedCount: number
+  readonly clearedBytes: number
+}
+
+/** The bytes of one bucket's records that hold no client's key. */
+export interface BucketCounts {
+  readonly bucket: Bucket
+  /** The order of keys by expiry. It is 0 exactly if nothing in the bucket is going to end. */
+  readonly expiryBytes: number
+  readonly idempotencyBytes: number
+}
+
+/**
+ * A partition's logged time, and the counts of everything beyond plain keys. Both lists are sorted by bucket, and leave out what is all 0. Generation 0
+ * of database 0 has no entry: its keys are what the other entries leave of the partition's keys.
+ */
+export interface Catalog {
+  /** In ms since 1970. */
+  readonly timeMs: number
+  readonly databases: readonly DatabaseCounts[]
+  readonly buckets: readonly BucketCounts[]
+}
+
+/** Writes a catalog as a run of varints, because there may be 66,560 entries. */
+export function writeCatalog (writer: Writer, field: number, { timeMs, databases, buckets }: Catalog): void {
+  const mark = writer.begin(field)
+  writer.varint(timeMs).varint(databases.length)
+  for (const each of databases) {
+    writer.varint(each.bucket).varint(each.database).varint(each.generation).varint(each.keyCount).varint(each.sizeBytes).varint(each.clearedCount).varint(each.clearedBytes)
+  }
+  for (const each of buckets) writer.varint(each.bucket).varint(each.expiryBytes).varint(each.idempotencyBytes)
+  writer.end(mark)
+}
+
+/** @throws {DecodeError} */
+export function readCatalog (reader: Reader): Catalog {
+  const upTo = (max: number): number => {
+    const number = reader.varint()
+    if (number > max) throw new DecodeError(`${number} in a catalog, where at most ${max} is allowed`)
+    return number
+  }
+  const timeMs = upTo(2 ** 47 - 1)
+  const databases: DatabaseCounts[] = []
+  for (let left = upTo(BUCKET_COUNT + 0xffff); left > 0; left--) {
+    databases.push({
+      bucket: toBucket(upTo(BUCKET_COUNT - 1)), database: upTo(0xffff), generation: upTo(2 ** 47),
+      keyCount: reader.varint(), sizeBytes: reader.varint(), clearedCount: reader.varint(), clearedBytes: reader.varint()
+    })
+  }
+  const buckets: BucketCounts[] = []
+  while (reader.remaining > 0) {
+    if (buckets.length === BUCKET_COUNT) throw new DecodeError('a catalog with more entries than there are buckets')
+    buckets.push({ bucket: toBucket(upTo(BUCKET_COUNT - 1)), expiryBytes: reader.varint(), idempotencyBytes: reader.varint() })
+  }
+  return { timeMs, databases, buckets }
+}
+
+/** @throws {DecodeError} if the catalog counts something outside these buckets */
+export function checkCatalog ({ databases, buckets }: Catalog, { first, last }: BucketRange): void {
+  for (const { bucket } of [...databases, ...buckets]) {
+    if (bucket < first || bucket > last) throw new DecodeError(`the catalog of buckets ${first} to ${last} counts bucket ${bucket}`)
+  }
+}

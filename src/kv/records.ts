@@ -1,0 +1,88 @@
+import { toRevision } from '../base/index.js'
+import type { Bucket } from '../base/index.js'
+import type { Counts } from './counts.js'
+import { expiryRecordKey, recordText, valueRecordKey } from './record-keys.js'
+import type { KvWrite, StoredValue, ValueReader } from './types.js'
+
+/** Where a client's key is stored. */
+export interface Place {
+  readonly bucket: Bucket
+  readonly database: number
+  readonly generation: number
+  readonly key: Uint8Array
+  /** The record's key, and `recordText` of it. */
+  readonly record: Uint8Array
+  readonly text: string
+}
+
+/** Bytes that a record takes beyond its key and value: bucket, revision, checksum, and the database's overhead. */
+export const RECORD_OVERHEAD_BYTES = 32
+
+/** Where a key is read and written at present. */
+export function placeOf (counts: Counts, bucket: Bucket, database: number, key: Uint8Array): Place {
+  const generation = counts.generation(bucket, database)
+  const record = valueRecordKey(database, generation, key)
+  return { bucket, database, generation, key, record, text: recordText(bucket, record) }
+}
+
+/** Whether a key is gone at this time, although its record may still be there. */
+export const hasEnded = ({ expiresAtMs }: StoredValue, timeMs: number): boolean => expiresAtMs !== undefined && expiresAtMs <= timeMs
+
+/**
+ * The records of a partition while one log entry is applied. Reads see the entry's earlier writes. Every write goes through this class, which keeps
+ * the counts and the order by expiry in step with it.
+ */
+export class Records {
+  readonly writes: KvWrite[] = []
+  readonly #counts: Counts
+  readonly #read: ValueReader
+  /** The newest of `writes` for each record. They are entered only when something is read. */
+  readonly #written = new Map<string, StoredValue | undefined>()
+  #enteredCount = 0
+
+  /** @param read reads records as they were before the entry */
+  constructor (counts: Counts, read: ValueReader) {
+    this.#counts = counts
+    this.#read = read
+  }
+
+  /** The newest value of a record, even if it has ended. */
+  readonly read: ValueReader = (bucket, record, text) => {
+    for (; this.#enteredCount < this.writes.length; this.#enteredCount++) {
+      const write = this.writes[this.#enteredCount] as KvWrite
+      this.#written.set(write.text, write.value)
+    }
+    return this.#written.has(text) ? this.#written.get(text) : this.#read(bucket, record, text)
+  }
+
+  /** Writes or deletes a client's key. @param before what `read` returns for it */
+  replace ({ bucket, database, generation, key, record, text }: Place, before: StoredValue | undefined, after: StoredValue | undefined): void {
+    const keys = (after === undefined ? 0 : 1) - (before === undefined ? 0 : 1)
+    this.#counts.count(bucket, database, generation, keys, keys * key.length + (after?.value.length ?? 0) - (before?.value.length ?? 0))
+    this.#write(bucket, record, text, before, after)
+  }
+
+  /** Writes or deletes the record of an idempotency key. */
+  replaceIdempotency (bucket: Bucket, record: Uint8Array, before: StoredValue | undefined, after: StoredValue | undefined): void {
+    const sizeOf = (stored: StoredValue | undefined): number => stored === undefined ? 0 : RECORD_OVERHEAD_BYTES + record.length + stored.value.length
+    this.#counts.countOthers(bucket, 0, sizeOf(after) - sizeOf(before))
+    this.#write(bucket, record, recordText(bucket, record), before, after)
+  }
+
+  #write (bucket: Bucket, record: Uint8Array, text: string, before: StoredValue | undefined, after: StoredValue | undefined): void {
+    this.writes.push({ bucket, key: record, text, value: after })
+    if (before?.expiresAtMs === undefined && after?.expiresAtMs === undefined) return
+    // The new entry comes first, so that the bucket's count does not pass through 0 when a key is renewed.
+    if (after?.expiresAtMs !== undefined) {
+      const size = Buffer.allocUnsafe(4)
+      size.writeUInt32BE(after.value.length)
+      this.#order(bucket, expiryRecordKey(after.expiresAtMs, record), { value: size, revision: toRevision(0) }, before?.expiresAtMs !== after.expiresAtMs)
+    }
+    if (before?.expiresAtMs !== undefined && before.expiresAtMs !== after?.expiresAtMs) this.#order(bucket, expiryRecordKey(before.expiresAtMs, record), undefined, true)
+  }
+
+  #order (bucket: Bucket, key: Uint8Array, value: StoredValue | undefined, isCounted: boolean): void {
+    this.writes.push({ bucket, key, text: recordText(bucket, key), value })
+    if (isCounted) this.#counts.countOthers(bucket, (value === undefined ? -1 : 1) * (RECORD_OVERHEAD_BYTES + key.length), 0)
+  }
+}

@@ -1,0 +1,159 @@
+import { DecodeError } from '../../base/index.js'
+import { encodeCommandEntry, ENTRY_REMOVAL_COUNT_MAX } from '../../../protocols/kv/index.js'
+import type { Removal } from '../../../protocols/kv/index.js'
+import { DiskError } from '../../ports/index.js'
+import type { Turn } from '../../ports/index.js'
+import type { BucketResult, RangeOutcome, RangeReader } from '../persistence/range-reader.js'
+import type { RequestQueue } from '../replicas/request-queue.js'
+import type { RequestQueues } from '../replicas/request-queues.js'
+import { DeadRecords } from './dead-records.js'
+import type { Round } from './dead-records.js'
+
+/** How often a master looks whether something has ended, in ms. */
+const LOOK_EVERY_MS = 1000
+/** While there is something to remove, rounds begin this many ms apart at the least. */
+const STEP_EVERY_MS = 10
+/** How many of a node's partitions have a round under way at once. */
+const ROUNDS_MAX = 8
+/** How many records all rounds under way may remove while clients write. Each replica has to apply them before the writes that follow. */
+const BUSY_REMOVALS_MAX = 128
+/** Clients count as writing for this many ms after their last write. */
+const QUIET_AFTER_MS = 1000
+/** If a partition has not caught up for this many ms, clients create dead records faster than they are removed. Removals then stop giving way. */
+const PATIENCE_MS = 5 * 60_000
+
+/** A partition with this node as its master, in which something is going to end or was cleared. */
+interface Job {
+  readonly queue: RequestQueue
+  readonly term: number
+  readonly sliceVersion: number
+  readonly dead: DeadRecords
+  isReading: boolean
+  /** The index of the job's newest entry. The next round begins once it is applied. */
+  lastIndex: number
+  /** When the job was last found to have something to remove, after a time without. */
+  activeSinceMs: number
+}
+
+export interface ReaperParts {
+  readonly queues: Pick<RequestQueues, 'all' | 'lastWriteMs'>
+  readonly ranges: Pick<RangeReader, 'read'>
+  readonly turn: Pick<Turn, 'nowMs'>
+}
+
+/**
+ * Ends keys and removes them from the disks, in the partitions that this node is the master of. Once a second it logs the time wherever something is
+ * due, which makes those keys invisible all at once. Then it logs their names, round by round, and also those of cleared databases' keys.
+ */
+export class Reaper {
+  readonly #parts: ReaperParts
+  #jobs = new Map<RequestQueue, Job>()
+  /** The jobs that may have something to remove, in the order in which they get their next round. */
+  readonly #active = new Set<Job>()
+  #lookAtMs = 0
+  #stepAtMs = 0
+
+  constructor (parts: ReaperParts) {
+    this.#parts = parts
+  }
+
+  /** Without jobs, the turns that membership and heartbeats cause are enough to notice a new one. */
+  get nextDeadlineMs (): number {
+    if (this.#jobs.size === 0) return Infinity
+    return this.#active.size === 0 ? this.#lookAtMs : Math.min(this.#lookAtMs, this.#stepAtMs)
+  }
+
+  tick (nowMs: number): void {
+    if (nowMs >= this.#lookAtMs) this.#look(nowMs)
+    if (this.#active.size > 0 && nowMs >= this.#stepAtMs) this.#step(nowMs)
+  }
+
+  #look (nowMs: number): void {
+    this.#lookAtMs = nowMs + LOOK_EVERY_MS
+    const before = this.#jobs
+    this.#jobs = new Map()
+    for (const queue of this.#parts.queues.all()) {
+      const { machine, replica } = queue
+      if ((machine.counts.expiryBytes === 0 && machine.counts.clearedCount === 0) || !mayRemove(queue)) continue
+      const known = before.get(queue)
+      const job = known !== undefined && isCurrent(known)
+        ? known
+        : { queue, term: replica.group.term, sliceVersion: machine.sliceVersion, dead: new DeadRecords(machine), isReading: false, lastIndex: 0, activeSinceMs: nowMs }
+      this.#jobs.set(queue, job)
+      const isDue = job.isReading || job.dead.dueBuckets(queue.timeMs).length > 0
+      if (!isDue && machine.counts.clearedCount === 0) continue
+      if (!this.#active.has(job)) job.activeSinceMs = nowMs
+      this.#active.add(job)
+      // A master without a quorum gets no new entry every second.
+      if (isDue && replica.group.appliedIndex >= job.lastIndex) this.#propose(job, [], nowMs)
+    }
+  }
+
+  #step (nowMs: number): void {
+    this.#stepAtMs = nowMs + STEP_EVERY_MS
+    for (const job of this.#active) if (this.#jobs.get(job.queue) !== job || !isCurrent(job)) this.#end(job)
+    const ready = [...this.#active].filter((job) => !isUnderWay(job) && !job.queue.replica.holdsWrites(nowMs))
+    const rounds = Math.min(ROUNDS_MAX, this.#active.size)
+    const isQuiet = nowMs >= this.#parts.queues.lastWriteMs + QUIET_AFTER_MS
+    let reading = [...this.#active].filter(({ isReading }) => isReading).length
+    for (const job of ready) {
+      if (reading++ >= ROUNDS_MAX) return
+      const total = isQuiet || nowMs >= job.activeSinceMs + PATIENCE_MS ? ENTRY_REMOVAL_COUNT_MAX : BUSY_REMOVALS_MAX
+      this.#begin(job, Math.floor(total / rounds))
+    }
+  }
+
+  #begin (job: Job, countMax: number): void {
+    const round = job.dead.round(countMax)
+    this.#active.delete(job)
+    if (round === undefined) return
+    this.#active.add(job) // behind the others
+    job.isReading = true
+    this.#parts.ranges.read(() => isCurrent(job) ? round.reads : [], (outcome) => {
+      job.isReading = false
+      if (this.#jobs.get(job.queue) === job && isCurrent(job)) this.#found(job, round, outcome)
+      else this.#end(job)
+    })
+  }
+
+  #found (job: Job, round: Round, outcome: RangeOutcome<BucketResult>): void {
+    const { replica, machine } = job.queue
+    if (outcome.kind === 'failed') {
+      this.#end(job)
+      if (outcome.isDamage) replica.readFailed(outcome.reason)
+      return
+    }
+    try {
+      const removals = round.removals(outcome.results)
+      // No other replica could repair the only voter, so it logs nothing that it may be unable to apply.
+      if (replica.voterCount === 1) for (const { bucket, record } of removals) machine.readRecord(bucket, record)
+      if (removals.length > 0) this.#propose(job, removals, this.#parts.turn.nowMs)
+    } catch (error) {
+      if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error
+      this.#end(job)
+      replica.readFailed(error.message)
+    }
+  }
+
+  #propose (job: Job, removals: readonly Removal[], nowMs: number): void {
+    const { replica, machine, clock } = job.queue
+    const stamp = machine.counts.expiryBytes > 0 ? clock.stamp(machine.counts.timeMs, nowMs) : undefined
+    if (stamp === undefined && removals.length === 0) return
+    replica.tick(nowMs) // an idle replica's clock is out of date
+    if (isCurrent(job) && replica.propose('commands', encodeCommandEntry({ origins: [], removals, ...stamp })).kind === 'accepted') job.lastIndex = replica.group.lastIndex
+    else this.#end(job)
+  }
+
+  /** The next look begins again, with new cursors. */
+  #end (job: Job): void {
+    this.#active.delete(job)
+    if (this.#jobs.get(job.queue) === job) this.#jobs.delete(job.queue)
+  }
+}
+
+const mayRemove = ({ replica, machine }: RequestQueue): boolean => replica.isMaster && replica.serves && machine.sealed === undefined
+
+const isCurrent = ({ queue, term, sliceVersion }: Job): boolean =>
+  mayRemove(queue) && queue.replica.group.term === term && queue.machine.sliceVersion === sliceVersion
+
+const isUnderWay = ({ isReading, lastIndex, queue }: Job): boolean => isReading || queue.replica.group.appliedIndex < lastIndex

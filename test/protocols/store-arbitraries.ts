@@ -1,0 +1,72 @@
+/** Random transactions, queries and results, within the protocol's limits. */
+import fc from 'fast-check'
+import { toBucket, toRevision } from '../../protocols/types/index.js'
+import { INTEGER_MAX, INTEGER_MIN, TIME_MS_MAX } from '../../protocols/index.js'
+import type { Check, Expiry, InvalidReason, LoggedWrite, Operation, OperationResult, Query, QueryResult, StoreResult, Transaction } from '../../protocols/index.js'
+
+const { constant, constantFrom, oneof } = fc
+/** Like `fc.record`. The fields named in `optional` may be absent. */
+const record = <Model>(model: { [Name in keyof Model]: fc.Arbitrary<Model[Name]> }, ...optional: Array<keyof Model>): fc.Arbitrary<Model> =>
+  fc.record(model, { requiredKeys: (Object.keys(model) as Array<keyof Model>).filter((name) => !optional.includes(name)), noNullPrototype: true })
+const bytes = (minLength: number): fc.Arbitrary<Uint8Array> => fc.uint8Array({ minLength, maxLength: 12 }).map((array) => Buffer.from(array))
+
+export const anyKey = bytes(1)
+export const anyBucket = fc.integer({ min: 0, max: 1023 }).map(toBucket)
+export const timeMs = fc.integer({ min: 0, max: TIME_MS_MAX })
+const value = bytes(0)
+const database = fc.integer({ min: 0, max: 0xffff })
+const revision = fc.maxSafeNat().map(toRevision)
+const integer = fc.bigInt({ min: INTEGER_MIN, max: INTEGER_MAX })
+const expiry: fc.Arbitrary<Expiry> = record({ kind: constantFrom('after', 'at'), ms: timeMs })
+const reason = constantFrom<InvalidReason>('not_an_integer', 'overflow', 'answer_too_large')
+
+const check: fc.Arbitrary<Check> = oneof(
+  record({ kind: constantFrom('absent', 'present'), key: anyKey }),
+  record({ kind: constant('revision'), key: anyKey, revision, expiresAtMs: oneof(timeMs, constant('never')) }, 'expiresAtMs'),
+  record({ kind: constant('value'), key: anyKey, value })
+)
+
+const operation: fc.Arbitrary<Operation> = oneof(
+  record({ op: constantFrom('get', 'delete', 'persist'), key: anyKey }),
+  record({ op: constant('set'), key: anyKey, value, expiry: oneof(expiry, constant('keep')) }, 'expiry'),
+  record({ op: constant('add'), key: anyKey, by: integer, expiry }, 'expiry'),
+  record({ op: constant('expire'), key: anyKey, expiry })
+)
+
+const transaction: fc.Arbitrary<Transaction> = record({
+  database, checks: fc.array(check, { maxLength: 2 }), operations: fc.array(operation, { minLength: 1, maxLength: 3 }), onFailure: constantFrom('abort', 'continue'), idempotencyKey: anyKey
+}, 'idempotencyKey')
+
+/** The writes of level 2. */
+export const storeWrite: fc.Arbitrary<LoggedWrite> = oneof(
+  record({ op: constant('transaction'), transaction }),
+  record({ op: constant('clear'), database: oneof(database, constant('all')), buckets: fc.tuple(anyBucket, anyBucket).map(([a, b]) => a < b ? { first: a, last: b } : { first: b, last: a }) }),
+  record({ op: constant('time'), bucket: anyBucket })
+)
+
+const operationResult: fc.Arbitrary<OperationResult> = oneof(
+  record({ kind: constant('value'), value, revision, expiresAtMs: timeMs }, 'expiresAtMs'),
+  record({ kind: constant('missing') }),
+  record({ kind: constant('set'), created: fc.boolean(), expiresAtMs: timeMs }, 'expiresAtMs'),
+  record({ kind: constant('delete'), deleted: fc.boolean() }),
+  record({ kind: constant('add'), sum: integer, expiresAtMs: timeMs }, 'expiresAtMs'),
+  record({ kind: constant('expiry'), revision, hadExpiry: fc.boolean(), expiresAtMs: timeMs }, 'expiresAtMs'),
+  record({ kind: constant('invalid'), reason })
+)
+
+export const storeResult: fc.Arbitrary<StoreResult> = oneof(
+  record({ kind: constant('committed'), revision, results: fc.option(fc.array(operationResult, { maxLength: 3 }), { nil: undefined }) }),
+  record({ kind: constant('conflict'), check: fc.nat(127), revision }),
+  record({ kind: constant('invalid'), operation: fc.nat(127), reason }),
+  record({ kind: constant('refused'), reason: constantFrom('idempotency_key_reused', 'idempotency_full') }),
+  record({ kind: constant('cleared'), revision, keyCount: fc.maxSafeNat(), last: anyBucket }),
+  record({ kind: constant('time-logged') })
+)
+
+export const query: fc.Arbitrary<Query> = oneof(
+  record({ kind: constant('transaction'), transaction })
+)
+
+export const queryResult: fc.Arbitrary<QueryResult> = oneof(
+  record({ kind: constant('transaction'), result: storeResult })
+)
