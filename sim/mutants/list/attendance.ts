@@ -92,7 +92,7 @@ export const attendanceMutants: readonly Mutant[] = [
     file: 'src/node/replicas/split-and-merge.ts',
     find: 'machine === undefined || !replica.catchUpWith(command) || machine.sealed !== command.seal',
     replace: 'machine === undefined || (!replica.catchUpWith(command) && machine.sealed !== command.seal && command.seal < 0)',
-    more: [{ file: 'src/kv/state.ts', find: 'this.#sealed === undefined && right.#sealed !== undefined && right.#firstBucket', replace: 'this.#sealed === undefined && right.#firstBucket' }],
+    more: [{ file: 'src/kv/state.ts', find: 'this.#sealed === undefined && right.#sealed !== undefined,', replace: 'this.#sealed === undefined,' }],
     scenario: 'slave-back-after-merge',
     scenarioKind: 'scaling',
     seedsMax: 200

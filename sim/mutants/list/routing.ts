@@ -73,8 +73,8 @@ export const routingMutants: readonly Mutant[] = [
     replace: lines('const owner = this.#self === 2 ? this.#owners.at((bucket >> 1) as Bucket) : this.#owners.at(bucket)', '    return owner === undefined'),
     more: [
       { file: 'src/node/replicas/write-proposer.ts', find: lines('if (!this.#queue.machine.owns(work.bucket)) {', "      work.settle(failed('misrouted', MOVED))", '      return true'), replace: lines('if (work.bucket < 0) {', "      work.settle(failed('misrouted', MOVED))", '      return true') },
-      { file: 'src/kv/state.ts', find: 'if (!this.owns(bucket)) return MISROUTED', replace: 'if (this.sealed !== undefined) return MISROUTED' },
-      { file: 'src/kv/state.ts', find: 'const count = (this.#keyCounts[at] as number) + change', replace: 'const count = (this.#keyCounts[at] ?? 1) + change' }
+      { file: 'src/kv/state.ts', find: '!this.owns(bucket)) return MISROUTED', replace: 'this.sealed !== undefined) return MISROUTED' },
+      { file: 'src/kv/counts.ts', find: 'const count = (this.#keyCounts[at] as number) + keys', replace: 'const count = (this.#keyCounts[at] ?? 1) + keys' }
     ],
     seedsMax: 50
   },

@@ -13,10 +13,10 @@ export const sessionMutants: readonly Mutant[] = [
     about: 'A set that was already applied is written again, and overwrites later writes.',
     breaks: 'a write is applied at most once',
     file: 'src/kv/state.ts',
-    find: lines('if (before !== undefined) return before', '    const bucket = this.#bucketOf(write.key)'),
+    find: lines('if (before !== undefined) return before', '    const bucket = writeBucket(write, this.#bucketOf)'),
     replace: lines(
-      'const bucket = this.#bucketOf(write.key)',
-      "    if (before !== undefined && write.op === 'set') context.writes.push({ bucket, key: write.key, value: { value: write.value, revision: this.#revision } })",
+      'const bucket = writeBucket(write, this.#bucketOf)',
+      "    if (before !== undefined && write.op === 'set' && bucket !== undefined && this.owns(bucket)) entry.run(write, bucket)",
       '    if (before !== undefined) return before'
     ),
     seedsMax: 200
@@ -27,8 +27,8 @@ export const sessionMutants: readonly Mutant[] = [
     about: 'Results of commands are not stored: a command that is in the log twice is applied twice.',
     breaks: 'a write is applied at most once',
     file: 'src/kv/session.ts',
-    find: 'this.#outcomes.add(sequence, kind, revision)',
-    replace: 'if (sequence > SEQUENCE_MAX) this.#outcomes.add(sequence, kind, revision)',
+    find: 'this.#outcomes.record(sequence, result)',
+    replace: 'if (sequence > SEQUENCE_MAX) this.#outcomes.record(sequence, result)',
     seedsMax: 200
   },
   {
