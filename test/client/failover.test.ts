@@ -1,0 +1,77 @@
+import { Client, ClientError } from '../../src/client/index.js'
+import type { Operation } from '../../src/client/index.js'
+import { expect, suite } from '../harness.js'
+import { hangUp, NOBODY, refuse, reply, staySilent, withFakeNodes } from './fake-nodes.js'
+
+const COMMITTED = reply(200, { revision: 7, results: [{}] })
+const SET: Operation = { op: 'set', key: 'k', value: 'v' }
+
+/** How a write ends, in a few words. */
+const outcomeOf = (client: Client, operation: Operation = SET, database = 0): Promise<string> => client.transact({ database, operations: [operation] })
+  .then(({ kind }) => kind, (error: unknown) => error instanceof ClientError ? `${error.code} ${error.outcome}` : String(error))
+
+suite('a write of the client', ({ test }) => {
+  test('goes from node to node with one idempotency key, and the next one begins where it was answered, with another', async () => {
+    await withFakeNodes(4, [hangUp, refuse(504, 'write_unknown', 'unknown'), reply(502, '<h1>Bad Gateway</h1>'), COMMITTED], async (urls, received) => {
+      const client = new Client({ urls })
+      expect.equal([await outcomeOf(client), await outcomeOf(client)], ['committed', 'committed'])
+      expect.equal(received.map(({ node }) => node), [0, 1, 2, 3, 3])
+      expect.equal(received.map(({ idempotencyKey }) => idempotencyKey !== undefined && idempotencyKey === received[0]?.idempotencyKey), [true, true, true, true, false])
+    })
+  })
+
+  test('leaves a frozen node in time to ask another', async () => {
+    await withFakeNodes(2, [staySilent, COMMITTED], async (urls) => { expect.is(await outcomeOf(new Client({ urls, timeoutMs: 1500 })), 'committed') })
+  })
+
+  test('without a key is sent again only while it has certainly changed nothing', async () => {
+    await withFakeNodes(3, [refuse(503, 'no_quorum'), hangUp, COMMITTED], async (urls, received) => {
+      expect.is(await outcomeOf(new Client({ urls: [NOBODY, ...urls], idempotencyKeys: false })), 'unreachable unknown')
+      expect.equal(received.map(({ node, idempotencyKey }) => [node, idempotencyKey]), [[0, undefined], [1, undefined]])
+    })
+  })
+
+  test('stays unknown after one attempt was, whatever later ones say', async () => {
+    for (const [later, code] of [[refuse(503, 'no_quorum'), 'no_quorum'], [refuse(507, 'disk_full'), 'disk_full'], [refuse(501, 'upgrade_pending'), 'upgrade_pending']] as const) {
+      await withFakeNodes(2, [hangUp, later], async (urls, received) => {
+        expect.is(await outcomeOf(new Client({ urls, timeoutMs: 600 })), `${code} unknown`)
+        expect.ok(received.every(({ path }) => path === '/v1/batch'))
+      })
+    }
+  })
+
+  test('fails at once if it is refused for good, or if nothing listens', async () => {
+    await withFakeNodes(2, [refuse(400, 'bad_request')], async (urls, received) => {
+      expect.equal([await outcomeOf(new Client({ urls })), received.length], ['bad_request unchanged', 1])
+    })
+    expect.is(await outcomeOf(new Client({ urls: [NOBODY, NOBODY], timeoutMs: 300_000 })), 'unreachable unchanged')
+  })
+
+  test('is not taken for done because some other server says 200', async () => {
+    await withFakeNodes(1, [reply(200, '<html>')], async (urls) => { expect.is(await outcomeOf(new Client({ urls })), 'unexpected_answer unknown') })
+  })
+})
+
+suite('the client in a cluster that is being upgraded', ({ test }) => {
+  for (const code of ['upgrade_pending', 'not_implemented']) {
+    test(`sets, deletes and gets through the old routes after ${code}`, async () => {
+      const refusal = refuse(501, code)
+      await withFakeNodes(1, [refusal, reply(200, { revision: 1 }), refusal, reply(200, { deleted: true, revision: 2 }), refusal, reply(200, 'v', { etag: '"3"' })], async (urls, received) => {
+        const client = new Client({ urls })
+        expect.equal([await outcomeOf(client, { op: 'set', key: 'a b', value: Buffer.of(0, 255) }), await outcomeOf(client, { op: 'delete', key: 'k' })], ['committed', 'committed'])
+        expect.is((await client.get(0, 'k'))?.revision, 3)
+        expect.equal(received.filter((_, index) => index % 2 === 1).map(({ path, body, idempotencyKey }) => [path, body, idempotencyKey]), [
+          ['/set', 'key=a%20b&value=%00%ff', undefined], ['/delete', 'key=k', undefined], ['/get', '', undefined]
+        ])
+      })
+    })
+  }
+
+  test('never drops a ttl or a database to get a write through', async () => {
+    await withFakeNodes(1, [refuse(501, 'upgrade_pending')], async (urls, received) => {
+      const client = new Client({ urls })
+      const outcomes = [await outcomeOf(client, { op: 'set', key: 'k', value: 'v', ttl: 1 }), await outcomeOf(client, SET, 1), await outcomeOf(client, { op: 'add', key: 'k', by: 1n })]
+      expect.equal([new Set(outcomes), received.length], [new Set(['upgrade_pending unchanged']), 3])
+    })
+  })
+})
