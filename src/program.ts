@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { isatty } from 'node:tty'
-import { completionScript, configText, DECISION_MS_MAX, drainMsOf, firstWords, STOP_SIGNALS, StopSignals, helpText, leaveCluster, membersText, onSupervisorGone, parseCommandLine, partitionsText, printStartLines, recoverCluster, resolveStart, runLocal, scaleCluster, surviveClosedOutput, Terminal } from './cli/index.js'
+import { completionScript, configText, DECISION_MS_MAX, drainMsOf, firstWords, STOP_SIGNALS, StopSignals, helpText, leaveCluster, membersText, onSupervisorGone, parseCommandLine, partitionsText, printStartLines, recoverCluster, resolveStart, runDataCommand, runLocal, scaleCluster, surviveClosedOutput, Terminal } from './cli/index.js'
 import type { Options, ScaleAction, StartSettings, StopSignal } from './cli/index.js'
 import type { Logger } from './base/index.js'
 import { chooseMemory, formatProblem } from './config/index.js'
@@ -41,6 +41,9 @@ export async function run (main: string): Promise<void> {
       return
     case 'local':
       process.exit(await runLocal(command.options, main, containerMemoryBytes()))
+      return
+    case 'data':
+      process.exitCode = await runDataCommand(command, process)
       return
     case 'members':
       process.exitCode = await runCommand(async () => { process.stdout.write(await membersText(command.url, command)) })

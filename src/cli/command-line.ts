@@ -2,10 +2,13 @@ import { parseArgs } from 'node:util'
 import { closest, didYouMean, partitionCountProblem } from '../base/index.js'
 import { originOf } from '../config/index.js'
 import type { ConfigProblem, KeyOverride } from '../config/index.js'
-import { COMMAND_DEFAULT, COMMAND_NAMES, commandInfo, isCommandName, SHELLS } from './commands.js'
-import type { CommandName, Shell } from './commands.js'
+import { COMMAND_DEFAULT, COMMAND_NAMES, commandInfo, isCommandName, isDataCommand, SHELLS } from './commands.js'
+import type { CommandName, DataCommandName, Shell } from './commands.js'
+import { Arguments } from './data/arguments.js'
+import { readDataCommand } from './data/read-command.js'
+import type { DataCommand } from './data/read-command.js'
 import { flagTable, isRepeatable, overridableKeys } from './flags.js'
-import type { Environment, FlagName } from './flags.js'
+import type { Environment, FlagName, GivenFlags } from './flags.js'
 import { nodeUrl } from './members.js'
 import type { ScaleAction } from './scale.js'
 import { listText } from './text.js'
@@ -33,6 +36,7 @@ export interface Options {
 export type Command =
   | { readonly kind: 'start', readonly options: Options }
   | { readonly kind: 'local', readonly options: Options }
+  | DataCommand
   /** `url` is the HTTP address of the node to ask. */
   | { readonly kind: 'members' | 'partitions' | 'config', readonly url: string, readonly json: boolean }
   /** `member` is the name of the member that should leave. If it is undefined, the node at `url` itself leaves. */
@@ -54,15 +58,13 @@ export interface UsageError {
   readonly problems: readonly ConfigProblem[]
 }
 
-type GivenFlags = ReadonlyMap<string, readonly string[]>
-
 /**
  * Parses a command's flags and positional arguments (`words`), and adds errors to `problems`. It need not check for flags that belong to other
  * commands: the caller does that.
  */
 type Reader = (given: GivenFlags, words: readonly string[], problems: ConfigProblem[], env: Environment) => Command | UsageError
 
-const READERS: Readonly<Record<CommandName, Reader>> = {
+const READERS: Readonly<Record<Exclude<CommandName, DataCommandName>, Reader>> = {
   start: nodesReader('start'),
   local: nodesReader('local'),
   members: (given, words, problems) => readReport('members', given, words, problems),
@@ -86,7 +88,10 @@ export function parseCommandLine (argv: readonly string[], env: Environment): Co
   // If a flag was unknown, `command` may really be that flag's value. So an unknown command is only reported if there is no other problem.
   if (!isCommandName(command)) return usageError(problems.length > 0 ? problems : [unknownCommand(command)])
   if (command !== 'sim') problems.push(...foreignFlags(command, given))
-  return READERS[command](given, words, problems, env)
+  if (!isDataCommand(command)) return READERS[command](given, words, problems, env)
+  if (problems.length > 0) return usageError(problems) // the value of an unknown flag would be reported as one more mistake
+  const data = readDataCommand(command, new Arguments(given, env, problems), words)
+  return problems.length > 0 ? usageError(problems) : data
 }
 
 /** Reports each flag that belongs only to other commands. */
@@ -107,7 +112,8 @@ function readTokens (argv: readonly string[], problems: ConfigProblem[]): { read
   const words: string[] = []
   const unknown = new Set<number>() // `-p8080` is one unknown option, not five
   for (const token of tokens) {
-    if (token.kind === 'positional') words.push(token.value)
+    if (token.kind === 'positional') words.push(argv[token.index] as string)
+    if (token.kind === 'option-terminator') given.set('--', argv.slice(token.index + 1))
     if (token.kind !== 'option') continue
     const flag = flagTable.get(token.name)
     const typed = argv[token.index]?.replace(/=.*$/s, '') ?? token.rawName
@@ -117,7 +123,7 @@ function readTokens (argv: readonly string[], problems: ConfigProblem[]): { read
     } else if (flag.value === undefined) {
       if (token.value === undefined) given.set(token.name, [])
       else problems.push(problem(typed, 'takes no value'))
-    } else if (token.value === undefined || token.value === '' || (!token.inlineValue && /^-./.test(token.value))) {
+    } else if (token.value === undefined || token.value === '' || (!token.inlineValue && /^-./.test(argv[token.index + 1] ?? ''))) {
       problems.push(problem(typed, `needs a value: --${token.name}=${flag.value}`))
     } else {
       const values = given.get(token.name) ?? []
@@ -128,10 +134,13 @@ function readTokens (argv: readonly string[], problems: ConfigProblem[]): { read
   return { given, words }
 }
 
-/** As with Go's flags, one dash before a word means the same as two. `parseArgs` would read `-config` as `-c onfig`. */
+/**
+ * As with Go's flags, one dash before a word means the same as two. `parseArgs` would read `-config` as `-c onfig`. A negative number is no flag, so
+ * it is shown to `parseArgs` without its sign.
+ */
 function normalise (argv: readonly string[]): string[] {
   const end = argv.indexOf('--')
-  return argv.map((arg, index) => /^-[A-Za-z][A-Za-z]/.test(arg) && (end < 0 || index < end) ? `-${arg}` : arg)
+  return argv.map((arg, index) => end >= 0 && index > end ? arg : /^-[A-Za-z][A-Za-z]/.test(arg) ? `-${arg}` : arg.replace(/^-(?=\d)/, ''))
 }
 
 function nodesReader (kind: 'start' | 'local'): Reader {

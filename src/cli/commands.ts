@@ -32,6 +32,53 @@ differently: they override the file's keys, so a port in a variable is the first
 Lists in variables are separated by commas.`
   },
   local: { usage: 'local --config FILE', summary: 'runs every node of the file on this machine' },
+  get: {
+    usage: 'get KEY',
+    summary: 'prints the value of a key',
+    details: 'A pipe or a file gets exactly the value\'s bytes. A terminal gets escapes for control characters, and a line break at the end.'
+  },
+  set: {
+    usage: 'set KEY [VALUE]',
+    summary: 'sets a key; without VALUE, to all that stdin has',
+    details: `  gokeydb set session:7 alice --ttl 30m
+  gokeydb set logo < logo.png
+  gokeydb set plan b --if-revision 12       "gokeydb get plan --json" shows the revision
+  gokeydb set -- "$key" "$value"            after --, arguments may begin with a dash`
+  },
+  del: { usage: 'del KEY', summary: 'deletes a key, or with --prefix many' },
+  incr: {
+    usage: 'incr KEY [AMOUNT]',
+    summary: 'adds a whole number (1) to a key, and prints the sum',
+    details: 'AMOUNT may be negative. A missing key counts as 0. The amount is added once, even if the request has to be repeated.'
+  },
+  scan: {
+    usage: 'scan [PREFIX]',
+    summary: 'lists keys with their values, in the order of their bytes',
+    details: 'A key that exists throughout the scan is listed exactly once. The table cuts long values; --json has them whole.'
+  },
+  watch: {
+    usage: 'watch [KEY…]',
+    summary: 'prints every change of keys, of prefixes, or of a whole database',
+    details: `If its node fails, the watch goes on where it was. If the cluster no longer has that history, it prints "reset" (forget what you
+know), the present state, and "current". With --json, lines have a "position", from which --since lets a later watch go on.`
+  },
+  batch: {
+    usage: 'batch [FILE]',
+    summary: 'runs checks and operations as one transaction, from JSON',
+    details: `The JSON is that of POST /v1/batch, from FILE or stdin. Its keys need the same {tag}, or a database above 0:
+  {"checks": [{"key": "{a}:owner", "absent": true}],
+   "operations": [{"op": "set", "key": "{a}:owner", "value": "me", "ttl": 60}, {"op": "add", "key": "{a}:claims", "by": 1}]}`
+  },
+  lock: {
+    usage: 'lock KEY -- COMMAND…',
+    summary: 'runs a command while it has a lock',
+    details: `It waits for the lock, renews it while COMMAND runs, and releases it. If the lock is lost or cannot be renewed in time, COMMAND
+and its children get SIGTERM, and a fifth of --ttl later SIGKILL. Signals are passed on. COMMAND cannot open /dev/tty.
+
+A process can be paused for longer than any ttl, so only writes that check the lock are safe: use --fenced in COMMAND, or pass on
+the fencing token. COMMAND gets GOKEYDB_LOCK_TOKEN, GOKEYDB_LOCK_KEY, GOKEYDB_LOCK_DB and GOKEYDB_URL.
+  gokeydb lock '{report}:lock' -- sh -c 'make-report | gokeydb set "{report}:text" --fenced'`
+  },
   members: {
     usage: 'members [HOST:PORT]',
     summary: 'lists the members as that running node sees them',
@@ -80,6 +127,12 @@ The cluster continues with the remaining copies; the newest writes may be missin
 } as const satisfies Record<string, CommandInfo>
 
 export type CommandName = keyof typeof COMMANDS
+
+/** The commands that read and write data. `data/read-command.ts` parses their arguments. */
+export const DATA_COMMANDS = ['get', 'set', 'del', 'incr', 'scan', 'watch', 'batch', 'lock'] as const satisfies readonly CommandName[]
+export type DataCommandName = typeof DATA_COMMANDS[number]
+
+export const isDataCommand = (name: CommandName): name is DataCommandName => DATA_COMMANDS.some((each) => each === name)
 
 /** The command that is meant if the command line has none. */
 export const COMMAND_DEFAULT: CommandName = 'start'

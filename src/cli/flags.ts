@@ -1,12 +1,15 @@
+import { TIMEOUT_MS_DEFAULT } from '../client/index.js'
 import { OVERRIDABLE_KEYS, SETTINGS } from '../config/index.js'
 import type { SettingKey } from '../config/index.js'
-import { COMMAND_NAMES } from './commands.js'
+import { COMMAND_NAMES, DATA_COMMANDS } from './commands.js'
 import type { CommandName } from './commands.js'
 
 export const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const
 
 /** The commands that start nodes. `local` starts several and passes its flags on to all of them, so it takes no per-node flags. */
 export const NODE_COMMANDS: readonly CommandName[] = ['start', 'local']
+
+const KEY_WRITES = ['set', 'del', 'incr'] as const
 
 /** One flag; `-name`, `-name=value`, `--name value` and `--name=value` mean the same. */
 export interface Flag {
@@ -20,6 +23,8 @@ export interface Flag {
   readonly key?: SettingKey
   /** The environment variable that corresponds to the flag. Only set for flags without a `key`. */
   readonly variable?: string
+  /** Whether the flag may be given several times. Only set for flags without a `key`. */
+  readonly repeatable?: true
   /** One sentence for `--help`. */
   readonly help: string
   /** Replaces `help` for the commands in which the flag means something else. */
@@ -44,7 +49,38 @@ export const FLAGS = {
   leave: { commands: ['start'], variable: 'GOKEYDB_LEAVE', help: 'when stopped, this node first hands over its data and leaves its cluster for good' },
   'log-level': { commands: NODE_COMMANDS, value: 'LEVEL', choices: LOG_LEVELS, variable: 'GOKEYDB_LOG_LEVEL', help: 'debug, info, warn, error or silent (info)' },
   lost: { commands: ['recover'], value: 'NAMES', help: 'the nodes that are lost for good, with their disks, separated by commas' },
-  json: { commands: ['members', 'partitions', 'config'], help: 'prints JSON instead of a table' },
+  url: { commands: DATA_COMMANDS, value: 'HOST:PORT', repeatable: true, help: 'a node to ask; repeatable: if one fails, the next is asked [GOKEYDB_URL, with commas]' },
+  db: { commands: DATA_COMMANDS, value: 'NUMBER', help: 'the database, from 0 to 65535 (0)' },
+  file: { commands: ['set'], value: 'FILE', help: 'takes the value from this file' },
+  ttl: {
+    commands: ['set', 'incr', 'lock'], value: 'TIME', help: 'the key ends after this time, such as 30 (seconds), 500ms, 5m, 2h or 7d (never)',
+    helpFor: { incr: 'if the key is new, it ends after this time, such as 30 (seconds), 5m or 2h (never)', lock: 'the lock ends this long after its last renewal, if this process dies (15s)' }
+  },
+  wait: { commands: ['lock'], value: 'TIME', help: 'gives up if another still has the lock after this time; 0 does not wait (for ever)' },
+  'if-absent': { commands: ['set', 'incr'], help: 'only if the key does not exist' },
+  'if-present': { commands: ['set', 'incr'], help: 'only if the key exists' },
+  'if-revision': { commands: KEY_WRITES, value: 'NUMBER', help: 'only if the key is still at this revision' },
+  'if-value': { commands: KEY_WRITES, value: 'VALUE', help: 'only if the key has this value' },
+  fenced: { commands: [...KEY_WRITES, 'batch'], help: 'only if the "gokeydb lock" around this command still has its lock, in the same {tag} or database' },
+  prefix: {
+    commands: ['del', 'watch'], value: 'PREFIX', repeatable: true, help: 'watches all keys that begin with this; repeatable',
+    helpFor: { del: 'instead of KEY, deletes all keys that begin with this, page by page' }
+  },
+  from: { commands: ['scan'], value: 'KEY', help: 'only this key and greater ones' },
+  to: { commands: ['scan'], value: 'KEY', help: 'only keys that are smaller than this' },
+  reverse: { commands: ['scan'], help: 'lists the greatest key first' },
+  unordered: { commands: ['scan'], help: 'lists keys in any order, which is faster in database 0' },
+  'keys-only': { commands: ['scan'], help: 'prints only the keys, one in each line' },
+  limit: { commands: ['scan', 'watch'], value: 'COUNT', help: 'lists at most this many keys', helpFor: { watch: 'ends with the transaction that makes this many changes' } },
+  since: { commands: ['watch'], value: 'POSITION', choices: ['start'], help: 'goes on after this position; "start" prints the present state first (from now on)' },
+  previous: { commands: ['watch'], help: 'also prints the value before each change' },
+  latest: { commands: ['watch'], help: 'if the output is read too slowly, prints only the newest change of each key' },
+  escaped: { commands: [...KEY_WRITES, 'get', 'scan', 'watch'], help: 'keys and values in arguments have escapes, as in tables: \\xNN for any byte, \\n, \\r, \\t and \\\\' },
+  timeout: { commands: DATA_COMMANDS, value: 'TIME', help: `for how long a request is tried while nodes fail (${TIMEOUT_MS_DEFAULT / 1000}s)` },
+  json: {
+    commands: ['get', ...KEY_WRITES, 'scan', 'watch', 'batch', 'members', 'partitions', 'config'], help: 'prints JSON, for programs',
+    helpFor: { get: 'prints JSON with the value, its revision and its expiry', scan: 'prints a line of JSON for each key', watch: 'prints a line of JSON for each change and each mark' }
+  },
   'dry-run': { commands: ['scale'], help: 'shows every split, merge and move that would be needed, and changes nothing' },
   help: { commands: COMMAND_NAMES, help: 'shows this help' },
   version: { commands: COMMAND_NAMES, help: 'shows the version' }
@@ -67,8 +103,11 @@ export const variableOf = (key: string): string => `GOKEYDB_${key.toUpperCase().
 export const overridableKeys: ReadonlyArray<{ readonly key: string, readonly variable: string, readonly list: boolean }> =
   Object.entries(OVERRIDABLE_KEYS).map(([key, form]) => ({ key, variable: variableOf(key), list: form === 'list' }))
 
-/** A flag may be repeated if its key holds a list. */
-export const isRepeatable = ({ key }: Flag): boolean => key !== undefined && OVERRIDABLE_KEYS[key] === 'list'
+/** A flag with a key may be repeated if that holds a list. */
+export const isRepeatable = ({ key, repeatable }: Flag): boolean => key === undefined ? repeatable === true : OVERRIDABLE_KEYS[key] === 'list'
+
+/** The values of the flags on a command line, by name. Under `--` are the arguments after the first `--`. */
+export type GivenFlags = ReadonlyMap<string, readonly string[]>
 
 /** Environment variables by name; an empty one counts as absent. */
 export type Environment = Readonly<Record<string, string | undefined>>

@@ -1,11 +1,13 @@
-import { COMMAND_DEFAULT, COMMAND_NAMES, commandInfo } from './commands.js'
+import { COMMAND_DEFAULT, COMMAND_NAMES, commandInfo, isDataCommand } from './commands.js'
 import type { CommandName } from './commands.js'
+import { EXIT_TEXT, LOCK_EXIT_TEXT } from './data/exit-codes.js'
 import { flagsOf, helpOf, NODE_COMMANDS, overridableKeys, variableOf } from './flags.js'
 import type { Flag } from './flags.js'
 import { nodeUrl } from './members.js'
 import { alignedText } from './text.js'
 
 const EXIT_CODES = 'Exit codes: 0 stopped, 1 failed while running, 2 bad usage or configuration (nothing was started or created).\n'
+const DEFAULT_NODES = `Without --url, it asks the nodes that ./config.yaml has on this machine's loopback address, or else ${nodeUrl(undefined) ?? ''}.\n`
 
 /** What `gokeydb COMMAND --help` prints. Without a command, it lists all commands, and describes the default one. */
 export function helpText (command?: CommandName): string {
@@ -20,7 +22,7 @@ export function helpText (command?: CommandName): string {
 
 function commandHelp (command: CommandName): string {
   const { usage, summary, details } = commandInfo(command)
-  const startsNodes = NODE_COMMANDS.includes(command) // the other commands do not read the environment
+  const startsNodes = NODE_COMMANDS.includes(command) // for the other commands, no variable stands for a key of the file
   const flags = flagsOf(command).map(([name, flag]) => [
     `  --${name}${flag.value === undefined ? '' : ` ${flag.value}`}`, `${helpOf(flag, command)}${startsNodes ? variableNote(flag) : ''}`
   ])
@@ -28,9 +30,10 @@ function commandHelp (command: CommandName): string {
     `gokeydb ${usage}: ${summary}\n`,
     ...(details === undefined ? [] : [`${details}\n`]),
     ...(usage.includes('HOST:PORT') ? [`HOST:PORT is the HTTP address of a running node (${nodeUrl(undefined) ?? ''}).\n`] : []),
-    `Flags${startsNodes ? ' (default)' : ''}:\n${alignedText(flags)}`,
+    `Flags${startsNodes || isDataCommand(command) ? ' (default)' : ''}:\n${alignedText(flags)}`,
     ...(command === 'start' ? [otherVariables()] : []),
-    ...(startsNodes ? [EXIT_CODES] : [])
+    ...(startsNodes ? [EXIT_CODES] : []),
+    ...(isDataCommand(command) ? [DEFAULT_NODES, command === 'lock' ? LOCK_EXIT_TEXT : EXIT_TEXT] : [])
   ].join('\n')
 }
 

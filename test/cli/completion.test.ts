@@ -7,7 +7,9 @@ import { expect, skipped, suite } from '../harness.js'
 
 /** What is typed after `gokeydb`, and what the shell offers for the last word. The working directory is the root of the project. */
 const CASES: ReadonlyArray<readonly [string, readonly string[]]> = [
-  ['sc', ['scale']],
+  ['sc', ['scan', 'scale']],
+  ['set k --if-a', ['--if-absent']],
+  ['watch --since s', ['start']],
   ['--d', ['--data', '--drain']],
   ['scale 8 --d', ['--dry-run']],
   ['scale c', ['cancel']],
