@@ -1,0 +1,57 @@
+import type { Client } from '../../src/client/index.js'
+import { expect } from '../harness.js'
+import { each, eventually, json, NodeProcess, setKey } from '../process/processes.js'
+import { pause } from '../waiting.js'
+import { withCluster } from './cluster.js'
+import type { Cluster } from './cluster.js'
+
+const PARTITIONS_BEFORE = 2
+const PARTITIONS_AFTER = 8
+const WRITER_COUNT = 64
+const DIGITS = 9
+
+const keyOf = (index: number): string => `key:${String(index).padStart(DIGITS, '0')}`
+
+/** Sets keys that are spread over all partitions. To set one again does no harm. */
+async function fill ({ urls }: Cluster, keyCount: number): Promise<void> {
+  await each(Array.from({ length: keyCount }, (_, index) => index), WRITER_COUNT, async (index) => {
+    await eventually(`${keyOf(index)} is set`, async () => (await setKey(urls[index % urls.length] as string, keyOf(index), String(index))).status === 200)
+  })
+}
+
+/**
+ * Two scans of database 0, one in each order, begin before `gokeydb scale 8`, go on while it runs, and end after it. They are slowed down if the
+ * plan takes longer than they would.
+ */
+export function scanWhileScaling (keyCount: number): Promise<string> {
+  return withCluster(PARTITIONS_BEFORE, async (cluster) => {
+    await fill(cluster, keyCount)
+    const [url = ''] = cluster.urls
+    const pageKeyCount = Math.min(1000, Math.ceil(keyCount / 500))
+    let scale: NodeProcess | undefined
+    let pagesWhileScaling = 0
+    const scan = async (order: 'bytes' | 'any', client: Client): Promise<void> => {
+      const counts = new Uint8Array(keyCount)
+      let seenCount = 0
+      for await (const page of client.scan({ database: 0, prefix: 'key:', order, withValues: true, pageKeyCount })) {
+        for (const { key, value } of page) {
+          const index = Number(value?.toString())
+          if (key.toString() !== keyOf(index) || (order === 'bytes' && index !== seenCount)) throw new Error(`order=${order}: ${key.toString()}=${index} came as number ${seenCount}`)
+          counts[index] = (counts[index] ?? 0) + 1
+          seenCount++
+        }
+        scale ??= new NodeProcess(['scale', String(PARTITIONS_AFTER), url])
+        if (scale.exit !== undefined) continue
+        pagesWhileScaling++
+        // While the plan runs, a scan reads at most a tenth of the keys each second, and leaves the last tenth for afterwards.
+        await Promise.race([scale.exited, ...seenCount > 0.9 * keyCount ? [] : [pause(10_000 * page.length / keyCount)]])
+      }
+      expect.is(counts.findIndex((count) => count !== 1), -1, `order=${order}: a key did not come exactly once`)
+    }
+    const startMs = performance.now()
+    await Promise.all([scan('bytes', cluster.client(1)), scan('any', cluster.client(2))])
+    expect.is(scale?.exit?.code, 0, `gokeydb scale: ${scale?.out}${scale?.err}`)
+    expect.is((await json(url, '/v1/partitions') as { partitions: unknown[] }).partitions.length, PARTITIONS_AFTER)
+    return `${keyCount} keys, each once in both orders, in ${((performance.now() - startMs) / 1000).toFixed(1)} s; ${pagesWhileScaling} pages were read while it ran`
+  })
+}
