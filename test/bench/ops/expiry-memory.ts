@@ -1,0 +1,36 @@
+import { readFileSync } from 'node:fs'
+import { eventually, temporaryDirectory } from '../../process/processes.js'
+import { pause } from '../../waiting.js'
+import { VALUE_BYTES } from '../load.js'
+import { median } from '../statistics.js'
+import { startGoKeyDb } from '../systems.js'
+import { HttpConnection } from './gokeydb-store.js'
+
+const WRITER_COUNT = 64
+/** Each key has a time of its own, between one and two days ahead, so none ends during the measurement. */
+const TTL_SECONDS_MIN = 86_400
+
+/** What the kernel cannot take back. `VmRSS` also has the database's mapped files, as far as they happen to have been read. */
+const anonymousMib = (pid: number): number => Number(/RssAnon:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024
+
+/** Fills three new nodes. @returns the MiB of the largest one: the median of a sample each second, for `settleSeconds` after the last write */
+export async function memoryWithKeys (keyCount: number, expire: boolean, settleSeconds: number): Promise<number> {
+  const { pids, set: { base }, stop } = await startGoKeyDb(temporaryDirectory())
+  try {
+    const value = 'v'.repeat(VALUE_BYTES)
+    let next = 0
+    await Promise.all(Array.from({ length: WRITER_COUNT }, async () => {
+      const connection = new HttpConnection(base)
+      for (let index = next++; index < keyCount; index = next++) {
+        const path = `/v1/kv/memory-${index}${expire ? `?ttl=${TTL_SECONDS_MIN + index % TTL_SECONDS_MIN}` : ''}`
+        await eventually(`PUT ${path}`, async () => (await connection.ask('PUT', path, value)).length > 0)
+      }
+      connection.socket.destroy()
+    }))
+    const samples: number[] = []
+    for (let second = 0; second < settleSeconds; second++) samples.push(await pause(1000).then(() => Math.max(...pids.map(anonymousMib))))
+    return median(samples)
+  } finally {
+    await stop()
+  }
+}
