@@ -44,6 +44,10 @@ export const TRANSACTION_OPERATION_COUNT_MAX = 128
 /** Maximum bytes of the keys and values in one transaction, and of the values in its result. */
 export const TRANSACTION_SIZE_BYTES_MAX = 4 * MIB
 export const IDEMPOTENCY_KEY_SIZE_BYTES_MAX = 128
+/** The most keys that a scan query asks for: a client's largest page, and one key more, which shows whether that page is the last. */
+export const SCAN_COUNT_MAX = 10_001
+/** A page of a scan ends after the key with which its keys and values exceed this many bytes. With one more value, it still fits into a frame. */
+export const SCAN_BYTES_MAX = 4 * MIB
 /** The highest time in ms since 1970, and the longest time to live in ms: about 4,460 years. No key ends later than that. */
 export const TIME_MS_MAX = 2 ** 47 - 1
 /** The range of the integers that `add` works with. */

@@ -2,29 +2,46 @@
 import type { Reader, Writer } from '../types/index.js'
 import { decodeOneof } from '../frames.js'
 import { readStoreResult, resultSizeGuess, writeStoreResult } from './result-codec.js'
+import {
+  readCountQuery, readCountResult, readPlaceQuery, readPlaceResult, readScanQuery, readScanResult, SCAN_OVERHEAD_BYTES_MAX, scanQuerySizeGuess,
+  scanResultSizeGuess, writeCountQuery, writeCountResult, writePlaceQuery, writePlaceResult, writeScanQuery, writeScanResult
+} from './scans.js'
+import type { CountQuery, CountResult, PlaceQuery, PlaceResult, ScanQuery, ScanResult } from './scans.js'
 import { readTransaction, transactionSizeGuess, writeTransaction } from './transaction-codec.js'
 import type { StoreResult, Transaction } from './transaction.js'
 
 export type Query =
   /** A transaction that only reads. */
   | { readonly kind: 'transaction', readonly transaction: Transaction }
+  | ScanQuery
+  | CountQuery
+  | PlaceQuery
 
 /** The answer to the query of the same kind. */
 export type QueryResult =
   | { readonly kind: 'transaction', readonly result: StoreResult }
+  | ScanResult
+  | CountResult
+  | PlaceResult
 
-const fieldByKind = { transaction: 1 } as const satisfies Record<Query['kind'], number>
+const fieldByKind = { transaction: 1, scan: 2, count: 3, place: 4 } as const satisfies Record<Query['kind'], number>
 
 /** An upper bound on a query's encoded size, in bytes. */
 export function querySizeGuess (query: Query): number {
   switch (query.kind) {
     case 'transaction': return 8 + transactionSizeGuess(query.transaction)
+    case 'scan': return scanQuerySizeGuess(query)
+    case 'count':
+    case 'place': return SCAN_OVERHEAD_BYTES_MAX
   }
 }
 
 export function queryResultSizeGuess (result: QueryResult): number {
   switch (result.kind) {
     case 'transaction': return 8 + resultSizeGuess(result.result)
+    case 'scan': return scanResultSizeGuess(result)
+    case 'count': return SCAN_OVERHEAD_BYTES_MAX
+    case 'place': return SCAN_OVERHEAD_BYTES_MAX + (result.after?.length ?? 0)
   }
 }
 
@@ -34,6 +51,9 @@ export function writeQuery (writer: Writer, field: number, query: Query): void {
   const inner = writer.begin(fieldByKind[query.kind], size)
   switch (query.kind) {
     case 'transaction': writeTransaction(writer, query.transaction); break
+    case 'scan': writeScanQuery(writer, query); break
+    case 'count': writeCountQuery(writer, query); break
+    case 'place': writePlaceQuery(writer, query); break
   }
   writer.end(inner).end(outer)
 }
@@ -44,18 +64,27 @@ export function writeQueryResult (writer: Writer, field: number, result: QueryRe
   const inner = writer.begin(fieldByKind[result.kind], size)
   switch (result.kind) {
     case 'transaction': writeStoreResult(writer, result.result); break
+    case 'scan': writeScanResult(writer, result); break
+    case 'count': writeCountResult(writer, result); break
+    case 'place': writePlaceResult(writer, result); break
   }
   writer.end(inner).end(outer)
 }
 
 /** The decoders, by field number. */
-const queryDecoders = [
+const queryDecoders: ReadonlyArray<((reader: Reader) => Query) | undefined> = [
   undefined,
-  (reader: Reader): Query => ({ kind: 'transaction', transaction: readTransaction(reader) })
+  (reader: Reader): Query => ({ kind: 'transaction', transaction: readTransaction(reader) }),
+  readScanQuery,
+  readCountQuery,
+  readPlaceQuery
 ]
-const resultDecoders = [
+const resultDecoders: ReadonlyArray<((reader: Reader) => QueryResult) | undefined> = [
   undefined,
-  (reader: Reader): QueryResult => ({ kind: 'transaction', result: readStoreResult(reader) })
+  (reader: Reader): QueryResult => ({ kind: 'transaction', result: readStoreResult(reader) }),
+  readScanResult,
+  readCountResult,
+  readPlaceResult
 ]
 
 /** Both return undefined for a kind that only a newer version knows. @throws {DecodeError} */

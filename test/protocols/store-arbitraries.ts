@@ -1,7 +1,7 @@
 /** Random transactions, queries and results, within the protocol's limits. */
 import fc from 'fast-check'
 import { toBucket, toRevision } from '../../protocols/types/index.js'
-import { INTEGER_MAX, INTEGER_MIN, TIME_MS_MAX } from '../../protocols/index.js'
+import { INTEGER_MAX, INTEGER_MIN, SCAN_BYTES_MAX, SCAN_COUNT_MAX, TIME_MS_MAX } from '../../protocols/index.js'
 import type { Check, Expiry, InvalidReason, LoggedWrite, Operation, OperationResult, Query, QueryResult, StoreResult, Transaction } from '../../protocols/index.js'
 
 const { constant, constantFrom, oneof } = fc
@@ -15,6 +15,8 @@ export const anyBucket = fc.integer({ min: 0, max: 1023 }).map(toBucket)
 export const timeMs = fc.integer({ min: 0, max: TIME_MS_MAX })
 const value = bytes(0)
 const database = fc.integer({ min: 0, max: 0xffff })
+const buckets = fc.tuple(anyBucket, anyBucket).map(([a, b]) => a < b ? { first: a, last: b } : { first: b, last: a })
+const keyOrNone = fc.option(anyKey, { nil: undefined })
 const revision = fc.maxSafeNat().map(toRevision)
 const integer = fc.bigInt({ min: INTEGER_MIN, max: INTEGER_MAX })
 const expiry: fc.Arbitrary<Expiry> = record({ kind: constantFrom('after', 'at'), ms: timeMs })
@@ -40,7 +42,7 @@ const transaction: fc.Arbitrary<Transaction> = record({
 /** The writes of level 2. */
 export const storeWrite: fc.Arbitrary<LoggedWrite> = oneof(
   record({ op: constant('transaction'), transaction }),
-  record({ op: constant('clear'), database: oneof(database, constant('all')), buckets: fc.tuple(anyBucket, anyBucket).map(([a, b]) => a < b ? { first: a, last: b } : { first: b, last: a }) }),
+  record({ op: constant('clear'), database: oneof(database, constant('all')), buckets }),
   record({ op: constant('time'), bucket: anyBucket })
 )
 
@@ -64,9 +66,18 @@ export const storeResult: fc.Arbitrary<StoreResult> = oneof(
 )
 
 export const query: fc.Arbitrary<Query> = oneof(
-  record({ kind: constant('transaction'), transaction })
+  record({ kind: constant('transaction'), transaction }),
+  record({
+    kind: constant('scan'), database, buckets, span: record({ from: bytes(0), to: fc.option(bytes(0), { nil: undefined }) }), reverse: fc.boolean(), order: constantFrom('bytes', 'any'),
+    after: keyOrNone, withValues: fc.boolean(), countMax: fc.integer({ min: 1, max: SCAN_COUNT_MAX }), bytesMax: fc.nat(SCAN_BYTES_MAX)
+  }),
+  record({ kind: constant('count'), database, buckets }),
+  record({ kind: constant('place'), bucket: anyBucket, subject: fc.nat(2 ** 32 - 1), place: fc.nat(2 ** 30 - 1) })
 )
 
 export const queryResult: fc.Arbitrary<QueryResult> = oneof(
-  record({ kind: constant('transaction'), result: storeResult })
+  record({ kind: constant('transaction'), result: storeResult }),
+  record({ kind: constant('scan'), keys: fc.array(record({ key: anyKey, revision, value, expiresAtMs: timeMs }, 'value', 'expiresAtMs'), { maxLength: 3 }), last: anyBucket, after: keyOrNone }),
+  record({ kind: constant('count'), last: anyBucket, keyCount: fc.maxSafeNat(), sizeBytes: fc.maxSafeNat() }),
+  record({ kind: constant('place'), after: keyOrNone })
 )

@@ -53,11 +53,21 @@ export function storeResultPlain (result: StoreResult): Plain {
 export function queryPlain (query: Query): Plain {
   switch (query.kind) {
     case 'transaction': return { transaction: transactionPlain(query.transaction) }
+    case 'scan': {
+      const { database, buckets, span: { from, to }, order, after, reverse, withValues, countMax, bytesMax } = query
+      const fields = { database, firstBucket: buckets.first, lastBucket: buckets.last, countMax, bytesMax, reverse, anyOrder: order === 'any', withValues, from }
+      return { scan: { ...fields, ...to && { to }, ...after && { after } } }
+    }
+    case 'count': return { count: { database: query.database, firstBucket: query.buckets.first, lastBucket: query.buckets.last } }
+    case 'place': return { place: { bucket: query.bucket, subject: query.subject, place: query.place } }
   }
 }
 
 export function queryResultPlain (result: QueryResult): Plain {
   switch (result.kind) {
     case 'transaction': return { transaction: storeResultPlain(result.result) }
+    case 'scan': return { scan: { lastBucket: result.last, ...result.after && { after: result.after }, ...repeated('keys', result.keys) } }
+    case 'count': return { count: { lastBucket: result.last, keyCount: result.keyCount, sizeBytes: result.sizeBytes } }
+    case 'place': return { place: { ...result.after && { after: result.after } } }
   }
 }

@@ -1,0 +1,243 @@
+/**
+ * The queries for many buckets at once: scans and counts. Each goes to the partition that has the first of its `buckets`, and is answered for as many
+ * of them as that partition has. So it does not matter how the sender believes the buckets to be divided among partitions.
+ */
+import { DecodeError } from '../types/index.js'
+import type { Bucket, BucketRange, Reader, Revision, Writer } from '../types/index.js'
+import { bucketFrom, fieldSet, markSeen, readUints, requireFields, revisionFrom } from '../fields.js'
+import { readAnyKey, readDatabase, readTimeMs, readValue, writeKey, writeValue } from './keys-and-values.js'
+import { DATABASE_MAX, KEY_SIZE_BYTES_MAX, SCAN_BYTES_MAX, SCAN_COUNT_MAX } from './limits.js'
+
+/** Clients' keys from `from` (included) to `to` (excluded), in byte order. Without `to` there is no upper end. Both have at most 1,025 bytes. */
+export interface KeySpan {
+  readonly from: Uint8Array
+  readonly to: Uint8Array | undefined
+}
+
+export interface ScanQuery {
+  readonly kind: 'scan'
+  readonly database: number
+  readonly buckets: BucketRange
+  readonly span: KeySpan
+  readonly reverse: boolean
+  /** `bytes`: the keys of all buckets in one order. `any`: one bucket after the other, from the first on. */
+  readonly order: 'bytes' | 'any'
+  /** The scan continues behind this key: in all buckets, or with the order `any` in the first one. */
+  readonly after: Uint8Array | undefined
+  readonly withValues: boolean
+  /** 1 to `SCAN_COUNT_MAX`. */
+  readonly countMax: number
+  /** The result ends after the key with which its keys and values exceed this many bytes. At most `SCAN_BYTES_MAX`. */
+  readonly bytesMax: number
+}
+
+export interface FoundKey {
+  readonly key: Uint8Array
+  readonly revision: Revision
+  readonly value?: Uint8Array
+  readonly expiresAtMs?: number
+}
+
+export interface ScanResult {
+  readonly kind: 'scan'
+  /** Fewer than the limits allow if the replica has spent too long on keys that have ended. */
+  readonly keys: readonly FoundKey[]
+  /** The last bucket that the result is about. */
+  readonly last: Bucket
+  /** The `after` with which to continue: in the same buckets, or with the order `any` in `last`. Undefined if these buckets have no more keys. */
+  readonly after: Uint8Array | undefined
+}
+
+export interface CountQuery {
+  readonly kind: 'count'
+  readonly database: number
+  readonly buckets: BucketRange
+}
+
+/** The keys of the database in the buckets up to `last`, and the bytes of these keys and their values. */
+export interface CountResult {
+  readonly kind: 'count'
+  readonly last: Bucket
+  readonly keyCount: number
+  readonly sizeBytes: number
+}
+
+/** Asks the node that has made a numeric cursor for its key. Unlike other queries, it needs no replica. `subject` is a checksum of what is scanned. */
+export interface PlaceQuery {
+  readonly kind: 'place'
+  readonly bucket: Bucket
+  readonly subject: number
+  readonly place: number
+}
+
+/** `after` is undefined if the node does not have the key any more. */
+export interface PlaceResult {
+  readonly kind: 'place'
+  readonly after: Uint8Array | undefined
+}
+
+/** Upper bounds on the encoded bytes of a query or result without its keys and values, and of one found key without them. */
+export const SCAN_OVERHEAD_BYTES_MAX = 64
+const FOUND_OVERHEAD_BYTES_MAX = 32
+
+/** The bytes of a key and its value, as `bytesMax` counts them. */
+export const foundBytes = ({ key, value }: FoundKey): number => key.length + (value?.length ?? 0)
+
+export const scanQuerySizeGuess = ({ span, after }: ScanQuery): number => SCAN_OVERHEAD_BYTES_MAX + span.from.length + (span.to?.length ?? 0) + (after?.length ?? 0)
+
+export function scanResultSizeGuess ({ keys, after }: ScanResult): number {
+  let sizeBytes = SCAN_OVERHEAD_BYTES_MAX + (after?.length ?? 0)
+  for (const found of keys) sizeBytes += FOUND_OVERHEAD_BYTES_MAX + foundBytes(found)
+  return sizeBytes
+}
+
+export function writeScanQuery (writer: Writer, query: ScanQuery): void {
+  writer.uint(1, query.database).uint(2, query.buckets.first).uint(3, query.buckets.last).uint(4, query.countMax).uint(5, query.bytesMax)
+  writer.bool(6, query.reverse).bool(7, query.order === 'any').bool(8, query.withValues).bytes(9, query.span.from)
+  if (query.span.to !== undefined) writer.bytes(10, query.span.to)
+  if (query.after !== undefined) writeKey(writer, 11, query.after)
+}
+
+function bucketsFrom (first: number, last: number): BucketRange {
+  if (first > last) throw new DecodeError(`buckets from ${first} down to ${last}`)
+  return { first: bucketFrom(first), last: bucketFrom(last) }
+}
+
+const SCAN_REQUIRED = fieldSet(1, 2, 3, 4, 5, 6, 7, 8, 9)
+
+/** @throws {DecodeError} */
+export function readScanQuery (reader: Reader): ScanQuery {
+  let [seen, database, first, last, countMax, bytesMax] = [0, 0, 0, 0, 0, 0]
+  let [reverse, isAnyOrder, withValues] = [false, false, false]
+  let from: Uint8Array = new Uint8Array(0)
+  let to: Uint8Array | undefined
+  let after: Uint8Array | undefined
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1: database = readDatabase(reader); break
+      case 2: first = reader.uint(); break
+      case 3: last = reader.uint(); break
+      case 4: countMax = reader.uint(); break
+      case 5: bytesMax = reader.uint(); break
+      case 6: reverse = reader.bool(); break
+      case 7: isAnyOrder = reader.bool(); break
+      case 8: withValues = reader.bool(); break
+      case 9: from = reader.bytes(KEY_SIZE_BYTES_MAX + 1); break
+      case 10: to = reader.bytes(KEY_SIZE_BYTES_MAX + 1); break
+      case 11: after = readAnyKey(reader); break
+      default: reader.skip(); continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('scan', seen, SCAN_REQUIRED)
+  if (countMax < 1 || countMax > SCAN_COUNT_MAX || bytesMax > SCAN_BYTES_MAX) throw new DecodeError(`a scan for ${countMax} keys and ${bytesMax} bytes`)
+  return { kind: 'scan', database, buckets: bucketsFrom(first, last), span: { from, to }, reverse, order: isAnyOrder ? 'any' : 'bytes', after, withValues, countMax, bytesMax }
+}
+
+export function writeScanResult (writer: Writer, { keys, last, after }: ScanResult): void {
+  writer.uint(1, last)
+  if (after !== undefined) writeKey(writer, 2, after)
+  for (const found of keys) {
+    const mark = writer.begin(3, foundBytes(found) + 8)
+    writeKey(writer, 1, found.key)
+    writer.uint(2, found.revision)
+    if (found.value !== undefined) writeValue(writer, 3, found.value)
+    if (found.expiresAtMs !== undefined) writer.uint(4, found.expiresAtMs)
+    writer.end(mark)
+  }
+}
+
+/** Keys and values are views of the input. @throws {DecodeError} */
+export function readScanResult (reader: Reader): ScanResult {
+  const keys: FoundKey[] = []
+  let seen = 0
+  let last = 0
+  let after: Uint8Array | undefined
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1: last = reader.uint(); break
+      case 2: after = readAnyKey(reader); break
+      case 3:
+        if (keys.push(readFoundKey(reader.message())) > SCAN_COUNT_MAX) throw new DecodeError(`a scan result with more than ${SCAN_COUNT_MAX} keys`)
+        continue
+      default: reader.skip(); continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('scan result', seen, fieldSet(1))
+  return { kind: 'scan', keys, last: bucketFrom(last), after }
+}
+
+function readFoundKey (reader: Reader): FoundKey {
+  let seen = 0
+  let key: Uint8Array | undefined
+  let revision: number | undefined
+  let value: Uint8Array | undefined
+  let expiresAtMs: number | undefined
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1: key = readAnyKey(reader); break
+      case 2: revision = reader.uint(); break
+      case 3: value = readValue(reader); break
+      case 4: expiresAtMs = readTimeMs(reader); break
+      default: reader.skip(); continue
+    }
+    seen = markSeen(seen, field)
+  }
+  if (key === undefined || revision === undefined) throw new DecodeError('a scan result lacks a key or its revision')
+  return foundKey(key, revisionFrom(revision), value, expiresAtMs)
+}
+
+/** Leaves out the fields that are undefined, without the cost of `...` for each key. */
+export function foundKey (key: Uint8Array, revision: Revision, value: Uint8Array | undefined, expiresAtMs: number | undefined): FoundKey {
+  if (value === undefined) return expiresAtMs === undefined ? { key, revision } : { key, revision, expiresAtMs }
+  return expiresAtMs === undefined ? { key, revision, value } : { key, revision, value, expiresAtMs }
+}
+
+export function writeCountQuery (writer: Writer, { database, buckets }: CountQuery): void {
+  writer.uint(1, database).uint(2, buckets.first).uint(3, buckets.last)
+}
+
+/** @throws {DecodeError} */
+export function readCountQuery (reader: Reader): CountQuery {
+  const [database, first, last] = readUints('count', reader, 3)
+  if (database > DATABASE_MAX) throw new DecodeError(`there is no database ${database}`)
+  return { kind: 'count', database, buckets: bucketsFrom(first, last) }
+}
+
+export function writeCountResult (writer: Writer, { last, keyCount, sizeBytes }: CountResult): void {
+  writer.uint(1, last).uint(2, keyCount).uint(3, sizeBytes)
+}
+
+/** @throws {DecodeError} */
+export function readCountResult (reader: Reader): CountResult {
+  const [last, keyCount, sizeBytes] = readUints('count result', reader, 3)
+  return { kind: 'count', last: bucketFrom(last), keyCount, sizeBytes }
+}
+
+export function writePlaceQuery (writer: Writer, { bucket, subject, place }: PlaceQuery): void {
+  writer.uint(1, bucket).uint(2, subject).uint(3, place)
+}
+
+/** @throws {DecodeError} */
+export function readPlaceQuery (reader: Reader): PlaceQuery {
+  const [bucket, subject, place] = readUints('place', reader, 3)
+  return { kind: 'place', bucket: bucketFrom(bucket), subject, place }
+}
+
+export function writePlaceResult (writer: Writer, { after }: PlaceResult): void {
+  if (after !== undefined) writeKey(writer, 1, after)
+}
+
+/** @throws {DecodeError} */
+export function readPlaceResult (reader: Reader): PlaceResult {
+  let seen = 0
+  let after: Uint8Array | undefined
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    if (field === 1) {
+      seen = markSeen(seen, field)
+      after = readAnyKey(reader)
+    } else reader.skip()
+  }
+  return { kind: 'place', after }
+}
