@@ -99,6 +99,11 @@ export class Counts {
     return bucket >= this.first && bucket < this.first + this.#keyCounts.length
   }
 
+  /** The keys of all databases in a bucket, also those that have ended or were cleared. 0 for a bucket of another partition. */
+  keyCountIn (bucket: Bucket): number {
+    return this.#keyCounts[bucket - this.first] ?? 0
+  }
+
   /** The generation in which the database's keys of this bucket are read and written. */
   generation (bucket: Bucket, database: number): number {
     return this.#databases.size === 0 ? 0 : this.#databases.get(idOf(bucket, database))?.generation ?? 0

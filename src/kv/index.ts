@@ -6,7 +6,8 @@ export type { Amount, Counts } from './counts.js'
 export type { Evaluation } from './evaluation.js'
 export { ValueOverlay, type UnflushedWrite } from './overlay.js'
 export {
-  EXPIRY_ORDER_END, expiryRecordKey, generationRange, idempotencyRecordKey, isValueRecord, parseRecordKey, recordText, valueRecordKey, type RecordRange
+  EXPIRY_ORDER_END, expiryRecordKey, generationRange, idempotencyRecordKey, isValueRecord, parseRecordKey, recordText, valueRecordKey,
+  valueRecordRange, type RecordRange
 } from './record-keys.js'
 export { hasEnded, placeOf, RECORD_OVERHEAD_BYTES } from './records.js'
 export { decodeSession, encodeSession } from './session-codec.js'

@@ -9,6 +9,7 @@
  *     FF 03 ‖ database(2) ‖ idempotency key    the first result of a transaction
  */
 import { DecodeError, type Bucket } from '../base/index.js'
+import type { KeySpan } from '../../protocols/kv/index.js'
 import { keyText } from './key-text.js'
 
 const ESCAPE = 0xff
@@ -49,6 +50,10 @@ const NO_KEY = new Uint8Array(0)
 /** The records of a database's generations `first` to `last`, both included. */
 export const generationRange = (database: number, first: number, last = first): RecordRange =>
   ({ from: valueRecordKey(database, first, NO_KEY), to: valueRecordKey(database, last + 1, NO_KEY) })
+
+/** The records of the clients' keys from `from` (included) to `to` (excluded, or undefined for no end) in one generation of a database. */
+export const valueRecordRange = (database: number, generation: number, { from, to }: KeySpan): RecordRange =>
+  ({ from: valueRecordKey(database, generation, from), to: to === undefined ? valueRecordKey(database, generation + 1, NO_KEY) : valueRecordKey(database, generation, to) })
 
 export function expiryRecordKey (expiresAtMs: number, record: Uint8Array = NO_KEY): Buffer {
   const key = withHead(KIND.expiry, EXPIRY_HEAD_BYTES, record)

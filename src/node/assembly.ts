@@ -34,6 +34,7 @@ import { Gateway } from './requests/gateway.js'
 import { ReceivedRequests } from './requests/received-requests.js'
 import { SnapshotReceiver } from './snapshots/snapshot-receiver.js'
 import { SnapshotSender } from './snapshots/snapshot-sender.js'
+import { NumberedPlaces } from './store/numbered-places.js'
 import { Queries } from './store/queries.js'
 import { Reaper } from './store/reaper.js'
 import { StoreCalls } from './store/store-calls.js'
@@ -87,7 +88,8 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
   readonly store: StoreCalls
   readonly early = new EarlyFrames()
   readonly answers = new DeferredAnswers()
-  readonly #queries = new Queries()
+  readonly places: NumberedPlaces
+  readonly #queries: Queries
   readonly #sides: BucketSides
   readonly #sender: SnapshotSender
   readonly #given: { readonly options: NodeOptions, readonly boot: BootState & { readonly node: NodeRecord }, readonly ports: NodePorts, readonly turn: Turn }
@@ -114,10 +116,12 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     this.watches = new MapWatches(cluster)
     this.peerManager = new PeerManager({ cluster, time: this.time, commit, outbox, transport, effects, signatures, log, turn }, options, boot, peersRandom, nowMs)
     this.rebalancer = new Rebalancer({ cluster, replicas, peers: this.peerManager, commit, outbox, log, source: turn }, options, boot, rebalancerRandom, nowMs)
-    this.housekeeping = new Housekeeping([cluster, this.time, this.peerManager, this.rebalancer, this.watches, new Reaper({ queues: replicas.queues, ranges: this.ranges, turn })])
     this.gateway = this.#newGateway()
-    this.receivedRequests = new ReceivedRequests({ cluster, replicas, gateway: this.gateway, outbox, turn, mapComparisons: new RequestLimits(cluster) }, REMOTE_REQUESTS_FACTOR * options.tuning.requestsMax)
-    this.store = new StoreCalls({ cluster, gateway: this.gateway, answers: this.answers, turn })
+    const places = this.places = new NumberedPlaces({ cluster, gateway: this.gateway, outbox, turn }, boot.generation)
+    this.#queries = new Queries({ ranges: this.ranges, replicas, turn })
+    this.housekeeping = new Housekeeping([cluster, this.time, this.peerManager, this.rebalancer, this.watches, places, new Reaper({ queues: replicas.queues, ranges: this.ranges, turn })])
+    this.receivedRequests = new ReceivedRequests({ cluster, replicas, gateway: this.gateway, places, outbox, turn, mapComparisons: new RequestLimits(cluster) }, REMOTE_REQUESTS_FACTOR * options.tuning.requestsMax)
+    this.store = new StoreCalls({ cluster, gateway: this.gateway, answers: this.answers, places, turn })
     this.snapshots = new SnapshotReceiver({ cluster, replicas, commit, sides, effects, log, turn }, options.tuning)
     this.#sender = new SnapshotSender({ cluster, replicas, commit, disk, effects, log, turn })
   }

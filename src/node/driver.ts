@@ -211,7 +211,7 @@ export class NodeDriver extends LocalApi implements Turn {
         case 'values':
           for (const message of decodeKvFrame(payload)) {
             if (message.kind === 'request') this.parts.receivedRequests.request(peer, message.request, nowMs)
-            else if (!this.parts.receivedRequests.answered(peer, message.response)) this.parts.gateway.response(peer, message.response)
+            else if (!this.parts.receivedRequests.answered(peer, message.response) && !this.parts.places.answered(peer, message.response)) this.parts.gateway.response(peer, message.response)
           }
       }
     } catch (error) {

@@ -17,6 +17,11 @@ const CLOSE = 0x7d // }
  */
 export function bucketOf (key: Uint8Array, database = 0): Bucket {
   if (database !== 0) return databaseBucket(database)
+  return tagBucket(key) ?? topBits(murmur3_32(key))
+}
+
+/** The bucket of a key's tag, or undefined if it has none. All keys of database 0 that begin with `key` have the same tag. */
+export function tagBucket (key: Uint8Array): Bucket | undefined {
   let open = indexOf(key, OPEN, 0)
   while (open !== -1) {
     const close = indexOf(key, CLOSE, open + 1)
@@ -24,7 +29,7 @@ export function bucketOf (key: Uint8Array, database = 0): Bucket {
     if (close > open + 1) return topBits(murmur3_32(key, 0, open + 1, close))
     open = indexOf(key, OPEN, close + 1)
   }
-  return topBits(murmur3_32(key))
+  return undefined
 }
 
 /** The bucket of a database above 0: the ten low bits of its number, reversed, so that neighbouring numbers fall to different partitions. */

@@ -39,10 +39,18 @@ export interface ScanRequest {
   /** `bytes`: sorted by key. `any`: bucket by bucket, which is faster in database 0. */
   readonly order: 'bytes' | 'any'
   readonly withValues: boolean
-  /** 1 to `SCAN_LIMIT_MAX`. A page has fewer keys if it is the last one, or if its keys and values would take more than a few MiB. */
+  /**
+   * 1 to `SCAN_LIMIT_MAX`. A page has fewer keys if it is the last one, or if its keys and values would take more than a few MiB. It may
+   * also have fewer, even none, if half of the timeout was spent on passing over keys that have ended. Only a missing cursor marks the end.
+   */
   readonly limit: number
   /** The cursor of the page before, which had the same request otherwise. It is valid at every node of the cluster. */
   readonly cursor?: string | undefined
+  /**
+   * Only with the order `any`: cursors are whole numbers below 2^53, in decimal, as in Redis' SCAN, and "0" is the beginning. A key may then come twice,
+   * if the node that made a cursor is gone.
+   */
+  readonly hasNumericCursor?: boolean | undefined
 }
 
 export interface ScannedKey {
@@ -56,7 +64,10 @@ export interface ScannedKey {
 /** `cursor` is safe in a URL. It is undefined if this is the last page. */
 export type ScanAnswer = { readonly kind: 'page', readonly keys: readonly ScannedKey[], readonly cursor: string | undefined } | Failed
 
-/** A whole database is cleared at once in each partition. A prefix is deleted page by page, which is not atomic. */
+/**
+ * A whole database is cleared at once in each partition. A prefix is deleted page by page, which is not atomic, and the timeout then holds for each
+ * step. A clear that fails after it has changed something is answered with `write_unknown`.
+ */
 export type ClearRequest =
   | { readonly database: 'all' }
   | { readonly database: number, readonly prefix?: Uint8Array | undefined }

@@ -26,6 +26,8 @@ export interface BucketResult {
   readonly records: readonly BucketRecord[]
   /** The part of the range that is still to be read, or undefined if nothing is left. */
   readonly rest: KeyRange | undefined
+  /** The record key that was looked at last, which may be that of a deleted record. Undefined if there was none. */
+  readonly last: Uint8Array | undefined
 }
 
 /** `isDamage` is false if the failure says nothing about the data: the reader is overloaded, or the database is being reopened. */
@@ -149,14 +151,14 @@ function merged (read: BucketRead, { entries, isExhausted }: RangeResult, unflus
       if (order <= 0) entryAt++
       if (order < 0) next = { key, stored: decodeValueRecord(entry.key, entry.value) }
     }
-    if (next === undefined) return { records, rest: undefined }
+    if (next === undefined) return { records, rest: undefined, last }
     if (next === write) writeAt++
     last = next.key
     if (next.stored === undefined) continue
     records.push(next as BucketRecord)
     sizeBytes += next.key.length + next.stored.value.length
   }
-  return { records, rest: last === undefined ? { from: read.from, to: read.to } : rangeAfter(read, last, read.reverse) }
+  return { records, rest: last === undefined ? { from: read.from, to: read.to } : rangeAfter(read, last, read.reverse), last }
 }
 
 /** The part of a range that follows `key`, in ascending order or with `reverse` in descending order. */

@@ -8,6 +8,8 @@ import type { ClientRequest } from './client-request.js'
 const RESEND_AFTER_MS = 1000
 /** A read without an answer is checked at intervals of this many ms. So the second check is the first one that can send it again. */
 const READ_CHECK_MS = RESEND_AFTER_MS / 2
+/** A scan may wait for other scans and for the disk. So each attempt waits this many ms longer than the one before, and is not repeated in vain. */
+const SCAN_PATIENCE_MS = 1000
 /** The most bytes that can arrive before an answer with a large value is complete: its sender's queue, and the frame that was being sent. */
 const AHEAD_BYTES_MAX = channelLimits.values.queueBytesMax + channelLimits.values.frameBytesMax
 /**
@@ -61,6 +63,7 @@ export class ForwardedRequests {
     request.target = peer
     request.sentAtMs = nowMs
     request.resendAtMs = nowMs + (request.write === undefined ? READ_CHECK_MS : RESEND_AFTER_MS) + Math.floor(bytes / RESEND_BYTES_PER_MS)
+    if (request.query?.kind === 'scan') request.resendAtMs += request.attempts * SCAN_PATIENCE_MS
     request.arrived = undefined
     this.#requests.set(id, request)
   }

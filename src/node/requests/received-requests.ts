@@ -3,7 +3,7 @@ import type { Bucket, PeerId } from '../../base/index.js'
 import { transactionBucket, writeBucket } from '../../kv/index.js'
 import { bucketOf } from '../../placement/index.js'
 import { COMMAND_LEVEL, isReadOnly } from '../../../protocols/kv/index.js'
-import type { KvRequestMessage, KvResponseMessage } from '../../../protocols/kv/index.js'
+import type { KvRequestMessage, KvResponseMessage, PlaceQuery } from '../../../protocols/kv/index.js'
 import type { Turn } from '../../ports/index.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { Outbox } from '../connections/outbox.js'
@@ -19,6 +19,8 @@ export interface ReceivedRequestsParts {
   readonly cluster: Pick<Cluster, 'peerOf' | 'compare' | 'isMember' | 'level'>
   readonly replicas: Pick<ReplicaSet, 'queueAt'>
   readonly gateway: Pick<Gateway, 'nextId'>
+  /** The keys of the numeric cursors that this node has made. `NumberedPlaces` implements it. */
+  readonly places: { keyOf (query: PlaceQuery): Uint8Array | undefined }
   readonly outbox: Outbox
   readonly turn: Turn
   /**
@@ -74,6 +76,10 @@ export class ReceivedRequests {
       settle(failed('overloaded', `${this.#waiting} forwarded requests are waiting`))
       return
     }
+    if (request.op === 'query' && request.query.kind === 'place') {
+      settle({ kind: 'query', result: { kind: 'place', after: this.#parts.places.keyOf(request.query) }, ageMsMax: 0 })
+      return
+    }
     const bucket = requestBucket(request)
     if (bucket === undefined) {
       settle(failed('misrouted', 'no partition takes this transaction'))
@@ -124,6 +130,7 @@ function requestBucket (request: KvRequestMessage): Bucket | undefined {
   if (request.op === 'get') return bucketOf(request.key)
   if (request.op === 'write') return writeBucket(request.command.write, bucketOf)
   const { query } = request
+  if (query.kind === 'scan' || query.kind === 'count') return query.buckets.first
   if (query.kind !== 'transaction') return request.bucket
   return isReadOnly(query.transaction) ? transactionBucket(query.transaction, bucketOf) : undefined
 }

@@ -1,15 +1,32 @@
-import type { Query, Transaction } from '../../../protocols/kv/index.js'
+import { toBucket } from '../../base/index.js'
+import type { CountQuery, Query, Transaction } from '../../../protocols/kv/index.js'
+import { failed } from '../replicas/pending-request.js'
 import type { PendingRead } from '../replicas/pending-request.js'
 import type { ReadMoment } from '../replicas/queue-services.js'
 import type { RequestQueue } from '../replicas/request-queue.js'
+import { ReplicaScans } from './replica-scans.js'
+import type { ReplicaScansParts } from './replica-scans.js'
 
 /** Answers queries at a replica that has the query's bucket, and whose state is as new as the query's consistency needs. */
 export class Queries {
+  readonly #scans: ReplicaScans
+
+  constructor (parts: ReplicaScansParts) {
+    this.#scans = new ReplicaScans(parts)
+  }
+
   /** Has to settle `work`, now or later. @throws {DiskError | DecodeError} if the state cannot be read; the caller then settles `work` */
   answer (queue: RequestQueue, work: PendingRead, query: Query, moment: ReadMoment): void {
     switch (query.kind) {
-      case 'transaction': this.#read(queue, work, query.transaction, moment)
+      case 'transaction': this.#read(queue, work, query.transaction, moment); return
+      case 'scan': this.#scans.answer({ queue, work, query, moment }); return
+      case 'count': this.#count(queue, work, query, moment); return
+      case 'place': work.settle(failed('misrouted', 'a replica keeps no cursors'))
     }
+  }
+
+  #count ({ machine: { counts } }: RequestQueue, work: PendingRead, { database, buckets }: CountQuery, { ageMsMax }: ReadMoment): void {
+    work.settle({ kind: 'query', result: { kind: 'count', last: toBucket(Math.min(buckets.last, counts.last)), ...counts.amountOf(database, buckets) }, ageMsMax })
   }
 
   #read (queue: RequestQueue, work: PendingRead, transaction: Transaction, { isLocal, ageMsMax }: ReadMoment): void {

@@ -1,0 +1,30 @@
+import type { CountAnswer, StoreOptions } from '../../ports/index.js'
+import { bucketsOf, databaseProblem, Deadline, failure, inParallel, piecesOf, restOf } from './bucket-requests.js'
+import { levelProblem } from './store-parts.js'
+import type { StoreParts } from './store-parts.js'
+
+/** How many partitions are asked at a time. All 1,024 at once would take a good part of the requests that a node admits. */
+const QUERY_COUNT_MAX = 64
+
+/** Carries out `StoreApi.count`: adds up the counts that the partitions keep. Each partition answers for a moment of its own. */
+export function count (parts: StoreParts, database: number, options: StoreOptions, answer: (answer: CountAnswer) => void): void {
+  const problem = databaseProblem(database) ?? levelProblem(parts.cluster, 'counting keys')
+  if (problem !== undefined) {
+    answer(failure(problem))
+    return
+  }
+  const deadline = new Deadline(parts, options)
+  const pieces = piecesOf(parts, bucketsOf(database))
+  const sum = { kind: 'count' as const, keyCount: 0, sizeBytes: 0 }
+  inParallel(pieces, QUERY_COUNT_MAX, (buckets, done) => {
+    deadline.query({ kind: 'count', database, buckets }, (result) => {
+      if (result.kind === 'count') {
+        sum.keyCount += result.keyCount
+        sum.sizeBytes += result.sizeBytes
+        const rest = restOf(buckets, result.last)
+        if (rest !== undefined) pieces.push(rest)
+      }
+      done(result.kind === 'failed' ? result.detail : undefined)
+    })
+  }, ([first]) => { answer(first === undefined ? sum : failure(first)) })
+}

@@ -1,0 +1,134 @@
+import { foundBytes } from '../../../protocols/kv/index.js'
+import type { FoundKey, KeySpan } from '../../../protocols/kv/index.js'
+import { compareKeys, spanBefore } from './key-spans.js'
+
+/** What a page is to hold: the first keys of `span` behind `after`, until there are `countMax` of them or their bytes exceed `bytesMax`. */
+export interface PageLimits {
+  readonly span: KeySpan
+  readonly after: Uint8Array | undefined
+  readonly reverse: boolean
+  readonly countMax: number
+  readonly bytesMax: number
+}
+
+/** Some keys in order, and the key behind which more may follow: the last one that was looked at. Undefined if no more follow. */
+export interface PagePart {
+  readonly keys: readonly FoundKey[]
+  readonly after: Uint8Array | undefined
+}
+
+/** A sorted sequence of keys that no other run has: a bucket, or the buckets of a partition. */
+export interface Run<Source> {
+  source: Source
+  /** The run has been read up to this key. */
+  after: Uint8Array | undefined
+  /** Whether the run has nothing more for this page. */
+  isDone: boolean
+}
+
+/** What to read next of a run. */
+export interface RunRead<Source> extends PageLimits {
+  readonly run: Run<Source>
+}
+
+/**
+ * Merges sorted runs into one page, in rounds: the caller carries out `nextReads`, passes their results to `add`, and repeats until no reads are
+ * left. Each run is asked for its share of the page and a little more. The merge keeps only the best page so far. Once that is full, a run is read
+ * again only if it may have a key before the page's last one, and only up to that key. So memory is bounded by a page and a round. If the keys are
+ * spread evenly, the second round is the last. If they are not, fewer runs stay open in each round, and their shares grow.
+ */
+export class PageMerge<Source> {
+  readonly #limits: PageLimits
+  readonly #compare: (one: Uint8Array, other: Uint8Array) => number
+  #open: Array<Run<Source>> = []
+  #keys: FoundKey[] = []
+  #isSorted = true
+  /** The page's last key, if the page is full. */
+  #horizon: Uint8Array | undefined
+
+  constructor (limits: PageLimits, sources: readonly Source[]) {
+    this.#limits = limits
+    this.#compare = limits.reverse ? (one, other) => compareKeys(other, one) : compareKeys
+    for (const source of sources) this.addRun(source, limits.after)
+  }
+
+  /** Adds a run that has been read up to `after`, because a source has turned out to be two. */
+  addRun (source: Source, after: Uint8Array | undefined): void {
+    this.#open.push({ source, after, isDone: false })
+  }
+
+  /** The reads of the next round, the most urgent first. None if the page is complete. The caller may leave out all but the first. */
+  nextReads (): Array<RunRead<Source>> {
+    this.#settle()
+    const { reverse, countMax, bytesMax } = this.#limits
+    const open = this.#open
+    const span = spanBefore(this.#limits.span, this.#horizon, reverse)
+    const mean = countMax / open.length
+    // Hashing spreads keys by Poisson's law, so two standard deviations more than the mean are enough for some 98 % of the runs.
+    const share = Math.floor(mean + 2 * Math.sqrt(mean)) + 1
+    const bytesShare = Math.min(bytesMax, Math.ceil(2 * bytesMax / open.length))
+    return open.map((run, at) => {
+      const room = Math.max(1, countMax - this.#countUpTo(run.after)) // it is only less if a peer has sent keys out of order
+      // A run that lags behind all others may hold the whole rest of the page, as the keys of one {tag} do.
+      const isLagging = at === 0 && run.after !== this.#limits.after
+      return { run, span, after: run.after, reverse, countMax: isLagging ? room : Math.min(room, share), bytesMax: isLagging ? bytesMax : bytesShare }
+    })
+  }
+
+  /** Takes the result of a read. */
+  add (run: Run<Source>, { keys, after }: PagePart): void {
+    run.after = after ?? run.after
+    run.isDone = after === undefined
+    if (keys.length === 0) return
+    if (this.#keys.length > 0) this.#isSorted = false
+    for (const found of keys) this.#keys.push(found)
+  }
+
+  /** The keys that are certain so far: the whole page, once no reads are left. Undefined if some run has not been read at all. */
+  page (): PagePart | undefined {
+    this.#settle()
+    const [slowest] = this.#open
+    if (slowest === undefined) return { keys: this.#keys, after: this.#horizon }
+    if (slowest.after === this.#limits.after) return undefined
+    return { keys: this.#keys.slice(0, this.#countUpTo(slowest.after)), after: slowest.after }
+  }
+
+  /** Cuts the keys down to one page, and closes the runs that can add nothing to it. */
+  #settle (): void {
+    const compare = this.#compare
+    const keys = this.#keys
+    if (!this.#isSorted) keys.sort((one, other) => compare(one.key, other.key)) // V8's sort finds the sorted runs, and merges them
+    this.#isSorted = true
+    const count = countOfFullPage(keys, this.#limits)
+    if (count !== undefined) {
+      keys.length = count
+      this.#horizon = keys.at(-1)?.key
+    }
+    const horizon = this.#horizon
+    this.#open = this.#open
+      .filter(({ after, isDone }) => !isDone && (horizon === undefined || after === undefined || compare(after, horizon) < 0))
+      .sort(({ after: one }, { after: other }) => one === undefined || other === undefined ? Number(other === undefined) - Number(one === undefined) : compare(one, other))
+  }
+
+  /** How many of the page's keys are not behind `key`. */
+  #countUpTo (key: Uint8Array | undefined): number {
+    if (key === undefined) return 0
+    let [low, high] = [0, this.#keys.length]
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if (this.#compare((this.#keys[middle] as FoundKey).key, key) <= 0) low = middle + 1
+      else high = middle
+    }
+    return low
+  }
+}
+
+/** How many of these keys fill a page, or undefined if all of them do not. */
+export function countOfFullPage (keys: readonly FoundKey[], { countMax, bytesMax }: Pick<PageLimits, 'countMax' | 'bytesMax'>): number | undefined {
+  let [count, sizeBytes] = [0, 0]
+  for (const found of keys) {
+    sizeBytes += foundBytes(found)
+    if (++count === countMax || sizeBytes > bytesMax) return count
+  }
+  return undefined
+}

@@ -1,0 +1,164 @@
+import { toBucket } from '../../base/index.js'
+import type { Bucket } from '../../base/index.js'
+import { parseRecordKey, valueRecordRange } from '../../kv/index.js'
+import { foundKey } from '../../../protocols/kv/index.js'
+import type { FoundKey, ScanQuery, ScanResult } from '../../../protocols/kv/index.js'
+import type { Turn } from '../../ports/index.js'
+import type { BucketRead, BucketResult, RangeOutcome, RangeReader } from '../persistence/range-reader.js'
+import { failed, MOVED } from '../replicas/pending-request.js'
+import type { PendingRead, RequestResult } from '../replicas/pending-request.js'
+import type { ReadMoment } from '../replicas/queue-services.js'
+import type { ReplicaSet } from '../replicas/replica-set.js'
+import type { RequestQueue } from '../replicas/request-queue.js'
+import { BucketWalk } from './bucket-walk.js'
+import { spanAfter } from './key-spans.js'
+import { PageMerge } from './page-merge.js'
+import type { RunRead } from './page-merge.js'
+import { Slots } from './slots.js'
+
+/** Each running scan holds up to one page. More than twice the jobs of the `RangeReader` would only wait there. */
+const SLOTS = { runningMax: 8, waitingMax: 4096 }
+/**
+ * After this many ms, or a quarter of its time if that is less, a scan answers with what it has. So a long row of ended keys neither keeps other scans
+ * waiting nor makes the asking node believe that its request was lost.
+ */
+const BUSY_MS_MAX = 200
+/** A bucket in which ended keys were met is read further ahead, by this many records for each of them, but by `AHEAD_COUNT_MAX` in a whole round. */
+const AHEAD_FACTOR = 3
+const AHEAD_COUNT_MAX = 10_000
+
+export interface ReplicaScansParts {
+  readonly ranges: Pick<RangeReader, 'read'>
+  readonly replicas: Pick<ReplicaSet, 'queueAt'>
+  readonly turn: Pick<Turn, 'nowMs'>
+}
+
+/** A query that has reached a replica. */
+interface Asked {
+  readonly queue: RequestQueue
+  readonly work: PendingRead
+  readonly query: ScanQuery
+  readonly moment: ReadMoment
+}
+
+/** Answers the scan queries that reach this node's replicas. */
+export class ReplicaScans {
+  readonly #parts: ReplicaScansParts
+  readonly #slots = new Slots(SLOTS)
+
+  constructor (parts: ReplicaScansParts) {
+    this.#parts = parts
+  }
+
+  /** Settles `work`, now or later. The replica's state must be as new as the query's consistency needs. */
+  answer (asked: Asked): void {
+    const { sliceVersion } = asked.queue.machine
+    const isTaken = this.#slots.enter((leave) => {
+      new ReplicaScan(this.#parts, asked, sliceVersion, (result) => {
+        asked.work.settle(result)
+        leave()
+      }).next()
+    })
+    if (!isTaken) asked.work.settle(failed('overloaded', `${SLOTS.waitingMax} scans are waiting for the disk`))
+  }
+}
+
+/** One query, from its first round of disk reads to its answer. Each round sees the replica's state at one moment. */
+class ReplicaScan {
+  readonly #parts: ReplicaScansParts
+  readonly #asked: Asked
+  readonly #sliceVersion: number
+  readonly #done: (result: RequestResult) => void
+  readonly #last: Bucket
+  readonly #page: PageMerge<Bucket> | BucketWalk
+  readonly #pauseAtMs: number
+  readonly #endedCounts = new Map<Bucket, number>()
+
+  constructor (parts: ReplicaScansParts, asked: Asked, sliceVersion: number, done: (result: RequestResult) => void) {
+    this.#parts = parts
+    this.#asked = asked
+    this.#sliceVersion = sliceVersion
+    this.#done = done
+    const { query, queue: { machine: { counts } }, work } = asked
+    const { first } = query.buckets
+    this.#last = toBucket(Math.min(query.buckets.last, counts.last))
+    const buckets = Array.from({ length: Math.max(0, this.#last - first + 1) }, (_, at) => toBucket(first + at))
+    this.#page = query.order === 'any'
+      ? new BucketWalk(query, buckets, (bucket) => counts.keyCountIn(bucket))
+      : new PageMerge(query, buckets.filter((bucket) => counts.keyCountIn(bucket) > 0))
+    this.#pauseAtMs = parts.turn.nowMs + Math.min(BUSY_MS_MAX, (work.deadlineMs - parts.turn.nowMs) / 4)
+  }
+
+  /** Whether the replica still has the buckets, and a state that continues the one for which the query was admitted. */
+  get #isValid (): boolean {
+    const { queue, queue: { replica, machine }, query: { buckets: { first } } } = this.#asked
+    return this.#parts.replicas.queueAt(first) === queue && replica.serves && machine.sliceVersion === this.#sliceVersion && machine.owns(first)
+  }
+
+  /** Begins the next round, or answers. */
+  next (): void {
+    const { work, moment: { ageMsMax } } = this.#asked
+    const { nowMs } = this.#parts.turn
+    if (!this.#isValid) {
+      this.#done(failed('misrouted', MOVED))
+      return
+    }
+    const reads = this.#page.nextReads()
+    const result = reads.length === 0 || nowMs > this.#pauseAtMs ? this.#result() : undefined
+    if (result !== undefined) this.#done({ kind: 'query', result, ageMsMax })
+    else if (nowMs >= work.deadlineMs) this.#done(failed('read_timeout', 'the disk was not read in time'))
+    else this.#read(reads)
+  }
+
+  #read (reads: ReadonlyArray<RunRead<Bucket>>): void {
+    const { queue, query: { database }, moment } = this.#asked
+    let timeMs = 0
+    this.#parts.ranges.read(() => {
+      if (!this.#isValid) return []
+      const { counts } = queue.machine
+      // The time of the same moment as the records: by a later time, a key could seem to have ended although it was renewed.
+      timeMs = moment.isLocal ? queue.timeMs : counts.timeMs
+      return reads.map(({ run: { source: bucket }, span, after, reverse, countMax, bytesMax }): BucketRead => {
+        const { from, to } = valueRecordRange(database, counts.generation(bucket, database), spanAfter(span, after, reverse))
+        const aheadCount = Math.min(AHEAD_FACTOR * (this.#endedCounts.get(bucket) ?? 0), Math.ceil(AHEAD_COUNT_MAX / reads.length))
+        return { bucket, from, to, reverse, countMax: countMax + aheadCount, bytesMax }
+      })
+    }, (outcome) => { this.#take(reads, outcome, timeMs) })
+  }
+
+  #take (reads: ReadonlyArray<RunRead<Bucket>>, outcome: RangeOutcome<BucketResult>, timeMs: number): void {
+    if (outcome.kind === 'failed' && this.#isValid) {
+      if (outcome.isDamage) this.#asked.queue.replica.readFailed(outcome.reason)
+      this.#done(failed(outcome.isDamage ? 'storage_failed' : 'overloaded', outcome.reason))
+      return
+    }
+    for (const [at, { records, rest, last }] of outcome.kind === 'read' ? outcome.results.entries() : []) {
+      const { run } = reads[at] as RunRead<Bucket>
+      if (rest !== undefined && last === undefined) continue // the disk has left this read out, to limit its memory
+      const keys: FoundKey[] = []
+      for (const { key, stored: { revision, value, expiresAtMs } } of records) {
+        if (expiresAtMs === undefined || expiresAtMs > timeMs) keys.push(foundKey(clientKeyOf(key), revision, this.#asked.query.withValues ? value : undefined, expiresAtMs))
+      }
+      if (keys.length < records.length) this.#endedCounts.set(run.source, (this.#endedCounts.get(run.source) ?? 0) + records.length - keys.length)
+      this.#page.add(run, { keys, after: rest === undefined || last === undefined ? undefined : clientKeyOf(last) })
+    }
+    this.next()
+  }
+
+  /** What is certain so far. Undefined if that would not get the scan any further. */
+  #result (): ScanResult | undefined {
+    const part = this.#page.page()
+    if (part === undefined) return undefined
+    const { keys, after } = part
+    const bucket = this.#page instanceof BucketWalk ? this.#page.bucket : undefined
+    if (bucket === undefined) return { kind: 'scan', keys, last: this.#last, after }
+    const { query } = this.#asked
+    if (bucket === query.buckets.first && after === query.after) return undefined
+    return { kind: 'scan', keys, last: after === undefined ? toBucket(bucket - 1) : bucket, after }
+  }
+}
+
+function clientKeyOf (record: Uint8Array): Uint8Array {
+  const parsed = parseRecordKey(record)
+  return parsed.kind === 'value' ? parsed.key : record
+}

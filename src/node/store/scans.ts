@@ -1,0 +1,89 @@
+import type { KvErrorDetail } from '../../base/index.js'
+import { SCAN_LIMIT_MAX } from '../../ports/index.js'
+import type { ScanAnswer, ScanRequest, StoreOptions } from '../../ports/index.js'
+import { boundProblem, bucketsOf, databaseProblem, Deadline, failure } from './bucket-requests.js'
+import { isEmptySpan, sharedPrefixOf, spanOf } from './key-spans.js'
+import { parseNumberedPlace } from './numbered-places.js'
+import { decodeCursor, encodeCursor, NO_CURSOR, OTHER_SCAN } from './scan-cursor.js'
+import type { ScanPlace } from './scan-cursor.js'
+import { PageGathering } from './scan-page.js'
+import type { Page, PageRequest } from './scan-page.js'
+import { Slots } from './slots.js'
+import { levelProblem } from './store-parts.js'
+import type { StoreParts } from './store-parts.js'
+
+/** Pages that are gathered together, and pages that wait for that. There are many slots, because a page keeps its own while a partition is away. */
+const SLOTS = { runningMax: 64, waitingMax: 4096 }
+/** An error message shows this many characters of a cursor. */
+const SHOWN_LENGTH_MAX = 80
+
+/** Carries out `StoreApi.scan` (`DESIGN.md`, "Scans"). */
+export class Scans {
+  readonly #parts: StoreParts
+  readonly #slots = new Slots(SLOTS)
+
+  constructor (parts: StoreParts) {
+    this.#parts = parts
+  }
+
+  scan (request: ScanRequest, options: StoreOptions, answer: (answer: ScanAnswer) => void): void {
+    const { cluster, places } = this.#parts
+    const { clusterId } = cluster
+    const problem = requestProblem(request) ?? levelProblem(cluster, 'a scan')
+    if (problem !== undefined || clusterId === undefined) {
+      answer(failure(problem ?? { code: 'not_ready', reason: 'it has not found its cluster yet' }))
+      return
+    }
+    const first = firstPageOf(request)
+    const { subject, buckets } = first
+    const { cursor, hasNumericCursor = false } = request
+    const deadline = new Deadline(this.#parts, options)
+    const cursorOf = (next: ScanPlace): string => hasNumericCursor ? places.cursorOf(subject, next) : encodeCursor(clusterId, subject, next)
+    const continueAt = (place: ScanPlace): void => {
+      this.page({ ...first, place }, deadline, (page) => { answer(page.kind === 'failed' ? page : { kind: 'page', keys: page.keys, cursor: page.next && cursorOf(page.next) }) })
+    }
+    if (cursor === undefined || (hasNumericCursor && cursor === '0')) {
+      continueAt(first.place)
+      return
+    }
+    const named = hasNumericCursor ? parseNumberedPlace(cursor) ?? NO_CURSOR : decodeCursor(clusterId, subject, cursor)
+    if (typeof named === 'string') answer(failure(cursorProblem(cursor, named)))
+    else if (named.bucket < buckets.first || named.bucket > buckets.last) answer(failure(cursorProblem(cursor, OTHER_SCAN)))
+    else if ('after' in named) continueAt(named)
+    else places.find(subject, named, options.timeoutMs, (after) => { continueAt({ bucket: named.bucket, after }) })
+  }
+
+  /** Gathers a page for a request that has been checked. `done` may be called before this returns. */
+  page (request: PageRequest, deadline: Deadline, done: (page: Page) => void): void {
+    if (isEmptySpan(request.subject.span)) {
+      done({ kind: 'page', keys: [], next: undefined })
+      return
+    }
+    const isTaken = this.#slots.enter((leave) => {
+      new PageGathering(this.#parts, request, deadline, (page) => {
+        done(page)
+        leave()
+      }).begin()
+    })
+    if (!isTaken) done(failure({ code: 'overloaded', reason: `${SLOTS.waitingMax} scans are waiting`, retryAfterSeconds: 1 }))
+  }
+}
+
+/** The first page of a scan. The request's cursor is not looked at. */
+export function firstPageOf (request: ScanRequest): PageRequest {
+  const { database, reverse, order, withValues, limit } = request
+  const span = spanOf(request)
+  const buckets = bucketsOf(database, sharedPrefixOf(span))
+  return { subject: { database, span, reverse, order }, buckets, place: { bucket: buckets.first, after: undefined }, withValues, limit }
+}
+
+function requestProblem ({ database, prefix, lower, upper, limit, order, hasNumericCursor }: ScanRequest): KvErrorDetail | undefined {
+  if (hasNumericCursor === true && order !== 'any') return { code: 'bad_request', field: 'order', reason: `a numeric cursor needs the order "any", not "${order}"` }
+  if (!Number.isInteger(limit) || limit < 1 || limit > SCAN_LIMIT_MAX) return { code: 'bad_request', field: 'limit', reason: `${limit} is not a whole number from 1 to ${SCAN_LIMIT_MAX}` }
+  return databaseProblem(database) ?? boundProblem('prefix', prefix) ?? boundProblem('from', lower?.key) ?? boundProblem('to', upper?.key)
+}
+
+function cursorProblem (cursor: string, reason: string): KvErrorDetail {
+  const shown = cursor.length > SHOWN_LENGTH_MAX ? `${cursor.slice(0, SHOWN_LENGTH_MAX)}…` : cursor
+  return { code: 'bad_request', field: 'cursor', reason: `${JSON.stringify(shown)} ${reason}` }
+}

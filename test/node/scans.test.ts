@@ -1,0 +1,291 @@
+import { describeKvError, Prng } from '../../src/base/index.js'
+import { bucketOf } from '../../src/placement/index.js'
+import { DiskError } from '../../src/ports/index.js'
+import type { ClearAnswer, ClearRequest, CountAnswer, ScanAnswer, ScanRequest, StoreOptions } from '../../src/ports/index.js'
+import type { Expiry, Operation } from '../../protocols/kv/index.js'
+import { World } from '../../sim/world/world.js'
+import { expect, suite } from '../harness.js'
+import { ask, ends, grown, isReady, mapOn } from './scaling-world.js'
+import { called, transact } from './store-world.js'
+
+/** Keys are written as latin1 text, which has the order of their bytes. */
+const bytes = (text: string): Buffer => Buffer.from(text, 'latin1')
+const textOf = (key: Uint8Array): string => Buffer.from(key).toString('latin1')
+const numbered = (prefix: string, count: number): string[] => Array.from({ length: count }, (_, index) => `${prefix}${String(index).padStart(4, '0')}`)
+const told = (answer: ScanAnswer | ClearAnswer | CountAnswer): string => answer.kind === 'failed' ? `${answer.detail.code}: ${describeKvError(answer.detail)}` : answer.kind
+
+/** Sets each key, to itself unless there is a `value`. */
+async function fill (world: World, keys: readonly string[], { database = 0, value, expiry }: { database?: number, value?: Uint8Array, expiry?: Expiry } = {}): Promise<void> {
+  const groups: Operation[][] = []
+  for (const key of keys.map(bytes)) {
+    const group = groups.at(-1) ?? []
+    const operation: Operation = { op: 'set', key, value: value ?? key, ...expiry && { expiry } }
+    if (value === undefined && group[0] !== undefined && group.length < 128 && bucketOf(group[0].key, database) === bucketOf(key, database)) group.push(operation)
+    else groups.push([operation])
+  }
+  const kinds: string[] = []
+  for (const operations of groups) world.node('a').driver?.store.transact({ database, checks: [], onFailure: 'abort', operations }, { timeoutMs: 20_000 }, ({ kind }) => { kinds.push(kind) })
+  await world.until(() => kinds.length === groups.length, 30_000)
+  expect.is(kinds.filter((kind) => kind === 'committed').length, groups.length)
+}
+
+const scan = (world: World, at: string, request: Partial<ScanRequest>, options: Partial<StoreOptions> = {}): Promise<ScanAnswer> =>
+  called(world, at, (store, answer) => { store.scan({ database: 0, reverse: false, order: 'bytes', withValues: false, limit: 100, ...request }, { timeoutMs: 20_000, ...options }, answer) })
+const clear = (world: World, at: string, request: ClearRequest, timeoutMs = 20_000): Promise<ClearAnswer> => called(world, at, (store, answer) => { store.clear(request, { timeoutMs }, answer) })
+const count = (world: World, at: string, database: number): Promise<CountAnswer> => called(world, at, (store, answer) => { store.count(database, { timeoutMs: 20_000 }, answer) })
+
+/** The keys of all pages of a scan. Each page is asked of the next running node. */
+async function pages (world: World, request: Partial<ScanRequest>, between = (_cursor: string): Promise<void> | void => {}, options: Partial<StoreOptions> = {}): Promise<string[][]> {
+  const found: string[][] = []
+  for (let { cursor } = request; ;) {
+    const nodes = world.running()
+    const page = await scan(world, nodes[found.length % nodes.length]?.name ?? '', { ...request, cursor }, options)
+    expect.ok(page.kind === 'page', told(page))
+    found.push(page.keys.map(({ key }) => textOf(key)))
+    if (page.cursor === undefined) return found
+    cursor = page.cursor
+    await between(cursor)
+  }
+}
+
+const inPagesOf = (limit: number, keys: readonly string[]): string[][] => Array.from({ length: Math.max(1, Math.ceil(keys.length / limit)) }, (_, at) => keys.slice(at * limit, (at + 1) * limit))
+
+/** Counts the calls that read ranges of the nodes' disks, and the ranges in them. `onRead` is called at the start of each. */
+function watchReads (world: World, onRead = (_name: string): void => {}): { calls: number, ranges: number } {
+  const counts = { calls: 0, ranges: 0 }
+  for (const { disk, name } of world.running()) {
+    const read = disk.readRanges.bind(disk)
+    disk.readRanges = (reads, done) => {
+      counts.calls++
+      counts.ranges += reads.length
+      onRead(name)
+      read(reads, done)
+    }
+  }
+  return counts
+}
+
+const ODD_KEYS = ['\0', 'k', 'k\xff', 'k\xff\xff', 'l', '\xfe', '\xff', '\xff\0', '\xff\x01', '\xff\x02a', '\xff\xff', '\xff'.repeat(1024)]
+const KEYS = [...numbered('k', 150), ...numbered('k00{tag}', 80), ...ODD_KEYS].sort()
+let shared: Promise<World> | undefined
+/** Four nodes with four partitions, so that no node has them all. The databases 0 and 1 have `KEYS`, and 1025 shares a bucket with 1. */
+const filledWorld = (): Promise<World> => shared ??= (async () => {
+  const world = await grown('scans', 'abcd', 4)
+  for (const database of [0, 1]) await fill(world, KEYS, { database })
+  await fill(world, ['other'], { database: 1025, expiry: { kind: 'after', ms: 3_600_000 } })
+  return world
+})()
+
+suite('a scan', ({ test }) => {
+  test('has full pages with the keys of a sorted list, for any prefix, bounds, direction and order', async () => {
+    const world = await filledWorld()
+    const random = new Prng('requests')
+    const someKey = (): string => (random.below(4) === 0 ? ODD_KEYS[random.below(ODD_KEYS.length)] : KEYS[random.below(KEYS.length)]) ?? ''
+    for (let round = 0; round < 80; round++) {
+      const prefix = round < 8 ? '' : someKey().slice(0, random.below(10))
+      const [lower, upper] = [0, 1].map(() => round >= 8 && random.below(3) === 0 ? { text: someKey(), isIncluded: random.below(2) === 0 } : undefined)
+      const [database, reverse, order, limit] = [round & 1, (round & 2) > 0, round & 4 ? 'any' as const : 'bytes' as const, 5 + random.below(80)]
+      const expected = KEYS.filter((key) => key.startsWith(prefix) &&
+        (lower === undefined || key > lower.text || (lower.isIncluded && key === lower.text)) && (upper === undefined || key < upper.text || (upper.isIncluded && key === upper.text)))
+      if (reverse) expected.reverse()
+      if (order === 'any') expected.sort((one, other) => bucketOf(bytes(one), database) - bucketOf(bytes(other), database))
+      const [from, to] = [lower, upper].map((bound) => bound && { key: bytes(bound.text), isIncluded: bound.isIncluded })
+      expect.equal(await pages(world, { database, prefix: bytes(prefix), lower: from, upper: to, reverse, order, limit }), inPagesOf(limit, expected), `round ${round}`)
+    }
+  })
+
+  test('gives values only on request, revisions and expiry always, and sees a write that was just answered', async () => {
+    const world = await filledWorld()
+    const written = await transact(world, 'a', [{ op: 'set', key: bytes('x'), value: bytes('1'), expiry: { kind: 'at', ms: 2 ** 45 } }], { database: 7 })
+    expect.ok(written.kind === 'committed')
+    const found = { key: bytes('x'), revision: written.revision, expiresAtMs: 2 ** 45 }
+    for (const at of 'bcd') expect.equal(await scan(world, at, { database: 7 }), { kind: 'page', keys: [found], cursor: undefined })
+    expect.equal(await scan(world, 'b', { database: 7, withValues: true }, { consistency: 'local' }), { kind: 'page', keys: [{ ...found, value: bytes('1') }], cursor: undefined })
+  })
+
+  test('reads one range for a whole tag, and for a database above 0', async () => {
+    const world = await filledWorld()
+    const reads = watchReads(world)
+    expect.is((await pages(world, { prefix: bytes('k00{tag}') })).flat().length, 80)
+    expect.is((await pages(world, { database: 1, limit: 1000 })).flat().length, KEYS.length)
+    expect.equal(reads, { calls: 2, ranges: 2 })
+  })
+
+  test('is refused with the field and its value if an argument or the cursor is bad', async () => {
+    const [world, other] = [await filledWorld(), await grown('other cluster', 'a', 1)]
+    await fill(other, ['k1', 'k2'])
+    const [own = '', foreign = ''] = [await scan(world, 'a', { limit: 1 }), await scan(other, 'a', { limit: 1 })].map((page) => page.kind === 'page' ? page.cursor : '')
+    const cases: Array<[Partial<ScanRequest>, string]> = [
+      [{ limit: 0 }, 'limit: 0 is not'], [{ limit: 10_001 }, 'limit: 10001 is not'], [{ database: 65_536 }, 'db: 65536 is not'], [{ prefix: Buffer.alloc(1025) }, 'prefix: it has 1025 bytes'],
+      [{ cursor: 'nonsense' }, 'cursor: "nonsense" is not a cursor'], [{ cursor: foreign }, `cursor: "${foreign}" belongs to another cluster`],
+      [{ cursor: own, reverse: true }, `cursor: "${own}" belongs to a scan with another`], [{ hasNumericCursor: true }, 'order: a numeric cursor needs'],
+      [{ hasNumericCursor: true, order: 'any', cursor: String(2 ** 53) }, 'cursor: "9007199254740992" is not a cursor']
+    ]
+    for (const [request, message] of cases) expect.match(told(await scan(world, 'b', request)), `bad_request: ${message}`)
+    expect.match(told(await count(world, 'b', -1)), 'bad_request: db: -1 is not')
+    expect.match(told(await clear(world, 'b', { database: 0.5 })), 'bad_request: db: 0.5 is not')
+  })
+
+  test('has each lasting key once, while other keys come and go, masters fail, and partitions split, move and merge', async () => {
+    const world = await grown('restless scans', 'abcd', 2)
+    const keys = numbered('k', 200)
+    await fill(world, keys)
+    const random = new Prng('restless')
+    for (const [partitions, order] of [[8, 'bytes'], [2, 'any'], [4, 'any'], [1, 'bytes']] as const) {
+      expect.is(await ask(world, 'a', partitions), undefined)
+      const [victim, epochs] = ['bcd'.charAt(random.below(3)), new Set<number>()]
+      let pageCount = 0
+      const found = (await pages(world, { order, limit: 5 }, async () => {
+        if (++pageCount === 10) world.crash(victim, 'everything')
+        if (pageCount === 14) world.start(victim)
+        if (pageCount === 14) await isReady(world, victim)
+        const key = bytes(`${keys[random.below(keys.length)]}+`)
+        await transact(world, 'a', [pageCount % 2 === 0 ? { op: 'set', key, value: key } : { op: 'delete', key }])
+        await world.run(random.below(150))
+        epochs.add(mapOn(world, 'a').epoch)
+      })).flat().filter((key) => !key.endsWith('+'))
+      expect.equal(order === 'any' ? found.sort() : found, keys)
+      expect.ok(epochs.size > 1, 'the map has changed during the scan')
+      await ends(world)
+    }
+  })
+
+  test('is complete if a partition splits or merges while its disk is being read, and counts are exact meanwhile', async () => {
+    const world = await grown('slow disks', 'abcd', 1)
+    const keys = numbered('k', 60)
+    await fill(world, keys)
+    for (const { disk } of world.running()) {
+      const read = disk.readRanges.bind(disk)
+      disk.readRanges = (reads, done) => { read(reads, (found) => { world.events.after(30_000, () => { done(found) }) }) }
+    }
+    for (const partitions of [4, 1]) {
+      expect.is(await ask(world, 'a', partitions), undefined)
+      for (let round = 0; round < 4 || mapOn(world, 'a').plan?.state !== 'done'; round++) {
+        expect.equal((await pages(world, { limit: 25, order: round % 2 === 0 ? 'bytes' : 'any' })).flat().sort(), keys)
+        const counted = await count(world, 'abcd'.charAt(round % 4), 0)
+        expect.is(counted.kind === 'count' && counted.keyCount, keys.length)
+      }
+    }
+  })
+
+  test('hides keys that have ended, passes over many in few reads, and ends a page early rather than fail', async () => {
+    const world = await grown('ended keys', 'a', 1)
+    await fill(world, ['a', 'z'], { database: 1 })
+    await fill(world, numbered('k', 3000), { database: 1, expiry: { kind: 'after', ms: 1000 } })
+    const { disk } = world.node('a')
+    const read = disk.readRanges.bind(disk)
+    let [readCount, delayUs] = [0, 0]
+    disk.readRanges = (reads, done) => {
+      if (reads[0]?.from[4] === 2) return // the order by expiry is never read, so the keys stay on the disk
+      readCount++
+      read(reads, (found) => { world.events.after(delayUs, () => { done(found) }) })
+    }
+    await world.run(1100)
+    await transact(world, 'a', [{ op: 'get', key: bytes('k2999') }], { database: 1 })
+    const counted = await count(world, 'a', 1)
+    expect.is(counted.kind === 'count' && counted.keyCount, 3002)
+    for (const order of ['bytes', 'any'] as const) {
+      [readCount, delayUs] = [0, 0]
+      expect.equal(await pages(world, { database: 1, order, limit: 2 }), [['a', 'z']])
+      expect.ok(readCount <= 9, `${readCount} reads`)
+      delayUs = 60_000
+      const slow = await pages(world, { database: 1, order, limit: 300 }, undefined, { timeoutMs: 400 })
+      expect.equal([slow.flat(), slow.length > 1], [['a', 'z'], true])
+    }
+  })
+
+  test('has pages of a few MiB if the values are large', async () => {
+    const world = await grown('large values', 'a', 2)
+    const keys = numbered('k', 22)
+    await fill(world, keys, { value: Buffer.alloc(1024 * 1024) })
+    await world.run(3000)
+    expect.equal(await pages(world, { withValues: true }), inPagesOf(4, keys))
+    expect.equal((await pages(world, { withValues: true, order: 'any' })).map((page) => page.length), [4, 4, 4, 4, 4, 2])
+    expect.equal(await pages(world, {}), [keys])
+  })
+
+  test('is answered by another replica if a disk cannot be read', async () => {
+    const world = await grown('unreadable', 'abc', 1)
+    await fill(world, ['k'])
+    world.node('b').disk.failReads(new DiskError('read_failed', 'planted'))
+    const page = await scan(world, 'b', {})
+    expect.equal(page.kind === 'page' ? page.keys.map(({ key }) => textOf(key)) : told(page), ['k'])
+  })
+
+  test('with numeric cursors has each key once through any nodes, and leaves none out if the node of a cursor is gone or has restarted', async () => {
+    const world = await grown('numbers', 'abc', 2)
+    const keys = [...numbered('k', 30), ...numbered('{tag}', 30)].sort()
+    await fill(world, keys)
+    const request = { order: 'any', hasNumericCursor: true, limit: 7, cursor: '0' } as const
+    expect.equal((await pages(world, request, (cursor) => { expect.ok(Number.isSafeInteger(Number(cursor)) && cursor !== '0', cursor) })).flat().sort(), keys)
+    const tagged = { ...request, prefix: bytes('{tag}') }
+    const first = await scan(world, 'c', tagged)
+    expect.ok(first.kind === 'page')
+    const rest = async (): Promise<string[]> => (await pages(world, { ...tagged, cursor: first.cursor })).flat()
+    expect.equal(await rest(), keys.slice(37))
+    world.crash('c', 'nothing')
+    expect.equal(await rest(), keys.slice(30))
+    world.start('c')
+    await isReady(world, 'c')
+    for (let page = 0; page < 12; page++) await scan(world, 'c', { ...tagged, limit: 20 })
+    expect.equal(await rest(), keys.slice(30))
+  })
+
+  test('is refused, like a count and a clear, while a member does not know it', async () => {
+    const world = new World({ seed: 'old level' })
+    world.add('a', { kind: 'lone', partitions: 1, replicas: 3 })
+    world.node('a').commandLevel = 1
+    world.start('a')
+    await isReady(world, 'a')
+    const answers = [await scan(world, 'a', {}), await count(world, 'a', 0), await clear(world, 'a', { database: 'all' }), await clear(world, 'a', { database: 0, prefix: bytes('k') })]
+    for (const answer of answers) expect.match(told(answer), 'upgrade_pending')
+  })
+})
+
+suite('a clear', ({ test }) => {
+  test('removes a prefix, a database or everything, says how many keys, and counts follow', async () => {
+    const world = await grown('clears', 'abcd', 4)
+    await fill(world, [...numbered('j', 40), ...numbered('k', 40)])
+    await fill(world, [...numbered('j', 10), ...numbered('k', 2100)], { database: 1 })
+    await fill(world, ['k'], { database: 2 })
+    expect.equal(await count(world, 'b', 0), { kind: 'count', keyCount: 80, sizeBytes: 800 })
+    expect.equal(await clear(world, 'b', { database: 0, prefix: bytes('k') }), { kind: 'cleared', keyCount: 40 })
+    expect.equal(await clear(world, 'c', { database: 1, prefix: bytes('k') }), { kind: 'cleared', keyCount: 2100 })
+    expect.equal([await pages(world, {}), await pages(world, { database: 1 })], [[numbered('j', 40)], [numbered('j', 10)]])
+    expect.equal(await clear(world, 'd', { database: 0 }), { kind: 'cleared', keyCount: 40 })
+    await fill(world, ['j0001', 'new', '\xff'])
+    expect.equal(await pages(world, {}), [['j0001', 'new', '\xff']])
+    expect.equal([await count(world, 'a', 0), await count(world, 'a', 1)], [{ kind: 'count', keyCount: 3, sizeBytes: 18 }, { kind: 'count', keyCount: 10, sizeBytes: 100 }])
+    expect.equal(await clear(world, 'a', { database: 'all' }), { kind: 'cleared', keyCount: 14 })
+    for (const database of [0, 1, 2]) expect.equal([await pages(world, { database }), await count(world, 'c', database)], [[[]], { kind: 'count', keyCount: 0, sizeBytes: 0 }])
+  })
+
+  test('counts each key once, while masters fail and partitions split and merge', async () => {
+    const world = await grown('restless clears', 'abcd', 1)
+    const keys = numbered('k', 24)
+    for (const partitions of [4, 1]) {
+      expect.is(await ask(world, 'a', partitions), undefined)
+      for (let round = 0; round < 6 || mapOn(world, 'a').plan?.state !== 'done'; round++) {
+        await fill(world, keys)
+        const victim = round < 6 && round % 2 === 1 ? 'bcd'.charAt(round >> 1) : undefined
+        if (victim !== undefined) world.events.after(300 * round, () => { world.crash(victim, 'everything') })
+        expect.equal(await clear(world, 'a', { database: 0 }), { kind: 'cleared', keyCount: keys.length })
+        expect.equal(await pages(world, { order: 'any' }), [[]])
+        await world.run(50)
+        if (victim === undefined) continue
+        world.start(victim)
+        await isReady(world, victim)
+      }
+    }
+  })
+
+  test('that has reached only some partitions does not claim that nothing was changed', async () => {
+    const world = await grown('half cleared', 'ab', 2, { replicas: 1 })
+    await fill(world, numbered('k', 40))
+    world.crash('b', 'nothing')
+    await world.run(3000)
+    expect.match(told(await clear(world, 'a', { database: 0 }, 2000)), /^write_unknown: .*at least \d+ keys were cleared, but others may be left/)
+    expect.match(told(await scan(world, 'a', {}, { timeoutMs: 2000 })), /^(no_quorum|read_timeout)/)
+    expect.match(told(await count(world, 'a', 0)), /^(no_quorum|read_timeout)/)
+  })
+})
