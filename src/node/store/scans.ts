@@ -17,7 +17,7 @@ const SLOTS = { runningMax: 64, waitingMax: 4096 }
 /** An error message shows this many characters of a cursor. */
 const SHOWN_LENGTH_MAX = 80
 
-/** Carries out `StoreApi.scan` (`DESIGN.md`, "Scans"). */
+/** Carries out `StoreApi.scan` (`../DESIGN.md`, "Scans"). */
 export class Scans {
   readonly #parts: StoreParts
   readonly #slots = new Slots(SLOTS)
