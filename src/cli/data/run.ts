@@ -1,0 +1,44 @@
+import { Client, ClientError } from '../../client/index.js'
+import { batch } from './batch.js'
+import { EXIT } from './exit-codes.js'
+import { scan, watch } from './listings.js'
+import { localUrls } from './local-urls.js'
+import { runLocked } from './locked-command.js'
+import { VARIABLES } from './read-command.js'
+import type { DataCommand } from './read-command.js'
+import { refusal } from './session.js'
+import type { Session } from './session.js'
+import { clear, del, get, incr, set } from './single-keys.js'
+import { Streams } from './streams.js'
+import type { Stdio } from './streams.js'
+
+/** Runs `get`, `set`, `del`, `incr`, `scan`, `watch`, `batch` or `lock`. @returns the exit code */
+export async function runDataCommand (command: DataCommand, stdio: Stdio): Promise<number> {
+  const { database = 0, timeoutMs, json } = command
+  const urls = command.urls.length > 0 ? command.urls : localUrls()
+  const session: Session = { client: new Client({ urls, timeoutMs }), urls, database, json, streams: new Streams(stdio) }
+  try {
+    return await runAction(session, command)
+  } catch (error) {
+    const { code, outcome } = error instanceof ClientError ? error : { code: 'command_failed', outcome: 'unchanged' }
+    const message = error instanceof Error ? error.message : String(error)
+    const advice = code === 'unreachable' && outcome === 'unchanged' ? `; give the HTTP address of a running node with --url or ${VARIABLES.urls}` : ''
+    return await refusal(session, outcome === 'unknown' ? EXIT.unknown : EXIT.failed, `${message}${advice}`, { error: { code, message, outcome } })
+  } finally {
+    session.client.close()
+  }
+}
+
+function runAction (session: Session, { action, database }: DataCommand): Promise<number> {
+  switch (action.name) {
+    case 'get': return get(session, action)
+    case 'set': return set(session, action)
+    case 'del': return del(session, action)
+    case 'clear': return clear(session, action)
+    case 'incr': return incr(session, action)
+    case 'scan': return scan(session, action)
+    case 'watch': return watch(session, action)
+    case 'batch': return batch(session, action, database)
+    case 'lock': return runLocked(session, action)
+  }
+}

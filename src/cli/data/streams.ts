@@ -1,0 +1,57 @@
+import { createReadStream } from 'node:fs'
+import type { Readable, Writable } from 'node:stream'
+import { harmlessText } from './escapes.js'
+import type { Source } from './read-command.js'
+
+/** What the commands need of `process`. */
+export interface Stdio {
+  readonly stdin: Readable & { readonly isTTY?: boolean }
+  readonly stdout: Writable & { readonly isTTY?: boolean }
+  readonly stderr: Writable
+}
+
+/** The input and output of a command. */
+export class Streams {
+  readonly #stdio: Stdio
+
+  constructor (stdio: Stdio) {
+    this.#stdio = stdio
+    for (const stream of [stdio.stdout, stdio.stderr]) stream.on('error', () => {}) // `print` gets the error too
+  }
+
+  get isTerminal (): boolean {
+    return this.#stdio.stdout.isTTY === true
+  }
+
+  /**
+   * Writes to stdout, and waits until it has taken the data, so that a slow reader slows the command down.
+   * @returns false if nobody reads any more, as with `| head` @throws {Error} if the data cannot be written, as on a full disk
+   */
+  print (data: string | Buffer): Promise<boolean> {
+    return new Promise((resolve, reject) => {
+      this.#stdio.stdout.write(data, (error?: NodeJS.ErrnoException | null) => {
+        if (error == null || error.code === 'EPIPE') resolve(error == null)
+        else reject(new Error(`the output cannot be written: ${error.message}`))
+      })
+    })
+  }
+
+  /** A sentence on stderr. It may quote keys and values. */
+  tell (sentence: string): void {
+    this.#stdio.stderr.write(`${harmlessText(sentence)}\n`)
+  }
+
+  /** @throws {Error} if the source cannot be read, or has more than `sizeBytesMax` */
+  async read ({ file }: Source, what: string, sizeBytesMax: number): Promise<Buffer> {
+    const { stdin } = this.#stdio
+    if (file === '-' && stdin.isTTY === true) this.tell(`reading ${what} from the terminal; Ctrl-D ends it`)
+    const chunks: Buffer[] = []
+    let sizeBytes = 0
+    for await (const chunk of (file === '-' ? stdin : createReadStream(file)) as AsyncIterable<Buffer>) {
+      sizeBytes += chunk.length
+      if (sizeBytes > sizeBytesMax) throw new Error(`${what} has more than the ${sizeBytesMax} bytes that are allowed`)
+      chunks.push(chunk)
+    }
+    return Buffer.concat(chunks)
+  }
+}
