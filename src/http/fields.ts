@@ -50,7 +50,12 @@ export function checkConsistency (text: Buffer | undefined): Consistency | Refus
 }
 
 /** A field as a form or a query gives it (bytes), or as JSON does (anything). */
-const textOf = (given: unknown): string => Buffer.isBuffer(given) ? given.toString('utf8', 0, 256) : typeof given === 'string' ? given : JSON.stringify(given)
+function textOf (given: unknown): string {
+  if (Buffer.isBuffer(given)) return given.toString('utf8', 0, 256)
+  if (typeof given === 'string') return given
+  // `JSON.stringify` throws an error if arrays are nested deeply.
+  return typeof given !== 'object' || given === null ? JSON.stringify(given) : Array.isArray(given) ? '[…]' : '{…}'
+}
 
 /** Refuses a field, and names its value. */
 export const badValue = (field: string, expected: string, given: unknown): Refusal => badRequest(field, `must be ${expected}, found "${quote(textOf(given))}"`)
