@@ -2,6 +2,7 @@ import { AssertionError, type KvErrorDetail } from '../base/index.js'
 import type { Connection } from './connections.js'
 import { errorText, statusByCode } from './error-status.js'
 import { LARGE_ANSWER_BYTES_MIN, type LargeAnswer, awaitLargeAnswer } from './large-answer.js'
+import { WATCH_PATH } from './paths.js'
 import { type CommonHeaders, type FailOptions, type Header, type Reply, answersOverloaded, bodiesOverloaded, errorHeaders, jsonHeaders, logUnexpected, noHeaders, readJsonHeaders, unexpected } from './reply.js'
 import type { AnsweredRequest, ArrivingRequest } from './middleware/hooks.js'
 import type { OrderedRequest } from './request-order.js'
@@ -43,6 +44,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   protected readonly connection: Connection
   readonly #readAtMs: number
   #settled = false
+  #releasedBodyBytes = 0
   #moreHeaders: Header[] | undefined
   #whenSettled: Array<() => void> | undefined
 
@@ -50,7 +52,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   constructor (method: string, path: string, connection: Connection, shared: HttpShared, readAtMs: number) {
     this.method = method
     this.path = path
-    this.isSafe = method !== 'POST' && method !== 'PUT' && method !== 'DELETE'
+    this.isSafe = method === 'POST' ? path === WATCH_PATH : method !== 'PUT' && method !== 'DELETE'
     this.connection = connection
     this.shared = shared
     this.#readAtMs = readAtMs
@@ -106,6 +108,12 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
     }
     this.bodyBytes += sizeBytes
     return true
+  }
+
+  /** Stops counting the body against the limit. A request that lasts long calls this once it has no more use for its body. */
+  releaseBody (): void {
+    this.shared.bodies.release(this.bodyBytes - this.#releasedBodyBytes)
+    this.#releasedBodyBytes = this.bodyBytes
   }
 
   /** Runs `step`, which works on `key`, as soon as it no longer has to wait for an earlier request pipelined on this connection (`RequestOrder`). */
@@ -211,7 +219,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
     this.durationMs = this.connection.activeAtMs - this.#readAtMs
     if (this.#moreHeaders !== undefined) answer?.headers.push(...this.#moreHeaders)
     this.shared.middleware.answered(this)
-    if (this.bodyBytes > 0) this.shared.bodies.release(this.bodyBytes)
+    this.releaseBody()
     if (this.#whenSettled !== undefined) for (const cleanUp of this.#whenSettled) cleanUp()
     this.send(answer)
     this.connection.order.leave(this)

@@ -61,6 +61,11 @@ export class Exchange extends BaseExchange {
     return this.request.complete
   }
 
+  /** Whether no request has followed this one. Only then may its answer close the connection; otherwise later answers would be lost. */
+  get isNewest (): boolean {
+    return this.#number === this.connection.requestCount
+  }
+
   override get hasTerms (): boolean {
     return TERM_HEADERS.some((name) => this.request.headers[name] !== undefined)
   }
@@ -117,8 +122,7 @@ export class Exchange extends BaseExchange {
     if (answer === undefined || request.socket.destroyed) return
     const { status, common, headers, body, large } = answer
     const hasUnread = status >= 400 && this.#hasUnread()
-    // Only the answer to the newest request may close the connection. Otherwise later answers would be lost.
-    if (hasUnread || (shared.stopping && this.#number === connection.requestCount)) {
+    if (hasUnread || (shared.stopping && this.isNewest)) {
       response.shouldKeepAlive = false
       connection.closing = true
     }

@@ -4,14 +4,14 @@ import { cancelPlan, config, leave, plan, recover, scale, stay } from './cluster
 import { type Route, deleteByBody, deleteByQuery, get, queryBytes, set } from './data-routes.js'
 import type { Exchange } from './exchange.js'
 import { map } from './map-routes.js'
-import { DATABASE_PATH, KEY_PATH } from './paths.js'
+import { DATABASE_PATH, KEY_PATH, WATCH_PATH } from './paths.js'
 import { quote } from './refusal.js'
 import { livez, members, partitions, readyz, status } from './report-routes.js'
 import { batch } from './store/batch-route.js'
 import { clear, count } from './store/database-routes.js'
 import { keyRequest, namesKey } from './store/key-routes.js'
 import { scan } from './store/scan-route.js'
-import { watch } from './store/watch-route.js'
+import { watch, watchByForm } from './store/watch-route.js'
 
 const oneKey: Route = (exchange, query) => { keyRequest(exchange, queryBytes(exchange.pathParameter), queryBytes(query)) }
 /** `/v1/kv?key=…` is the same as `/v1/kv/{key}`. */
@@ -26,7 +26,7 @@ const routes: ReadonlyMap<string, ReadonlyMap<string, Route>> = new Map([
   ['/v1/kv', methods({ GET: oneKeyOr(scan), HEAD: oneKeyOr(scan), PUT: oneKey, DELETE: oneKeyOr(clear) })],
   [KEY_PATH, methods({ GET: oneKey, HEAD: oneKey, PUT: oneKey, DELETE: oneKey })],
   ['/v1/batch', methods({ POST: (exchange, query) => { batch(exchange, queryBytes(query)) } })],
-  ['/v1/watch', methods({ GET: watch })],
+  [WATCH_PATH, methods({ GET: watch, POST: watchByForm })],
   [DATABASE_PATH, methods({ GET: count, HEAD: count })],
   ['/status', methods({ GET: status, HEAD: status })],
   ['/v1/members', methods({ GET: members, HEAD: members })],

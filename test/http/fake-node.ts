@@ -1,7 +1,7 @@
-import { refuseCall, storeApiOf } from '../../src/ports/index.js'
 import { type KvErrorDetail, toPartitionId, toRevision } from '../../src/base/index.js'
 import type { AnswerCallback, ChangeCallback, KvAnswer, MapAnswer, MapCallback, MapReport, MemberReport, NodeApi, PartitionReport, PlanCallback, PlanReport, ReadinessReport, SettingsCallback, StatusReport, SurveyedMember, SurveyedPartition } from '../../src/ports/index.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
+import { ScriptedStore } from './scripted-store.js'
 
 /** How the fake node answers: at once during the call, in a later event-loop iteration, never, twice, with an error, or by throwing. */
 export type FakeMode =
@@ -25,7 +25,8 @@ export type FakeCall =
  * callbacks that it has not called.
  */
 export class FakeNode implements NodeApi {
-  readonly store = storeApiOf((call) => { refuseCall(call, { code: 'not_implemented', feature: call.call }) })
+  readonly scripted = new ScriptedStore()
+  readonly store = this.scripted.api
   mode: FakeMode = { kind: 'at-once' }
   readonly calls: FakeCall[] = []
   /** In `never` mode: functions that answer each call. */

@@ -1,4 +1,6 @@
 import fc from 'fast-check'
+import { toRevision } from '../../src/base/index.js'
+import { type StoreCall, refuseCall } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
 import type { FakeMode } from './fake-node.js'
 import { RawClient, post, startFixture, withFixture } from './fixture.js'
@@ -27,7 +29,15 @@ const olds = fc.tuple(plainGets, fc.constantFrom('', 'Connection: close', 'Conne
   return header === '' ? old : withHeader(old, header)
 })
 const withHeader = (bytes: Buffer, header: string): Buffer => Buffer.from(bytes.toString('latin1').replace('\r\n', `\r\n${header}\r\n`), 'latin1')
-const plain = fc.oneof(gets, sets, fc.constant(post('/set', '{"key":"j","value":"\u00e4"}', { 'Content-Type': 'application/json' })))
+const terms = fc.constantFrom<Array<Record<string, string>>>({}, { 'If-Match': '"1"' }, { 'if-match': '"7"', 'Idempotency-Key': 'k' }, { 'If-None-Match': '*' }, { 'If-Match': 'x' })
+const targets = fc.tuple(fc.constantFrom('/v1/kv/', '/v1/kv/x/+', '/v1/kv?key=', '/v1/kv/?db=1&key='), keys).map((parts) => parts.join(''))
+const withMethod = (method: string, bytes: Buffer): Buffer => Buffer.concat([Buffer.from(method), bytes.subarray('POST'.length)])
+const storeRequests = fc.oneof(
+  fc.tuple(fc.constantFrom('PUT', 'GET', 'DELETE'), targets, values, terms).map(([method, target, value, headers]) => withMethod(method, post(target, method === 'PUT' ? value : '', headers))),
+  fc.tuple(values, terms).map(([value, headers]) => post('/v1/batch', `{"operations":[{"op":"set","key":"ä","value":"${value}"}]}`, headers)),
+  terms.map((headers) => post('/set', 'key=s&value=v', headers))
+)
+const plain = fc.oneof(gets, sets, storeRequests, fc.constant(post('/set', '{"key":"j","value":"\u00e4"}', { 'Content-Type': 'application/json' })))
 /** Other requests that keep their connection open. */
 const others = fc.constantFrom(
   Buffer.from('GET /livez HTTP/1.1\r\nHost: x\r\n\r\n'),
@@ -41,6 +51,15 @@ const others = fc.constantFrom(
 /** Requests that may be corrupted at any position. */
 const mutilated = fc.tuple(fc.oneof(plain, others), fc.nat(), fc.uint8Array({ maxLength: 2 })).map(([bytes, at, piece]) =>
   Buffer.concat([bytes.subarray(0, at % bytes.length), piece, bytes.subarray(at % bytes.length + piece.length)]))
+
+/** Answers a transaction with a conflict if it has a check, and otherwise as if its key was missing. */
+function answerByChecks (call: StoreCall): void {
+  if (call.call !== 'transact') return refuseCall(call, { code: 'stopping' })
+  const { checks, operations: [first] } = call.transaction
+  const result = first?.op === 'set' ? { kind: 'set', created: true } as const : first?.op === 'delete' ? { kind: 'delete', deleted: false } as const : { kind: 'missing' } as const
+  const revision = toRevision(3)
+  call.answer(checks.length > 0 ? { kind: 'conflict', check: 0, revision, ageMsMax: 0 } : { kind: 'committed', revision, results: [result], ageMsMax: 0 })
+}
 
 interface Talk {
   readonly mode: FakeMode
@@ -77,6 +96,7 @@ async function sendPieces (client: RawClient, bytes: Buffer, borders: readonly n
 async function compare (said: Talk): Promise<void> {
   const fixtures = await Promise.all([startFixture({ lingerMs: 50 }), startFixture({ lingerMs: 50 })])
   const heard = await Promise.all(fixtures.map(async ({ port, node }, index) => {
+    node.scripted.onCall = answerByChecks
     const client = new RawClient(port)
     if (index === 1) await client.send('GET /livez HTTP/1.1\r\nHost: x\r\n\r\n').answer()
     await client.send(post('/set', 'key=a&value=first')).answer()
@@ -85,7 +105,7 @@ async function compare (said: Talk): Promise<void> {
   }))
   await Promise.all(fixtures.map(({ server }) => server.stop(0)))
   expect.is(heard[0], heard[1])
-  const calls = fixtures.map(({ node }) => node.calls.map((call) => JSON.stringify(call)).sort())
+  const calls = fixtures.map(({ node }) => [...node.calls, ...node.scripted.calls].map((call) => JSON.stringify(call)).sort())
   expect.equal(calls[0], calls[1])
   expect.is(fixtures[0]?.log.length, fixtures[1]?.log.length)
 }

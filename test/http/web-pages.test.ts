@@ -71,6 +71,17 @@ suite('web pages', ({ test }) => {
     expect.is(await ask({ 'Host': 'gokeydb', 'User-Agent': 'Mozilla/5.0', 'Referer': 'http://x' }), FOUND)
   }))
 
+  test('that are allowed can read a stream', async () => {
+    const node = new FakeNode()
+    const server = createHttpServer(node, httpOptionsDefault, silentLogger, [new WebPages([SHOP], [])])
+    const { port } = await server.listen('127.0.0.1', 0)
+    const asked = fetch(`http://127.0.0.1:${port}/v1/watch`, { headers: { origin: SHOP } })
+    await node.scripted.watch({ kind: 'mark', position: '1' })
+    const { headers } = await asked
+    await server.stop(0)
+    expect.is(headers.get('access-control-allow-origin'), SHOP)
+  })
+
   test('that are allowed can read all answers including errors, and learn what they may send', () => withPages([SHOP], async (ask, client) => {
     const headersOf = async (line: string, headers: Readonly<Record<string, string>>): Promise<ReadonlyMap<string, string>> => {
       client.send(`${line} HTTP/1.1\r\nHost: 127.0.0.1\r\nSec-Fetch-Site: cross-site\r\n${Object.entries(headers).map(([name, value]) => `${name}: ${value}\r\n`).join('')}\r\n`)

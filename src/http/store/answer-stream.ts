@@ -103,7 +103,7 @@ export class AnswerStream {
     this.#exchange.abandon(200)
     // node:http treats a connection as idle once its answer has ended, and might close it before the kernel has everything.
     response.write('', () => {
-      if (how === 'complete') response.end(() => { if (shared.stopping) socket.destroySoon() })
+      if (how === 'complete') response.end(() => { if (shared.stopping && this.#exchange.isNewest) socket.destroySoon() })
       else socket.destroySoon()
     })
   }

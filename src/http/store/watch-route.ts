@@ -1,6 +1,6 @@
 import type { KvErrorDetail } from '../../base/index.js'
 import { WATCH_TARGET_COUNT_MAX, type WatchEvent, type WatchHandle, type WatchReader, type WatchRequest, type WatchTarget } from '../../ports/index.js'
-import { queryBytes } from '../data-routes.js'
+import { formatOf, queryBytes } from '../data-routes.js'
 import { errorObject } from '../error-status.js'
 import type { Exchange } from '../exchange.js'
 import { badValue, checkDatabase, checkKey, checkSwitch } from '../fields.js'
@@ -14,13 +14,30 @@ import { changesData } from './event-data.js'
 /** `X-Accel-Buffering` keeps nginx from collecting events. */
 const eventHeaders = new CommonHeaders('Content-Type', 'text/event-stream', 'Cache-Control', 'no-store', 'X-Accel-Buffering', 'no')
 const watchFields = formFields('since', 'previous', 'latest', 'key', 'prefix', 'db')
+/** Enough for the most keys that a watch can have, at 128 bytes each. */
+const FORM_BYTES_MAX = 128 * 1024
 /** The position that asks for `reset` and the present state. */
 const START = 'start'
 
 /** `GET /v1/watch`: changes as server-sent events (WHATWG HTML, section 9.2). */
 export function watch (exchange: Exchange, query: string): void {
+  begin(exchange, queryBytes(query))
+}
+
+/** `POST /v1/watch`: the same, for more keys than a URL has room for. */
+export function watchByForm (exchange: Exchange, query: string): void {
+  const format = formatOf(exchange)
+  if (format instanceof Refusal) return exchange.fail(format.detail)
+  if (format !== 'form') return exchange.fail({ code: 'unsupported_media_type', mediaType: 'application/json', expected: 'a form' })
+  exchange.withBody(FORM_BYTES_MAX, (body) => {
+    exchange.releaseBody()
+    begin(exchange, Buffer.concat([queryBytes(`${query}&`), body]))
+  })
+}
+
+function begin (exchange: Exchange, form: Buffer): void {
   const lastEventId = exchange.request.headers['last-event-id']
-  const request = parseWatch(queryBytes(query), typeof lastEventId === 'string' ? lastEventId : '')
+  const request = parseWatch(form, typeof lastEventId === 'string' ? lastEventId : '')
   if (request instanceof Refusal) return exchange.fail(request.detail)
   exchange.runInOrder(MANY_KEYS, () => { new EventStream(exchange, request).start() })
 }
