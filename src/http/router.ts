@@ -4,6 +4,7 @@ import { cancelPlan, config, leave, plan, recover, scale, stay } from './cluster
 import { type Route, deleteByBody, deleteByQuery, get, queryBytes, set } from './data-routes.js'
 import type { Exchange } from './exchange.js'
 import { map } from './map-routes.js'
+import { openApiDocument } from './openapi/document.js'
 import { DATABASE_PATH, KEY_PATH, WATCH_PATH } from './paths.js'
 import { quote } from './refusal.js'
 import { livez, members, partitions, readyz, status } from './report-routes.js'
@@ -39,6 +40,7 @@ const routes: ReadonlyMap<string, ReadonlyMap<string, Route>> = new Map([
   ['/v1/cluster/plan', methods({ GET: plan, HEAD: plan })],
   ['/v1/cluster/config', methods({ GET: config, HEAD: config })],
   ['/v1/cluster/map', methods({ GET: map, HEAD: map })],
+  ['/openapi.json', methods({ GET: openApi, HEAD: openApi })],
   ['/livez', methods({ GET: livez, HEAD: livez })],
   ['/readyz', methods({ GET: readyz, HEAD: readyz })]
 ])
@@ -127,6 +129,11 @@ function routeOther (exchange: Exchange): void {
 function answerHealthCheck (exchange: Exchange): void {
   if (exchange.shared.api.readiness().ready) exchange.succeedEmpty(['Allow', 'GET, HEAD, OPTIONS'])
   else readyz(exchange, '')
+}
+
+/** `GET /openapi.json` */
+function openApi (exchange: Exchange): void {
+  exchange.succeedJson(JSON.stringify(openApiDocument()))
 }
 
 /** `GET /`: for people who open the bare address, and for cloud load balancers, which send their health checks here by default. */

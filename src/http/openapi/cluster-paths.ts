@@ -1,0 +1,47 @@
+import { type Operation, type Parameter, type Paths, type Schema, anyOf, flag, inQuery, jsonAnswer, list, object, ref, required, text, timeout, whole } from './schema.js'
+
+const verbose = (description: string): Parameter => inQuery('verbose', text(), '', description)
+const partitions = inQuery('partitions', { type: 'integer', minimum: 1, maximum: 1024 }, 32, 'The number of partitions, a power of two.')
+const member = inQuery('member', text(), 'node1', 'The member\'s name. The default is this node.')
+const leaving = object({ member: text(), leaving: flag() })
+
+const report = (operationId: string, summary: string, schema: Schema, ...parameters: Parameter[]): Paths[string] =>
+  ({ get: { operationId, summary, parameters, responses: { 200: jsonAnswer(`${summary}.`, schema) } } })
+
+function change (operationId: string, summary: string, schema: Schema, ...parameters: Parameter[]): Paths[string] {
+  const responses = {
+    200: jsonAnswer('The change is decided.', schema), 404: jsonAnswer('There is no such member.', ref('Error')), 409: jsonAnswer('The change is refused.', ref('Error'))
+  }
+  return { post: { operationId, summary, description: 'The parameters may also be in the body, as a form or as JSON.', parameters: [...parameters, timeout], responses } }
+}
+
+const readyz: Operation = {
+  operationId: 'readyz',
+  summary: 'Whether this node is ready for requests',
+  parameters: [verbose('List all checks.')],
+  responses: {
+    200: jsonAnswer('It is.', object({ ready: flag(), 'checks?': ref('ReadinessChecks') })),
+    503: jsonAnswer('It is not.', object({ error: ref('ErrorDetail'), 'checks?': ref('ReadinessChecks') }))
+  }
+}
+
+/** The routes for nodes and the cluster. */
+export const clusterPaths: Paths = {
+  '/': report('home', 'The paths of a node that is ready', object({ name: text(), ready: flag(), paths: list(text()) })),
+  '/openapi.json': report('openapi', 'This document', { type: 'object' }),
+  '/livez': report('livez', 'The process runs', object({ live: flag() })),
+  '/readyz': { get: readyz },
+  '/status': report('status', 'The state of this node', ref('Status')),
+  '/v1/members': report('members', 'The members as this node sees them', object({ members: list(ref('Member')) }), verbose('Also ask each member about itself.')),
+  '/v1/partitions': report('partitions', 'All partitions with their masters', object({ partitions: list(ref('Partition')) })),
+  '/v1/cluster/map': report('map', 'The cluster map, or its changes', anyOf(ref('ClusterMap'), ref('MapChanges')),
+    inQuery('after', whole(), 0, 'Wait for the changes after this epoch of the map.'), timeout),
+  '/v1/cluster/config': report('config', 'The settings that the cluster follows, with their origins', ref('Settings'), timeout),
+  '/v1/cluster/plan': report('plan', 'The progress of the last plan, or the steps that a new one would take', ref('Plan'), partitions, timeout),
+  '/v1/cluster/scale': change('scale', 'Start a plan that changes the number of partitions', object({ partitions: whole(), scaling: flag() }), required(partitions)),
+  '/v1/cluster/cancel': change('cancel', 'Revert the plan', object({ cancelling: flag() })),
+  '/v1/cluster/leave': change('leave', 'Let a member hand over its copies and leave', leaving, member),
+  '/v1/cluster/stay': change('stay', 'Cancel the leaving of a member', leaving, member),
+  '/v1/cluster/recover': change('recover', 'Declare members lost for good', object({ lost: list(text()) }),
+    required(inQuery('lost', text(), 'node2,node3', 'Their names, separated by commas.')))
+}
