@@ -22,6 +22,9 @@ async function followTour (site: Site): Promise<string> {
     value = /&value=(.*)'/.exec(line)?.[1] ?? value
     if (line.includes('/set')) expect.match(output, /"revision":/)
     if (line.includes('/get')) expect.ok(value !== undefined && output.includes(value), `${line} prints ${output}`)
+    if (line.includes('-X PUT')) expect.match(output, line.endsWith('bob') ? /"condition_failed"/ : /^\{"key":.*"revision":/m)
+    if (line.includes('/v1/batch')) expect.match(output, '"results":[{"value":"1"},')
+    if (line.includes('/v1/kv?prefix=')) expect.match(output, /"shop\/owner".*"alice".*\/last".*\/orders"/)
     if (line.endsWith('&')) await isReady(/--port (\d+)/.exec(line)?.[1] ?? '8080')
   }
   return `${lines.length} commands`
