@@ -4,7 +4,7 @@ import { transactionBucket } from '../../kv/index.js'
 import { bucketOf } from '../../placement/index.js'
 import { isReadOnly } from '../../../protocols/kv/index.js'
 import type { Operation, OperationResult, StoreResult, Transaction } from '../../../protocols/kv/index.js'
-import { keyProblem, readableKey, transactionProblem } from '../../ports/index.js'
+import { isTextKey, readableKey, transactionProblem } from '../../ports/index.js'
 import type { KvAnswer, StoreOptions, TransactionAnswer } from '../../ports/index.js'
 import { levelProblem } from './store-parts.js'
 import type { StoreParts } from './store-parts.js'
@@ -58,7 +58,7 @@ function plainOperation ({ database, checks, operations, idempotencyKey }: Trans
   const [operation] = operations
   if (operation === undefined || operations.length > 1 || database !== 0 || checks.length > 0 || idempotencyKey !== undefined) return undefined
   const isPlain = operation.op === 'get' || operation.op === 'delete' || (operation.op === 'set' && operation.expiry === undefined)
-  return isPlain && keyProblem(operation.key) === undefined ? operation : undefined
+  return isPlain && isTextKey(operation.key) ? operation : undefined
 }
 
 function runPlain ({ gateway, turn: { nowMs } }: StoreParts, operation: Operation, options: StoreOptions, answer: (answer: TransactionAnswer) => void): void {
