@@ -8,5 +8,6 @@ export { decodeStoreResult, encodeStoreResult, resultValueBytes, withExpiry } fr
 export { foundBytes, foundKey } from './scans.js'
 export type { CountQuery, CountResult, FoundKey, KeySpan, PlaceQuery, PlaceResult, ScanQuery, ScanResult } from './scans.js'
 export { decodeSliceCommand, encodeSliceCommand } from './slice-command.js'
+export type { ReplicaTrace } from './trace.js'
 export * from './transaction.js'
 export { encodeTransaction } from './transaction-codec.js'

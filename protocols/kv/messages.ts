@@ -1,6 +1,7 @@
 import type { Bucket, Epoch, Generation, LogIndex, MemberId, PartitionId, PeerId, Revision, Term } from '../types/index.js'
 import type { Command } from './commands.js'
 import type { Query, QueryResult } from './queries.js'
+import type { ReplicaTrace } from './trace.js'
 import type { StoreResult } from './transaction.js'
 
 /**
@@ -52,6 +53,8 @@ export type KvRequestMessage = {
   readonly epoch: Epoch
   /** The remaining part of the client's timeout. */
   readonly timeoutMs: number
+  /** Asks for a `trace` in the response. Not sent with a plain get. */
+  readonly isTraced?: true
 } & (
   | { readonly op: 'get', readonly key: Uint8Array, readonly consistency: Consistency }
   /** For a replica of the partition that has `bucket`. */
@@ -88,7 +91,8 @@ export type KvFailureCode =
   | 'read_timeout'
   | 'stopping'
 
-export type KvResponseMessage = { readonly id: number } & (
+/** `trace` is sent only with the result of a query, or of a command of level 2. */
+export type KvResponseMessage = { readonly id: number, readonly trace?: ReplicaTrace } & (
   | { readonly kind: 'result', readonly result: CommandResult }
   | { readonly kind: 'value', readonly value: Uint8Array, readonly revision: Revision, readonly ageMsMax: number, readonly expiresAtMs?: number }
   | { readonly kind: 'query', readonly result: QueryResult, readonly ageMsMax: number }

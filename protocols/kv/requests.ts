@@ -24,10 +24,12 @@ export function writeRequest (writer: Writer, request: KvRequestMessage): void {
   } else if (request.op === 'query') {
     writer.uint(5, request.bucket).uint(6, numberByConsistency[request.consistency])
     writeQuery(writer, 7, request.query)
+    if (request.isTraced === true) writer.bool(8, true)
   } else {
     writer.uint(5, request.generation).uint(6, request.floor)
     writeCommand(writer, 7, request.command)
     if (request.origin !== undefined) writer.string(8, request.origin)
+    if (request.isTraced === true) writer.bool(9, true)
   }
 }
 
@@ -78,11 +80,11 @@ const QUERY_REQUIRED = fieldSet(1, 2, 3, 4, 5, 6, 7)
 
 /** Returns undefined if the query or its consistency level is unknown to this version of the protocol. @throws {DecodeError} */
 export function readQueryRequest (reader: Reader): KvMessage | undefined {
-  const numbers = [0, 0, 0, 0, 0, 0, 0]
+  const numbers = [0, 0, 0, 0, 0, 0, 0, 0, 0]
   let seen = 0
   let query: Query | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
-    if (field > 7) {
+    if (field > 8) {
       reader.skip()
       continue
     }
@@ -96,9 +98,13 @@ export function readQueryRequest (reader: Reader): KvMessage | undefined {
   if (query === undefined || consistency === undefined) return undefined
   return {
     kind: 'request',
-    request: { id, partition: partitionFrom(partition), epoch: epochFrom(epoch), timeoutMs: timeoutMsFrom(timeoutMs), op: 'query', bucket: bucketFrom(bucket), query, consistency }
+    request: traced({
+      id, partition: partitionFrom(partition), epoch: epochFrom(epoch), timeoutMs: timeoutMsFrom(timeoutMs), op: 'query', bucket: bucketFrom(bucket), query, consistency
+    }, numbers[8] !== 0)
   }
 }
+
+const traced = (request: KvRequestMessage, isTraced: boolean): KvRequestMessage => isTraced ? { ...request, isTraced } : request
 
 const WRITE_REQUIRED = fieldSet(1, 2, 3, 4, 5, 6, 7)
 
@@ -113,6 +119,7 @@ export function readWrite (reader: Reader): KvMessage | undefined {
   let floor = 0
   let command: Command | undefined
   let origin: PeerId | undefined
+  let isTraced = false
   for (;;) {
     const field = reader.field()
     switch (field) {
@@ -121,10 +128,10 @@ export function readWrite (reader: Reader): KvMessage | undefined {
         if (command === undefined) return undefined
         return {
           kind: 'request',
-          request: {
+          request: traced({
             id, partition: partitionFrom(partition), epoch: epochFrom(epoch), timeoutMs: timeoutMsFrom(timeoutMs),
             op: 'write', generation: generationFrom(generation), floor, command, ...origin === undefined ? {} : { origin }
-          }
+          }, isTraced)
         }
       case 1: id = reader.uint(); break
       case 2: partition = reader.uint(); break
@@ -134,6 +141,7 @@ export function readWrite (reader: Reader): KvMessage | undefined {
       case 6: floor = reader.uint(); break
       case 7: command = readCommand(reader.message()); break
       case 8: origin = readPeerId(reader); break
+      case 9: isTraced = reader.uint() !== 0; break
       default: reader.skip(); continue
     }
     seen = markSeen(seen, field)

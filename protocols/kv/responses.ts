@@ -6,6 +6,8 @@ import type { KvFailureCode, KvMessage, KvResponseMessage } from './messages.js'
 import { readQueryResult, writeQueryResult } from './queries.js'
 import type { QueryResult } from './queries.js'
 import { readStoreResult, resultSizeGuess, withExpiry, writeStoreResult } from './result-codec.js'
+import { readTrace, writeTrace } from './trace.js'
+import type { ReplicaTrace } from './trace.js'
 import type { StoreResult } from './transaction.js'
 
 /** Failure code 7 is reserved: no version of this software sends it, but earlier versions would read it as "outcome unknown". */
@@ -30,12 +32,14 @@ export function writeResponse (writer: Writer, response: KvResponseMessage): voi
         const mark = writer.begin(2, resultSizeGuess(result))
         writeStoreResult(writer, result)
         writer.end(mark)
+        writeTrace(writer, 3, response.trace)
       }
       return
     }
     case 'query':
       writer.uint(2, wholeAgeMs(response.ageMsMax))
       writeQueryResult(writer, 3, response.result)
+      writeTrace(writer, 4, response.trace)
       return
     case 'value':
       writer.uint(2, response.revision).uint(3, wholeAgeMs(response.ageMsMax))
@@ -78,17 +82,21 @@ export function readStoreResponse (reader: Reader): KvMessage | undefined {
   let seen = 0
   let id = 0
   let result: StoreResult | undefined
+  let trace: ReplicaTrace | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1: id = reader.uint(); break
       case 2: result = readStoreResult(reader.message()); break
+      case 3: trace = readTrace(reader.message()); break
       default: reader.skip(); continue
     }
     seen = markSeen(seen, field)
   }
   requireFields('store result', seen, fieldSet(1, 2))
-  return result && { kind: 'response', response: { id, kind: 'result', result } }
+  return result && { kind: 'response', response: withTrace({ id, kind: 'result', result }, trace) }
 }
+
+const withTrace = (response: KvResponseMessage, trace: ReplicaTrace | undefined): KvResponseMessage => trace === undefined ? response : { ...response, trace }
 
 /** Returns undefined if the kind of result is unknown, which means that the sender runs a newer version. */
 export function readQueryResponse (reader: Reader): KvMessage | undefined {
@@ -96,17 +104,19 @@ export function readQueryResponse (reader: Reader): KvMessage | undefined {
   let id = 0
   let ageMsMax = 0
   let result: QueryResult | undefined
+  let trace: ReplicaTrace | undefined
   for (let field = reader.field(); field !== 0; field = reader.field()) {
     switch (field) {
       case 1: id = reader.uint(); break
       case 2: ageMsMax = reader.uint(); break
       case 3: result = readQueryResult(reader.message()); break
+      case 4: trace = readTrace(reader.message()); break
       default: reader.skip(); continue
     }
     seen = markSeen(seen, field)
   }
   requireFields('query result', seen, fieldSet(1, 2, 3))
-  return result && { kind: 'response', response: { id, kind: 'query', result, ageMsMax } }
+  return result && { kind: 'response', response: withTrace({ id, kind: 'query', result, ageMsMax }, trace) }
 }
 
 const VALUE_REQUIRED = fieldSet(1, 2, 3, 4)

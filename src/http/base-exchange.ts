@@ -1,4 +1,5 @@
 import { AssertionError, type KvErrorDetail } from '../base/index.js'
+import type { RequestTrace } from '../ports/index.js'
 import type { Connection } from './connections.js'
 import { errorText, statusByCode } from './error-status.js'
 import { LARGE_ANSWER_BYTES_MIN, type LargeAnswer, awaitLargeAnswer } from './large-answer.js'
@@ -7,6 +8,7 @@ import { type CommonHeaders, type FailOptions, type Header, type Reply, answersO
 import type { AnsweredRequest, ArrivingRequest } from './middleware/hooks.js'
 import type { OrderedRequest } from './request-order.js'
 import type { HeaderName } from './fast/head.js'
+import { serverTiming } from './server-timing.js'
 import type { HttpShared } from './shared.js'
 
 /** The status of a request whose client has disconnected. It is never sent, only counted and logged, as in nginx. */
@@ -41,10 +43,13 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   answerBytes = 0
   bodyBytes = 0
   durationMs = 0
+  /** For `StoreOptions`. Undefined unless the client has asked for `Server-Timing`. */
+  onTrace: ((trace: RequestTrace) => void) | undefined
   protected readonly connection: Connection
   readonly #readAtMs: number
   #settled = false
   #releasedBodyBytes = 0
+  #trace: RequestTrace | undefined
   #moreHeaders: Header[] | undefined
   #whenSettled: Array<() => void> | undefined
 
@@ -89,6 +94,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   /** Does the work for the request, unless middleware refuses it. */
   begin (work: () => void): void {
     try {
+      if (this.hasTerms && this.header('x-timing') !== undefined) this.onTrace = (trace) => { this.#trace = trace }
       const refusal = this.shared.middleware.refusal(this)
       if (refusal === undefined) work()
       else this.fail(refusal)
@@ -217,6 +223,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
     this.answerBytes = answerBytes
     this.connection.activeAtMs = performance.now()
     this.durationMs = this.connection.activeAtMs - this.#readAtMs
+    if (this.onTrace !== undefined) this.addHeaders('Server-Timing', serverTiming(this.#trace, this.durationMs))
     if (this.#moreHeaders !== undefined) answer?.headers.push(...this.#moreHeaders)
     this.shared.middleware.answered(this)
     this.releaseBody()

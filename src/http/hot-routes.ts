@@ -17,7 +17,7 @@ export function getValue (exchange: BaseExchange, query: Buffer): void {
   if (parsed instanceof Refusal) return exchange.fail(parsed.detail)
   const { key, timeoutMs, consistency } = parsed
   const form = { key, json: wantsJson(exchange.header('accept')), local: consistency === 'local' }
-  const options = { consistency, timeoutMs }
+  const options = { consistency, timeoutMs, onTrace: exchange.onTrace }
   exchange.runInOrder(key, () => {
     readKey(exchange.shared.api, 0, key, options, (answer) => { exchange.writeAnswer(answerGet, form, answer) })
   })

@@ -121,7 +121,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     this.#queries = new Queries({ ranges: this.ranges, replicas, turn })
     this.housekeeping = new Housekeeping([cluster, this.time, this.peerManager, this.rebalancer, this.watches, places, new Reaper({ queues: replicas.queues, ranges: this.ranges, turn })])
     this.receivedRequests = new ReceivedRequests({ cluster, replicas, gateway: this.gateway, places, outbox, turn, mapComparisons: new RequestLimits(cluster) }, REMOTE_REQUESTS_FACTOR * options.tuning.requestsMax)
-    this.store = new StoreCalls({ cluster, gateway: this.gateway, answers: this.answers, places, turn })
+    this.store = new StoreCalls({ cluster, replicas, gateway: this.gateway, answers: this.answers, places, turn })
     this.snapshots = new SnapshotReceiver({ cluster, replicas, commit, sides, effects, log, turn }, options.tuning)
     this.#sender = new SnapshotSender({ cluster, replicas, commit, disk, effects, log, turn })
   }

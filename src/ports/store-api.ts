@@ -15,6 +15,27 @@ export interface StoreOptions {
   readonly timeoutMs: number
   /** For requests that only read. Default: `linearizable`. */
   readonly consistency?: Consistency
+  /** Only for `transact`: is told how the answer came about, before the answer. Not called if the transaction is refused without being routed. */
+  readonly onTrace?: ((trace: RequestTrace) => void) | undefined
+}
+
+/** One attempt to have a request answered by a replica on `node`, which may be this node. */
+export interface RequestHop {
+  readonly node: string
+  /** Until its answer was here, or it was given up. */
+  readonly ms: number
+  /** Why the attempt failed, or undefined if it did not. */
+  readonly failure: string | undefined
+}
+
+export interface RequestTrace {
+  /** The name of this node. */
+  readonly node: string
+  /** The partition's id. */
+  readonly partition: number
+  readonly hops: readonly RequestHop[]
+  /** What the replica that answered says (`ReplicaTrace`). Undefined after a failure, and for a forwarded request during an upgrade. */
+  readonly replica: { readonly ms: number, readonly master: string | undefined, readonly term: number, readonly acknowledgements: number, readonly voters: number } | undefined
 }
 
 /** A conflict and an invalid operation are answers, not failures. `ageMsMax` bounds how stale a read is, in ms. It is 0 unless the read is `local`. */

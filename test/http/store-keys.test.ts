@@ -196,6 +196,21 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
     expect.equal([errorOf((await client.answer()).body).code, errorOf((await client.answer()).body).code, fixture.node.calls], ['write_unknown', 'stopping', []])
   })
 
+  test('Server-Timing comes only on request, with what the node has traced', async () => {
+    fixture.node.scripted.onCall = (call) => {
+      if (call.call !== 'transact') return
+      const hops = [{ node: 'b', ms: 1000, failure: 'lost\r\n"it"' }, { node: 'c', ms: 2.5, failure: undefined }]
+      call.options.onTrace?.({ node: 'a', partition: 5, hops, replica: { ms: 2, master: 'c', term: 3, acknowledgements: 2, voters: 3 } })
+      call.answer(committed({ kind: 'missing' }))
+    }
+    const timingOf = async (path: string, headers: Record<string, string>): Promise<string | undefined> =>
+      (await fetch(`${fixture.url}${path}`, { headers })).headers.get('server-timing')?.replace(/total;dur=\d+\.\d\d$/, 'total')
+    expect.is(await timingOf('/get?key=a', { 'x-timing': '1' }),
+      'route;desc="a > c", partition;desc="5", hop;dur=1000.00;desc="b: lost???it?", hop;dur=2.50;desc="c", replica;dur=2.00, master;desc="c", term;desc="3", acks;desc="2 of 3", total')
+    expect.is(await timingOf('/v1/kv/a?db=1', {}), undefined)
+    expect.is(await timingOf('/livez', { 'x-timing': '1' }), 'total')
+  })
+
   test('the counts of /status have no keys', async () => {
     await fetch(`${fixture.url}/v1/kv/secret`)
     await fetch(`${fixture.url}/v1/kv/secret`, { method: 'HEAD' })

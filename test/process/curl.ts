@@ -16,5 +16,6 @@ if (values['max-time'] !== undefined) setTimeout(() => process.exit(TIMED_OUT), 
 const headers = new Headers(values.data === undefined ? {} : { 'content-type': 'application/x-www-form-urlencoded' })
 for (const line of values.header ?? []) headers.set(line.slice(0, line.indexOf(':')), line.slice(line.indexOf(':') + 1))
 const response = await fetch(url.includes('://') ? url : `http://${url}`, { method: values.request ?? 'GET', headers, body: values.data ?? null })
-if (values.include === true) process.stdout.write(`HTTP/1.1 ${response.status} ${response.statusText}\r\n\r\n`)
+const headerLines = [...response.headers].map(([name, value]) => `${name.replaceAll(/\b[a-z]/g, (letter) => letter.toUpperCase())}: ${value}\r\n`)
+if (values.include === true) process.stdout.write(`HTTP/1.1 ${response.status} ${response.statusText}\r\n${headerLines.join('')}\r\n`)
 await response.body?.pipeTo(new WritableStream({ write: (chunk) => { process.stdout.write(chunk) } }))

@@ -177,7 +177,10 @@ export const sliceCommand: fc.Arbitrary<SliceCommand> = fc.oneof(
 )
 
 const routed = { id: count, partition, epoch, timeoutMs: fc.nat(2 ** 32 - 1) }
+const trace = fc.record({ micros: count, term, master: optionalMember, acknowledgements: count, voters: count })
 const response: fc.Arbitrary<KvResponseMessage> = fc.oneof(
+  fc.record({ id: count, kind: fc.constant('result' as const), result: storeResult, trace }),
+  fc.record({ id: count, kind: fc.constant('query' as const), result: queryResult, ageMsMax: count, trace }),
   fc.record({
     id: count, kind: fc.constant('result' as const),
     result: fc.oneof(
@@ -202,9 +205,10 @@ const response: fc.Arbitrary<KvResponseMessage> = fc.oneof(
 export const kvMessage: fc.Arbitrary<KvMessage> = fc.oneof(
   fc.record({ ...routed, op: fc.constant('get' as const), key, consistency: fc.constantFrom('linearizable', 'local') })
     .map((request) => ({ kind: 'request' as const, request })),
-  fc.record({ ...routed, op: fc.constant('write' as const), generation, floor: count, command, origin: peer }, { requiredKeys: ['id', 'partition', 'epoch', 'timeoutMs', 'op', 'generation', 'floor', 'command'] })
+  fc.record({ ...routed, op: fc.constant('write' as const), generation, floor: count, command, origin: peer, isTraced: fc.constant(true as const) }, { requiredKeys: ['id', 'partition', 'epoch', 'timeoutMs', 'op', 'generation', 'floor', 'command'] })
     .map((request) => ({ kind: 'request' as const, request })),
   fc.record({ ...routed, op: fc.constant('query' as const), bucket: anyBucket, query, consistency: fc.constantFrom('linearizable', 'local') })
+    .chain((request) => fc.constantFrom(request, { ...request, isTraced: true as const }))
     .map((request) => ({ kind: 'request' as const, request })),
   response.map((response) => ({ kind: 'response' as const, response }))
 )

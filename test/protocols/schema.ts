@@ -168,14 +168,15 @@ export function kvPlain (messages: readonly KvMessage[]): Plain {
     }
     const { response } = message
     const { id } = response
+    const trace = optional('trace', response.trace && { ...response.trace, master: response.trace.master ?? 0 })
     switch (response.kind) {
       case 'value': return { value: { id, revision: response.revision, ageMsMax: response.ageMsMax, value: response.value, ...optional('expiresAtMs', response.expiresAtMs) } }
-      case 'query': return { queryResult: { id, ageMsMax: response.ageMsMax, result: queryResultPlain(response.result) } }
+      case 'query': return { queryResult: { id, ageMsMax: response.ageMsMax, result: queryResultPlain(response.result), ...trace } }
       case 'missing': return { missing: { id, revision: response.revision, ageMsMax: response.ageMsMax } }
       case 'failed': return { failed: { id, code: failureNumber[response.code], master: response.master ?? 0, reason: response.reason } }
       case 'result': {
         const { result } = response
-        if (result.kind !== 'set' && result.kind !== 'delete' && result.kind !== 'expired') return { storeResult: { id, result: storeResultPlain(result) } }
+        if (result.kind !== 'set' && result.kind !== 'delete' && result.kind !== 'expired') return { storeResult: { id, result: storeResultPlain(result), ...trace } }
         const { kind, ...fields } = result
         return { [kind === 'expired' ? kind : `${kind}Result`]: { id, ...fields } }
       }

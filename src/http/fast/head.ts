@@ -73,6 +73,7 @@ const meanings = {
   'if-match': 'term',
   'if-none-match': 'term',
   'idempotency-key': 'term',
+  'x-timing': 'term',
   'proxy-connection': 'unsupported',
   trailer: 'unsupported',
   'transfer-encoding': 'unsupported',

@@ -11,15 +11,18 @@ const db = inQuery('db', database, 7, 'The database. The default is 0.')
 const consistency = inQuery('consistency', oneOfWords('linearizable', 'local'), 'local', '`local` answers at once from the nearest replica, and may be stale.')
 const idempotencyKey = inHeader('Idempotency-Key', { type: 'string', minLength: 1, maxLength: 128 }, 'order-4711',
   'For ten minutes, the same request with the same key changes nothing and gets the first answer, through any node.')
+const timing = inHeader('X-Timing', text(), '1', 'Asks for the header `Server-Timing`: route, master, term, acknowledgements, and the ms of each hop.')
 const writeTerms = [
   inHeader('If-Match', text(), '"1"', 'Write only if the key is at this revision. `*`: only if it exists. `"0"`: only if it does not.'),
   inHeader('If-None-Match', oneOfWords('*'), '*', 'Write only if the key does not exist.'),
-  idempotencyKey
+  idempotencyKey,
+  timing
 ]
 const readTerms = [
   inHeader('If-None-Match', text(), '"1"', 'Answer 304 if the key is at this revision. `*`: at any.'),
   inHeader('If-Match', text(), '"1"', 'Answer 412 if the key is at another revision.'),
-  inQuery('wait', number(), 0.05, 'Wait for up to this many seconds (at most 600) while `If-None-Match` matches; without that header, while the key is missing.')
+  inQuery('wait', number(), 0.05, 'Wait for up to this many seconds (at most 600) while `If-None-Match` matches; without that header, while the key is missing.'),
+  timing
 ]
 
 const valueHeaders = {
@@ -101,7 +104,7 @@ const batch: Operation = {
   operationId: 'batch',
   summary: 'Run a transaction, or several operations at once',
   description: 'Up to 128 checks and 128 operations, with 4 MiB of keys and values in all. Each operation sees those before it.',
-  parameters: [timeout, consistency, idempotencyKey],
+  parameters: [timeout, consistency, idempotencyKey, timing],
   requestBody: { required: true, content: { 'application/json': { schema: ref('Batch'), example: batchExample } } },
   responses: {
     200: jsonAnswer('Committed.', ref('BatchAnswer')),
@@ -154,7 +157,7 @@ export const storePaths: Paths = {
       responses: { 200: jsonAnswer('The key is set.', ref('Written')), 412: conflict }
     }
   },
-  '/get': { get: { operationId: 'get', summary: 'Get a key of database 0', parameters: [keyInQuery, consistency, timeout], responses: { 200: found, 404: missing } } },
+  '/get': { get: { operationId: 'get', summary: 'Get a key of database 0', parameters: [keyInQuery, consistency, timeout, timing], responses: { 200: found, 404: missing } } },
   '/delete': {
     post: {
       operationId: 'deleteByBody',

@@ -29,15 +29,14 @@ export function batch (exchange: BaseExchange, query: Buffer): void {
   const contentType = exchange.header('content-type')
   const format = bodyFormat(contentType, exchange.header('content-encoding'))
   if (format instanceof Refusal || format === 'multipart') return exchange.fail((format === 'multipart' ? refuseMultipart() : format).detail)
-  const options = { timeoutMs, consistency }
   exchange.withBody(Math.min(BATCH_BODY_BYTES_MAX, exchange.shared.bodies.sizeBytesMax), (body) => {
     const parsed = charsetProblem(contentType, 'json', body) ?? parseBatch(body)
     if (parsed instanceof Refusal) return exchange.fail(parsed.detail)
     const isAtomic = parsed.onFailure === 'abort'
     if (!isAtomic && idempotencyKey !== undefined) return exchange.fail(badRequest('Idempotency-Key', 'needs an atomic batch').detail)
     exchange.runInOrder(onlyKey(parsed), () => {
-      if (isAtomic) runAtomic(exchange, idempotencyKey === undefined ? parsed : { ...parsed, idempotencyKey }, options)
-      else runEach(exchange, parsed, options)
+      if (isAtomic) runAtomic(exchange, idempotencyKey === undefined ? parsed : { ...parsed, idempotencyKey }, { timeoutMs, consistency, onTrace: exchange.onTrace })
+      else runEach(exchange, parsed, { timeoutMs, consistency })
     })
   })
 }

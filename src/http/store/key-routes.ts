@@ -72,7 +72,7 @@ function get (exchange: BaseExchange, { database, key, timeoutMs }: KeyRequest, 
   const noneMatch = revisionsIn(exchange, 'If-None-Match')
   if (noneMatch instanceof Refusal) return exchange.fail(noneMatch.detail)
   const form: ConditionalForm = { key, json: wantsJson(exchange.header('accept')), local: consistency === 'local', match, noneMatch }
-  const options = { consistency, timeoutMs }
+  const options = { consistency, timeoutMs, onTrace: exchange.onTrace }
   const answer = (given: KvAnswer): void => { exchange.run(() => { answerConditionally(exchange, form, given) }) }
   exchange.runInOrder(key, () => {
     if (waitMs === undefined) readKey(exchange.shared.api, database, key, options, answer)

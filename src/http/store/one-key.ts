@@ -16,7 +16,7 @@ export type ReadOptions = StoreOptions & Required<Pick<StoreOptions, 'consistenc
 
 /** Reads a key, by the node's short way if that is possible. */
 export function readKey (api: NodeApi, database: number, key: Uint8Array, options: ReadOptions, answer: AnswerCallback): void {
-  if (database === 0 && isTextKey(key)) api.get(key, options, answer)
+  if (database === 0 && options.onTrace === undefined && isTextKey(key)) api.get(key, options, answer)
   else api.store.transact({ database, checks: NO_CHECKS, operations: [{ op: 'get', key }], onFailure: 'abort' }, options, (given) => { answer(asRead(given)) })
 }
 
@@ -39,7 +39,7 @@ export function writeKey (exchange: BaseExchange, database: number, operation: O
   if (idempotencyKey instanceof Refusal) return exchange.fail(idempotencyKey.detail)
   const plain: Transaction = { database, checks, operations: [operation], onFailure: 'abort' }
   const transaction = idempotencyKey === undefined ? plain : { ...plain, idempotencyKey }
-  const options = { timeoutMs }
+  const options = { timeoutMs, onTrace: exchange.onTrace }
   exchange.runInOrder(operation.key, () => {
     exchange.shared.api.store.transact(transaction, options, exchange.awaitAnswer((answer) => {
       if (answer.kind !== 'committed') exchange.fail(errorOf(transaction, answer))

@@ -1,8 +1,8 @@
 import { assert, toRevision } from '../../base/index.js'
 import type { Bucket, Generation, PartitionId, PeerId } from '../../base/index.js'
 import { querySizeGuess, withExpiry, writeValueBytes } from '../../../protocols/kv/index.js'
-import type { CommandResult, Consistency, LoggedWrite, Query, QueryResult, StoreResult } from '../../../protocols/kv/index.js'
-import type { Failed, KvAnswer } from '../../ports/index.js'
+import type { CommandResult, Consistency, LoggedWrite, Query, QueryResult, ReplicaTrace, StoreResult } from '../../../protocols/kv/index.js'
+import type { Failed, KvAnswer, StoreOptions } from '../../ports/index.js'
 import type { PendingRead, RequestResult, PendingWrite } from '../replicas/pending-request.js'
 
 /** How long a request waits for a master to be found before it is sent through another node, in ms. Longer than an election takes. */
@@ -27,6 +27,20 @@ export interface RequestOwner {
   settled (request: ClientRequest, result: RequestResult): void
 }
 
+/** Is told how a request is routed. `RequestTracer` implements this interface. */
+export interface Tracer {
+  /** What the replica on another node has said in its response to the present attempt. */
+  remote: ReplicaTrace | undefined
+  /** An attempt begins, if there is a replica to try. */
+  routing (): void
+  hopEnded (request: ClientRequest, failure: string | undefined): void
+  finished (request: ClientRequest, failure: string | undefined): void
+}
+
+export interface RequestOptions extends Pick<StoreOptions, 'timeoutMs' | 'consistency'> {
+  readonly tracer?: Tracer
+}
+
 /** A client's request in progress. It is answered exactly once. */
 export class ClientRequest implements PendingRead, PendingWrite {
   readonly key: Uint8Array
@@ -41,6 +55,8 @@ export class ClientRequest implements PendingRead, PendingWrite {
   readonly timeoutMs: number
   readonly sequence: number
   readonly answer: (answer: GatewayAnswer) => void
+  /** Undefined unless the client has asked how its answer comes about. */
+  tracer: Tracer | undefined
   readonly #gateway: RequestOwner
   /** The request is 'idle' while it waits to be routed, 'local' while it waits at a replica here, and 'forwarded' once sent to another node. */
   stage: 'idle' | 'local' | 'forwarded' | 'done' = 'idle'

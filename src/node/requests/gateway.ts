@@ -4,9 +4,9 @@ import { partitionAt } from '../../cluster-map/index.js'
 import type { AppliedCommand } from '../../kv/index.js'
 import { bucketOf } from '../../placement/index.js'
 import type { Consistency, KvRequestMessage, KvResponseMessage, LoggedWrite, Query, WriteOperation } from '../../../protocols/kv/index.js'
-import type { AnswerCallback, StoreOptions } from '../../ports/index.js'
+import type { AnswerCallback } from '../../ports/index.js'
 import { answers, ClientRequest, toAnswer } from './client-request.js'
-import type { CommandAnswer, GatewayAnswer, QueryAnswer, RequestContent, RequestOwner } from './client-request.js'
+import type { CommandAnswer, GatewayAnswer, QueryAnswer, RequestContent, RequestOptions, RequestOwner } from './client-request.js'
 import { Deadlines } from './deadlines.js'
 import { ForwardedRequests } from './forwarded-requests.js'
 import type { GatewayOptions, GatewayParts } from './gateway-parts.js'
@@ -129,28 +129,28 @@ export class Gateway implements RequestOwner {
     this.#closed = true
   }
 
-  get (key: Uint8Array, options: { readonly consistency: Consistency, readonly timeoutMs: number }, answer: AnswerCallback, nowMs: number): void {
-    this.#admit({ key, bucket: bucketOf(key), write: undefined, query: undefined, consistency: options.consistency }, options.timeoutMs, answer, nowMs)
+  get (key: Uint8Array, options: RequestOptions & { readonly consistency: Consistency }, answer: AnswerCallback, nowMs: number): void {
+    this.#admit({ key, bucket: bucketOf(key), write: undefined, query: undefined, consistency: options.consistency }, options, answer, nowMs)
   }
 
-  write (operation: WriteOperation, options: { readonly timeoutMs: number }, answer: AnswerCallback, nowMs: number): void {
-    this.#admit({ key: NO_KEY, bucket: bucketOf(operation.key), write: operation, query: undefined, consistency: 'linearizable' }, options.timeoutMs, answer, nowMs)
+  write (operation: WriteOperation, options: RequestOptions, answer: AnswerCallback, nowMs: number): void {
+    this.#admit({ key: NO_KEY, bucket: bucketOf(operation.key), write: operation, query: undefined, consistency: 'linearizable' }, options, answer, nowMs)
   }
 
   /** Logs a command of level 2 in the partition that has `bucket`. May be called at any point of a turn. */
-  command (bucket: Bucket, write: Exclude<LoggedWrite, WriteOperation>, options: { readonly timeoutMs: number }, answer: (answer: CommandAnswer) => void, nowMs: number): void {
-    this.#admit({ key: NO_KEY, bucket, write, query: undefined, consistency: 'linearizable' }, options.timeoutMs, answer, nowMs)
+  command (bucket: Bucket, write: Exclude<LoggedWrite, WriteOperation>, options: RequestOptions, answer: (answer: CommandAnswer) => void, nowMs: number): void {
+    this.#admit({ key: NO_KEY, bucket, write, query: undefined, consistency: 'linearizable' }, options, answer, nowMs)
     this.#rerouted = true
   }
 
   /** Has a replica of the partition that has `bucket` answer a query. May be called at any point of a turn. */
-  query<Asked extends Query> (bucket: Bucket, query: Asked, options: StoreOptions, answer: (answer: QueryAnswer<Asked['kind']>) => void, nowMs: number): void {
-    this.#admit({ key: NO_KEY, bucket, write: undefined, query, consistency: options.consistency ?? 'linearizable' }, options.timeoutMs, answer, nowMs)
+  query<Asked extends Query> (bucket: Bucket, query: Asked, options: RequestOptions, answer: (answer: QueryAnswer<Asked['kind']>) => void, nowMs: number): void {
+    this.#admit({ key: NO_KEY, bucket, write: undefined, query, consistency: options.consistency ?? 'linearizable' }, options, answer, nowMs)
     this.#rerouted = true
   }
 
   /** @param tell is only called with a failure, or with the kind of answer that fits the request (`answers`) */
-  #admit (content: RequestContent, timeoutMs: number, tell: (answer: never) => void, nowMs: number): void {
+  #admit (content: RequestContent, { timeoutMs, tracer }: RequestOptions, tell: (answer: never) => void, nowMs: number): void {
     const answer = tell as (answer: GatewayAnswer) => void
     const { bucket, write } = content
     const partition = this.#partitionAt(bucket)
@@ -168,6 +168,7 @@ export class Gateway implements RequestOwner {
     const deadlineMs = nowMs + timeoutMs
     const sequence = write === undefined ? 0 : this.#writes.next
     const request = new ClientRequest(this, content, { partition, deadlineMs, timeoutMs, sequence, answer })
+    request.tracer = tracer
     if (write !== undefined) this.#writes.open(request)
     this.#waiting++
     this.#deadlines.add(request)
@@ -208,6 +209,7 @@ export class Gateway implements RequestOwner {
   #routed (request: ClientRequest, nowMs: number): boolean {
     request.partition = this.#partitionAt(request.bucket) ?? request.partition
     request.isHeldBack = false
+    request.tracer?.routing()
     const queue = this.#parts.replicas.queueAt(request.bucket)
     // Two kinds of request bypass the replica on this node and go to other nodes. (1) All requests, while the replica is not a member of its Raft
     // group yet and so does not know the master. (2) Reads with consistency `local`, while the replica is new and cannot tell how stale its state is.
@@ -288,7 +290,8 @@ export class Gateway implements RequestOwner {
     request.attempts++
     request.wasSent = this.#parts.transport.isConnected(peer)
     this.#forwarded.add(request, this.nextId(), peer, nowMs)
-    this.#parts.outbox.kv(peer, { kind: 'request', request: this.#messageFor(request, nowMs) })
+    const message = this.#messageFor(request, nowMs)
+    this.#parts.outbox.kv(peer, { kind: 'request', request: request.tracer === undefined ? message : { ...message, isTraced: true } })
     return true
   }
 
@@ -330,6 +333,7 @@ export class Gateway implements RequestOwner {
   }
 
   #again (request: ClientRequest, reason: string, retryAtMs = 0): void {
+    request.tracer?.hopEnded(request, reason)
     request.stage = 'idle'
     request.lastReason = reason
     request.retryAtMs = retryAtMs
@@ -354,6 +358,7 @@ export class Gateway implements RequestOwner {
     if (response.kind !== 'failed') remember(this.#hints, request.partition, from)
     if (request.isDetour && response.kind === 'failed') this.#detours.delete(request.partition)
     else if (request.isDetour) remember(this.#detours, request.partition, from)
+    if (request.tracer !== undefined) request.tracer.remote = response.trace
     this.settled(request, response)
   }
 
@@ -419,6 +424,7 @@ export class Gateway implements RequestOwner {
   applied (result: AppliedCommand): void {
     const request = this.#writes.find(result.sequence)
     if (request === undefined || request.stage === 'done' || result.result.kind === 'misrouted' || !answers({ kind: 'result', result: result.result }, request)) return
+    if (request.tracer !== undefined && request.stage === 'forwarded') return // only the master's response has its trace
     this.#finish(request, toAnswer({ kind: 'result', result: result.result }, request))
   }
 
@@ -466,6 +472,7 @@ export class Gateway implements RequestOwner {
 
   #finish (request: ClientRequest, answer: GatewayAnswer): void {
     if (request.stage === 'forwarded') this.#forwarded.delete(request)
+    request.tracer?.finished(request, answer.kind === 'failed' ? answer.detail.code : undefined)
     request.stage = 'done'
     this.#deadlines.remove(request)
     if (request.write !== undefined) this.#writes.close(request.sequence)

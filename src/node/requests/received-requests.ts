@@ -10,6 +10,7 @@ import type { Outbox } from '../connections/outbox.js'
 import type { RequestLimits } from '../connections/request-limits.js'
 import type { Gateway } from './gateway.js'
 import { RelayedWrites } from './relayed-writes.js'
+import { traceOf } from './request-tracer.js'
 import type { ReplicaSet } from '../replicas/replica-set.js'
 import { failed, NO_KEY } from '../replicas/pending-request.js'
 import type { PendingRead, RequestResult, PendingWrite } from '../replicas/pending-request.js'
@@ -70,7 +71,7 @@ export class ReceivedRequests {
       assert(!isSettled, 'a forwarded request is answered once')
       isSettled = true
       this.#waiting--
-      this.#parts.outbox.kv(from, { kind: 'response', response: toResponse(id, result) })
+      this.#parts.outbox.kv(from, { kind: 'response', response: request.isTraced === true ? this.#traced(request, result, nowMs) : toResponse(id, result) })
     }
     if (this.#waiting > this.#requestsMax) {
       settle(failed('overloaded', `${this.#waiting} forwarded requests are waiting`))
@@ -122,6 +123,15 @@ export class ReceivedRequests {
     if (request.consistency === 'local') queue.readLocal(work, nowMs)
     else if (queue.sendsReadsToMaster(nowMs)) settle(failed('not_master', 'this replica does not keep up', queue.replica.master))
     else queue.read(work)
+  }
+
+  /** The response with its trace. The result of a relayed write already has that of the master. */
+  #traced (request: KvRequestMessage, result: RequestResult, arrivedMs: number): KvResponseMessage {
+    const response = toResponse(request.id, result)
+    const bucket = requestBucket(request)
+    const replica = bucket === undefined ? undefined : this.#parts.replicas.queueAt(bucket)?.replica
+    if (replica === undefined || response.trace !== undefined) return response
+    return { ...response, trace: traceOf(replica, request.op === 'write', this.#parts.turn.nowMs - arrivedMs) }
   }
 }
 

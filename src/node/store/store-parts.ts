@@ -4,12 +4,14 @@ import type { Turn } from '../../ports/index.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { DeferredAnswers } from '../requests/deferred-answers.js'
 import type { Gateway } from '../requests/gateway.js'
+import type { TracerParts } from '../requests/request-tracer.js'
 import type { NumberedPlaces } from './numbered-places.js'
 
 /** The parts of the node with which clients' calls are carried out. */
 export interface StoreParts {
-  readonly cluster: Pick<Cluster, 'map' | 'clusterId' | 'level' | 'whyLevelIsLow'>
+  readonly cluster: Pick<Cluster, 'map' | 'selfMember' | 'memberOf' | 'clusterId' | 'level' | 'whyLevelIsLow'>
   readonly gateway: Pick<Gateway, 'get' | 'write' | 'command' | 'query'>
+  readonly replicas: TracerParts['replicas']
   readonly answers: DeferredAnswers
   readonly places: NumberedPlaces
   readonly turn: Turn

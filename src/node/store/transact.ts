@@ -6,6 +6,8 @@ import { isReadOnly } from '../../../protocols/kv/index.js'
 import type { Operation, OperationResult, StoreResult, Transaction } from '../../../protocols/kv/index.js'
 import { isTextKey, readableKey, transactionProblem } from '../../ports/index.js'
 import type { KvAnswer, StoreOptions, TransactionAnswer } from '../../ports/index.js'
+import type { RequestOptions } from '../requests/client-request.js'
+import { RequestTracer } from '../requests/request-tracer.js'
 import { levelProblem } from './store-parts.js'
 import type { StoreParts } from './store-parts.js'
 
@@ -13,7 +15,7 @@ import type { StoreParts } from './store-parts.js'
 const IDEMPOTENCY_RETRY_SECONDS = 10
 
 /** Carries out `StoreApi.transact`: checks the transaction, and sends it to its partition as a read or as a command. */
-export function transact (parts: StoreParts, transaction: Transaction, options: StoreOptions, answer: (answer: TransactionAnswer) => void): void {
+export function transact (parts: StoreParts, transaction: Transaction, given: StoreOptions, answer: (answer: TransactionAnswer) => void): void {
   const { cluster, gateway, turn: { nowMs } } = parts
   const problem = transactionProblem(transaction)
   const bucket = problem === undefined ? transactionBucket(transaction, bucketOf) : undefined
@@ -21,6 +23,7 @@ export function transact (parts: StoreParts, transaction: Transaction, options: 
     answer({ kind: 'failed', detail: problem ?? keysApart(transaction) })
     return
   }
+  const options: RequestOptions = given.onTrace === undefined ? given : { ...given, tracer: new RequestTracer(parts, given.onTrace) }
   const tooNew = levelProblem(cluster, 'a condition, a batch, expiry, a counter, an idempotency key, a database or a key that is not UTF-8')
   if (tooNew !== undefined) {
     const plain = plainOperation(transaction)
@@ -61,13 +64,13 @@ function plainOperation ({ database, checks, operations, idempotencyKey }: Trans
   return isPlain && isTextKey(operation.key) ? operation : undefined
 }
 
-function runPlain ({ gateway, turn: { nowMs } }: StoreParts, operation: Operation, options: StoreOptions, answer: (answer: TransactionAnswer) => void): void {
-  const { timeoutMs, consistency = 'linearizable' } = options
+function runPlain ({ gateway, turn: { nowMs } }: StoreParts, operation: Operation, options: RequestOptions, answer: (answer: TransactionAnswer) => void): void {
+  const { consistency = 'linearizable' } = options
   const done = (plain: KvAnswer): void => {
     if (plain.kind === 'failed') answer(plain)
     else answer({ kind: 'committed', revision: 'revision' in plain ? plain.revision : toRevision(0), results: [resultOf(plain)], ageMsMax: 'ageMsMax' in plain ? plain.ageMsMax : 0 })
   }
-  if (operation.op === 'get') gateway.get(operation.key, { consistency, timeoutMs }, done, nowMs)
+  if (operation.op === 'get') gateway.get(operation.key, { ...options, consistency }, done, nowMs)
   else gateway.write(operation.op === 'set' ? operation : { op: 'delete', key: operation.key }, options, done, nowMs)
 }
 

@@ -1,0 +1,68 @@
+import type { Bucket, MemberId } from '../../base/index.js'
+import { memberById } from '../../cluster-map/index.js'
+import type { ReplicaTrace } from '../../../protocols/kv/index.js'
+import type { RequestHop, RequestTrace, Turn } from '../../ports/index.js'
+import type { ClusterView } from '../cluster/cluster-view.js'
+import type { Replica } from '../replicas/replica.js'
+import type { ClientRequest, Tracer } from './client-request.js'
+
+/** Of a request that is routed again and again, only this many of the last hops are kept. */
+const HOP_COUNT_MAX = 8
+
+/** What a replica knows at the moment at which it answers a request that has been at its node for `ms`. */
+export function traceOf ({ group }: Pick<Replica, 'group'>, isWrite: boolean, ms: number): ReplicaTrace {
+  const { term, leader, commitIndex, durableIndex, followers, configuration } = group
+  // A write that is answered is committed, so a log that reaches the commit index has it.
+  const holders = followers.filter(({ isLearner, matchIndex }) => !isLearner && matchIndex >= commitIndex).length + (group.isVoter && durableIndex >= commitIndex ? 1 : 0)
+  const acknowledgements = isWrite && group.role === 'leader' ? holders : 0
+  return { micros: Math.max(0, Math.round(ms * 1000)), term, master: leader, acknowledgements, voters: configuration.voters.length }
+}
+
+export interface TracerParts {
+  readonly cluster: Pick<ClusterView, 'map' | 'selfMember' | 'memberOf'>
+  readonly replicas: { queueAt (bucket: Bucket): { readonly replica: Pick<Replica, 'group'> } | undefined }
+  readonly turn: Pick<Turn, 'nowMs'>
+}
+
+/** Records the way of one request whose client has asked for it. Its clock is that of the turns, so a hop that ends within its turn takes 0 ms. */
+export class RequestTracer implements Tracer {
+  readonly #parts: TracerParts
+  readonly #tell: (trace: RequestTrace) => void
+  readonly #hops: RequestHop[] = []
+  #routedAtMs = 0
+  remote: ReplicaTrace | undefined
+
+  constructor (parts: TracerParts, tell: (trace: RequestTrace) => void) {
+    this.#parts = parts
+    this.#tell = tell
+  }
+
+  routing (): void {
+    this.#routedAtMs = this.#parts.turn.nowMs
+    this.remote = undefined
+  }
+
+  hopEnded ({ stage, target }: ClientRequest, failure: string | undefined): void {
+    if (stage === 'idle') return
+    const { cluster, turn } = this.#parts
+    const member = stage === 'forwarded' && target !== undefined ? cluster.memberOf(target) : cluster.selfMember
+    this.#hops.push({ node: this.#nameOf(member), ms: turn.nowMs - this.#routedAtMs, failure })
+    if (this.#hops.length > HOP_COUNT_MAX) this.#hops.shift()
+  }
+
+  finished (request: ClientRequest, failure: string | undefined): void {
+    this.hopEnded(request, failure)
+    const { cluster, replicas, turn } = this.#parts
+    const here = request.stage === 'local' && failure === undefined ? replicas.queueAt(request.bucket)?.replica : undefined
+    const said = here === undefined ? this.remote : traceOf(here, request.write !== undefined, turn.nowMs - this.#routedAtMs)
+    const replica = said && {
+      ms: said.micros / 1000, term: said.term, master: said.master === undefined ? undefined : this.#nameOf(said.master), acknowledgements: said.acknowledgements, voters: said.voters
+    }
+    this.#tell({ node: this.#nameOf(cluster.selfMember), partition: request.partition, hops: this.#hops, replica })
+  }
+
+  #nameOf (member: MemberId | undefined): string {
+    const { map } = this.#parts.cluster
+    return (map === undefined || member === undefined ? undefined : memberById(map, member)?.name) ?? 'unknown'
+  }
+}
