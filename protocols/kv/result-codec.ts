@@ -46,15 +46,17 @@ function writeOperationResult (writer: Writer, result: OperationResult): void {
   const mark = writer.begin(5, result.kind === 'value' ? result.value.length : 0)
   writer.uint(1, numberByOperation[result.kind])
   switch (result.kind) {
-    case 'value': writer.uint(2, result.revision); writeValue(writer, 5, result.value); break
+    case 'value': writer.uint(2, result.revision); break
     case 'set': writer.bool(3, result.created); break
     case 'delete': writer.bool(3, result.deleted); break
-    case 'add': writeInteger(writer, 6, result.sum); break
     case 'expiry': writer.uint(2, result.revision).bool(3, result.hadExpiry); break
     case 'invalid': writer.uint(3, numberByReason[result.reason]); break
+    case 'add':
     case 'missing':
   }
   if ('expiresAtMs' in result) writer.uint(4, result.expiresAtMs)
+  if (result.kind === 'value') writeValue(writer, 5, result.value)
+  if (result.kind === 'add') writeInteger(writer, 6, result.sum)
   writer.end(mark)
 }
 
