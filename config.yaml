@@ -120,3 +120,7 @@ network:
 #     Client requests that may wait in one node at a time, 1 to 65536, default 10000, or fewer with a low
 #     storage.memory; further ones are answered with 429. Raising it accepts larger bursts and costs memory; lowering it
 #     protects a small machine.
+#   history_bytes: 268435456
+#     Bytes of disk space for past changes, from which watches continue, 1048576 to 4294967296, default 268435456 (256
+#     MiB). Only partitions that were watched in the last hour have such a history. Raising it lets watchers stay away
+#     for longer without a reset; lowering it saves space.

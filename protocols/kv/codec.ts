@@ -10,6 +10,7 @@ import {
   readDeleteResult, readExpired, readFailed, readMissing, readQueryResponse, readSetResult, readStoreResponse, readValueResponse, writeResponse
 } from './responses.js'
 import { resultSizeGuess } from './result-codec.js'
+import { readKeepHistory, readPull, readPulled, readPullRefused, watchMessageSizeGuess, writeWatchMessage } from './watch-messages.js'
 
 const GET = 1
 const WRITE = 2
@@ -22,9 +23,11 @@ const FAILED = 8
 const STORE_RESULT = 9
 const QUERY = 10
 const QUERY_RESULT = 11
+const WATCH_FIELDS = { pull: 12, pulled: 13, 'pull-refused': 14, 'keep-history': 15 } as const
 
 function kindField (message: KvMessage): number {
   if (message.kind === 'request') return message.request.op === 'get' ? GET : message.request.op === 'write' ? WRITE : QUERY
+  if (message.kind !== 'response') return WATCH_FIELDS[message.kind]
   const { response } = message
   switch (response.kind) {
     case 'value': return VALUE
@@ -48,6 +51,7 @@ export function kvMessageSizeGuess (message: KvMessage): number {
     const { request } = message
     return 48 + (request.op === 'get' ? request.key.length : request.op === 'write' ? commandSizeGuess(request.command) : querySizeGuess(request.query))
   }
+  if (message.kind !== 'response') return watchMessageSizeGuess(message)
   const { response } = message
   switch (response.kind) {
     case 'value': return 40 + response.value.length
@@ -67,12 +71,13 @@ const codec: FrameCodec<KvMessage> = {
   sizeGuess: kvMessageSizeGuess,
   write: (writer, message) => {
     if (message.kind === 'request') writeRequest(writer, message.request)
-    else writeResponse(writer, message.response)
+    else if (message.kind === 'response') writeResponse(writer, message.response)
+    else writeWatchMessage(writer, message)
   },
   kindField,
   decoders: [
     undefined, readGet, readWrite, readSetResult, readDeleteResult, readExpired, readValueResponse, readMissing, readFailed,
-    readStoreResponse, readQueryRequest, readQueryResponse
+    readStoreResponse, readQueryRequest, readQueryResponse, readPull, readPulled, readPullRefused, readKeepHistory
   ]
 }
 

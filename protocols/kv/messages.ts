@@ -3,6 +3,7 @@ import type { Command } from './commands.js'
 import type { Query, QueryResult } from './queries.js'
 import type { ReplicaTrace } from './trace.js'
 import type { StoreResult } from './transaction.js'
+import type { WatchMessage } from './watch-messages.js'
 
 /**
  * The command in a `slice` log entry: a split of the partition, or a step of a merge with its neighbour. A partition holds a range of buckets, which
@@ -103,3 +104,4 @@ export type KvResponseMessage = { readonly id: number, readonly trace?: ReplicaT
 export type KvMessage =
   | { readonly kind: 'request', readonly request: KvRequestMessage }
   | { readonly kind: 'response', readonly response: KvResponseMessage }
+  | WatchMessage

@@ -1,6 +1,8 @@
 /** Reads other than a plain get. To add a kind: extend both types, give it the same field number in both codecs, and answer it in `Queries` of src/node. */
-import type { Reader, Writer } from '../types/index.js'
+import type { BucketRange, Reader, Revision, Writer } from '../types/index.js'
+import { readUints, revisionFrom } from '../fields.js'
 import { decodeOneof } from '../frames.js'
+import { bucketRangeFrom } from './changes.js'
 import { readStoreResult, resultSizeGuess, writeStoreResult } from './result-codec.js'
 import {
   readCountQuery, readCountResult, readPlaceQuery, readPlaceResult, readScanQuery, readScanResult, SCAN_OVERHEAD_BYTES_MAX, scanQuerySizeGuess,
@@ -16,6 +18,8 @@ export type Query =
   | ScanQuery
   | CountQuery
   | PlaceQuery
+  /** The partition's buckets and its newest revision, from which a watch begins. */
+  | { readonly kind: 'head' }
 
 /** The answer to the query of the same kind. */
 export type QueryResult =
@@ -23,8 +27,9 @@ export type QueryResult =
   | ScanResult
   | CountResult
   | PlaceResult
+  | { readonly kind: 'head', readonly range: BucketRange, readonly revision: Revision }
 
-const fieldByKind = { transaction: 1, scan: 2, count: 3, place: 4 } as const satisfies Record<Query['kind'], number>
+const fieldByKind = { transaction: 1, scan: 2, count: 3, place: 4, head: 5 } as const satisfies Record<Query['kind'], number>
 
 /** An upper bound on a query's encoded size, in bytes. */
 export function querySizeGuess (query: Query): number {
@@ -33,6 +38,7 @@ export function querySizeGuess (query: Query): number {
     case 'scan': return scanQuerySizeGuess(query)
     case 'count':
     case 'place': return SCAN_OVERHEAD_BYTES_MAX
+    case 'head': return 8
   }
 }
 
@@ -42,6 +48,7 @@ export function queryResultSizeGuess (result: QueryResult): number {
     case 'scan': return scanResultSizeGuess(result)
     case 'count': return SCAN_OVERHEAD_BYTES_MAX
     case 'place': return SCAN_OVERHEAD_BYTES_MAX + (result.after?.length ?? 0)
+    case 'head': return 24
   }
 }
 
@@ -54,6 +61,7 @@ export function writeQuery (writer: Writer, field: number, query: Query): void {
     case 'scan': writeScanQuery(writer, query); break
     case 'count': writeCountQuery(writer, query); break
     case 'place': writePlaceQuery(writer, query); break
+    case 'head': break
   }
   writer.end(inner).end(outer)
 }
@@ -67,8 +75,19 @@ export function writeQueryResult (writer: Writer, field: number, result: QueryRe
     case 'scan': writeScanResult(writer, result); break
     case 'count': writeCountResult(writer, result); break
     case 'place': writePlaceResult(writer, result); break
+    case 'head': writer.uint(1, result.range.first).uint(2, result.range.last).uint(3, result.revision); break
   }
   writer.end(inner).end(outer)
+}
+
+function readHeadQuery (reader: Reader): Query {
+  readUints('HeadQuery', reader, 0)
+  return { kind: 'head' }
+}
+
+function readHead (reader: Reader): QueryResult {
+  const [first, last, revision] = readUints('Head', reader, 3)
+  return { kind: 'head', range: bucketRangeFrom(first, last), revision: revisionFrom(revision) }
 }
 
 /** The decoders, by field number. */
@@ -77,14 +96,16 @@ const queryDecoders: ReadonlyArray<((reader: Reader) => Query) | undefined> = [
   (reader: Reader): Query => ({ kind: 'transaction', transaction: readTransaction(reader) }),
   readScanQuery,
   readCountQuery,
-  readPlaceQuery
+  readPlaceQuery,
+  readHeadQuery
 ]
 const resultDecoders: ReadonlyArray<((reader: Reader) => QueryResult) | undefined> = [
   undefined,
   (reader: Reader): QueryResult => ({ kind: 'transaction', result: readStoreResult(reader) }),
   readScanResult,
   readCountResult,
-  readPlaceResult
+  readPlaceResult,
+  readHead
 ]
 
 /** Both return undefined for a kind that only a newer version knows. @throws {DecodeError} */

@@ -3,7 +3,7 @@ import type { ChannelName } from '../../src/ports/index.js'
 import { decodeClusterFrame } from '../../protocols/cluster/index.js'
 import type { ClusterMessage, MapCommand } from '../../protocols/cluster/index.js'
 import { decodeKvFrame } from '../../protocols/kv/index.js'
-import type { KvMessage, LoggedWrite } from '../../protocols/kv/index.js'
+import type { KvMessage, LoggedWrite, WatchMessage } from '../../protocols/kv/index.js'
 import { decodeMembershipFrame } from '../../protocols/membership/index.js'
 import type { MembershipMessage } from '../../protocols/membership/index.js'
 import { decodeReplicationFrame } from '../../protocols/replication/index.js'
@@ -85,6 +85,15 @@ function describeWrite (write: LoggedWrite): string {
   }
 }
 
+function describeWatch (message: WatchMessage): string {
+  switch (message.kind) {
+    case 'pull': return `pull #${message.id} bucket ${message.bucket} after revision ${message.after}`
+    case 'pulled': return `pulled #${message.id} ${message.span.changes.length} changes of buckets ${message.span.range.first}-${message.span.range.last} up to revision ${message.span.upTo}`
+    case 'pull-refused': return `pull-refused #${message.id} ${message.reason}`
+    case 'keep-history': return `keep-history ${message.watched.map(({ range }) => `${range.first}-${range.last}`).join()}`
+  }
+}
+
 function describeKv (message: KvMessage): string {
   if (message.kind === 'request') {
     const { request } = message
@@ -95,6 +104,7 @@ function describeKv (message: KvMessage): string {
     const what = describeWrite(write)
     return `${write.op} ${place} ${what} sequence ${request.generation}/${sequence} within ${request.timeoutMs} ms`
   }
+  if (message.kind !== 'response') return describeWatch(message)
   const { response } = message
   switch (response.kind) {
     case 'value': return `value #${response.id} revision ${response.revision} ${response.value.length} bytes`

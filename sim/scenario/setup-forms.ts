@@ -61,6 +61,7 @@ export const tuningFields: Fields<NodeTuning> = {
   uncommittedBytesMax: required('uncommitted-bytes-max', count(1, 2 ** 30)),
   unroutedBytesMax: required('unrouted-bytes-max', count(1, 2 ** 30)),
   snapshotInstallsMax: required('snapshot-installs-max', count(1, COUNT_MAX)),
+  historyBytes: required('history', bytes),
   turnReadBytesMax: required('turn-read-bytes-max', count(1, 2 ** 30))
 }
 

@@ -5,7 +5,7 @@ export {
 } from './founding-types.js'
 export { describeFounding } from './founding-report.js'
 export { startFounding, stepFounding } from './founding.js'
-export { remainingMembers } from './lost-members.js'
+export { recoveryCountOf, remainingMembers } from './lost-members.js'
 export { isMergedAway, levelOf, memberById, memberByName, memberByPeer, membersBeside, partitionAt, partitionById, type PlacedPartition } from './lookup.js'
 export { clusterMapProblem as findMapProblem } from '../../protocols/cluster/index.js'
 export { foundMap, type FoundingPlan } from './map.js'

@@ -17,6 +17,9 @@ import { desiredShapeOf, goalOf, runningPlan } from './plan-commands.js'
  */
 const EPOCHS_AHEAD = 2 ** 20
 
+/** A number that rises with every recovery. It also rises once in a million other changes of the map. */
+export const recoveryCountOf = ({ epoch }: ClusterMap): number => Math.floor(epoch / EPOCHS_AHEAD)
+
 type Recover = MapCommand & { readonly kind: 'recover' }
 
 /**

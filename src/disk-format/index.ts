@@ -8,6 +8,8 @@ export {
   ALL_BUCKETS, ALL_FRONT, DATA_KEY_OVERHEAD_BYTES, batchKey, dataKey, dataKeyOn, dataRange, draftKey, foundingKey, hardStateKey, installingKey, isDataKey, levelKey, logKey, logRange, logStartKey, mapKey,
   metaRange, nodeKey, recordRanges, peerKey, replicaStateKey, retiredKey, sessionKey, sessionRange, sidesKey, systemMapKey, systemMapRange, type KeyRange, type Sides
 } from './key-layout.js'
+export { historyChangesKey, historyChangesRange, historyLabelKey, watchedKey } from './key-layout.js'
+export { decodeHistoryChanges, decodeHistoryLabel, decodeWatched, encodeHistoryChanges, encodeHistoryLabel, encodeWatched, type HistoryLabel } from './history-records.js'
 export { describeKey, parseDataKey, parseMetaKey, type DataKey, type MetaKey } from './key-parser.js'
 export {
   CONFIGURATION_BYTES_MAX, KNOWN_ADDRESS_COUNT_MAX, decodeBatchNumber, decodeFoundingRecord, decodeKnownPeer, decodeLevel, decodeNodeRecord,

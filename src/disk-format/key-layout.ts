@@ -34,6 +34,8 @@ export const KEY_PREFIX = {
    * does not know this key.
    */
   level: 0x08,
+  /** The buckets whose changes are kept for watches, and for how long. Missing if there are none. */
+  watched: 0x09,
   /** `‖ peer id`: another node's last known addresses, generation (number of starts) and newest batch. */
   peer: 0x10,
   /** `‖ partition(4)`: term, vote and commit index. */
@@ -55,10 +57,14 @@ export const KEY_PREFIX = {
    * and two bytes for the partition. The prefix had to change too, because old and new keys cannot be told apart by their length.
    */
   session: 0x41,
+  /** `‖ sequence(8)`: which buckets and revisions a chunk of the history for watches covers. */
+  historyLabel: 0x50,
   /** `‖ bucket(2) ‖ record key`: a value with its revision. `src/kv/record-keys.ts` says what the record key is. */
   data: 0x80,
   /** `‖ bucket(2) ‖ key`: the same, on the bucket's back side. */
-  backData: 0x81
+  backData: 0x81,
+  /** `‖ sequence(8)`: the changes in a chunk of the history. Like clients' data, they are not read when the node starts. */
+  historyChanges: 0x90
 } as const
 
 /** Bytes that a data key has in addition to the client's key. */
@@ -119,6 +125,17 @@ export function logKey (partition: PartitionId, firstIndex: LogIndex): Buffer {
   return key
 }
 
+function sequenced (prefix: number, sequence: number): Buffer {
+  const key = Buffer.alloc(9, prefix)
+  key.writeBigUInt64BE(BigInt(sequence), 1)
+  return key
+}
+
+export const watchedKey = (): Buffer => single(KEY_PREFIX.watched)
+export const historyLabelKey = (sequence: number): Buffer => sequenced(KEY_PREFIX.historyLabel, sequence)
+export const historyChangesKey = (sequence: number): Buffer => sequenced(KEY_PREFIX.historyChanges, sequence)
+export const historyChangesRange = (): KeyRange => ({ from: single(KEY_PREFIX.historyChanges), to: single(KEY_PREFIX.historyChanges + 1) })
+
 /** The key under which a client's key is stored on one side of its bucket. */
 export function dataKey (bucket: Bucket, key: Uint8Array, isBack = false): Buffer {
   const stored = Buffer.allocUnsafe(DATA_KEY_OVERHEAD_BYTES + key.length)
@@ -144,7 +161,7 @@ export function dataKeyOn (isBack: boolean, key: Uint8Array): Uint8Array {
 /** The range of the system partition's state, which is a single record. */
 export const systemMapRange = (): KeyRange => ({ from: SYSTEM_MAP_KEY, to: single(KEY_PREFIX.systemMap + 1) })
 
-/** Everything except client data. */
+/** Everything except client data and the changes in the history. */
 export const metaRange = (): KeyRange => ({ from: single(0), to: single(KEY_PREFIX.data) })
 
 /** Everything except client data and logs: records of limited size that are overwritten repeatedly. */

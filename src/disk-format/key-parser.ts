@@ -4,12 +4,13 @@ import {
 } from '../base/index.js'
 import { DATA_KEY_OVERHEAD_BYTES, KEY_PREFIX, isDataKey } from './key-layout.js'
 
-type SingleKind = 'node' | 'batch' | 'founding' | 'map' | 'system-map' | 'sides' | 'level'
+type SingleKind = 'node' | 'batch' | 'founding' | 'map' | 'system-map' | 'sides' | 'level' | 'watched'
 type PartitionKind = 'hard-state' | 'log-start' | 'replica-state' | 'installing' | 'retired' | 'draft'
 
 /** A parsed storage key of a metadata record, that is, of anything except client data. */
 export type MetaKey =
   | { readonly kind: SingleKind }
+  | { readonly kind: 'history-label', readonly sequence: number }
   | { readonly kind: 'peer', readonly peer: PeerId }
   | { readonly kind: PartitionKind, readonly partition: PartitionId }
   | { readonly kind: 'log', readonly partition: PartitionId, readonly firstIndex: LogIndex }
@@ -28,7 +29,8 @@ const SINGLE_KINDS = new Map<number, SingleKind>([
   [KEY_PREFIX.map, 'map'],
   [KEY_PREFIX.systemMap, 'system-map'],
   [KEY_PREFIX.sides, 'sides'],
-  [KEY_PREFIX.level, 'level']
+  [KEY_PREFIX.level, 'level'],
+  [KEY_PREFIX.watched, 'watched']
 ])
 
 const PARTITION_KINDS = new Map<number, PartitionKind>([
@@ -48,7 +50,8 @@ export function parseMetaKey (key: Uint8Array): MetaKey {
   const partitionKind = PARTITION_KINDS.get(prefix)
   if (partitionKind !== undefined && key.length === 5) return { kind: partitionKind, partition: partitionAt(key) }
   if (prefix === KEY_PREFIX.peer) return { kind: 'peer', peer: peerAt(key, 1) }
-  if (prefix === KEY_PREFIX.log && key.length === 13) return { kind: 'log', partition: partitionAt(key), firstIndex: indexAt(key) }
+  if (prefix === KEY_PREFIX.log && key.length === 13) return { kind: 'log', partition: partitionAt(key), firstIndex: toLogIndex(counterAt(key, 5)) }
+  if (prefix === KEY_PREFIX.historyLabel && key.length === 9) return { kind: 'history-label', sequence: counterAt(key, 1) }
   if (prefix === KEY_PREFIX.session && key.length > 5) return { kind: 'session', partition: partitionAt(key), peer: peerAt(key, 5) }
   throw malformed(key)
 }
@@ -66,6 +69,7 @@ export function describeKey (key: Uint8Array): string {
       const data = parseDataKey(key)
       return `data (bucket ${data.bucket}, key ${JSON.stringify(Buffer.from(data.key).toString('utf8'))})`
     }
+    if (key[0] === KEY_PREFIX.historyChanges && key.length === 9) return `history-changes (sequence ${counterAt(key, 1)})`
     const { kind, ...details } = parseMetaKey(key)
     const text = Object.entries(details).map(([name, value]) => `${name} ${value}`).join(', ')
     return text === '' ? kind : `${kind} (${text})`
@@ -87,11 +91,11 @@ function bucketAt (key: Uint8Array): Bucket {
   return toBucket(number)
 }
 
-function indexAt (key: Uint8Array): LogIndex {
+function counterAt (key: Uint8Array, offset: number): number {
   const view = viewOf(key)
-  const index = view.getUint32(5) * 0x100000000 + view.getUint32(9)
-  if (!Number.isSafeInteger(index)) throw malformed(key)
-  return toLogIndex(index)
+  const counter = view.getUint32(offset) * 0x100000000 + view.getUint32(offset + 4)
+  if (!Number.isSafeInteger(counter)) throw malformed(key)
+  return counter
 }
 
 function peerAt (key: Uint8Array, offset: number): PeerId {

@@ -4,7 +4,7 @@ import { ValueOverlay } from '../kv/index.js'
 import type { AppliedCommand } from '../kv/index.js'
 import { batchKey, encodeBatchNumber } from '../disk-format/index.js'
 import type { NodeRecord } from '../disk-format/index.js'
-import type { Completion, DiskReader, Effects, MemoryGauge, NodeOptions, Scheduler, TransportReader, Turn, WallClock } from '../ports/index.js'
+import type { Completion, DiskReader, Effects, MemoryGauge, NodeOptions, Scheduler, StoreCall, TransportReader, Turn, WallClock } from '../ports/index.js'
 import type { ClusterMap, MapCommand, RebalancingMessage } from '../../protocols/cluster/index.js'
 import type { Query } from '../../protocols/kv/index.js'
 import type { NodeHeartbeat, ReplicationMessage } from '../../protocols/replication/index.js'
@@ -38,6 +38,7 @@ import { NumberedPlaces } from './store/numbered-places.js'
 import { Queries } from './store/queries.js'
 import { Reaper } from './store/reaper.js'
 import { StoreCalls } from './store/store-calls.js'
+import { WatchService } from './watches/watch-service.js'
 import { FitnessMonitor } from './fitness-monitor.js'
 import { Housekeeping } from './housekeeping.js'
 
@@ -86,6 +87,8 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
   readonly receivedRequests: ReceivedRequests
   readonly snapshots: SnapshotReceiver
   readonly store: StoreCalls
+  /** The watches of keys. `watches` has those of the map. */
+  readonly changes: WatchService
   readonly early = new EarlyFrames()
   readonly answers = new DeferredAnswers()
   readonly places: NumberedPlaces
@@ -116,7 +119,9 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     this.watches = new MapWatches(cluster)
     this.peerManager = new PeerManager({ cluster, time: this.time, commit, outbox, transport, effects, signatures, log, turn }, options, boot, peersRandom, nowMs)
     this.rebalancer = new Rebalancer({ cluster, replicas, peers: this.peerManager, commit, outbox, log, source: turn }, options, boot, rebalancerRandom, nowMs)
-    this.gateway = this.#newGateway()
+    const locations = new ReplicaDirectory(options.peer, cluster, this.rebalancer.reports, this.peerManager)
+    this.gateway = this.#newGateway(locations)
+    this.changes = new WatchService({ cluster, replicas, locations, gateway: this.gateway, commit, outbox, disk, transport, scheduler: ports.scheduler, turn, log }, options, boot.history)
     const places = this.places = new NumberedPlaces({ cluster, gateway: this.gateway, outbox, turn }, boot.generation)
     this.#queries = new Queries({ ranges: this.ranges, replicas, turn })
     this.housekeeping = new Housekeeping([cluster, this.time, this.peerManager, this.rebalancer, this.watches, places, new Reaper({ queues: replicas.queues, ranges: this.ranges, turn })])
@@ -126,10 +131,9 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     this.#sender = new SnapshotSender({ cluster, replicas, commit, disk, effects, log, turn })
   }
 
-  #newGateway (): Gateway {
+  #newGateway (locations: ReplicaDirectory): Gateway {
     const { options, boot, ports: { transport }, turn } = this.#given
     const { cluster, replicas, outbox } = this
-    const locations = new ReplicaDirectory(options.peer, cluster, this.rebalancer.reports, this.peerManager)
     const { requestsMax, unroutedBytesMax } = options.tuning
     return new Gateway({ cluster, replicas, locations, transport, outbox }, { self: options.peer, generation: boot.generation, requestsMax, unroutedBytesMax }, turn.nowMs)
   }
@@ -174,6 +178,11 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     this.gateway.command(bucket, { op: 'time', bucket }, { timeoutMs }, (answer) => { done(answer.kind === 'failed' ? describeKvError(answer.detail) : undefined) }, this.nowMs)
   }
 
+  takeCall (call: StoreCall): void {
+    if ('reader' in call) this.changes.take(call)
+    else this.store.take(call)
+  }
+
   snapshotWanted (partition: PartitionId, to: MemberId): void {
     this.#sender.send(partition, to)
   }
@@ -196,6 +205,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
    * A partition's hash buckets have changed, or it was sealed (closed for a merge) or unsealed. The next step of a move or merge may now be possible.
    */
   resliced (): void {
+    this.changes.resliced()
     this.rebalancer.checkSoon()
   }
 
@@ -216,6 +226,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
   peerAccepted (peer: PeerId, hello: Hello): void {
     const { nowMs } = this.#given.turn
     this.peerManager.accepted(peer, hello, nowMs)
+    this.changes.accepted(peer)
     const member = this.cluster.memberOf(peer)
     if (member !== undefined) {
       this.replicas.memberConnected(member, nowMs)

@@ -87,6 +87,7 @@ export class NodeDriver extends LocalApi implements Turn {
     this.parts.replicas.apply()
     this.parts.commit.flush(nowMs)
     this.parts.outbox.flush()
+    this.parts.changes.endTurn(nowMs)
     this.parts.answers.deliver(this.#ports.scheduler)
     if (this.parts.replicas.queues.endTurn() || this.parts.gateway.wantsTurn) this.#ports.scheduler.requestTurn()
     const wakeMs = Math.min(Math.ceil(this.#nextDeadlineMs() / TICK_MS) * TICK_MS, this.parts.replicas.queues.submitDeadlineMs)
@@ -107,7 +108,7 @@ export class NodeDriver extends LocalApi implements Turn {
   }
 
   #nextDeadlineMs (): number {
-    return Math.min(this.parts.replicas.nextDeadlineMs, this.parts.housekeeping.nextDeadlineMs, this.parts.gateway.nextDeadlineMs, this.parts.commit.nextDeadlineMs)
+    return Math.min(this.parts.replicas.nextDeadlineMs, this.parts.housekeeping.nextDeadlineMs, this.parts.gateway.nextDeadlineMs, this.parts.commit.nextDeadlineMs, this.parts.changes.nextDeadlineMs)
   }
 
   #take (input: NodeInput, nowMs: number): void {
@@ -118,7 +119,7 @@ export class NodeDriver extends LocalApi implements Turn {
       case 'write':
         this.parts.gateway.write(input.operation, input, this.parts.answers.deferred(input.answer), nowMs)
         return
-      case 'store': this.parts.store.take(input.call); return
+      case 'store': this.parts.takeCall(input.call); return
       case 'frame': this.#frame(input, nowMs); return
       case 'flushed':
         this.parts.commit.complete(input.error)
@@ -141,6 +142,7 @@ export class NodeDriver extends LocalApi implements Turn {
         this.parts.peerManager.disconnected(input.peer, nowMs)
         if (member !== undefined) this.parts.replicas.memberDisconnected(member, nowMs)
         this.parts.gateway.disconnected(input.peer)
+        this.parts.changes.lost(input.peer)
         this.parts.receivedRequests.giveUp(nowMs, input.peer)
         return
       }
@@ -150,6 +152,7 @@ export class NodeDriver extends LocalApi implements Turn {
         if (!isPeerId(input.target)) return
         this.parts.peerManager.dialFailed(toPeerId(input.target), nowMs)
         this.parts.gateway.unreachable(toPeerId(input.target))
+        this.parts.changes.lost(toPeerId(input.target))
         return
       case 'peer-found':
         this.parts.peerManager.found(input.peer, input.multiaddrs)
@@ -211,6 +214,7 @@ export class NodeDriver extends LocalApi implements Turn {
         case 'values':
           for (const message of decodeKvFrame(payload)) {
             if (message.kind === 'request') this.parts.receivedRequests.request(peer, message.request, nowMs)
+            else if (message.kind !== 'response') this.parts.changes.step(peer, message)
             else if (!this.parts.receivedRequests.answered(peer, message.response) && !this.parts.places.answered(peer, message.response)) this.parts.gateway.response(peer, message.response)
           }
       }
@@ -234,7 +238,7 @@ export class NodeDriver extends LocalApi implements Turn {
   }
 
   get diskUses (): readonly DiskUse[] {
-    return this.parts.replicas.diskUses
+    return [...this.parts.replicas.diskUses, this.parts.changes.diskUse]
   }
 
   /** Reports this node as not ready, because it will stop soon. The node continues to serve requests. */

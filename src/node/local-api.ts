@@ -107,7 +107,7 @@ export abstract class LocalApi implements NodeApi, SurveySource {
     return {
       underWay: {
         ...this.parts.gateway.underWay, requestsOfOthers: this.parts.receivedRequests.waiting, ...this.parts.replicas.underWay, ...this.parts.rebalancer.underWay,
-        mapWatchers: this.parts.watches.watcherCount, snapshotsInstalling: this.parts.snapshots.count,
+        ...this.parts.changes.underWay, mapWatchers: this.parts.watches.watcherCount, snapshotsInstalling: this.parts.snapshots.count,
         disksOfForgottenPeers: [...cluster.knownDisks].filter((peer) => !peers.has(peer)).length
       },
       perPeer: { ...cluster.perPeer, ...peerManager.perPeer, framesBeforeHandshake: this.parts.early.peerCount },

@@ -79,6 +79,11 @@ export const TUNING = {
     usedIn: 'src/node/requests/gateway.ts',
     min: 1, max: 65_536, default: 10_000,
     comment: 'Client requests that may wait in one node at a time, {min} to {max}, default {default}, or fewer with a low storage.memory; further ones are answered with 429. Raising it accepts larger bursts and costs memory; lowering it protects a small machine.'
+  },
+  historyBytes: {
+    usedIn: 'src/node/watches/history.ts',
+    min: 1024 * 1024, max: 4 * 1024 ** 3, default: 256 * 1024 * 1024,
+    comment: 'Bytes of disk space for past changes, from which watches continue, {min} to {max}, default {default} (256 MiB). Only partitions that were watched in the last hour have such a history. Raising it lets watchers stay away for longer without a reset; lowering it saves space.'
   }
 } as const satisfies Readonly<Record<string, TuningRow>>
 

@@ -67,7 +67,7 @@ export const WALL_CLOCK_FILES: ReadonlySet<string> = new Set(['src/runtime/clock
 
 /** The rooms inside src/node, the lowest first: each may import the ones before it. The files directly in src/node are above all of them. */
 export const NODE_ROOMS: readonly string[] = [
-  'persistence', 'connections', 'state-machines', 'replicas', 'cluster', 'requests', 'store', 'snapshots', 'presence', 'coordination', 'rebalancing', 'peers', 'status'
+  'persistence', 'connections', 'state-machines', 'replicas', 'cluster', 'requests', 'store', 'watches', 'snapshots', 'presence', 'coordination', 'rebalancing', 'peers', 'status'
 ]
 
 /** The level of a file in src/node: higher levels may import lower ones. Undefined if the file is in an unknown room there. */

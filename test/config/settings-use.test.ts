@@ -73,7 +73,7 @@ suite('the row of a setting', ({ test }) => {
   test('tells users the unit, range and default of a tuning number', () => {
     for (const [name, { comment }] of Object.entries(TUNING)) {
       expect.equal(['{min}', '{max}', '{default}'].filter((column) => !comment.includes(column)), [], name)
-      expect.match(comment, name.includes('Ms') ? /milliseconds/i : /percent|requests/i)
+      expect.match(comment, name.includes('Ms') ? /milliseconds/i : /percent|requests|bytes/i)
     }
   })
 })

@@ -73,7 +73,7 @@ suite('storage keys', ({ test }) => {
 
   test('that no node has written are refused', () => {
     for (const hex of [
-      '', '00', '09', '0800', '0600', '0100', '10', '1031', '110400', '1103', '2000000003', '21000003', '210000000300', '3000000003', '300000000300000000000001',
+      '', '00', '0a', '0900', '5000', '0800', '0600', '0100', '10', '1031', '110400', '1103', '2000000003', '21000003', '210000000300', '3000000003', '300000000300000000000001',
       '3000000003ffffffffffffffff', '4100000003', '410000000331', '7f', '80', '80000161', 'ff'
     ]) expect.throws(() => parseMetaKey(Buffer.from(hex, 'hex')), (error: unknown) => error instanceof DecodeError, hex)
     for (const hex of ['', '80', '800001', '80040061', '01']) expect.throws(() => parseDataKey(Buffer.from(hex, 'hex')), (error: unknown) => error instanceof DecodeError, hex)

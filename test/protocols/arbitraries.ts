@@ -11,6 +11,7 @@ import type {
   SliceCommand, SliceReport, SnapshotFrame, SnapshotRecord
 } from '../../protocols/index.js'
 import { anyBucket, anyKey, query, queryResult, storeResult, storeWrite, timeMs } from './store-arbitraries.js'
+import { watchMessage } from './watch-arbitraries.js'
 
 /** Values at which the length of a varint changes, and the limits of 31, 32 and 53 bits. `count` generates them often. */
 const edges = [0, 1, 127, 128, 16_383, 16_384, 2 ** 31 - 1, 2 ** 31, 2 ** 32 - 1, 2 ** 32, Number.MAX_SAFE_INTEGER]
@@ -210,7 +211,8 @@ export const kvMessage: fc.Arbitrary<KvMessage> = fc.oneof(
   fc.record({ ...routed, op: fc.constant('query' as const), bucket: anyBucket, query, consistency: fc.constantFrom('linearizable', 'local') })
     .chain((request) => fc.constantFrom(request, { ...request, isTraced: true as const }))
     .map((request) => ({ kind: 'request' as const, request })),
-  response.map((response) => ({ kind: 'response' as const, response }))
+  response.map((response) => ({ kind: 'response' as const, response })),
+  watchMessage
 )
 
 /** The generation (start count) of a node's process, for `MapMember.leavingProcess` and the map command `leave`. */

@@ -17,6 +17,7 @@ import {
 
 function kvName (message: KvMessage): string {
   if (message.kind === 'request') return message.request.op === 'write' ? message.request.command.write.op : message.request.op
+  if (message.kind !== 'response') return message.kind
   const { response } = message
   return response.kind === 'result' ? `result of ${response.result.kind}` : response.kind
 }

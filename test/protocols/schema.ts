@@ -8,6 +8,7 @@ import type {
   ScalePlan, SliceCommand, SnapshotFrame
 } from '../../protocols/index.js'
 import { queryPlain, queryResultPlain, storeResultPlain, transactionPlain } from './store-schema.js'
+import { watchPlain } from './watch-schema.js'
 
 /** A message as a plain object for protobufjs, with camel-case field names. */
 export type Plain = Readonly<Record<string, unknown>>
@@ -166,6 +167,7 @@ export function kvPlain (messages: readonly KvMessage[]): Plain {
       if (request.op === 'query') return { query: { ...fields, consistency: request.consistency === 'local' ? 2 : 1, query: queryPlain(request.query) } }
       return { write: { ...fields, command: commandPlain(request.command) } }
     }
+    if (message.kind !== 'response') return watchPlain(message)
     const { response } = message
     const { id } = response
     const trace = optional('trace', response.trace && { ...response.trace, master: response.trace.master ?? 0 })

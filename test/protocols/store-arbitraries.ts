@@ -15,7 +15,7 @@ export const anyBucket = fc.integer({ min: 0, max: 1023 }).map(toBucket)
 export const timeMs = fc.integer({ min: 0, max: TIME_MS_MAX })
 const value = bytes(0)
 const database = fc.integer({ min: 0, max: 0xffff })
-const buckets = fc.tuple(anyBucket, anyBucket).map(([a, b]) => a < b ? { first: a, last: b } : { first: b, last: a })
+export const buckets = fc.tuple(anyBucket, anyBucket).map(([a, b]) => a < b ? { first: a, last: b } : { first: b, last: a })
 const keyOrNone = fc.option(anyKey, { nil: undefined })
 const revision = fc.maxSafeNat().map(toRevision)
 const integer = fc.bigInt({ min: INTEGER_MIN, max: INTEGER_MAX })
@@ -66,6 +66,7 @@ export const storeResult: fc.Arbitrary<StoreResult> = oneof(
 )
 
 export const query: fc.Arbitrary<Query> = oneof(
+  fc.constant({ kind: 'head' }),
   record({ kind: constant('transaction'), transaction }),
   record({
     kind: constant('scan'), database, buckets, span: record({ from: bytes(0), to: fc.option(bytes(0), { nil: undefined }) }), reverse: fc.boolean(), order: constantFrom('bytes', 'any'),
@@ -76,6 +77,7 @@ export const query: fc.Arbitrary<Query> = oneof(
 )
 
 export const queryResult: fc.Arbitrary<QueryResult> = oneof(
+  record({ kind: constant('head'), range: buckets, revision }),
   record({ kind: constant('transaction'), result: storeResult }),
   record({ kind: constant('scan'), keys: fc.array(record({ key: anyKey, revision, value, expiresAtMs: timeMs }, 'value', 'expiresAtMs'), { maxLength: 3 }), last: anyBucket, after: keyOrNone }),
   record({ kind: constant('count'), last: anyBucket, keyCount: fc.maxSafeNat(), sizeBytes: fc.maxSafeNat() }),

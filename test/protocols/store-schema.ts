@@ -52,6 +52,7 @@ export function storeResultPlain (result: StoreResult): Plain {
 
 export function queryPlain (query: Query): Plain {
   switch (query.kind) {
+    case 'head': return { head: {} }
     case 'transaction': return { transaction: transactionPlain(query.transaction) }
     case 'scan': {
       const { database, buckets, span: { from, to }, order, after, reverse, withValues, countMax, bytesMax } = query
@@ -65,6 +66,7 @@ export function queryPlain (query: Query): Plain {
 
 export function queryResultPlain (result: QueryResult): Plain {
   switch (result.kind) {
+    case 'head': return { head: { ...result.range, revision: result.revision } }
     case 'transaction': return { transaction: storeResultPlain(result.result) }
     case 'scan': return { scan: { lastBucket: result.last, ...result.after && { after: result.after }, ...repeated('keys', result.keys) } }
     case 'count': return { count: { lastBucket: result.last, keyCount: result.keyCount, sizeBytes: result.sizeBytes } }

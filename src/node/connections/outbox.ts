@@ -108,6 +108,7 @@ export class Outbox {
 
 function valueBytesOf (message: KvMessage): number {
   if (message.kind === 'response') return message.response.kind === 'value' ? message.response.value.length : kvMessageSizeGuess(message)
+  if (message.kind !== 'request') return kvMessageSizeGuess(message)
   const { request } = message
   return request.op === 'write' ? writeValueBytes(request.command.write) : kvMessageSizeGuess(message)
 }

@@ -15,6 +15,7 @@ import { COMMAND_LEVEL_KNOWN } from '../../../protocols/kv/index.js'
 import { decodeHardState, decodeLogEntries } from '../../../protocols/replication/index.js'
 import type { HardState, LogEntry, LoggedConfiguration } from '../../../protocols/replication/index.js'
 import { withEdits } from './file-edits.js'
+import { HistoryBoot } from './history-boot.js'
 import type { LogRecordSpan } from './log-records.js'
 import type { DiskEntry, DiskOperation, NodeTuning } from '../../ports/index.js'
 import { START_AS_NEW_NODE, DiskError } from '../../ports/index.js'
@@ -68,6 +69,7 @@ export interface BootState {
   readonly sides: Sides
   /** Snapshots that an earlier process left unfinished: for each partition, the buckets whose other side (see `sides`) has to be emptied. */
   readonly drafts: ReadonlyMap<PartitionId, BucketRange>
+  readonly history: HistoryBoot
 }
 
 const noHardState: HardState = { term: toTerm(0), vote: undefined, commitIndex: toLogIndex(0) }
@@ -159,6 +161,7 @@ export function loadBoot (records: readonly DiskEntry[], knownLevel: number = CO
   let durableBatch = toBatchNumber(0)
   let sides = ALL_FRONT
   const drafts = new Map<PartitionId, BucketRange>()
+  const history = new HistoryBoot()
   const loader = (partition: PartitionId): PartitionLoader => {
     let found = loaders.get(partition)
     if (found === undefined) {
@@ -192,6 +195,7 @@ export function loadBoot (records: readonly DiskEntry[], knownLevel: number = CO
         case 'system-map': systemMap = decodeClusterMap(verifiedPayload(key, value)); break
         case 'sides': sides = decodeSides(value); break
         case 'peer': loadPeer(knownPeers, meta.peer, value); break
+        case 'watched': case 'history-label': history.load(meta, value); break
         default: // the level, which was read first
       }
     } catch (error) {
@@ -207,7 +211,7 @@ export function loadBoot (records: readonly DiskEntry[], knownLevel: number = CO
   }
   const partitions = new Map<PartitionId, PartitionBoot>()
   for (const [partition, each] of loaders) partitions.set(partition, each.finish(partition === SYSTEM_PARTITION ? systemMap : undefined))
-  return { generation: toGeneration((node?.generation ?? 0) + 1), durableBatch, node, founding, level, map, knownPeers, partitions, sides, drafts }
+  return { generation: toGeneration((node?.generation ?? 0) + 1), durableBatch, node, founding, level, map, knownPeers, partitions, sides, drafts, history }
 }
 
 /** Checks the level before any other record, because a disk with a higher level may have records that this version would call damaged. */

@@ -1,7 +1,7 @@
 import { assert, DecodeError, emptySlice, toBucket, toLogIndex, toRevision, unreachable } from '../../base/index.js'
 import type { Bucket, BucketRange, Epoch, Generation, Logger, LogIndex, PartitionId, PeerId, Revision, Slice } from '../../base/index.js'
 import { decodeSession, encodeSession, hasEnded, idempotencyRecordKey, isValueRecord, KvState, placeOf, RECORD_OVERHEAD_BYTES, recordText } from '../../kv/index.js'
-import type { AppliedCommand, Counts, Evaluation, KvChange, ValueOverlay, Session, StoredValue, UnflushedWrite } from '../../kv/index.js'
+import type { AppliedCommand, Counts, Evaluation, ValueOverlay, Session, StoredValue, UnflushedWrite } from '../../kv/index.js'
 import {
   decodeReplicaState, decodeValueRecord, encodeReplicaState, encodeValueRecord, isDataKey, parseDataKey, parseMetaKey, replicaStateKey, sessionKey, verifiedPayload, withChecksum
 } from '../../disk-format/index.js'
@@ -12,6 +12,7 @@ import type { LogEntry } from '../../../protocols/replication/index.js'
 import type { SnapshotHeader } from '../../../protocols/snapshot/index.js'
 import type { BucketSides } from '../persistence/bucket-sides.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
+import type { ChangeListener } from './change-listener.js'
 import type { AppliedPosition, Machine } from './machine.js'
 import type { DiskReader } from '../../ports/index.js'
 
@@ -28,8 +29,8 @@ export type AbsorbCommand = SliceCommand & { readonly kind: 'absorb' }
 export interface ResultListener {
   /** Called with the result of every applied command, whichever node the command came from. */
   applied (partition: PartitionId, result: AppliedCommand): void
-  /** Asked before each entry with commands. If it returns a function, that gets the entry's changes, if there are any, once the entry is applied. */
-  changeListener? (machine: KvMachine): ((changes: readonly KvChange[]) => void) | undefined
+  /** Gets the changes of keys. */
+  readonly changes?: ChangeListener
 }
 
 /** The other partitions on this node, which have to change when this one is split or merged. `SplitAndMerge` implements it. */
@@ -252,8 +253,9 @@ export class KvMachine implements Machine {
 
   /** Applies clients' commands. This is the only place that sees every change of a key. */
   #applyCommands (commands: CommandEntry): void {
-    const listener = this.#parts.results.changeListener?.(this)
-    const applied = this.#state.apply(commands, this.#read, listener !== undefined)
+    const { revision: after, counts } = this.#state
+    const listener = this.#parts.results.changes
+    const applied = this.#state.apply(commands, this.#read, listener?.wantsChanges(counts) === true)
     const { overlay } = this.#parts
     for (const write of applied.writes) {
       const unstored = overlay.put(write)
@@ -262,7 +264,8 @@ export class KvMachine implements Machine {
       const expiresAtMs = write.value?.expiresAtMs
       if (expiresAtMs !== undefined && expiresAtMs < (this.newExpiries.get(write.bucket) ?? Infinity)) this.newExpiries.set(write.bucket, expiresAtMs)
     }
-    if (applied.changes !== undefined && applied.changes.length > 0) listener?.(applied.changes)
+    const { changes, revision: upTo } = applied
+    if (changes !== undefined && upTo > after) listener?.changed(this.partition, { range: { first: counts.first, last: counts.last }, after, upTo, changes })
     for (const peer of applied.changedSessions) this.#changedSessions.add(peer)
     for (const result of applied.results) this.#parts.results.applied(this.partition, result)
   }
@@ -302,6 +305,7 @@ export class KvMachine implements Machine {
         break
       case 'absorb': {
         if (right === undefined) return true
+        this.#skipRevisions(right)
         for (const peer of state.absorb(right.#state)) this.#changedSessions.add(peer)
         this.#absorbed.push(right)
         break
@@ -310,6 +314,14 @@ export class KvMachine implements Machine {
     }
     this.#resliced()
     return true
+  }
+
+  /** A merge continues with the higher revision. The other half has no changes up to there, and watches have to know that. */
+  #skipRevisions (right: KvMachine): void {
+    const [behind, ahead] = this.revision < right.revision ? [this, right] : [right, this]
+    const listener = this.#parts.results.changes
+    if (behind.revision === ahead.revision || listener?.wantsChanges(behind.counts) !== true) return
+    listener.changed(this.partition, { range: behind.slice.range, after: behind.revision, upTo: ahead.revision, changes: [] })
   }
 
   /** The whole state, to be handed to another partition in a recovery. The replica of this partition must end afterwards. */
@@ -355,6 +367,7 @@ export class KvMachine implements Machine {
 
   store (applied: AppliedPosition): void {
     const { commit } = this.#parts
+    this.#parts.results.changes?.storing(this.partition)
     this.#storeWrites()
     this.#isReslicedUnstored = false
     for (const create of this.#splitOffs) create()
@@ -385,6 +398,7 @@ export class KvMachine implements Machine {
   }
 
   discard (): void {
+    this.#parts.results.changes?.storing(this.partition)
     this.#parts.overlay.drop(this.#unstored)
     this.#unstored = []
     this.#unstoredBytes = 0

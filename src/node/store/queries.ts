@@ -18,6 +18,7 @@ export class Queries {
   /** Has to settle `work`, now or later. @throws {DiskError | DecodeError} if the state cannot be read; the caller then settles `work` */
   answer (queue: RequestQueue, work: PendingRead, query: Query, moment: ReadMoment): void {
     switch (query.kind) {
+      case 'head': work.settle({ kind: 'query', result: { kind: 'head', range: queue.machine.slice.range, revision: queue.machine.revision }, ageMsMax: moment.ageMsMax }); return
       case 'transaction': this.#read(queue, work, query.transaction, moment); return
       case 'scan': this.#scans.answer({ queue, work, query, moment }); return
       case 'count': this.#count(queue, work, query, moment); return

@@ -1,0 +1,23 @@
+import { DecodeError } from '../../base/index.js'
+import { decodeHistoryLabel, decodeWatched } from '../../disk-format/index.js'
+import type { HistoryLabel, MetaKey } from '../../disk-format/index.js'
+import type { WatchedRange } from '../../../protocols/kv/index.js'
+
+/** What the disk says about the history for watches when the process starts. Damage does no harm here: other nodes have the same, or watches are reset. */
+export class HistoryBoot {
+  watched: readonly WatchedRange[] = []
+  /** Oldest first. `History` takes them out, so that they do not stay in memory as long as the process runs. */
+  readonly labels: HistoryLabel[] = []
+  /** The numbers of the chunks whose labels are damaged, in ascending order. */
+  readonly damaged: number[] = []
+
+  load (key: MetaKey, record: Uint8Array): void {
+    try {
+      if (key.kind === 'history-label') this.labels.push(decodeHistoryLabel(key.sequence, record))
+      else this.watched = decodeWatched(record)
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error
+      if (key.kind === 'history-label') this.damaged.push(key.sequence)
+    }
+  }
+}

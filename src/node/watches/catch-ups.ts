@@ -1,0 +1,207 @@
+import { toRevision } from '../../base/index.js'
+import type { Bucket } from '../../base/index.js'
+import type { ChangeSpan } from '../../../protocols/kv/index.js'
+import { deliver } from './delivery.js'
+import type { Heads } from './heads.js'
+import type { LiveFeed } from './live-feed.js'
+import { encodePosition, Position } from './position.js'
+import type { Timeline } from './position.js'
+import type { PresentState } from './present-state.js'
+import type { Pull, Pulls } from './pulls.js'
+import { rangeOf } from './ranges.js'
+import { TargetIndex } from './targets.js'
+import type { Watch, WatchOwner } from './watch.js'
+
+/** At most this many pulls and pages are under way for watches that catch up. The others take turns, so that the answers cannot fill the memory. */
+const READS_MAX = 16
+/** A watch with `latestOnly` reads ahead of its reader until this many bytes wait, to find changes that it can leave out. Others do not read ahead. */
+const READ_AHEAD_BYTES = 1024 * 1024
+
+/** A watch with a position of its own. */
+interface CatchUp {
+  readonly watch: Watch
+  readonly position: Position
+  readonly index: TargetIndex<Watch>
+  /** After a reset, while the state is being read. */
+  state: PresentState | undefined
+  /** After a reset, once the state is read: the position from which on all keys that it left out have been delivered. */
+  currentAt: Position | undefined
+  pull: Pull | undefined
+  isReading: boolean
+  /** A bucket whose earlier changes have to come before the span that was last pulled. */
+  laggard: Bucket | undefined
+}
+
+export interface CatchUpsParts {
+  readonly feed: LiveFeed
+  readonly pulls: Pulls
+  readonly heads: Heads
+  readonly owner: WatchOwner & { readonly timeline: Timeline }
+  /** Calls back within a turn. */
+  soon (work: () => void): void
+}
+
+/**
+ * The watches that are not at the position of the live feed. Each pulls what it lacks, at the pace of its reader. It also takes the feed's changes for
+ * the partitions in which it has caught up, so that it gets there in one after the other. Once the positions are equal, the watch joins the feed.
+ */
+export class CatchUps {
+  readonly #parts: CatchUpsParts
+  readonly #all = new Map<Watch, CatchUp>()
+  /** Those that may be able to take a step, and those that only wait for their turn to read. */
+  readonly #due = new Set<CatchUp>()
+  readonly #queued = new Set<CatchUp>()
+  #readCount = 0
+
+  constructor (parts: CatchUpsParts) {
+    this.#parts = parts
+  }
+
+  /** The watch continues from `position`, of which it makes a copy. @param state what it has to get first, after a reset */
+  add (watch: Watch, position: Position, state?: PresentState): void {
+    watch.stage = state === undefined ? 'catching-up' : 'resetting'
+    if (this.#joins(watch, position)) return
+    const own = new Position(watch.scope, (bucket) => position.at(bucket))
+    const catchUp: CatchUp = { watch, position: own, index: new TargetIndex(), state, currentAt: undefined, pull: undefined, isReading: false, laggard: undefined }
+    catchUp.index.add(watch)
+    this.#all.set(watch, catchUp)
+    this.#due.add(catchUp)
+  }
+
+  delete (watch: Watch): void {
+    const catchUp = this.#all.get(watch)
+    if (catchUp === undefined) return
+    this.#all.delete(watch)
+    this.#due.delete(catchUp)
+    this.#queued.delete(catchUp)
+    if (catchUp.pull === undefined) return
+    this.#parts.pulls.cancel(catchUp.pull)
+    this.#readCount--
+  }
+
+  positionOf (watch: Watch): Position | undefined {
+    return this.#all.get(watch)?.position
+  }
+
+  /** The watch's reader has taken events. */
+  resumed (watch: Watch): void {
+    const catchUp = this.#all.get(watch)
+    if (catchUp !== undefined) this.#due.add(catchUp)
+  }
+
+  /** The live feed has advanced by this span. */
+  overhear (span: ChangeSpan): void {
+    for (const catchUp of this.#all.values()) {
+      if (catchUp.state !== undefined || !hasRoom(catchUp.watch) || !catchUp.watch.scope.overlaps(span.range)) continue
+      this.#take(catchUp, span)
+      this.#due.add(catchUp)
+    }
+  }
+
+  /** Delivers a span, unless one of its buckets is not there yet. @returns that bucket */
+  #take (catchUp: CatchUp, span: ChangeSpan): Bucket | undefined {
+    const { position, watch } = catchUp
+    const lowest = position.lowest(span.range)
+    if (lowest !== undefined && position.at(lowest) < span.after) return lowest
+    deliver(span, catchUp, this.#parts.owner.timeline)
+    if (watch.latestOnly) watch.queue.keepLatest()
+    return undefined
+  }
+
+  /** To be called in every turn. */
+  step (): void {
+    for (const catchUp of this.#due) {
+      this.#due.delete(catchUp)
+      if (!this.#settles(catchUp) && !catchUp.isReading) this.#queued.add(catchUp)
+    }
+    for (const catchUp of this.#queued) {
+      if (this.#readCount >= READS_MAX) return
+      this.#queued.delete(catchUp)
+      if (!hasRoom(catchUp.watch)) continue
+      if (catchUp.state === undefined) this.#pull(catchUp)
+      else this.#readPage(catchUp, catchUp.state)
+    }
+  }
+
+  /** Sends `current` if that is due. @returns whether the watch has joined the live feed */
+  #settles (catchUp: CatchUp): boolean {
+    const { watch, position, currentAt } = catchUp
+    if (currentAt !== undefined && !position.isBehind(currentAt)) {
+      catchUp.currentAt = undefined
+      watch.stage = 'catching-up'
+      watch.tell({ kind: 'current', position: encodePosition(position, watch.scope, this.#parts.owner.timeline) })
+    }
+    return this.#joins(watch, position)
+  }
+
+  #joins (watch: Watch, position: Position): boolean {
+    const { feed } = this.#parts
+    if (watch.stage !== 'catching-up' || !hasRoom(watch) || watch.scope.buckets.some((bucket) => position.at(bucket) !== feed.position.at(bucket))) return false
+    this.delete(watch)
+    watch.stage = 'live'
+    feed.index.add(watch)
+    return true
+  }
+
+  /** Pulls for the bucket with the lowest revision among those that are behind the feed. If there is none, the feed will bring what is missing. */
+  #pull (catchUp: CatchUp): void {
+    const { feed, pulls, owner } = this.#parts
+    const { watch, position } = catchUp
+    let bucket = catchUp.laggard
+    for (const each of bucket === undefined ? watch.scope.buckets : []) {
+      if (position.at(each) < feed.position.at(each) && (bucket === undefined || position.at(each) < position.at(bucket))) bucket = each
+    }
+    if (bucket === undefined) return
+    this.#beginRead(catchUp)
+    catchUp.pull = pulls.start({ bucket, after: toRevision(position.at(bucket)), range: rangeOf(bucket, bucket) }, (result) => {
+      catchUp.pull = undefined
+      this.#endRead(catchUp)
+      if (result.kind === 'span') catchUp.laggard = result.span.upTo > result.span.after ? this.#take(catchUp, result.span) : undefined
+      else if (result.kind === 'gone') owner.reset(watch)
+      else owner.end(watch, result.detail)
+    })
+  }
+
+  #readPage (catchUp: CatchUp, state: PresentState): void {
+    const { watch } = catchUp
+    this.#beginRead(catchUp)
+    state.next((page) => {
+      this.#parts.soon(() => {
+        if (!this.#endRead(catchUp)) return
+        if (page.kind === 'failed') this.#parts.owner.end(watch, page.detail)
+        else if (page.changes.length > 0) watch.tell({ kind: 'changes', changes: page.changes, position: undefined })
+        if (page.kind === 'page' && state.isComplete) this.#stateRead(catchUp)
+      })
+    })
+  }
+
+  #stateRead (catchUp: CatchUp): void {
+    const { watch } = catchUp
+    catchUp.state = undefined
+    this.#parts.heads.ask(watch.scope, (head) => {
+      if (this.#all.get(watch) !== catchUp) return
+      if (!(head instanceof Position)) {
+        this.#parts.owner.end(watch, head)
+        return
+      }
+      catchUp.currentAt = head
+      this.#due.add(catchUp)
+    })
+  }
+
+  #beginRead (catchUp: CatchUp): void {
+    catchUp.isReading = true
+    this.#readCount++
+  }
+
+  /** @returns whether the watch still wants what was read */
+  #endRead (catchUp: CatchUp): boolean {
+    catchUp.isReading = false
+    this.#readCount--
+    if (this.#all.get(catchUp.watch) !== catchUp) return false
+    this.#due.add(catchUp)
+    return true
+  }
+}
+
+const hasRoom = ({ latestOnly, queue }: Watch): boolean => queue.bytes <= (latestOnly ? READ_AHEAD_BYTES : 0)

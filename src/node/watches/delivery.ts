@@ -1,0 +1,111 @@
+/** Turns a span of changes into events, and gives each to the watches that it concerns. */
+import type { BucketRange } from '../../base/index.js'
+import type { Change, ChangeSpan } from '../../../protocols/kv/index.js'
+import type { KeyChange } from '../../ports/index.js'
+import { encodeShortPosition, UNKNOWN } from './position.js'
+import type { Position, Scope, Timeline } from './position.js'
+import { hasBucket } from './ranges.js'
+import { Parcel } from './reader-queue.js'
+import type { TargetIndex } from './targets.js'
+import type { Watch } from './watch.js'
+
+/** Some watches, and the position that they have in common. */
+export interface Audience {
+  readonly position: Position
+  readonly index: TargetIndex<Watch>
+}
+
+/**
+ * Delivers the changes that are new for an audience, and advances its position. The caller has to check that the position is at least `span.after`
+ * in all buckets of the span.
+ */
+export function deliver ({ range, upTo, changes }: ChangeSpan, audience: Audience, timeline: Timeline): void {
+  for (let from = 0, to = 0; from < changes.length; from = to) {
+    const { revision } = changes[from] as Change
+    while (changes[to]?.revision === revision) to++
+    const event = changes.slice(from, to)
+    const found = event.map((change) => watchesOf(change, audience))
+    if (found.every((sets) => sets.length === 0)) continue
+    audience.position.raise(range, revision)
+    const parcels = new Parcels(event, audience.position, timeline)
+    if (event.length === 1) {
+      for (const watches of found[0] ?? []) for (const watch of watches) watch.queue.push(parcels.whole(watch))
+    } else {
+      for (const [watch, own] of changesByWatch(event, found)) watch.queue.push(own.length === event.length ? parcels.whole(watch) : parcels.part(watch, own))
+    }
+  }
+  audience.position.raise(range, upTo)
+}
+
+/** The watches that have yet to get a change. */
+function watchesOf (change: Change, { position, index }: Audience): Array<Iterable<Watch>> {
+  const buckets = bucketsOf(change)
+  const lowest = change.kind === 'cleared' ? position.lowest(buckets) : change.bucket
+  const reached = lowest === undefined ? UNKNOWN : position.at(lowest)
+  if (reached === UNKNOWN || reached >= change.revision) return []
+  if (change.kind !== 'cleared') return index.matching(change.database, change.key)
+  const isConcerned = ({ targets }: Watch): boolean => targets.some(({ database, bucket }) =>
+    database === change.database && (bucket === undefined || (hasBucket(buckets, bucket) && position.at(bucket) < change.revision)))
+  return [[...index.inDatabase(change.database)].filter(isConcerned)]
+}
+
+const bucketsOf = ({ bucket, lastBucket }: Change): BucketRange => ({ first: bucket, last: lastBucket })
+
+function changesByWatch (event: readonly Change[], found: ReadonlyArray<ReadonlyArray<Iterable<Watch>>>): Map<Watch, Change[]> {
+  const byWatch = new Map<Watch, Change[]>()
+  for (const [at, change] of event.entries()) {
+    for (const watches of found[at] ?? []) {
+      for (const watch of watches) {
+        const own = byWatch.get(watch)
+        if (own === undefined) byWatch.set(watch, [change])
+        else own.push(change)
+      }
+    }
+  }
+  return byWatch
+}
+
+/** The parcels of one event. Watches that would get equal ones get the same, so that a door such as HTTP can encode it once. */
+class Parcels {
+  readonly #event: readonly Change[]
+  readonly #position: Position
+  readonly #timeline: Timeline
+  readonly #byScope = new Map<Scope, { readonly position: string | undefined, plain?: Parcel, withPrevious?: Parcel }>()
+
+  constructor (event: readonly Change[], position: Position, timeline: Timeline) {
+    this.#event = event
+    this.#position = position
+    this.#timeline = timeline
+  }
+
+  whole (watch: Watch): Parcel {
+    const shared = this.#shared(watch)
+    if (watch.withPrevious) return shared.withPrevious ??= this.part(watch, this.#event)
+    return shared.plain ??= this.part(watch, this.#event)
+  }
+
+  part (watch: Watch, changes: readonly Change[]): Parcel {
+    return new Parcel({ kind: 'changes', changes: changes.map((change) => toKeyChange(change, watch.withPrevious)), position: this.#shared(watch).position })
+  }
+
+  /** A watch that is resetting is alone in its audience. */
+  #shared ({ scope, stage }: Watch): { readonly position: string | undefined, plain?: Parcel, withPrevious?: Parcel } {
+    let shared = this.#byScope.get(scope)
+    if (shared === undefined) {
+      shared = { position: stage === 'resetting' ? undefined : encodeShortPosition(this.#position, scope, this.#timeline) }
+      this.#byScope.set(scope, shared)
+    }
+    return shared
+  }
+}
+
+function toKeyChange (change: Change, withPrevious: boolean): KeyChange {
+  const { database, key, kind, revision, value, expiresAtMs, previous } = change
+  const result: { -readonly [Field in keyof KeyChange]: KeyChange[Field] } = { database, key, kind, revision }
+  if (value !== undefined) result.value = value
+  if (expiresAtMs !== undefined) result.expiresAtMs = expiresAtMs
+  if (withPrevious && previous === 'omitted') result.isPreviousOmitted = true
+  if (withPrevious && typeof previous === 'object') result.previous = previous
+  if (kind === 'cleared' && database === 0) result.buckets = bucketsOf(change)
+  return result
+}

@@ -1,0 +1,85 @@
+import type { Bucket, KvErrorDetail, PartitionId } from '../../base/index.js'
+import { partitionAt } from '../../cluster-map/index.js'
+import type { ClusterMap } from '../../../protocols/cluster/index.js'
+import type { QueryResult } from '../../../protocols/kv/index.js'
+import type { Failed } from '../../ports/index.js'
+import { Position, UNKNOWN } from './position.js'
+import type { Scope } from './position.js'
+
+/** The buckets of a partition, and its newest revision. */
+export type HeadAnswer = Extract<QueryResult, { readonly kind: 'head' }> | Failed
+
+export type HeadCallback = (head: Position | KvErrorDetail) => void
+
+interface Round {
+  readonly position: Position
+  readonly callbacks: readonly HeadCallback[]
+  openCount: number
+  failure: KvErrorDetail | undefined
+}
+
+/**
+ * Finds the present revisions of a watch's buckets, by a linearizable read in each partition. Watches share reads, but only reads that begin after they
+ * have asked.
+ */
+export class Heads {
+  readonly #read: (bucket: Bucket, done: (answer: HeadAnswer) => void) => void
+  /** At most one round is under way for a scope. Watches that ask meanwhile wait for the next one. */
+  readonly #rounds = new Map<Scope, Round>()
+  readonly #waiting = new Map<Scope, HeadCallback[]>()
+  #isDue = false
+
+  /** @param read reads the head of a bucket's partition, and calls back in a later turn */
+  constructor (read: (bucket: Bucket, done: (answer: HeadAnswer) => void) => void) {
+    this.#read = read
+  }
+
+  ask (scope: Scope, done: HeadCallback): void {
+    const waiting = this.#waiting.get(scope)
+    if (waiting === undefined) this.#waiting.set(scope, [done])
+    else waiting.push(done)
+    this.#isDue = true
+  }
+
+  /** Begins the reads that are needed. To be called in every turn. */
+  send (map: ClusterMap): void {
+    if (!this.#isDue) return
+    this.#isDue = false
+    for (const [scope, callbacks] of this.#waiting) {
+      if (this.#rounds.has(scope)) continue
+      this.#waiting.delete(scope)
+      this.#rounds.set(scope, { position: new Position(scope), callbacks, openCount: 0, failure: undefined })
+    }
+    const reads = new Map<PartitionId, { readonly bucket: Bucket, readonly rounds: Round[] }>()
+    for (const round of this.#rounds.values()) {
+      if (round.openCount > 0) continue
+      for (const bucket of round.position.scope.buckets) {
+        if (round.position.at(bucket) !== UNKNOWN) continue
+        const { id } = partitionAt(map, bucket)
+        const read = reads.get(id) ?? { bucket, rounds: [] }
+        if (read.rounds.at(-1) === round) continue
+        reads.set(id, read)
+        read.rounds.push(round)
+        round.openCount++
+      }
+    }
+    for (const { bucket, rounds } of reads.values()) this.#read(bucket, (answer) => { for (const round of rounds) this.#answered(round, answer) })
+  }
+
+  #answered (round: Round, answer: HeadAnswer): void {
+    const { position } = round
+    const { scope } = position
+    if (answer.kind === 'failed') round.failure ??= answer.detail
+    else {
+      for (const bucket of scope.buckets.slice(scope.indexFrom(answer.range.first), scope.indexFrom(answer.range.last + 1))) {
+        position.set(bucket, Math.max(position.at(bucket), answer.revision))
+      }
+    }
+    if (--round.openCount > 0) return
+    this.#isDue = true
+    // Some buckets are still unknown if the map has not shown a split yet.
+    if (round.failure === undefined && scope.buckets.some((bucket) => position.at(bucket) === UNKNOWN)) return
+    this.#rounds.delete(scope)
+    for (const done of round.callbacks) done(round.failure ?? position)
+  }
+}

@@ -1,0 +1,132 @@
+import type { BucketRange, PartitionId, PeerId } from '../../base/index.js'
+import { recoveryCountOf } from '../../cluster-map/index.js'
+import type { ChangeSpan, PullAnswer, PullRefusal, PullRequest } from '../../../protocols/kv/index.js'
+import type { ClusterView } from '../cluster/cluster-view.js'
+import type { ReplicaSet } from '../replicas/replica-set.js'
+import type { History } from './history.js'
+import { contains, overlaps } from './ranges.js'
+import type { WatchedBuckets } from './watched-buckets.js'
+
+/** A pull is answered after at most this many ms even if nothing has changed, to show that the replica and its master are alive. */
+export const PULL_WAIT_MS = 2000
+/** Waiting pulls are checked this often, in ms. They are answered together, so an idle node sends one frame for all its partitions. */
+const CHECK_EVERY_MS = PULL_WAIT_MS / 2
+/** A replica whose state may be older than this many ms has no living master. The replica of an idle group may go two seconds without news. */
+export const MASTERLESS_MS = 3000
+/** The most pulls of one node that may wait: twice the number of partitions. Further ones are refused. */
+const WAITING_PER_PEER_MAX = 2048
+/** Once the answers of a turn have read this many changes, the remaining pulls wait for the next turn, so that clients' writes can pass. */
+const TURN_CHANGES_MAX = 20_000
+
+export interface HistoryServerParts {
+  readonly cluster: Pick<ClusterView, 'map'>
+  readonly replicas: Pick<ReplicaSet, 'queueAt'>
+  readonly history: History
+  readonly watched: WatchedBuckets
+  /** Sends an answer to a node, which may be this one. */
+  send (to: PeerId, answer: PullAnswer): void
+}
+
+interface WaitingPull {
+  readonly from: PeerId
+  readonly request: PullRequest
+  readonly dueMs: number
+}
+
+/** Records what this node's replicas apply, and answers the pulls of all nodes, this one included. */
+export class HistoryServer {
+  readonly #parts: HistoryServerParts
+  /** Pulls that are looked at in this turn, and pulls that wait for a change. */
+  #ready: WaitingPull[] = []
+  #waiting: WaitingPull[] = []
+  readonly #countByPeer = new Map<PeerId, number>()
+  #checkAtMs = Infinity
+
+  constructor (parts: HistoryServerParts) {
+    this.#parts = parts
+  }
+
+  get nextDeadlineMs (): number {
+    return this.#ready.length > 0 ? 0 : this.#checkAtMs
+  }
+
+  get pullCount (): number {
+    return this.#ready.length + this.#waiting.length
+  }
+
+  /** A replica has applied these changes. */
+  applied (partition: PartitionId, span: ChangeSpan): void {
+    this.#parts.history.add(partition, span)
+    this.#wake(span.range)
+  }
+
+  /** Has all waiting pulls looked at again in this turn. */
+  wakeAll (): void {
+    if (this.#waiting.length > 0) this.#checkAtMs = 0
+  }
+
+  #wake (range: BucketRange): void {
+    const isConcerned = ({ request }: WaitingPull): boolean => overlaps(request.range, range)
+    if (!this.#waiting.some(isConcerned)) return
+    this.#ready.push(...this.#waiting.filter(isConcerned))
+    this.#waiting = this.#waiting.filter((pull) => !isConcerned(pull))
+  }
+
+  pull (from: PeerId, request: PullRequest, nowMs: number): void {
+    const count = this.#countByPeer.get(from) ?? 0
+    if (count >= WAITING_PER_PEER_MAX) {
+      this.#parts.send(from, { kind: 'pull-refused', id: request.id, reason: 'elsewhere' })
+      return
+    }
+    this.#countByPeer.set(from, count + 1)
+    this.#parts.watched.renew(request.range, nowMs) // in case that `keep-history` was lost
+    this.#ready.push({ from, request, dueMs: request.mayWait ? nowMs + PULL_WAIT_MS - CHECK_EVERY_MS : nowMs })
+  }
+
+  /** To be called in every turn, after entries have been applied. */
+  answer (nowMs: number): void {
+    if (nowMs >= this.#checkAtMs) {
+      this.#ready = this.#ready.concat(this.#waiting)
+      this.#waiting = []
+      this.#checkAtMs = Infinity
+    }
+    if (this.#ready.length === 0) return
+    const ready = this.#ready
+    this.#ready = []
+    let changeCount = 0
+    for (const pull of ready) {
+      if (changeCount >= TURN_CHANGES_MAX) {
+        this.#ready.push(pull)
+        continue
+      }
+      const found = this.#find(pull, nowMs)
+      if (found === undefined) this.#waiting.push(pull)
+      else this.#send(pull, found)
+      if (typeof found === 'object') changeCount += found.changes.length
+    }
+    if (this.#waiting.length > 0 && this.#checkAtMs === Infinity) this.#checkAtMs = nowMs + CHECK_EVERY_MS
+  }
+
+  #send ({ from, request: { id } }: WaitingPull, found: ChangeSpan | PullRefusal): void {
+    const count = (this.#countByPeer.get(from) ?? 1) - 1
+    if (count === 0) this.#countByPeer.delete(from)
+    else this.#countByPeer.set(from, count)
+    this.#parts.send(from, typeof found === 'string' ? { kind: 'pull-refused', id, reason: found } : { kind: 'pulled', id, span: found })
+  }
+
+  /** The answer to a pull, or undefined if it has to wait. */
+  #find ({ request: { recoveryCount, bucket, after, range }, dueMs }: WaitingPull, nowMs: number): ChangeSpan | PullRefusal | undefined {
+    const { cluster: { map }, replicas, history } = this.#parts
+    if (map === undefined || recoveryCountOf(map) !== recoveryCount) return 'elsewhere'
+    const queue = replicas.queueAt(bucket)
+    const machine = queue?.replica.serves === true ? queue.machine : undefined
+    const hasMaster = queue !== undefined && queue.ageMsMax(nowMs) <= MASTERLESS_MS
+    if (machine === undefined || machine.revision > after || !hasMaster) {
+      const span = history.read(bucket, after)
+      if (span !== undefined) return span
+      return machine === undefined ? 'elsewhere' : hasMaster ? 'forgotten' : 'masterless'
+    }
+    const own = machine.slice.range
+    return nowMs < dueMs && contains(own, range) ? undefined : { range: own, after, upTo: after, changes: [] }
+  }
+}

@@ -1,0 +1,157 @@
+import { BUCKET_COUNT, toBucket, toRevision } from '../../base/index.js'
+import type { Bucket, BucketRange, KvErrorDetail } from '../../base/index.js'
+import { partitionAt } from '../../cluster-map/index.js'
+import type { ClusterMap } from '../../../protocols/cluster/index.js'
+import type { ChangeSpan } from '../../../protocols/kv/index.js'
+import { EVERY_BUCKET, Position, UNKNOWN } from './position.js'
+import type { Scope } from './position.js'
+import type { Pull, PullResult, Pulls } from './pulls.js'
+import { contains, rangeOf } from './ranges.js'
+import { TargetIndex } from './targets.js'
+import type { Watch } from './watch.js'
+
+/** Buckets that are believed to be one partition, and the pull that waits for their next changes. */
+interface Lane {
+  readonly range: BucketRange
+  pull: Pull | undefined
+}
+
+/** `Watches` implements this interface. */
+export interface LiveFeedOwner {
+  /** These buckets are being watched, so their history has to be kept. */
+  watching (range: BucketRange): void
+  /** The next changes have arrived. The owner has to deliver them, which advances the feed's position. */
+  arrived (span: ChangeSpan): void
+  /** The feed cannot continue in these buckets. The owner has to make all their watches leave. @param detail undefined if the changes are gone */
+  interrupted (range: BucketRange, detail: KvErrorDetail | undefined): void
+}
+
+/** Follows the newest changes of all buckets that are watched on this node, with one pull for each partition, however many watches there are. */
+export class LiveFeed {
+  /** `UNKNOWN` for buckets that nobody watches here. */
+  readonly position = new Position(EVERY_BUCKET)
+  /** The watches whose position is that of the feed. */
+  readonly index = new TargetIndex<Watch>()
+  readonly #pulls: Pulls
+  readonly #owner: LiveFeedOwner
+  readonly #watchCounts = new Map<Scope, number>()
+  readonly #scopeCounts = new Uint32Array(BUCKET_COUNT)
+  /** No two have a bucket in common. */
+  readonly #lanes = new Set<Lane>()
+  #isPlanned = true
+
+  constructor (pulls: Pulls, owner: LiveFeedOwner) {
+    this.#pulls = pulls
+    this.#owner = owner
+  }
+
+  /** Follows the buckets of one more watch. Those that are not followed yet begin at `head`. */
+  follow (scope: Scope, head: Position): void {
+    const count = this.#watchCounts.get(scope) ?? 0
+    this.#watchCounts.set(scope, count + 1)
+    if (count > 0) return
+    for (const bucket of scope.buckets) if (this.#count(bucket, 1) === 1) this.position.set(bucket, head.at(bucket))
+    this.#isPlanned = false
+  }
+
+  unfollow (scope: Scope): void {
+    const count = (this.#watchCounts.get(scope) ?? 1) - 1
+    if (count > 0) {
+      this.#watchCounts.set(scope, count)
+      return
+    }
+    this.#watchCounts.delete(scope)
+    for (const bucket of scope.buckets) if (this.#count(bucket, -1) === 0) this.position.set(bucket, UNKNOWN)
+  }
+
+  #count (bucket: Bucket, by: 1 | -1): number {
+    return this.#scopeCounts[bucket] = (this.#scopeCounts[bucket] as number) + by
+  }
+
+  /** Forgets the pulls that are under way. */
+  restart (): void {
+    for (const lane of this.#lanes) this.#close(lane)
+    this.#isPlanned = false
+  }
+
+  /** Gives every followed bucket a lane. To be called in every turn. A lane that is no longer needed ends with its pull, unless a watch comes first. */
+  plan (map: ClusterMap): void {
+    if (this.#isPlanned) return
+    this.#isPlanned = true
+    const isInLane = new Uint8Array(BUCKET_COUNT)
+    for (const lane of this.#lanes) {
+      const lowest = this.position.lowest(lane.range)
+      if (lowest !== undefined && this.position.at(lowest) < (lane.pull?.wanted.after ?? Infinity)) this.#close(lane)
+      else isInLane.fill(1, lane.range.first, lane.range.last + 1)
+    }
+    for (let bucket = 0; bucket < BUCKET_COUNT; bucket++) {
+      if (isInLane[bucket] === 1 || this.#scopeCounts[bucket] === 0) continue
+      const { range } = partitionAt(map, toBucket(bucket))
+      let first = bucket
+      while (first > range.first && isInLane[first - 1] === 0) first--
+      while (bucket < range.last && isInLane[bucket + 1] === 0) bucket++
+      this.#open(first, bucket)
+    }
+  }
+
+  #close (lane: Lane): void {
+    if (lane.pull !== undefined) this.#pulls.cancel(lane.pull)
+    this.#lanes.delete(lane)
+  }
+
+  /** Opens a lane, unless these buckets are none or are not followed. */
+  #open (first: number, last: number): void {
+    if (first > last) return
+    const lane: Lane = { range: rangeOf(first, last), pull: undefined }
+    const bucket = this.position.lowest(lane.range)
+    if (bucket === undefined) return
+    this.#lanes.add(lane)
+    this.#owner.watching(lane.range)
+    this.#pull(lane, bucket, lane.range)
+  }
+
+  #pull (lane: Lane, bucket: Bucket, range: BucketRange): void {
+    const after = toRevision(this.position.at(bucket))
+    lane.pull = this.#pulls.start({ bucket, after, range }, (result) => {
+      lane.pull = undefined
+      if (result.kind === 'span') this.#pulled(lane, result.span, range === lane.range)
+      else this.#failed(lane, result, this.position.at(bucket) === after ? range : undefined)
+    })
+  }
+
+  /** @param range undefined if the failure no longer matters, because another lane has brought the changes */
+  #failed (lane: Lane, result: Exclude<PullResult, { readonly kind: 'span' }>, range: BucketRange | undefined): void {
+    this.#close(lane)
+    this.#isPlanned = false
+    if (range !== undefined) this.#owner.interrupted(range, result.kind === 'gone' ? undefined : result.detail)
+  }
+
+  #pulled (lane: Lane, span: ChangeSpan, isOwn: boolean): void {
+    if (span.upTo > span.after) {
+      // After a merge, the other half may have earlier changes left. They come first, or the merged partition's changes would be out of order.
+      const laggard = this.position.lowest(span.range)
+      if (laggard !== undefined && this.position.at(laggard) < span.after) {
+        this.#pull(lane, laggard, rangeOf(laggard, laggard))
+        return
+      }
+      this.#owner.arrived(span)
+    }
+    this.#close(lane)
+    if (isOwn) this.#redraw(lane.range, span.range)
+    else this.#open(lane.range.first, lane.range.last)
+  }
+
+  /** Replaces a lane with those that the partition's buckets call for: after a split there are more, and after a merge fewer. */
+  #redraw (lane: BucketRange, partition: BucketRange): void {
+    let [first, last] = [Math.max(lane.first, partition.first), Math.min(lane.last, partition.last)]
+    for (const other of contains(lane, partition) ? [] : this.#lanes) {
+      if (!contains(partition, other.range)) continue
+      this.#close(other)
+      first = Math.min(first, other.range.first)
+      last = Math.max(last, other.range.last)
+    }
+    this.#open(lane.first, partition.first - 1)
+    this.#open(first, last)
+    this.#open(partition.last + 1, lane.last)
+  }
+}

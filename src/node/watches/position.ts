@@ -1,0 +1,177 @@
+/** How far a watch has come: for each of its buckets, the revision up to which all changes were delivered. */
+import { BUCKET_COUNT, DecodeError, Reader, toBucket, Writer } from '../../base/index.js'
+import type { Bucket, BucketRange, ClusterId, KvErrorDetail } from '../../base/index.js'
+import { crc32 } from '../../disk-format/index.js'
+
+/** A position with more bytes than this comes with marks only. */
+const SHORT_LENGTH_MAX = 512
+/** No position is longer: a range for each bucket, of at most ten bytes, in base64. */
+const TEXT_LENGTH_MAX = 14_000
+/** An error shows this many characters of a position. */
+const SHOWN_LENGTH_MAX = 60
+/** The revision of a bucket that has none. */
+export const UNKNOWN = -1
+
+/** A set of buckets. Watches with the same buckets share one, and so the texts of their positions. */
+export class Scope {
+  /** In ascending order. */
+  readonly buckets: readonly Bucket[]
+  /** 0 if there are no gaps between the buckets, and otherwise a hash of them. */
+  readonly gapsHash: number
+
+  constructor (buckets: readonly Bucket[]) {
+    this.buckets = buckets
+    const hasGaps = (buckets.at(-1) ?? 0) - (buckets[0] ?? 0) >= buckets.length
+    this.gapsHash = hasGaps ? crc32(Buffer.from(buckets.join())) % 0x0fffffff + 1 : 0
+  }
+
+  /** The index of the first bucket that is at least `bucket`. */
+  indexFrom (bucket: number): number {
+    const { buckets } = this
+    if (buckets.length === BUCKET_COUNT) return bucket
+    let [low, high] = [0, buckets.length]
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if ((buckets[middle] as number) < bucket) low = middle + 1
+      else high = middle
+    }
+    return low
+  }
+
+  overlaps ({ first, last }: BucketRange): boolean {
+    return (this.buckets[this.indexFrom(first)] ?? Infinity) <= last
+  }
+}
+
+export const EVERY_BUCKET = new Scope(Array.from({ length: BUCKET_COUNT }, (_, bucket) => toBucket(bucket)))
+
+/** A revision, or `UNKNOWN`, for each bucket of a scope. */
+export class Position {
+  readonly scope: Scope
+  readonly #revisions: number[]
+
+  constructor (scope: Scope, revisionOf: (bucket: Bucket) => number = () => UNKNOWN) {
+    this.scope = scope
+    this.#revisions = scope.buckets.map((bucket) => revisionOf(bucket))
+  }
+
+  /** `UNKNOWN` also for a bucket outside of the scope. */
+  at (bucket: Bucket): number {
+    const index = this.scope.indexFrom(bucket)
+    return this.scope.buckets[index] === bucket ? this.#revisions[index] as number : UNKNOWN
+  }
+
+  set (bucket: Bucket, revision: number): void {
+    this.#revisions[this.scope.indexFrom(bucket)] = revision
+  }
+
+  /** Raises the known revisions in a range to at least `revision`. */
+  raise ({ first, last }: BucketRange, revision: number): void {
+    const revisions = this.#revisions
+    for (let index = this.scope.indexFrom(first), end = this.scope.indexFrom(last + 1); index < end; index++) {
+      const before = revisions[index] as number
+      if (before < revision && before !== UNKNOWN) revisions[index] = revision
+    }
+  }
+
+  /** The first bucket with the lowest known revision in a range, or undefined if the range has no known revision. */
+  lowest ({ first, last }: BucketRange): Bucket | undefined {
+    let found: Bucket | undefined
+    let lowest = Infinity
+    for (let index = this.scope.indexFrom(first), end = this.scope.indexFrom(last + 1); index < end; index++) {
+      const revision = this.#revisions[index] as number
+      if (revision >= lowest || revision === UNKNOWN) continue
+      lowest = revision
+      found = this.scope.buckets[index]
+    }
+    return found
+  }
+
+  /** Whether this position is behind `other` in some bucket of `scope`. */
+  isBehind (other: Position, scope = this.scope): boolean {
+    return scope.buckets.some((bucket) => this.at(bucket) < other.at(bucket))
+  }
+}
+
+/** What revisions belong to. They cannot be compared with those of another cluster, or with those before a recovery. */
+export interface Timeline {
+  readonly clusterId: ClusterId
+  readonly recoveryCount: number
+}
+
+const clusterTag = (clusterId: ClusterId): number => Number.parseInt(clusterId.slice(0, 7), 16)
+const checkOf = (bytes: Uint8Array): number => crc32(bytes) & 0xffff
+
+/**
+ * A position as text: base64url of varints. After the timeline and `gapsHash` come, for each range of buckets with one revision, its distance from the
+ * range before, its size less one, and the revision. A range continues across the gaps of the scope. Two bytes of a checksum detect a typo or a cut.
+ */
+export const encodePosition = (position: Position, scope: Scope, timeline: Timeline): string => toText(written(position, scope, timeline, Infinity))
+
+/** Like `encodePosition`, but undefined if the text is too long to come with every event. */
+export function encodeShortPosition (position: Position, scope: Scope, timeline: Timeline): string | undefined {
+  const bytesMax = SHORT_LENGTH_MAX * 3 / 4 - 2
+  const writer = written(position, scope, timeline, bytesMax)
+  return writer.length > bytesMax ? undefined : toText(writer)
+}
+
+/** Stops as soon as it has written more than `bytesMax`. */
+function written (position: Position, scope: Scope, { clusterId, recoveryCount }: Timeline, bytesMax: number): Writer {
+  const writer = new Writer(64).varint(clusterTag(clusterId)).varint(recoveryCount).varint(scope.gapsHash)
+  const { buckets } = scope
+  for (let index = 0, next = 0; index < buckets.length && writer.length <= bytesMax;) {
+    const first = buckets[index] as Bucket
+    const revision = position.at(first)
+    do index++; while (index < buckets.length && position.at(buckets[index] as Bucket) === revision)
+    const last = buckets[index - 1] as Bucket
+    writer.varint(first - next).varint(last - first).varint(revision)
+    next = last + 1
+  }
+  return writer
+}
+
+function toText (writer: Writer): string {
+  const check = checkOf(writer.finish())
+  return writer.raw(Uint8Array.of(check >>> 8, check & 0xff)).finish().toString('base64url')
+}
+
+/** Reads `WatchRequest.since`. @returns `void` if a recovery has happened since, so that the position means nothing any more */
+export function decodePosition (text: string, scope: Scope, timeline: Timeline): Position | 'void' | KvErrorDetail {
+  const refuse = (reason: string): KvErrorDetail =>
+    ({ code: 'bad_request', field: 'since', reason: `${JSON.stringify(text.length > SHOWN_LENGTH_MAX ? `${text.slice(0, SHOWN_LENGTH_MAX)}…` : text)} ${reason}` })
+  if (/^\d{1,15}$/.test(text)) {
+    if (scope.buckets.length === 1) return new Position(scope, () => Number(text))
+    return refuse('is a revision, which will do only if all keys share a {tag} or a database above 0; use the position of an event')
+  }
+  try {
+    const reader = checkedReader(text)
+    const [cluster, recoveryCount, gapsHash] = [reader.varint(), reader.varint(), reader.varint()]
+    if (cluster !== clusterTag(timeline.clusterId)) return refuse('is a position of another cluster')
+    const position = readRanges(reader, scope)
+    const isComplete = scope.buckets.every((bucket) => position.at(bucket) !== UNKNOWN)
+    if (!isComplete || (gapsHash !== 0 && gapsHash !== scope.gapsHash)) return refuse('is the position of a watch of other keys')
+    return recoveryCount === timeline.recoveryCount ? position : 'void'
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error
+    return refuse('is not a position; use that of an event unchanged, or "start"')
+  }
+}
+
+function checkedReader (text: string): Reader {
+  const bytes = Buffer.from(text.slice(0, TEXT_LENGTH_MAX), 'base64url')
+  const isIntact = bytes.length > 2 && bytes.toString('base64url') === text && bytes.readUInt16BE(bytes.length - 2) === checkOf(bytes.subarray(0, -2))
+  if (!isIntact) throw new DecodeError('a wrong checksum')
+  return new Reader(bytes, 0, bytes.length - 2)
+}
+
+function readRanges (reader: Reader, scope: Scope): Position {
+  const position = new Position(scope)
+  for (let next = 0; reader.remaining > 0;) {
+    const first = next + reader.varint()
+    next = first + reader.varint() + 1
+    const revision = reader.varint()
+    if (next > BUCKET_COUNT) throw new DecodeError('too many buckets')
+    for (const bucket of scope.buckets.slice(scope.indexFrom(first), scope.indexFrom(next))) position.set(bucket, revision)
+  }
+  return position
+}

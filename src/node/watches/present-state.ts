@@ -1,0 +1,56 @@
+import { bucketOf } from '../../placement/index.js'
+import type { Failed, KeyChange, ScannedKey, StoreApi, StoreOptions } from '../../ports/index.js'
+import type { Position } from './position.js'
+import { GIVE_UP_MS } from './pulls.js'
+import type { Target } from './targets.js'
+
+/** Keys in one page, which becomes one event. */
+const PAGE_KEYS_MAX = 250
+const OPTIONS: StoreOptions = { timeoutMs: GIVE_UP_MS }
+
+export type StatePage = { readonly kind: 'page', readonly changes: readonly KeyChange[] } | Failed
+
+/**
+ * Reads the keys of a watch after a reset, page by page. Pages are read at different times, so keys that were written after `start` are left out:
+ * their changes follow. That way a reader never sees a key's revision go back, and no change twice.
+ */
+export class PresentState {
+  readonly #store: Pick<StoreApi, 'scan' | 'transact'>
+  readonly #targets: readonly Target[]
+  readonly #start: Position
+  #at = 0
+  #cursor: string | undefined
+
+  constructor (store: Pick<StoreApi, 'scan' | 'transact'>, targets: readonly Target[], start: Position) {
+    this.#store = store
+    this.#targets = targets
+    this.#start = start
+  }
+
+  get isComplete (): boolean {
+    return this.#at === this.#targets.length
+  }
+
+  /** Reads the next page, which may be empty. Not to be called once `isComplete`, or before the last call is answered. */
+  next (done: (page: StatePage) => void): void {
+    const { database, kind, text } = this.#targets[this.#at] as Target
+    const key = Buffer.from(text, 'latin1')
+    const found = (keys: readonly ScannedKey[], cursor: string | undefined): void => {
+      this.#cursor = cursor
+      if (cursor === undefined) this.#at++
+      const unchanged = keys.filter((each) => each.revision <= this.#start.at(bucketOf(each.key, database)))
+      done({ kind: 'page', changes: unchanged.map((each): KeyChange => Object.assign({ database, kind: 'set' as const }, each)) })
+    }
+    if (kind === 'prefix') {
+      const request = { database, prefix: key, reverse: false, order: 'any', withValues: true, limit: PAGE_KEYS_MAX, cursor: this.#cursor } as const
+      this.#store.scan(request, OPTIONS, (answer) => { if (answer.kind === 'failed') done(answer); else found(answer.keys, answer.cursor) })
+      return
+    }
+    this.#store.transact({ database, checks: [], operations: [{ op: 'get', key }], onFailure: 'abort' }, OPTIONS, (answer) => {
+      const result = answer.kind === 'committed' ? answer.results?.[0] : undefined
+      if (answer.kind === 'failed') done(answer)
+      else if (result?.kind !== 'value') found([], undefined)
+      else found([{ key, value: result.value, revision: result.revision, ...result.expiresAtMs === undefined ? {} : { expiresAtMs: result.expiresAtMs } }], undefined)
+    })
+  }
+}

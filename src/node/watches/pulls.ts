@@ -1,0 +1,216 @@
+import type { Bucket, BucketRange, KvErrorDetail, PeerId, Revision } from '../../base/index.js'
+import { partitionAt } from '../../cluster-map/index.js'
+import type { ChangeSpan, PullAnswer, PullRefusal, PullRequest } from '../../../protocols/kv/index.js'
+import type { TransportReader } from '../../ports/index.js'
+import type { ClusterView } from '../cluster/cluster-view.js'
+import type { Gateway } from '../requests/gateway.js'
+import type { ReplicaLocations } from '../requests/gateway-parts.js'
+import { MASTERLESS_MS, PULL_WAIT_MS } from './history-server.js'
+import { hasBucket } from './ranges.js'
+
+/** A pull fails if no replica with a living master was found for this many ms. */
+export const GIVE_UP_MS = 5000
+/** A node that takes this many ms longer to answer than it may wait is passed over, unless a large answer is arriving. */
+const ANSWER_MS_MAX = 1500
+/** While large values arrive from a node, its answer is awaited for up to this many ms. They may also be those of other requests. */
+const LARGE_ANSWER_MS_MAX = 30_000
+/** Milliseconds between two rounds in which all nodes are asked. Pulls are checked for timeouts as often while one of them is in trouble. */
+const RETRY_MS = 100
+/** The same check is made this often while all is well, in ms. */
+const CHECK_EVERY_MS = 500
+/** Beside a partition's replicas, at most this many other nodes are asked. One of them may have had a replica that was moved away. */
+const FORMER_REPLICAS_MAX = 32
+
+export type PullResult =
+  | { readonly kind: 'span', readonly span: ChangeSpan }
+  /** No node has the changes any more. */
+  | { readonly kind: 'gone' }
+  | { readonly kind: 'failed', readonly detail: KvErrorDetail }
+
+/** What is pulled: see `PullRequest`. */
+export interface Wanted {
+  readonly bucket: Bucket
+  readonly after: Revision
+  readonly range: BucketRange
+}
+
+/** One search for the next changes of a bucket. It asks one node after the other. */
+export class Pull {
+  readonly wanted: Wanted
+  readonly done: (result: PullResult) => void
+  /** The request that is under way. Its id is 0 between two rounds. */
+  id = 0
+  peer: PeerId | undefined
+  sentMs = 0
+  dueMs = 0
+  arrivedBytes = 0
+  /** The nodes that were asked in this round. */
+  asked: PeerId[] = []
+  isForgotten = false
+  /** Since when no replica with a master has answered, or Infinity if the last answer came from one. */
+  troubledSinceMs = Infinity
+
+  constructor (wanted: Wanted, done: (result: PullResult) => void) {
+    this.wanted = wanted
+    this.done = done
+  }
+}
+
+export interface PullsParts {
+  readonly self: PeerId
+  readonly cluster: Pick<ClusterView, 'map' | 'isAccepted'> & { readonly connectedPeers: readonly PeerId[] }
+  readonly locations: ReplicaLocations
+  readonly gateway: Pick<Gateway, 'nextId'>
+  readonly transport: Pick<TransportReader, 'isConnected' | 'arrivedValueBytes'>
+  /** Sends a request to a node, which may be this one. */
+  send (to: PeerId, request: PullRequest): void
+}
+
+/** Finds a node that has the changes after a revision: the one that had the last ones, this one, the replicas, and then any other. */
+export class Pulls {
+  readonly #parts: PullsParts
+  readonly #all = new Set<Pull>()
+  readonly #byId = new Map<number, Pull>()
+  /** By bucket: the other node that last answered for it. */
+  readonly #sources = new Map<Bucket, PeerId>()
+  #checkAtMs = Infinity
+  #nowMs = 0
+  /** `recoveryCountOf` of the map to which the revisions of all pulls belong. */
+  recoveryCount = 0
+
+  constructor (parts: PullsParts) {
+    this.#parts = parts
+  }
+
+  get count (): number {
+    return this.#all.size
+  }
+
+  get nextDeadlineMs (): number {
+    return this.#checkAtMs
+  }
+
+  /** Calls `done` once, in a later call of `answered` or `tick`, unless the pull is cancelled. */
+  start (wanted: Wanted, done: (result: PullResult) => void): Pull {
+    const pull = new Pull(wanted, done)
+    this.#all.add(pull)
+    this.#checkAtMs = Math.min(this.#checkAtMs, this.#nowMs + CHECK_EVERY_MS)
+    this.#ask(pull, this.#sources.get(wanted.bucket) ?? this.#parts.self)
+    return pull
+  }
+
+  /** The buckets for which no replica with a living master is known at the moment. */
+  get troubled (): BucketRange[] {
+    return [...this.#all].flatMap(({ troubledSinceMs, wanted }) => troubledSinceMs === Infinity ? [] : wanted.range)
+  }
+
+  cancel (pull: Pull): void {
+    this.#all.delete(pull)
+    this.#byId.delete(pull.id)
+  }
+
+  #ask (pull: Pull, peer: PeerId): void {
+    const { gateway, transport, self } = this.#parts
+    const { bucket, after, range } = pull.wanted
+    const mayWait = pull.troubledSinceMs === Infinity
+    pull.id = gateway.nextId()
+    pull.peer = peer
+    pull.asked.push(peer)
+    pull.sentMs = this.#nowMs
+    pull.dueMs = peer === self ? Infinity : this.#nowMs + ANSWER_MS_MAX + (mayWait ? PULL_WAIT_MS : 0)
+    pull.arrivedBytes = peer === self ? 0 : transport.arrivedValueBytes(peer)
+    this.#byId.set(pull.id, pull)
+    this.#parts.send(peer, { kind: 'pull', id: pull.id, recoveryCount: this.recoveryCount, bucket, after, mayWait, range })
+  }
+
+  answered (from: PeerId, answer: PullAnswer): void {
+    const pull = this.#byId.get(answer.id)
+    if (pull?.peer !== from) return
+    if (answer.kind === 'pull-refused') {
+      this.#passOver(pull, answer.reason)
+      return
+    }
+    const { span } = answer
+    const { bucket, after } = pull.wanted
+    if (span.after !== after || !hasBucket(span.range, bucket)) {
+      this.#passOver(pull, 'elsewhere')
+      return
+    }
+    // After a quiet time, this node is asked first again: it may have got a replica, or its replica may have caught up.
+    if (from === this.#parts.self || (span.upTo === after && pull.troubledSinceMs === Infinity)) this.#sources.delete(bucket)
+    else this.#sources.set(bucket, from)
+    this.#finish(pull, { kind: 'span', span })
+  }
+
+  /** The connection to a peer was lost, or could not be opened. */
+  lost (peer: PeerId): void {
+    for (const pull of [...this.#byId.values()]) if (pull.peer === peer && this.#all.has(pull)) this.#passOver(pull, 'silent')
+  }
+
+  #passOver (pull: Pull, reason: PullRefusal | 'silent'): void {
+    const nowMs = this.#nowMs
+    this.#byId.delete(pull.id)
+    pull.id = 0
+    this.#sources.delete(pull.wanted.bucket)
+    const isExpected = reason === 'elsewhere' && pull.peer === this.#parts.self
+    if (reason === 'forgotten') pull.isForgotten = true
+    else if (!isExpected) pull.troubledSinceMs = Math.min(pull.troubledSinceMs, reason === 'masterless' ? nowMs - MASTERLESS_MS : nowMs)
+    const next = this.#next(pull)
+    if (next !== undefined) this.#ask(pull, next)
+    else if (pull.isForgotten) this.#finish(pull, { kind: 'gone' })
+    else {
+      pull.troubledSinceMs = Math.min(pull.troubledSinceMs, nowMs)
+      pull.asked = []
+      pull.dueMs = nowMs + RETRY_MS
+      this.#checkAtMs = Math.min(this.#checkAtMs, pull.dueMs)
+    }
+  }
+
+  /** The next node to ask in this round, or undefined if the round is over. */
+  #next ({ wanted, asked, isForgotten }: Pull): PeerId | undefined {
+    const { self, cluster, locations, transport } = this.#parts
+    if (!asked.includes(self)) return self
+    const replicas = cluster.map === undefined ? [] : locations.peersOf(partitionAt(cluster.map, wanted.bucket).id)
+    const left = replicas.filter((peer) => !asked.includes(peer))
+    const replica = left.find((peer) => transport.isConnected(peer)) ?? left[0]
+    if (replica !== undefined || !isForgotten || asked.length > replicas.length + FORMER_REPLICAS_MAX) return replica
+    return cluster.connectedPeers.find((peer) => cluster.isAccepted(peer) && !asked.includes(peer))
+  }
+
+  #finish (pull: Pull, result: PullResult): void {
+    this.cancel(pull)
+    pull.done(result)
+  }
+
+  /** To be called in every turn, before the other methods. */
+  tick (nowMs: number): void {
+    this.#nowMs = nowMs
+    if (nowMs < this.#checkAtMs) return
+    this.#checkAtMs = this.#all.size === 0 ? Infinity : nowMs + CHECK_EVERY_MS
+    for (const pull of [...this.#all]) if (this.#all.has(pull)) this.#check(pull, nowMs)
+  }
+
+  #check (pull: Pull, nowMs: number): void {
+    const { transport, self } = this.#parts
+    if (pull.troubledSinceMs !== Infinity) this.#checkAtMs = Math.min(this.#checkAtMs, nowMs + RETRY_MS)
+    if (nowMs < pull.dueMs) return
+    if (pull.id === 0 || pull.peer === undefined) {
+      if (nowMs < pull.troubledSinceMs + GIVE_UP_MS) this.#ask(pull, self)
+      else this.#fail(pull)
+      return
+    }
+    const arrivedBytes = transport.arrivedValueBytes(pull.peer)
+    if (arrivedBytes > pull.arrivedBytes && nowMs < pull.sentMs + LARGE_ANSWER_MS_MAX) {
+      pull.arrivedBytes = arrivedBytes
+      pull.dueMs = nowMs + ANSWER_MS_MAX
+    } else this.#passOver(pull, 'silent')
+  }
+
+  #fail (pull: Pull): void {
+    const { cluster: { map }, locations } = this.#parts
+    const partition = map && partitionAt(map, pull.wanted.bucket).id
+    const absent = partition === undefined ? [] : locations.absentNamesOf(partition)
+    const reason = `no replica with a master was found for ${GIVE_UP_MS / 1000} s${absent.length === 0 ? '' : `, and ${absent.join(', ')} cannot be reached`}`
+    this.#finish(pull, { kind: 'failed', detail: { code: 'no_quorum', partition: partition ?? 0, reason } })
+  }
+}

@@ -1,0 +1,133 @@
+import { keyText } from '../../kv/index.js'
+import type { KeyChange, WatchEvent, WatchReader } from '../../ports/index.js'
+
+/** About the bytes of memory that an event or a change takes beside keys and values, and those of a place in a queue. */
+const OBJECT_BYTES = 256
+const PLACE_BYTES = 16
+
+/** An event for one reader or for many. If it has to wait in several queues, it is in memory once. */
+export class Parcel {
+  event: WatchEvent
+  /** 0 until the event has to wait for the first time. */
+  bytes = 0
+  queueCount = 0
+
+  constructor (event: WatchEvent) {
+    this.event = event
+  }
+
+  /** Copies keys and values. They are views of log entries, frames and chunks, and would keep these much larger buffers in memory. */
+  pack (): void {
+    const { event } = this
+    this.bytes = OBJECT_BYTES + ('position' in event ? event.position?.length ?? 0 : 0)
+    if (event.kind !== 'changes') return
+    const size = event.changes.reduce((sum, { key, value, previous }) => sum + key.length + (value?.length ?? 0) + (previous?.length ?? 0), 0)
+    const buffer = Buffer.allocUnsafeSlow(size)
+    let at = 0
+    const copy = (bytes: Uint8Array): Uint8Array => {
+      buffer.set(bytes, at)
+      return buffer.subarray(at, at += bytes.length)
+    }
+    const changes = event.changes.map((change): KeyChange => {
+      const { key, value, previous } = change
+      return { ...change, key: copy(key), ...value && { value: copy(value) }, ...previous && { previous: copy(previous) } }
+    })
+    this.event = { kind: 'changes', changes, position: event.position }
+    this.bytes += size + changes.length * OBJECT_BYTES
+  }
+}
+
+/** The memory that all queues of a node take, in bytes. */
+export interface QueuedBytes {
+  total: number
+}
+
+/** Hands events to a reader, and keeps them while the reader cannot take more. The caller bounds its size. */
+export class ReaderQueue {
+  readonly reader: WatchReader
+  readonly #all: QueuedBytes
+  #parcels: Parcel[] = []
+  #isBlocked = false
+  #bytes = 0
+  /** Bytes that were added since `keepLatest` ran. */
+  #newBytes = 0
+  /** The position from which the reader can continue, going by the events that it has got. */
+  position: string | undefined
+
+  constructor (reader: WatchReader, all: QueuedBytes) {
+    this.reader = reader
+    this.#all = all
+  }
+
+  /** Bytes of the waiting events; 0 if there are none. */
+  get bytes (): number {
+    return this.#bytes
+  }
+
+  push (parcel: Parcel): void {
+    if (!this.#isBlocked) {
+      this.#hand(parcel.event)
+      return
+    }
+    if (parcel.event.kind === 'mark' && this.#parcels.at(-1)?.event.kind === 'mark') this.#release(this.#parcels.pop() as Parcel)
+    this.#parcels.push(this.#hold(parcel))
+  }
+
+  #hand (event: WatchEvent): void {
+    this.position = event.kind === 'reset' ? 'start' : event.position ?? this.position
+    this.#isBlocked = !this.reader.event(event)
+  }
+
+  /** The reader can take events again. */
+  resume (): void {
+    this.#isBlocked = false
+    let count = 0
+    for (const parcel of this.#parcels) {
+      if (this.#isBlocked) break
+      count++
+      this.#release(parcel)
+      this.#hand(parcel.event)
+    }
+    this.#parcels.splice(0, count)
+  }
+
+  /** Drops the waiting events. */
+  clear (): void {
+    for (const parcel of this.#parcels) this.#release(parcel)
+    this.#parcels = []
+  }
+
+  /** Drops the changes that a later one of the same key replaces. Does nothing if little was added since the last time, to bound its cost. */
+  keepLatest (): void {
+    if (4 * this.#newBytes < this.#bytes) return
+    const seen = new Set<string>()
+    const isLatest = ({ kind, database, key }: KeyChange): boolean => kind === 'cleared' || seen.size < seen.add(`${database} ${keyText(key)}`).size
+    const kept: Parcel[] = []
+    for (const parcel of this.#parcels.toReversed()) {
+      const { event } = parcel
+      if (event.kind === 'current') seen.clear() // the state has to be complete by then
+      const changes = event.kind === 'changes' ? event.changes.toReversed().filter(isLatest).toReversed() : []
+      if (event.kind !== 'changes' || changes.length === event.changes.length) {
+        kept.push(parcel)
+        continue
+      }
+      this.#release(parcel)
+      if (changes.length > 0) kept.push(this.#hold(new Parcel({ kind: 'changes', changes, position: event.position })))
+    }
+    this.#parcels = kept.toReversed()
+    this.#newBytes = 0
+  }
+
+  #hold (parcel: Parcel): Parcel {
+    if (parcel.bytes === 0) parcel.pack()
+    this.#all.total += PLACE_BYTES + (parcel.queueCount++ === 0 ? parcel.bytes : 0)
+    this.#bytes += parcel.bytes
+    this.#newBytes += parcel.bytes
+    return parcel
+  }
+
+  #release (parcel: Parcel): void {
+    this.#all.total -= PLACE_BYTES + (--parcel.queueCount === 0 ? parcel.bytes : 0)
+    this.#bytes -= parcel.bytes
+  }
+}

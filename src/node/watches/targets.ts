@@ -1,0 +1,105 @@
+/** What a watch is about: checks its targets, and finds the watches that a change concerns. */
+import type { Bucket, KvErrorDetail } from '../../base/index.js'
+import { keyText } from '../../kv/index.js'
+import { bucketOf } from '../../placement/index.js'
+import { DATABASE_MAX, KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
+import { WATCH_TARGET_COUNT_MAX } from '../../ports/index.js'
+import type { WatchTarget } from '../../ports/index.js'
+
+export interface Target {
+  readonly database: number
+  readonly kind: 'key' | 'prefix'
+  /** The key or prefix, one character for each byte. */
+  readonly text: string
+  /** The bucket of all its keys, or undefined if they are spread over all buckets. */
+  readonly bucket: Bucket | undefined
+}
+
+/** Why these targets cannot be watched, or undefined if they can. */
+export function targetsProblem (targets: readonly WatchTarget[]): KvErrorDetail | undefined {
+  if (targets.length === 0 || targets.length > WATCH_TARGET_COUNT_MAX) {
+    return { code: 'bad_request', field: 'key', reason: `a watch needs 1 to ${WATCH_TARGET_COUNT_MAX} keys and prefixes, and this one has ${targets.length}` }
+  }
+  for (const { database, kind, key } of targets) {
+    if (!Number.isInteger(database) || database < 0 || database > DATABASE_MAX) return { code: 'bad_request', field: 'db', reason: `${database} is not a whole number from 0 to ${DATABASE_MAX}` }
+    if (kind === 'key' && key.length === 0) return { code: 'bad_request', field: 'key', reason: 'it must not be empty' }
+    if (key.length > KEY_SIZE_BYTES_MAX) return { code: 'key_too_large', sizeBytes: key.length, sizeBytesMax: KEY_SIZE_BYTES_MAX }
+  }
+  return undefined
+}
+
+/** Leaves out the targets that others include, so that a key matches at most one. */
+export function distinctTargets (given: readonly WatchTarget[]): Target[] {
+  const sorted = given.toSorted((one, other) => one.database - other.database || Buffer.compare(one.key, other.key) || Number(one.kind === 'key') - Number(other.kind === 'key'))
+  const targets: Target[] = []
+  for (const { database, kind, key } of sorted) {
+    const text = keyText(key)
+    const before = targets.at(-1)
+    if (before?.database === database && (before.kind === 'prefix' ? text.startsWith(before.text) : text === before.text)) continue
+    const isInOneBucket = kind === 'key' || database !== 0 || /\{[^}]+\}/.test(text.replaceAll('{}', '}'))
+    targets.push({ database, kind, text, bucket: isInOneBucket ? bucketOf(key, database) : undefined })
+  }
+  return targets
+}
+
+class DatabaseIndex<Item> {
+  readonly key = new Map<string, Set<Item>>()
+  readonly prefix = new Map<string, Set<Item>>()
+  /** How many of the prefixes have each length. */
+  readonly prefixLengths = new Map<number, number>()
+  readonly items = new Set<Item>()
+}
+
+/** Finds the items whose targets match a key, with one lookup for the key and one for each length that a prefix has. */
+export class TargetIndex<Item extends { readonly targets: readonly Target[] }> {
+  readonly #databases = new Map<number, DatabaseIndex<Item>>()
+
+  add (item: Item): void {
+    for (const { database, kind, text } of item.targets) {
+      const index = this.#databases.get(database) ?? new DatabaseIndex()
+      this.#databases.set(database, index)
+      index.items.add(item)
+      const items = index[kind].get(text)
+      if (items !== undefined) items.add(item)
+      else {
+        index[kind].set(text, new Set([item]))
+        if (kind === 'prefix') index.prefixLengths.set(text.length, (index.prefixLengths.get(text.length) ?? 0) + 1)
+      }
+    }
+  }
+
+  delete (item: Item): void {
+    for (const { database, kind, text } of item.targets) {
+      const index = this.#databases.get(database)
+      const items = index?.[kind].get(text)
+      if (index === undefined || items?.delete(item) !== true) continue
+      index.items.delete(item)
+      if (index.items.size === 0) this.#databases.delete(database)
+      if (items.size > 0) continue
+      index[kind].delete(text)
+      if (kind === 'key') continue
+      const count = (index.prefixLengths.get(text.length) ?? 1) - 1
+      if (count === 0) index.prefixLengths.delete(text.length)
+      else index.prefixLengths.set(text.length, count)
+    }
+  }
+
+  /** The items with a target in this database. */
+  inDatabase (database: number): Iterable<Item> {
+    return this.#databases.get(database)?.items ?? []
+  }
+
+  /** The items that watch this key, in sets that have no item in common. */
+  matching (database: number, key: Uint8Array): Array<ReadonlySet<Item>> {
+    const index = this.#databases.get(database)
+    if (index === undefined) return []
+    const text = keyText(key)
+    const exact = index.key.get(text)
+    const found = exact === undefined ? [] : [exact]
+    for (const length of index.prefixLengths.keys()) {
+      const items = length > text.length ? undefined : index.prefix.get(text.slice(0, length))
+      if (items !== undefined) found.push(items)
+    }
+    return found
+  }
+}

@@ -1,0 +1,81 @@
+import type { Bucket, KvErrorDetail } from '../../base/index.js'
+import type { WatchReader, WatchRequest } from '../../ports/index.js'
+import { EVERY_BUCKET, Scope } from './position.js'
+import { ReaderQueue } from './reader-queue.js'
+import type { QueuedBytes } from './reader-queue.js'
+import { distinctTargets, targetsProblem } from './targets.js'
+import type { Target } from './targets.js'
+import { Watch } from './watch.js'
+
+/** The most memory that the watches of a node may take without their waiting events, in bytes. Enough for some 60,000 watches of one key each. */
+const BYTES_MAX = 96 * 1024 * 1024
+/** About the bytes of memory that a watch takes, and those that each of its targets adds beside its key. */
+const WATCH_BYTES = 1024
+const TARGET_BYTES = 512
+
+/** The watches with the same buckets. They get their marks together. */
+export interface WatchGroup {
+  readonly scope: Scope
+  readonly watches: Set<Watch>
+  markAtMs: number
+}
+
+/** All watches of a node, by reader and by scope. */
+export class WatchList {
+  readonly queued: QueuedBytes = { total: 0 }
+  readonly #byReader = new Map<WatchReader, Watch>()
+  readonly #groups = new Map<string, WatchGroup>()
+  #bytes = 0
+
+  get size (): number {
+    return this.#byReader.size
+  }
+
+  get (reader: WatchReader): Watch | undefined {
+    return this.#byReader.get(reader)
+  }
+
+  all (): Watch[] {
+    return [...this.#byReader.values()]
+  }
+
+  groups (): Iterable<WatchGroup> {
+    return this.#groups.values()
+  }
+
+  /** Adds a watch, or says why it is refused. @param markAtMs when its first regular mark is due at the latest */
+  add (request: WatchRequest, reader: WatchReader, markAtMs: number): Watch | KvErrorDetail {
+    const problem = targetsProblem(request.targets)
+    if (problem !== undefined) return problem
+    const targets = distinctTargets(request.targets)
+    if (this.#bytes + bytesOf(targets) > BYTES_MAX) return { code: 'overloaded', reason: `it has ${this.size} watches`, retryAfterSeconds: 1 }
+    this.#bytes += bytesOf(targets)
+    const own = scopeOf(targets)
+    const group = this.#groups.get(nameOf(own)) ?? { scope: own, watches: new Set(), markAtMs }
+    const watch = new Watch(request, targets, group.scope, new ReaderQueue(reader, this.queued))
+    group.watches.add(watch)
+    this.#groups.set(nameOf(own), group)
+    this.#byReader.set(reader, watch)
+    return watch
+  }
+
+  delete (watch: Watch): void {
+    this.#byReader.delete(watch.queue.reader)
+    this.#bytes -= bytesOf(watch.targets)
+    watch.queue.clear()
+    const group = this.#groups.get(nameOf(watch.scope))
+    if (group?.watches.delete(watch) === true && group.watches.size === 0) this.#groups.delete(nameOf(watch.scope))
+  }
+}
+
+const bytesOf = (targets: readonly Target[]): number => targets.reduce((bytes, { text }) => bytes + TARGET_BYTES + text.length, WATCH_BYTES)
+const nameOf = ({ buckets }: Scope): string => buckets.length === EVERY_BUCKET.buckets.length ? 'all' : buckets.join()
+
+function scopeOf (targets: readonly Target[]): Scope {
+  const buckets = new Set<Bucket>()
+  for (const { bucket } of targets) {
+    if (bucket === undefined) return EVERY_BUCKET
+    buckets.add(bucket)
+  }
+  return new Scope([...buckets].toSorted((one, other) => one - other))
+}

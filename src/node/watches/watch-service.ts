@@ -1,0 +1,195 @@
+import type { Bucket, BucketRange, KvErrorDetail, Logger, PartitionId, PeerId } from '../../base/index.js'
+import { partitionAt, recoveryCountOf } from '../../cluster-map/index.js'
+import type { ClusterMap } from '../../../protocols/cluster/index.js'
+import { COMMAND_LEVEL } from '../../../protocols/kv/index.js'
+import type { ChangeSpan, PullAnswer, WatchMessage } from '../../../protocols/kv/index.js'
+import { refuseCall, storeApiOf } from '../../ports/index.js'
+import type { DiskReader, DiskUse, NodeOptions, Scheduler, StoreCall, TransportReader, Turn } from '../../ports/index.js'
+import type { Cluster } from '../cluster/cluster.js'
+import type { Outbox } from '../connections/outbox.js'
+import type { HistoryBoot } from '../persistence/history-boot.js'
+import type { GroupCommit } from '../persistence/group-commit.js'
+import type { ReplicaSet } from '../replicas/replica-set.js'
+import type { Gateway } from '../requests/gateway.js'
+import type { ReplicaLocations } from '../requests/gateway-parts.js'
+import type { ChangeListener } from '../state-machines/change-listener.js'
+import type { HeadAnswer } from './heads.js'
+import { History } from './history.js'
+import { HistoryServer } from './history-server.js'
+import { GIVE_UP_MS, Pulls } from './pulls.js'
+import { WatchedBuckets } from './watched-buckets.js'
+import { Watches } from './watches.js'
+
+export type WatchCall = Extract<StoreCall, { readonly reader: unknown }>
+
+export interface WatchServiceParts {
+  readonly cluster: Cluster
+  readonly replicas: Pick<ReplicaSet, 'queueAt'>
+  readonly locations: ReplicaLocations
+  readonly gateway: Pick<Gateway, 'nextId' | 'query'>
+  readonly commit: GroupCommit
+  readonly outbox: Outbox
+  readonly disk: DiskReader
+  readonly transport: TransportReader
+  readonly scheduler: Pick<Scheduler, 'requestTurn'>
+  readonly turn: Turn
+  readonly log: Logger
+}
+
+/** Connects this room to the rest of the node: the history that it keeps for all nodes, and the watches of its own clients. */
+export class WatchService implements ChangeListener {
+  readonly #parts: WatchServiceParts
+  readonly #watched: WatchedBuckets
+  readonly #history: History
+  readonly #server: HistoryServer
+  readonly #pulls: Pulls
+  readonly #watches: Watches
+  /** Calls and answers. They are handled at the end of a turn, because readers may take long, and other nodes should not wait for that. */
+  #work: Array<() => void> = []
+  #map: ClusterMap | undefined
+  /** The latest time for the next turn. */
+  nextDeadlineMs = Infinity
+
+  constructor (parts: WatchServiceParts, options: Pick<NodeOptions, 'peer' | 'tuning'>, boot: HistoryBoot) {
+    const { cluster, replicas, locations, gateway, transport, turn } = parts
+    const self = options.peer
+    const send = (to: PeerId, message: WatchMessage): void => { if (to === self) this.step(self, message); else parts.outbox.kv(to, message) }
+    this.#parts = parts
+    this.#watched = new WatchedBuckets(parts, boot.watched, turn.nowMs)
+    this.#history = new History(parts, boot, options.tuning.historyBytes)
+    this.#history.keepOnly(({ range }) => this.#watched.has(range))
+    this.#server = new HistoryServer({ cluster, replicas, history: this.#history, watched: this.#watched, send })
+    this.#pulls = new Pulls({ self, cluster, locations, gateway, transport, send })
+    this.#watches = new Watches({
+      pulls: this.#pulls,
+      store: storeApiOf((call) => { turn.input({ kind: 'store', call }) }),
+      readHead: (bucket, done) => { this.#readHead(bucket, done) },
+      watching: (range) => { this.#watching(range) },
+      soon: (work) => { this.#soon(work) }
+    })
+  }
+
+  get underWay (): Readonly<Record<string, number>> {
+    return { watches: this.#watches.count, pulls: this.#pulls.count, pullsOfOthers: this.#server.pullCount }
+  }
+
+  get diskUse (): DiskUse {
+    return this.#history.diskUse
+  }
+
+  wantsChanges (range: BucketRange): boolean {
+    return this.#watched.has(range)
+  }
+
+  changed (partition: PartitionId, span: ChangeSpan): void {
+    this.#followMap()
+    this.#server.applied(partition, span)
+  }
+
+  storing (partition: PartitionId): void {
+    this.#history.close(partition)
+  }
+
+  /** The buckets of some replica have changed. */
+  resliced (): void {
+    this.#server.wakeAll()
+  }
+
+  take (call: WatchCall): void {
+    this.#work.push(() => {
+      if (call.call !== 'watch') {
+        if (call.call === 'resume-watch') this.#watches.resume(call.reader)
+        else this.#watches.cancel(call.reader)
+        return
+      }
+      const refusal = this.#refusal()
+      if (refusal === undefined) this.#watches.start(call.request, call.reader, this.#parts.turn.nowMs)
+      else refuseCall(call, refusal)
+    })
+  }
+
+  #refusal (): KvErrorDetail | undefined {
+    const { cluster, turn } = this.#parts
+    if (turn.isStopping) return { code: 'stopping' }
+    if (this.#map === undefined) return { code: 'not_ready', reason: 'it has not found its cluster yet' }
+    return cluster.level >= COMMAND_LEVEL.transactions ? undefined : { code: 'upgrade_pending', feature: 'watch', reason: cluster.whyLevelIsLow() }
+  }
+
+  /** Handles a message of another node, or of this one. */
+  step (from: PeerId, message: WatchMessage): void {
+    const { nowMs } = this.#parts.turn
+    if (message.kind === 'pull') this.#server.pull(from, message, nowMs)
+    else if (message.kind === 'keep-history') this.#watched.heard(message.watched, nowMs)
+    else this.#answered(from, message)
+  }
+
+  #answered (from: PeerId, answer: PullAnswer): void {
+    this.#work.push(() => { this.#pulls.answered(from, answer) })
+  }
+
+  accepted (peer: PeerId): void {
+    this.#watched.tell(peer, this.#parts.turn.nowMs)
+  }
+
+  /** The connection to a peer was lost, or could not be opened. */
+  lost (peer: PeerId): void {
+    if (this.#pulls.count > 0) this.#work.push(() => { this.#pulls.lost(peer) })
+  }
+
+  #soon (work: () => void): void {
+    this.#work.push(work)
+    this.#parts.scheduler.requestTurn()
+  }
+
+  #watching (range: BucketRange): void {
+    const map = this.#map
+    if (map !== undefined && this.#watched.renew(range, this.#parts.turn.nowMs)) this.#watched.spread(this.#parts.locations.peersOf(partitionAt(map, range.first).id))
+  }
+
+  /** The replicas hear that they have to keep history before they get the read, so that their history begins no later than the head. */
+  #readHead (bucket: Bucket, done: (answer: HeadAnswer) => void): void {
+    const { gateway, turn } = this.#parts
+    if (this.#map !== undefined) this.#watching(partitionAt(this.#map, bucket).range)
+    gateway.query(bucket, { kind: 'head' }, { consistency: 'linearizable', timeoutMs: GIVE_UP_MS }, (answer) => {
+      this.#soon(() => { done(answer.kind === 'failed' ? answer : answer.result) })
+    }, turn.nowMs)
+  }
+
+  #followMap (): void {
+    const { map, clusterId } = this.#parts.cluster
+    if (map === this.#map || map === undefined || clusterId === undefined) return
+    const recoveryCount = recoveryCountOf(map)
+    const isNew = this.#map === undefined || recoveryCount !== recoveryCountOf(this.#map)
+    this.#map = map
+    if (!isNew) return
+    this.#history.follow(recoveryCount)
+    this.#pulls.recoveryCount = recoveryCount
+    this.#watches.follow({ clusterId, recoveryCount })
+  }
+
+  /** To be called at the end of every turn, after entries have been applied and the turn's frames have been sent. */
+  endTurn (nowMs: number): void {
+    const { outbox, scheduler, turn } = this.#parts
+    this.#followMap()
+    this.#server.answer(nowMs)
+    outbox.flush()
+    this.#pulls.tick(nowMs)
+    if (this.#work.length > 0) {
+      const work = this.#work
+      this.#work = []
+      for (const each of work) each()
+    }
+    if (turn.isStopping) this.#watches.endAll({ code: 'stopping' })
+    if (this.#map !== undefined) this.#watches.step(this.#map, nowMs)
+    if (this.#watched.tick(nowMs)) {
+      this.#history.closeAll()
+      this.#history.keepOnly(({ range }) => this.#watched.has(range))
+    }
+    this.#history.trim()
+    outbox.flush()
+    const dueMs = Math.min(this.#server.nextDeadlineMs, this.#pulls.nextDeadlineMs, this.#watches.nextDeadlineMs, this.#watched.nextDeadlineMs)
+    const isDue = dueMs <= nowMs || this.#work.length > 0 || this.#history.isTrimming
+    this.nextDeadlineMs = isDue ? Infinity : dueMs
+    if (isDue) scheduler.requestTurn()
+  }
+}

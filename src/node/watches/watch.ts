@@ -1,0 +1,43 @@
+import type { KvErrorDetail } from '../../base/index.js'
+import type { WatchEvent, WatchRequest } from '../../ports/index.js'
+import type { Scope } from './position.js'
+import { Parcel } from './reader-queue.js'
+import type { ReaderQueue } from './reader-queue.js'
+import type { Target } from './targets.js'
+
+/** One call of `StoreApi.watch`. */
+export class Watch {
+  readonly targets: readonly Target[]
+  readonly scope: Scope
+  readonly withPrevious: boolean
+  readonly latestOnly: boolean
+  readonly queue: ReaderQueue
+  /**
+   * - `starting`: it waits for the present revisions of its buckets (`Heads`).
+   * - `resetting`: between `reset` and `current`, in `CatchUps`. Its events have no positions.
+   * - `catching-up`: it has a position of its own, in `CatchUps`.
+   * - `live`: its position is that of the `LiveFeed`.
+   */
+  stage: 'starting' | 'resetting' | 'catching-up' | 'live' | 'ended' = 'starting'
+  /** Rises whenever the watch starts again, so that answers for an earlier start can be ignored. */
+  startCount = 0
+
+  constructor ({ withPrevious, latestOnly }: WatchRequest, targets: readonly Target[], scope: Scope, queue: ReaderQueue) {
+    this.targets = targets
+    this.scope = scope
+    this.withPrevious = withPrevious
+    this.latestOnly = latestOnly
+    this.queue = queue
+  }
+
+  tell (event: WatchEvent): void {
+    this.queue.push(new Parcel(event))
+  }
+}
+
+/** Is told when a watch cannot continue. `Watches` implements this interface. */
+export interface WatchOwner {
+  /** The changes that the watch needs next are gone. */
+  reset (watch: Watch): void
+  end (watch: Watch, detail: KvErrorDetail): void
+}

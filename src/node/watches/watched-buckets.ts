@@ -1,0 +1,114 @@
+import { BUCKET_COUNT, toBucket } from '../../base/index.js'
+import type { BucketRange, PeerId } from '../../base/index.js'
+import { encodeWatched, watchedKey } from '../../disk-format/index.js'
+import type { WatchedRange } from '../../../protocols/kv/index.js'
+import type { Outbox } from '../connections/outbox.js'
+import type { GroupCommit } from '../persistence/group-commit.js'
+
+/** For how many ms a partition's history is kept and continued after its last watch. */
+export const KEPT_MS = 3_600_000
+/** A watch asks for this many ms more than `KEPT_MS`, and asks again when they have passed. The remaining times are stored as often. */
+const RENEW_EVERY_MS = 60_000
+
+export interface WatchedBucketsParts {
+  readonly commit: Pick<GroupCommit, 'put' | 'delete'>
+  readonly outbox: Pick<Outbox, 'kv'>
+  readonly cluster: { readonly connectedPeers: readonly PeerId[], isAccepted (peer: PeerId): boolean }
+}
+
+/**
+ * Knows the buckets whose history has to be kept, and for how long. All connected nodes are told, whether they have replicas of these buckets or not.
+ * So a replica that is moved or split off keeps history from its first entry on.
+ */
+export class WatchedBuckets {
+  readonly #parts: WatchedBucketsParts
+  /** By bucket: the time until which it counts as watched, or -Infinity. */
+  readonly #untilMs = new Float64Array(BUCKET_COUNT).fill(-Infinity)
+  #isAnyWatched = false
+  #storeAtMs = Infinity
+  /** Whether a watch of this node has extended a time, and the peers do not know yet. */
+  #isUntold = false
+  /** Peers that have to be told even if they are not connected. */
+  readonly #dialled = new Set<PeerId>()
+
+  /** @param stored what the previous process left. The time for which the node was down does not count */
+  constructor (parts: WatchedBucketsParts, stored: readonly WatchedRange[], nowMs: number) {
+    this.#parts = parts
+    this.heard(stored, nowMs)
+  }
+
+  /** Whether any of these buckets is watched. */
+  has ({ first, last }: BucketRange): boolean {
+    if (!this.#isAnyWatched) return false
+    for (let bucket: number = first; bucket <= last; bucket++) if (this.#untilMs[bucket] !== -Infinity) return true
+    return false
+  }
+
+  /** These buckets are being watched at the moment. @returns whether that has extended their time */
+  renew (range: BucketRange, nowMs: number): boolean {
+    for (let bucket: number = range.first; bucket <= range.last; bucket++) {
+      if ((this.#untilMs[bucket] as number) >= nowMs + KEPT_MS) continue
+      this.heard([{ range, forMs: KEPT_MS + RENEW_EVERY_MS }], nowMs)
+      return true
+    }
+    return false
+  }
+
+  /** Makes the next `tick` tell all connected peers, and `replicas` too. */
+  spread (replicas: readonly PeerId[]): void {
+    this.#isUntold = true
+    for (const peer of replicas) this.#dialled.add(peer)
+  }
+
+  /** Takes over what another node knows. */
+  heard (watched: readonly WatchedRange[], nowMs: number): void {
+    for (const { range, forMs } of watched) {
+      const untilMs = nowMs + Math.min(forMs, KEPT_MS + RENEW_EVERY_MS)
+      for (let bucket: number = range.first; bucket <= range.last; bucket++) {
+        const beforeMs = this.#untilMs[bucket] as number
+        if (beforeMs === -Infinity) this.#storeAtMs = nowMs // after a crash, the entries that are applied again have to be recorded too
+        if (beforeMs < untilMs) this.#untilMs[bucket] = untilMs
+      }
+      this.#isAnyWatched = true
+    }
+  }
+
+  /** Tells a peer what is watched. */
+  tell (peer: PeerId, nowMs: number): void {
+    if (this.#isAnyWatched) this.#parts.outbox.kv(peer, { kind: 'keep-history', watched: this.#ranges(nowMs) })
+  }
+
+  get nextDeadlineMs (): number {
+    return this.#isUntold ? 0 : this.#storeAtMs
+  }
+
+  /** @returns whether some buckets have ceased to be watched */
+  tick (nowMs: number): boolean {
+    const { commit, cluster, outbox } = this.#parts
+    if (this.#isUntold) {
+      const watched = this.#ranges(nowMs)
+      for (const peer of new Set([...cluster.connectedPeers.filter((each) => cluster.isAccepted(each)), ...this.#dialled])) outbox.kv(peer, { kind: 'keep-history', watched })
+      this.#dialled.clear()
+      this.#isUntold = false
+    }
+    if (nowMs < this.#storeAtMs) return false
+    const hasEnded = this.#untilMs.some((untilMs) => untilMs !== -Infinity && untilMs <= nowMs)
+    if (hasEnded) this.#untilMs.forEach((untilMs, bucket) => { if (untilMs <= nowMs) this.#untilMs[bucket] = -Infinity })
+    const watched = this.#ranges(nowMs)
+    this.#isAnyWatched = watched.length > 0
+    this.#storeAtMs = this.#isAnyWatched ? nowMs + RENEW_EVERY_MS : Infinity
+    if (this.#isAnyWatched) commit.put(watchedKey(), encodeWatched(watched))
+    else commit.delete(watchedKey())
+    return hasEnded
+  }
+
+  #ranges (nowMs: number): WatchedRange[] {
+    const watched: WatchedRange[] = []
+    for (let first = 0, last = 0; first < BUCKET_COUNT; first = ++last) {
+      const untilMs = this.#untilMs[first] as number
+      while (this.#untilMs[last + 1] === untilMs) last++
+      if (untilMs > nowMs) watched.push({ range: { first: toBucket(first), last: toBucket(last) }, forMs: Math.ceil(untilMs - nowMs) })
+    }
+    return watched
+  }
+}

@@ -1,0 +1,237 @@
+import { assert } from '../../base/index.js'
+import type { Bucket, BucketRange, KvErrorDetail } from '../../base/index.js'
+import type { ClusterMap } from '../../../protocols/cluster/index.js'
+import type { ChangeSpan } from '../../../protocols/kv/index.js'
+import type { StoreApi, WatchReader, WatchRequest } from '../../ports/index.js'
+import { CatchUps } from './catch-ups.js'
+import { deliver } from './delivery.js'
+import { Heads } from './heads.js'
+import type { HeadAnswer } from './heads.js'
+import { LiveFeed } from './live-feed.js'
+import type { LiveFeedOwner } from './live-feed.js'
+import { decodePosition, encodePosition, Position } from './position.js'
+import type { Timeline } from './position.js'
+import { PresentState } from './present-state.js'
+import type { Pulls } from './pulls.js'
+import { Parcel } from './reader-queue.js'
+import { Watch } from './watch.js'
+import type { WatchOwner } from './watch.js'
+import { WatchList } from './watch-list.js'
+import type { WatchGroup } from './watch-list.js'
+
+const MIB = 1024 * 1024
+/** Marks are sent after this many ms, at the next check. Together that is less than the ten seconds that clients are promised. */
+const MARK_EVERY_MS = 8000
+const CHECK_EVERY_MS = 1000
+/** A live watch is cut off if more than this many bytes wait for its reader when further changes arrive. */
+const QUEUE_BYTES_MAX = 4 * MIB
+/** If more than this many bytes wait for all readers of the node together, those with the most are cut off. */
+const QUEUES_BYTES_MAX = 64 * MIB
+
+export interface WatchesParts {
+  readonly pulls: Pulls
+  readonly store: Pick<StoreApi, 'scan' | 'transact'>
+  /** Reads the head of a bucket's partition, and calls back within a later turn. */
+  readHead (bucket: Bucket, done: (answer: HeadAnswer) => void): void
+  /** These buckets are being watched, so their history has to be kept. */
+  watching (range: BucketRange): void
+  /** Calls back within a turn. */
+  soon (work: () => void): void
+}
+
+/** The watches of this node's clients, from their start to their end. `DESIGN.md` has their stages. */
+export class Watches implements LiveFeedOwner, WatchOwner {
+  readonly #parts: WatchesParts
+  readonly #list = new WatchList()
+  readonly #heads: Heads
+  readonly #feed: LiveFeed
+  readonly #catchUps: CatchUps
+  #timeline: Timeline | undefined
+  #checkAtMs = Infinity
+
+  constructor (parts: WatchesParts) {
+    this.#parts = parts
+    this.#heads = new Heads((bucket, done) => { parts.readHead(bucket, done) })
+    this.#feed = new LiveFeed(parts.pulls, this)
+    this.#catchUps = new CatchUps({ feed: this.#feed, pulls: parts.pulls, heads: this.#heads, owner: this, soon: (work) => { parts.soon(work) } })
+  }
+
+  get count (): number {
+    return this.#list.size
+  }
+
+  get nextDeadlineMs (): number {
+    return this.#checkAtMs
+  }
+
+  get timeline (): Timeline {
+    assert(this.#timeline !== undefined, 'watches are refused until the node has a map')
+    return this.#timeline
+  }
+
+  /** To be called before the first watch, and after each recovery. That may have lost changes which were delivered, so all watches are reset. */
+  follow (timeline: Timeline): void {
+    this.#timeline = timeline
+    this.#feed.restart()
+    for (const watch of this.#list.all()) this.reset(watch)
+  }
+
+  start (request: WatchRequest, reader: WatchReader, nowMs: number): void {
+    const watch = this.#list.add(request, reader, nowMs + MARK_EVERY_MS)
+    if (!(watch instanceof Watch)) {
+      reader.event({ kind: 'ended', detail: watch, position: undefined })
+      return
+    }
+    this.#checkAtMs = Math.min(this.#checkAtMs, nowMs + CHECK_EVERY_MS)
+    const { since } = request
+    const from = since === undefined || since === 'start' ? undefined : decodePosition(since, watch.scope, this.timeline)
+    if (typeof from === 'object' && 'code' in from) {
+      this.end(watch, from)
+      return
+    }
+    watch.queue.position = since
+    if (since === 'start' || from === 'void') this.reset(watch)
+    else this.#withHead(watch, (head) => { this.#begin(watch, head, since) })
+  }
+
+  /** Calls back once the present revisions of the watch's buckets are known, and the live feed follows them. */
+  #withHead (watch: Watch, next: (head: Position) => void): void {
+    const startCount = ++watch.startCount
+    this.#heads.ask(watch.scope, (head) => {
+      if (watch.startCount !== startCount) return
+      if (head instanceof Position) {
+        this.#feed.follow(watch.scope, head)
+        next(head)
+      } else this.end(watch, head)
+    })
+  }
+
+  /** `since` is decoded again here, since a position takes far more memory than its text, and thousands of watches may wait for a head. */
+  #begin (watch: Watch, head: Position, since: string | undefined): void {
+    const { scope } = watch
+    const live = this.#feed.position
+    const from = since === undefined ? new Position(scope, (bucket) => Math.max(head.at(bucket), live.at(bucket))) : decodePosition(since, scope, this.timeline)
+    if (!(from instanceof Position) || (since !== undefined && head.isBehind(from))) {
+      this.#beginWithState(watch, head) // the position was never reached: the cluster was restored from a backup
+      return
+    }
+    watch.tell({ kind: 'mark', position: encodePosition(from, scope, this.timeline) })
+    this.#catchUps.add(watch, from)
+  }
+
+  #beginWithState (watch: Watch, head: Position): void {
+    watch.queue.clear()
+    watch.tell({ kind: 'reset' })
+    this.#catchUps.add(watch, head, new PresentState(this.#parts.store, watch.targets, head))
+  }
+
+  reset (watch: Watch): void {
+    this.#leave(watch, 'starting')
+    this.#withHead(watch, (head) => { this.#beginWithState(watch, head) })
+  }
+
+  end (watch: Watch, detail: KvErrorDetail): void {
+    const { queue } = watch
+    const exact = queue.bytes === 0 ? this.#positionOf(watch) : undefined
+    const position = exact === undefined ? queue.position : encodePosition(exact, watch.scope, this.timeline)
+    this.#remove(watch)
+    queue.reader.event({ kind: 'ended', detail, position })
+  }
+
+  endAll (detail: KvErrorDetail): void {
+    for (const watch of this.#list.all()) this.end(watch, detail)
+  }
+
+  cancel (reader: WatchReader): void {
+    const watch = this.#list.get(reader)
+    if (watch !== undefined) this.#remove(watch)
+  }
+
+  resume (reader: WatchReader): void {
+    const watch = this.#list.get(reader)
+    if (watch === undefined) return
+    if (watch.latestOnly) watch.queue.keepLatest()
+    watch.queue.resume()
+    this.#catchUps.resumed(watch)
+  }
+
+  #remove (watch: Watch): void {
+    this.#leave(watch, 'ended')
+    this.#list.delete(watch)
+  }
+
+  #leave (watch: Watch, stage: 'starting' | 'ended'): void {
+    if (watch.stage === 'live') this.#feed.index.delete(watch)
+    if (watch.stage !== 'starting') this.#feed.unfollow(watch.scope)
+    this.#catchUps.delete(watch)
+    watch.stage = stage
+    watch.startCount++
+  }
+
+  /** Undefined unless the watch can be continued from a position. */
+  #positionOf (watch: Watch): Position | undefined {
+    if (watch.stage === 'live') return this.#feed.position
+    return watch.stage === 'catching-up' ? this.#catchUps.positionOf(watch) : undefined
+  }
+
+  watching (range: BucketRange): void {
+    this.#parts.watching(range)
+  }
+
+  arrived (span: ChangeSpan): void {
+    if (this.#list.queued.total > QUEUE_BYTES_MAX) this.#relieve()
+    const { position } = this.#feed
+    const lowest = position.lowest(span.range)
+    if (lowest !== undefined && position.at(lowest) < span.upTo) deliver(span, this.#feed, this.timeline)
+    this.#catchUps.overhear(span)
+  }
+
+  /** Keeps the queues of slow readers within their limits. A watch with `latestOnly` leaves the live feed instead, and catches up later. */
+  #relieve (): void {
+    const { queued } = this.#list
+    const isOver = queued.total > QUEUES_BYTES_MAX
+    const slow = this.#list.all().filter(({ queue, stage }) => isOver ? queue.bytes > 0 : stage === 'live' && queue.bytes > QUEUE_BYTES_MAX)
+    for (const watch of slow.toSorted((one, other) => other.queue.bytes - one.queue.bytes)) {
+      if (watch.latestOnly) watch.queue.keepLatest()
+      const isTooLong = watch.stage === 'live' && watch.queue.bytes > QUEUE_BYTES_MAX
+      if (queued.total > QUEUES_BYTES_MAX || (isTooLong && !watch.latestOnly)) this.end(watch, { code: 'reader_too_slow' })
+      else if (isTooLong) {
+        this.#feed.index.delete(watch)
+        this.#catchUps.add(watch, this.#feed.position)
+      }
+    }
+  }
+
+  interrupted (range: BucketRange, detail: KvErrorDetail | undefined): void {
+    for (const watch of this.#list.all()) {
+      if (watch.stage === 'starting' || !watch.scope.overlaps(range)) continue
+      if (detail === undefined) this.reset(watch)
+      else this.end(watch, detail)
+    }
+  }
+
+  /** To be called in every turn, after the other methods. */
+  step (map: ClusterMap, nowMs: number): void {
+    if (this.#list.queued.total > QUEUES_BYTES_MAX) this.#relieve()
+    this.#catchUps.step()
+    this.#feed.plan(map)
+    this.#heads.send(map)
+    if (nowMs < this.#checkAtMs) return
+    this.#checkAtMs = this.#list.size === 0 ? Infinity : nowMs + CHECK_EVERY_MS
+    const { troubled } = this.#parts.pulls
+    for (const group of this.#list.groups()) {
+      if (nowMs < group.markAtMs || troubled.some((range) => group.scope.overlaps(range))) continue
+      group.markAtMs = nowMs + MARK_EVERY_MS
+      this.#mark(group)
+    }
+  }
+
+  #mark ({ scope, watches }: WatchGroup): void {
+    const markAt = (position: Position): Parcel => new Parcel({ kind: 'mark', position: encodePosition(position, scope, this.timeline) })
+    let shared: Parcel | undefined
+    for (const watch of watches) {
+      const position = this.#positionOf(watch)
+      if (position !== undefined) watch.queue.push(watch.stage === 'live' ? shared ??= markAt(position) : markAt(position))
+    }
+  }
+}
