@@ -1,3 +1,4 @@
+import { WORKLOADS } from '../scenario/index.js'
 import type { ScenarioKind } from './jobs.js'
 
 /** The options of the command line. */
@@ -41,6 +42,8 @@ What to run
   --leases             masters read under leases, and clocks drift as far as the configured bound
   --losses             machines are lost for good and may be replaced, while partitions split, merge and move
   --edits              configuration files and operators' commands ask for different settings; the newest request must win
+  --store [KIND]       clients of the store, checked against a model; all kinds in each seed, or one of them:
+                       ${WORKLOADS.join(', ')}
   --time 30s           how long faults are injected, in virtual time (default 10s)
   --nodes N --ops N    nodes, and operations a second, instead of random numbers
   --list               lists the scenario files
@@ -64,7 +67,8 @@ export function parseArguments (args: readonly string[]): SimArguments | { reado
   const values = new Map<string, string>()
   for (let i = 0; i < args.length; i++) {
     const [name = '', inline] = (args[i] as string).split(/=(.*)/s)
-    if (FLAGS.has(name)) flags.add(name)
+    if (name === '--store') values.set(name, inline ?? (args[i + 1]?.startsWith('--') === false ? args[++i] : undefined) ?? '')
+    else if (FLAGS.has(name)) flags.add(name)
     else if (VALUES.has(name)) {
       const value = inline ?? args[++i]
       if (value === undefined || value === '') return { problem: `${name} wants a value` }
@@ -84,6 +88,9 @@ export function parseArguments (args: readonly string[]): SimArguments | { reado
   const seed = values.get('--seed')
   const timeUs = duration(values.get('--time'))
   if (timeUs === null) problems.push(`--time: ${values.get('--time')} is no duration; write 30s or 500ms`)
+  const store = values.get('--store')
+  const workload = WORKLOADS.find((name) => name === store)
+  if (workload === undefined && store !== undefined && store !== '') problems.push(`--store: there is no kind ${store}; there are ${WORKLOADS.join(', ')}`)
   const parsed: SimArguments = {
     seeds: seed !== undefined ? [seed] : count === undefined ? [] : Array.from({ length: count }, (_, i) => String(from + i)),
     timeUs: timeUs ?? undefined,
@@ -96,7 +103,7 @@ export function parseArguments (args: readonly string[]): SimArguments | { reado
     jobs: whole('--jobs', 1, 64) ?? 1,
     kept: flags.has('--kept'),
     fresh: whole('--fresh', 1, 1_000_000),
-    scenarioKind: flags.has('--steady') ? 'steady' : flags.has('--lies') ? 'lies' : flags.has('--moving') ? 'moving' : flags.has('--scaling') ? 'scaling' : flags.has('--leases') ? 'leases' : flags.has('--losses') ? 'losses' : flags.has('--edits') ? 'edits' : 'drawn',
+    scenarioKind: workload !== undefined ? `store=${workload}` : store !== undefined ? 'store' : FLAGGED_KINDS.find((kind) => flags.has(`--${kind}`)) ?? 'drawn',
     keep: flags.has('--keep'),
     progress: flags.has('--progress') ? true : flags.has('--no-progress') ? false : undefined,
     operationsPerSecond: whole('--ops', 0, 100_000),
@@ -108,6 +115,7 @@ export function parseArguments (args: readonly string[]): SimArguments | { reado
   return problems.length > 0 ? { problem: problems.join('\n') } : parsed
 }
 
+const FLAGGED_KINDS = ['steady', 'lies', 'moving', 'scaling', 'leases', 'losses', 'edits'] as const
 const FLAGS: ReadonlySet<string> = new Set(['--list', '--trace', '--first-failure', '--kept', '--steady', '--lies', '--moving', '--scaling', '--leases', '--losses', '--edits', '--keep', '--progress', '--no-progress', '--help'])
 const VALUES: ReadonlySet<string> = new Set(['--seed', '--seeds', '--from', '--time', '--scenario', '--report', '--shrink', '--jobs', '--fresh', '--ops', '--nodes'])
 

@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { TraceHash } from '../kernel/trace-hash.js'
+import { Totals } from '../store/index.js'
 import { parseArguments, USAGE } from './arguments.js'
 import type { SimArguments } from './arguments.js'
 import { commitOf, loadScenario, scenarioFiles, SCENARIOS, SEEDS, seedOfFile } from './files.js'
@@ -97,6 +98,9 @@ async function runJobs (jobs: readonly Job[], args: SimArguments): Promise<numbe
     process.stdout.write(`report ${args.report}\n`)
   }
   if (args.shrink !== undefined && firstFailure !== undefined) await shrinkFailure(firstFailure.job, args.shrink, draws ? process.stderr : undefined)
+  const totals = new Totals()
+  for (const result of results.values()) totals.addAll(result.totals)
+  for (const line of totals.lines()) process.stdout.write(`${line}\n`)
   process.stdout.write(`${progress.summary()}\n`)
   if (firstFailure !== undefined) process.stdout.write(`first failure seed ${firstFailure.job.seed} after ${firstFailure.after} seeds\n`)
   process.stdout.write(`trace hash ${combined(jobs, results)}\n`)

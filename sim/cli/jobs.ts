@@ -1,9 +1,10 @@
 import { SYSTEM_PARTITION } from '../../src/base/index.js'
-import { drawScenario, editingScenario, leasingScenario, losingScenario, lyingScenario, movingScenario, scalingScenario, steadyScenario } from '../nemesis/index.js'
+import { drawScenario, editingScenario, leasingScenario, losingScenario, lyingScenario, movingScenario, scalingScenario, steadyScenario, storeScenario } from '../nemesis/index.js'
 import type { Violation } from '../observe/index.js'
 import { runScenario } from '../run/index.js'
 import type { RunOptions, RunResult, RunSink } from '../run/index.js'
-import type { Scenario } from '../scenario/index.js'
+import { WORKLOADS } from '../scenario/index.js'
+import type { Scenario, Workload } from '../scenario/index.js'
 import { loadScenario } from './files.js'
 import { TraceSink } from './trace-sink.js'
 
@@ -20,8 +21,10 @@ export const TIME_US_DEFAULT = 10_000_000
  * - `leases`: masters read under leases.
  * - `losses`: machines are lost permanently.
  * - `edits`: configuration files and commands disagree.
+ * - `store`: transactions, expiry, scans, watches, locks and upgrades, mixed.
+ * - `store=KIND`: one of them.
  */
-export type ScenarioKind = 'drawn' | 'steady' | 'lies' | 'moving' | 'scaling' | 'leases' | 'losses' | 'edits'
+export type ScenarioKind = 'drawn' | 'steady' | 'lies' | 'moving' | 'scaling' | 'leases' | 'losses' | 'edits' | 'store' | `store=${Workload}`
 
 /** The options of one run. */
 export interface Job {
@@ -43,6 +46,8 @@ export interface JobResult {
   readonly traceHash: string
   readonly virtualUs: number
   readonly operations: number
+  /** What the store's clients did, and how often. Empty if the scenario has none. */
+  readonly totals: Readonly<Record<string, number>>
   /** The scenario's options as JSON, with the list of steps replaced by its length. */
   readonly options: string
   /** The command that repeats the run. */
@@ -65,6 +70,7 @@ export function scenarioOf (job: Job): Scenario {
     case 'edits': return editingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
     case 'lies': return lyingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
     case 'drawn': return drawScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
+    default: return storeScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes }, WORKLOADS.find((name) => job.scenarioKind === `store=${name}`))
   }
 }
 
@@ -74,7 +80,7 @@ export async function runJob (job: Job, { trace }: { readonly trace: boolean }):
   const result = await runOnce(job, scenario, sink === undefined ? {} : { sink })
   return {
     seed: job.seed, violations: result.violations.map(violationText), traceHash: result.traceHash, virtualUs: result.virtualUs, operations: result.operations,
-    options: optionsText(scenario), again: again(job)
+    totals: result.totals, options: optionsText(scenario), again: again(job)
   }
 }
 
@@ -85,8 +91,8 @@ export async function runOnce (job: Job, scenario: Scenario, options: Omit<RunOp
 export const violationText = ({ invariant, atUs, node, partition, text }: Violation): string =>
   `${invariant}: at ${atUs / 1000} ms${node === undefined ? '' : ` on ${node}`}${partition === undefined ? '' : ` (${partition === SYSTEM_PARTITION ? 'system' : `partition ${partition}`})`}: ${text}`
 
-function optionsText ({ nodes, partitions, replicas, groups, tuning, network, disk, turnUs, clocks, slowness, clients, durationUs, late, steps }: Scenario): string {
-  return JSON.stringify({ nodes, partitions, replicas, groups, tuning, network, disk, turnUs, clocks, slowness, clients, durationUs, late, steps: steps.length })
+function optionsText ({ nodes, partitions, replicas, groups, tuning, network, disk, turnUs, clocks, slowness, clients, store, durationUs, late, steps }: Scenario): string {
+  return JSON.stringify({ nodes, partitions, replicas, groups, tuning, network, disk, turnUs, clocks, slowness, clients, store, durationUs, late, steps: steps.length })
 }
 
 export function again ({ seed, file, scenarioKind, timeUs, operationsPerSecond, nodes }: Job): string {

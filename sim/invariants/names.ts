@@ -89,6 +89,21 @@ export const RUN_PROMISES = {
   'client-contract': 'clients get only answers that the API allows'
 } as const
 
+/** The promises of the store (STORE.md, section 8). They are checked in runs that have a `store` load, by `sim/store`. */
+export const STORE_PROMISES = {
+  /** Includes conflicts, revisions, reads and counts. A write that was answered `unchanged` is in no log, and an `unknown` one at most once. */
+  'store-answers': 'every answer is the model\'s, at a point between the call and the answer',
+  /** Keys, revisions, ends, counts and the logged time on each disk are compared with the model's at the replica's applied index. */
+  'visible-state': 'replicas with the same applied index show the same keys, ending keys included',
+  expiry: 'no key ends early, comes back, or is seen too long',
+  watch: 'no change is missed, doubled or out of order in a watch',
+  scan: 'a scan has every key that stood throughout, once, and no key that was not there',
+  counter: 'a counter raised N times shows N, whatever was repeated',
+  fencing: 'nobody writes with an old fencing token',
+  /** No log gets an entry that some member cannot read, no write is lost, and in the end everything new works. */
+  upgrade: 'a cluster in the middle of an upgrade loses nothing'
+} as const
+
 export type InvariantName = keyof typeof INVARIANTS
 
 export const INVARIANT_NAMES = Object.keys(INVARIANTS) as readonly InvariantName[]

@@ -43,6 +43,7 @@ export function drawScenario (seed: string, options: DrawOptions): Scenario {
     clocks: random.chance(1, 3) ? Object.fromEntries(names.map((name) => [name, drawClock(random)])) : {},
     slowness: random.chance(1, 6) ? { [pick(random, names)]: pick(random, [2, 5, 20, 100]) } : {},
     clients: drawClients(random, options.operationsPerSecond),
+    store: undefined,
     durationUs: options.durationUs,
     late: late.names,
     joiners: [],
@@ -156,7 +157,7 @@ export function steadyScenario (durationUs: number): Scenario {
     name: 'steady', about: 'Five nodes, four partitions, 200 operations a second, nothing breaks.', nodes: 5, partitions: 4,
     groups: overlapping(['node1', 'node2', 'node3', 'node4', 'node5']), replicas: 0, tuning: {}, addresses: 1, network: calmLink, disk: { flushUsMin: 100, flushUsMax: 400 }, turnUs: 20,
     clocks: {}, slowness: {}, late: [], joiners: [], clients: { operationsPerSecond: 200, keys: 50, sets: 4, deletes: 1, gets: 5, timeoutUsMin: 1_000_000, timeoutUsMax: 4_000_000, retries: 1 },
-    durationUs, steps: [], expect: { violated: [], ended: {}, lost: [], heals: true, acknowledgedMin: 1, masterChangesMax: undefined }
+    store: undefined, durationUs, steps: [], expect: { violated: [], ended: {}, lost: [], heals: true, acknowledgedMin: 1, masterChangesMax: undefined }
   }
 }
 

@@ -33,7 +33,7 @@ export function editingScenario (seed: string, { durationUs, operationsPerSecond
   if (!hasGroups && names.length > 3 && random.chance(1, 2)) at(random.below(durationUs), { do: 'leave', node: 'any running', through: 'any running' })
   return {
     name: `edits ${seed}`, about: 'Files and commands disagree, and the cluster follows the newest request.', nodes: names.length, partitions: pick(random, [1, 2, 4]),
-    groups: undefined, replicas: hasGroups && random.chance(1, 2) ? 0 : random.between(1, 3), joiners: [], late: [],
+    groups: undefined, replicas: hasGroups && random.chance(1, 2) ? 0 : random.between(1, 3), joiners: [], late: [], store: undefined,
     tuning: { heartbeatMs: 100, electionTimeoutMsMin: 500, electionTimeoutMsMax: 1000, probeIntervalMs: 500, probeTimeoutMs: 200, reconnectIntervalMs: 2000 },
     addresses: 1, network: { ...calmLink, delayUs: random.between(20, 500), jitterUs: pick(random, [20, 200, 1000]) },
     disk: { flushUsMin: 50, flushUsMax: pick(random, [500, 5000]) }, turnUs: pick(random, [20, 200]), clocks: {}, slowness: {},

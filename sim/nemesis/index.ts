@@ -2,4 +2,5 @@
 export { drawScenario, leasingScenario, lyingScenario, movingScenario, scalingScenario, steadyScenario } from './draw-scenario.js'
 export type { DrawOptions } from './draw-scenario.js'
 export { editingScenario } from './edits.js'
+export { storeScenario } from './store.js'
 export { losingScenario } from './losses.js'

@@ -94,7 +94,7 @@ export function losingScenario (seed: string, { durationUs, operationsPerSecond 
     at(fromUs + sizes.below(durationUs - fromUs), { do: 'disk', node: 'any running', fault, forUs: sizes.between(1, 8) * US_PER_S, factor: undefined, ifSpared: false })
   }
   return {
-    name: `losses ${seed}`, about: 'Machines are lost for good, and replaced or not.', nodes, partitions: pick(random, [1, 1, 2, 4]), groups: undefined, replicas, joiners: joining, late: [],
+    name: `losses ${seed}`, about: 'Machines are lost for good, and replaced or not.', nodes, partitions: pick(random, [1, 1, 2, 4]), groups: undefined, replicas, joiners: joining, late: [], store: undefined,
     tuning: {
       heartbeatMs: 100, electionTimeoutMsMin: 500, electionTimeoutMsMax: 1000, probeIntervalMs: 500, probeTimeoutMs: 200, reconnectIntervalMs: 2000,
       replaceAfterMs: pick(random, [300, 1000, 3000]), planStallMsMax: pick(random, [2000, 5000]),

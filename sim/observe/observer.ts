@@ -285,6 +285,12 @@ export class Observer implements Watcher {
     return this.#checks.votersOf(partition, nodes).map((voters) => voters.map((member) => this.#checks.memberNames.peerOf(member)))
   }
 
+  /** The term of a partition's committed entry at an index, or undefined if no node has reported one as committed. */
+  committedTerm (partition: number, index: number): number | undefined {
+    const term = this.#checks.history(partition).committed.termAt(index)
+    return term === -1 ? undefined : term
+  }
+
   #differences (nodes: readonly string[]): readonly ReplicaDifference[] {
     const disks = new Map<string, ReadDisk>()
     for (const node of nodes) {

@@ -1,4 +1,4 @@
-import { INVARIANTS, RUN_PROMISES } from '../invariants/names.js'
+import { INVARIANTS, RUN_PROMISES, STORE_PROMISES } from '../invariants/names.js'
 import type { Recording } from '../run/recording.js'
 import { writeScenario } from '../scenario/index.js'
 import { escapeHtml, escapeShell } from './escape.js'
@@ -51,7 +51,7 @@ function allViolations (violations: readonly PageViolation[]): string {
 }
 
 function violationHtml ({ invariant, atUs, text }: PageViolation, i: number, which: string): string {
-  const promise = Object.entries({ ...INVARIANTS, ...RUN_PROMISES }).find(([name]) => name === invariant)?.[1]
+  const promise = Object.entries({ ...INVARIANTS, ...RUN_PROMISES, ...STORE_PROMISES }).find(([name]) => name === invariant)?.[1]
   return `<li><span class="which">${which}</span> <b>${escapeHtml(invariant)}</b> <a href="#" data-violation="${i}">${msText(atUs)} ms</a> ${escapeHtml(text)}${promise === undefined ? '' : ` <span class="promise">(required: ${escapeHtml(promise)})</span>`}</li>`
 }
 

@@ -43,7 +43,7 @@ type EditAction = Extract<Action, { readonly do: 'edit' }>
 type NodeAction = Extract<Action, { readonly node: string }>
 type WorldAction = Exclude<Action, NodeAction>
 type DiskAction = Extract<Action, { readonly do: 'disk' }>
-type TimeAction = Extract<Action, { readonly do: 'pause' | 'slow' | 'clock-jump' | 'clock-drift' }>
+type TimeAction = Extract<Action, { readonly do: 'pause' | 'slow' | 'clock-jump' | 'clock-drift' | 'wall-clock' }>
 type ImageAction = Extract<Action, { readonly do: 'image' | 'restore' | 'copy' }>
 type RequestAction = Extract<Action, { readonly do: 'set' | 'delete' | 'get' }>
 
@@ -117,8 +117,9 @@ export class Actions {
         world.startIfStopped(name)
         return
       case 'stop':
-        note(`stop ${name}`)
-        world.stop(name)
+      case 'upgrade':
+        note(`${action.do} ${name}`)
+        world[action.do](name)
         return
       case 'wipe':
         note(`wipe ${name}`)
@@ -133,6 +134,7 @@ export class Actions {
       case 'slow':
       case 'clock-jump':
       case 'clock-drift':
+      case 'wall-clock':
         this.#toTime(action, node, note)
         return
       case 'isolate':
@@ -142,8 +144,7 @@ export class Actions {
         return
       case 'readdress':
         world.readdress(name)
-        note(`${name} gets the address ${node.address}`)
-        return
+        return note(`${name} gets the address ${node.address}`)
       case 'strangers':
         note(`${action.count} strangers visit ${name} for ${ms(action.forUs)}`)
         this.#strangers.visit(node, action, selection.random)
@@ -212,6 +213,10 @@ export class Actions {
         note(`the clock of ${name} drifts by ${action.ppm} ppm`)
         node.clock.drift(action.ppm, world.events.nowUs)
         node.clockChanged()
+        return
+      case 'wall-clock':
+        node.clock.wallErrorMs = (action.aheadUs - action.behindUs) / 1000
+        note(`the wall clock of ${name} is wrong by ${node.clock.wallErrorMs} ms`)
         return
       default: unreachable(action)
     }

@@ -2,6 +2,7 @@ import type { PeerId } from '../../src/base/index.js'
 import type { ChannelName, DiskEntry, DiskOperation, KeyRange, PartitionReport } from '../../src/ports/index.js'
 import type { TraceHash } from '../kernel/trace-hash.js'
 import type { Fact, Observer, Violation } from '../observe/index.js'
+import type { StoreRun } from '../store/index.js'
 import type { Watcher } from '../world/watcher.js'
 import type { RecordedFault, RecordedOperation } from './recording.js'
 
@@ -23,16 +24,19 @@ export class RunWatcher implements Watcher {
   readonly #hash: TraceHash
   readonly #observer: Observer
   readonly #sink: RunSink | undefined
+  readonly #store: StoreRun | undefined
 
-  constructor (hash: TraceHash, observer: Observer, sink: RunSink | undefined) {
+  constructor (hash: TraceHash, observer: Observer, sink: RunSink | undefined, store: StoreRun | undefined) {
     this.#hash = hash
     this.#observer = observer
     this.#sink = sink
+    this.#store = store
   }
 
   started (atUs: number, node: string, peer: PeerId, entries: (range: KeyRange) => DiskEntry[]): void {
     this.#mark(MARK.started, atUs, node)
     this.#observer.started(atUs, node, peer, entries)
+    this.#store?.started(node)
   }
 
   crashed (atUs: number, node: string, entries: (range: KeyRange) => DiskEntry[]): void {
@@ -47,6 +51,7 @@ export class RunWatcher implements Watcher {
       if (operation.kind === 'put') this.#hash.bytes(operation.value)
     }
     this.#observer.submitted(atUs, node, operations)
+    this.#store?.submitted(atUs, operations)
   }
 
   durable (atUs: number, node: string, operations: readonly DiskOperation[]): void {

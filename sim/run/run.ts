@@ -8,6 +8,7 @@ import { calmLink } from '../network/link-options.js'
 import { Observer } from '../observe/index.js'
 import type { Fact, Violation } from '../observe/index.js'
 import type { Scenario } from '../scenario/scenario.js'
+import { StoreRun } from '../store/index.js'
 import { addressAt, namedOrigin } from '../world/identities.js'
 import { World } from '../world/world.js'
 import type { VirtualNode } from '../world/world.js'
@@ -43,6 +44,8 @@ export interface RunResult {
   readonly acknowledged: number
   /** How many of the scenario's steps were carried out, for each kind of action. */
   readonly faults: ReadonlyMap<string, number>
+  /** What the store's clients did, and how often. Empty if the scenario has none. */
+  readonly totals: Readonly<Record<string, number>>
   readonly history: History
   readonly linearizations: Linearizations
   readonly warmUpEndUs: number
@@ -76,6 +79,7 @@ class Run {
   readonly #hash = new TraceHash()
   readonly #observer: Observer
   readonly #clients: Clients
+  readonly #store: StoreRun | undefined
   readonly #commands: Commands
   readonly #actions: Actions
   readonly #triggers: Triggers
@@ -101,7 +105,11 @@ class Run {
       node.slowness = scenario.slowness[name] ?? 1
     }
     this.#observer = new Observer({ onFact: (fact) => { this.#fact(fact) }, onViolation: (violation) => { this.#violated(violation) } })
-    world.watch(new RunWatcher(this.#hash, this.#observer, options.sink))
+    this.#store = scenario.store === undefined ? undefined : new StoreRun({
+      world, seed, scenario, load: scenario.store, observer: this.#observer,
+      violate: (invariant, atUs, text) => { this.#violated({ invariant, atUs, node: undefined, partition: undefined, text }) }
+    })
+    world.watch(new RunWatcher(this.#hash, this.#observer, options.sink, this.#store))
     this.#clients = new Clients(world, seed, {
       acknowledged: (node) => { this.#occurred({ event: 'answered', node, partition: undefined }) },
       broken: (text) => { this.#violate('client-contract', text) }
@@ -141,10 +149,12 @@ class Run {
       }
       this.#clients.stop()
       if (!this.#isOver) {
+        await this.#store?.close()
         linearizations = await verify({
           world, scenario, clients: this.#clients, observer: this.#observer, commands: this.#commands, lost: this.#actions.lost, masterChanges: this.#masterChanges,
           violate: (invariant, text, node) => { this.#violate(invariant, text, node) }
         })
+        await this.#store?.verify(this.#actions.lost)
       }
     } catch (error) {
       if (error instanceof LeakError) this.#violate('determinism', error.message)
@@ -154,7 +164,7 @@ class Run {
     for (const record of this.#clients.history.records()) this.#options.sink?.operation(record)
     return {
       seed: this.#options.seed, scenario, violations: this.#violations, traceHash: this.#hash.digest(), virtualUs: world.events.nowUs,
-      operations: this.#clients.history.count, acknowledged: this.#clients.history.acknowledgedCount, faults: this.#actions.counts,
+      totals: this.#store?.totals.counts ?? {}, operations: this.#clients.history.count, acknowledged: this.#clients.history.acknowledgedCount, faults: this.#actions.counts,
       history: this.#clients.history, linearizations, warmUpEndUs, healedUs
     }
   }
@@ -211,6 +221,7 @@ class Run {
     this.#triggers.start(startUs)
     for (const step of scenario.steps) if (step.when.kind === 'at') world.events.after(step.when.atUs, () => { if (this.#isChaos) this.#actions.carryOut(step, undefined) })
     if (scenario.clients !== undefined) this.#clients.run(scenario.clients, scenario.durationUs)
+    this.#store?.start()
     const endUs = startUs + scenario.durationUs
     while (world.events.nowUs < endUs && !this.#isOver) await world.run(Math.min(100, (endUs - world.events.nowUs) / US_PER_MS))
     this.#isChaos = false
@@ -229,6 +240,7 @@ class Run {
       node.slowness = 1
       node.clock.drift(0, world.events.nowUs)
       node.clockChanged()
+      if (!this.#actions.lost.has(node.name)) world.upgrade(node.name)
       if (node.driver === undefined && !this.#actions.lost.has(node.name)) world.startIfStopped(node.name)
     }
   }
@@ -258,6 +270,7 @@ class Run {
    */
   #ended (node: VirtualNode): void {
     this.#clients.nodeEnded(node)
+    this.#store?.nodeEnded(node)
     const { fatal, processNumber } = node
     const startAgain = (): void => { this.#world.events.after(SUPERVISOR_US, () => { if (node.processNumber === processNumber) this.#world.startIfStopped(node.name) }) }
     if (fatal === undefined) {

@@ -95,6 +95,8 @@ const FORMS: { readonly [Name in Action['do']]: Kind<ActionOf<Name>> } = {
   'slow': form({ node, factor: required('factor', count(1, FACTOR_MAX)), forUs: required('for', period) }),
   'clock-jump': form({ node, byUs: required('by', period) }),
   'clock-drift': form({ node, ppm: required('drift', ppm) }),
+  'wall-clock': form({ node, aheadUs: defaulted('ahead', duration, 0), behindUs: defaulted('behind', duration, 0) }, 'node'),
+  'upgrade': onlyNode,
   'cut': form({ groups }, 'groups'),
   'cut-one-way': form({ from: required('from', selectors), to: required('to', selectors) }),
   'isolate': form({ node, direction: defaulted('direction', oneOf(DIRECTIONS), 'both') }, 'node'),

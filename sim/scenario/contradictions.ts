@@ -23,6 +23,7 @@ export function findContradictions (scenario: Scenario, steps: readonly LocatedS
   reportJoiners(scenario, (message) => { report(at('joiners'), message) })
   for (const problem of tuningProblems(scenario.tuning)) report(at('tuning'), `tuning: ${problem}`)
   if (clients !== undefined && clients.sets + clients.deletes + clients.gets === 0) report(at('clients'), 'clients have no operations: give sets, deletes or gets a weight above 0')
+  if (clients !== undefined && scenario.store?.workloads.includes('clears') === true) report(at('store'), 'the workload "clears" would delete the keys of the other clients')
   const images = new Set(steps.map(({ step: { action } }) => action.do === 'image' ? action.as : undefined))
   for (const { step: { when, action }, at: stepAt } of steps) {
     const fromUs = when.kind === 'at' ? when.atUs : when.fromUs

@@ -34,6 +34,10 @@ export type Fault =
   | { readonly do: 'slow', readonly node: NodeSelector, readonly factor: number, readonly forUs: number }
   | { readonly do: 'clock-jump', readonly node: NodeSelector, readonly byUs: number }
   | { readonly do: 'clock-drift', readonly node: NodeSelector, readonly ppm: number }
+  /** Sets the wall clock, which shows the true time until then. The error stays to the end of the run, unless another step changes it. */
+  | { readonly do: 'wall-clock', readonly node: NodeSelector, readonly aheadUs: number, readonly behindUs: number }
+  /** For the workload `upgrade`: stops a node that plays the version before transactions, and starts it as the present version. */
+  | { readonly do: 'upgrade', readonly node: NodeSelector }
   /** Cuts all links between different groups, in both directions. */
   | { readonly do: 'cut', readonly groups: readonly (readonly NodeSelector[])[] }
   | { readonly do: 'cut-one-way', readonly from: readonly NodeSelector[], readonly to: readonly NodeSelector[] }

@@ -9,7 +9,7 @@ import { gatherProblems } from './problem.js'
 import type { Problem, Report } from './problem.js'
 import type { Scenario } from './scenario.js'
 import { nodeName } from './selector.js'
-import { clientLoad, clock, defaultDisk, defaultExpectation, diskSpeed, expectation, linkFields, TURN_US_DEFAULT, tuningFields } from './setup-forms.js'
+import { clientLoad, clock, defaultDisk, defaultExpectation, diskSpeed, expectation, linkFields, storeLoad, TURN_US_DEFAULT, tuningFields } from './setup-forms.js'
 import { endOf, readSteps, scaledTo } from './step-form.js'
 import type { LocatedStep } from './step-form.js'
 import { readTree } from './yaml-tree.js'
@@ -47,6 +47,7 @@ export const setupFields: Fields<Setup> = {
   clocks: defaulted('clocks', perNode(nodeName, clock), {}),
   slowness: defaulted('slowness', perNode(nodeName, count(1, SLOWNESS_MAX)), {}),
   clients: defaulted('clients', optional(clientLoad), undefined),
+  store: defaulted('store', optional(storeLoad), undefined),
   late: defaulted('late', listOf(nodeName, 0, NODES_MAX), []),
   joiners: defaulted('joiners', listOf(nodeName, 0, NODES_MAX), [])
 }

@@ -42,6 +42,8 @@ export interface Scenario {
   readonly slowness: Readonly<Record<string, number>>
   /** The requests of simulated clients. If undefined, the only requests are those in the steps. */
   readonly clients: ClientLoad | undefined
+  /** The clients of transactions, scans and watches (`sim/store`). If undefined, there are none, and the store's promises are not checked. */
+  readonly store: StoreLoad | undefined
   /** The time available for the steps: from the end of the warm-up (in which the cluster starts) until the final repair of all faults. */
   readonly durationUs: number
   /** Nodes that are not started in the warm-up. A step can start them later. Otherwise they are started when all faults are repaired at the end. */
@@ -81,6 +83,18 @@ export interface ClientLoad {
   readonly timeoutUsMax: number
   /** Maximum number of times that a client retries an operation that was refused, or whose outcome is unknown. A retried set has a new value. */
   readonly retries: number
+}
+
+/** What the store's clients can do. `sim/store/workloads` describes each. */
+export const WORKLOADS = ['transactions', 'expiry', 'clears', 'scans', 'watches', 'counters', 'locks', 'upgrade'] as const
+export type Workload = typeof WORKLOADS[number]
+
+export interface StoreLoad {
+  /** The rate of random transactions. The other workloads have fixed shares of it. */
+  readonly operationsPerSecond: number
+  readonly workloads: readonly Workload[]
+  readonly timeoutUsMin: number
+  readonly timeoutUsMax: number
 }
 
 /**

@@ -6,9 +6,10 @@ import { calmLink } from '../network/link-options.js'
 import type { LinkOptions } from '../network/link-options.js'
 import { defaulted, form, perNode, required } from './form.js'
 import type { Fields } from './form.js'
-import { bandwidth, bytes, count, duration, durationRange, listOf, mapped, milliseconds, oneIn, optional, ppm, rate, text, yesNo } from './kinds.js'
+import { bandwidth, bytes, count, duration, durationRange, listOf, mapped, milliseconds, oneIn, oneOf, optional, ppm, rate, text, yesNo } from './kinds.js'
 import type { Kind } from './kinds.js'
-import type { ClientLoad, Clock, DiskSpeed, Expectation } from './scenario.js'
+import { WORKLOADS } from './scenario.js'
+import type { ClientLoad, Clock, DiskSpeed, Expectation, StoreLoad } from './scenario.js'
 import { nodeName } from './selector.js'
 
 const COUNT_MAX = 1_000_000
@@ -99,6 +100,21 @@ export const clientLoad: Kind<ClientLoad> = mapped(
     timeout: defaulted('timeout', durationRange, { min: 500_000, max: 4_000_000 }),
     retries: defaulted('retries', count(0, 100), 0)
   }, 'rate'),
+  ({ timeout, ...load }) => ({ ...load, timeoutUsMin: timeout.min, timeoutUsMax: timeout.max }),
+  ({ timeoutUsMin, timeoutUsMax, ...load }) => ({ ...load, timeout: { min: timeoutUsMin, max: timeoutUsMax } })
+)
+
+interface WrittenStoreLoad extends Omit<StoreLoad, 'timeoutUsMin' | 'timeoutUsMax'> {
+  readonly timeout: { readonly min: number, readonly max: number }
+}
+
+/** The store's load is written as a list of workloads, such as `store: [counters, locks]`, or as a mapping. */
+export const storeLoad: Kind<StoreLoad> = mapped(
+  form<WrittenStoreLoad>({
+    workloads: required('workloads', listOf(oneOf(WORKLOADS), 1, WORKLOADS.length)),
+    operationsPerSecond: defaulted('rate', rate, 100),
+    timeout: defaulted('timeout', durationRange, { min: 200_000, max: 2_000_000 })
+  }, 'workloads'),
   ({ timeout, ...load }) => ({ ...load, timeoutUsMin: timeout.min, timeoutUsMax: timeout.max }),
   ({ timeoutUsMin, timeoutUsMax, ...load }) => ({ ...load, timeout: { min: timeoutUsMin, max: timeoutUsMax } })
 )

@@ -1,7 +1,7 @@
 import { calmLink } from '../network/link-options.js'
 import { runScenario } from '../run/index.js'
 import type { RunResult } from '../run/index.js'
-import { lateMax } from '../scenario/index.js'
+import { lateMax, WORKLOADS } from '../scenario/index.js'
 import type { Scenario, Step } from '../scenario/scenario.js'
 
 export interface ShrinkOptions {
@@ -103,6 +103,9 @@ async function leaveOutSteps (current: () => Scenario, accept: (candidate: Scena
 
 /** Each function simplifies a scenario in one way, and returns undefined if there is nothing to simplify. */
 const simplifications: ReadonlyArray<(scenario: Scenario) => Scenario | undefined> = [
+  ...WORKLOADS.map((workload) => ({ store, ...scenario }: Scenario) =>
+    store === undefined || store.workloads.length < 2 || !store.workloads.includes(workload) ? undefined : { ...scenario, store: { ...store, workloads: store.workloads.filter((name) => name !== workload) } }),
+  ({ store, ...scenario }) => store === undefined || store.operationsPerSecond < 10 ? undefined : { ...scenario, store: { ...store, operationsPerSecond: Math.floor(store.operationsPerSecond / 2) } },
   (scenario) => Object.keys(scenario.clocks).length === 0 ? undefined : { ...scenario, clocks: {} },
   (scenario) => scenario.late.length === 0 ? undefined : { ...scenario, late: [] },
   (scenario) => Object.keys(scenario.slowness).length === 0 ? undefined : { ...scenario, slowness: {} },

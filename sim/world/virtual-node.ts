@@ -3,7 +3,7 @@ import type { Logger, Multiaddr, PeerId } from '../../src/base/index.js'
 import { metaRange } from '../../src/disk-format/index.js'
 import { claimDisk, loadBoot, NodeDriver, Shutdown, SHUTDOWN_CHECK_MS } from '../../src/node/index.js'
 import { defaultTuning, DiskError, EffectRunner } from '../../src/ports/index.js'
-import type { AnswerCallback, NodeOptions, NodeOrigin, NodeTuning } from '../../src/ports/index.js'
+import type { AnswerCallback, NodeOptions, NodeOrigin, NodeTuning, StoreApi } from '../../src/ports/index.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import type { VirtualDisk } from '../disk/virtual-disk.js'
 import type { EventQueue } from '../kernel/event-queue.js'
@@ -261,7 +261,26 @@ export class VirtualNode implements Machine {
     return true
   }
 
-  #answering (running: Process, answer: AnswerCallback): AnswerCallback {
+  /** Whether a process runs and takes requests of clients. */
+  get isOpen (): boolean {
+    return this.#process !== undefined && !this.#isClosed
+  }
+
+  /** The store as a client of the running process has it, or undefined if the node is not open. Each answer and each event is an effect. */
+  get clientStore (): StoreApi | undefined {
+    const running = this.#process
+    if (running === undefined || this.#isClosed) return undefined
+    const { store } = running.driver
+    return {
+      transact: (transaction, options, answer) => { store.transact(transaction, options, this.#answering(running, answer)) },
+      scan: (request, options, answer) => { store.scan(request, options, this.#answering(running, answer)) },
+      clear: (request, options, answer) => { store.clear(request, options, this.#answering(running, answer)) },
+      count: (database, options, answer) => { store.count(database, options, this.#answering(running, answer)) },
+      watch: (request, reader) => store.watch(request, { event: (event) => this.#process !== running || !running.budget.take() || reader.event(event) })
+    }
+  }
+
+  #answering<Answer> (running: Process, answer: (result: Answer) => void): (result: Answer) => void {
     return (result) => { if (this.#process === running && running.budget.take()) answer(result) }
   }
 }

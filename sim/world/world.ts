@@ -193,6 +193,19 @@ export class World {
     this.node(name).stop(() => { this.crash(name, 'nothing') })
   }
 
+  /** Installs the present version on a node that plays an older one (`VirtualNode.commandLevel`). A running node is stopped and started again. */
+  upgrade (name: string): void {
+    const node = this.node(name)
+    if (node.commandLevel === undefined) return
+    node.commandLevel = undefined
+    const restart = (): void => {
+      this.crash(name, 'nothing')
+      if (!node.hasDeparted) this.startIfStopped(name)
+    }
+    if (node.driver !== undefined) node.stop(restart)
+    else if (node.isUp) restart()
+  }
+
   /** Removes a machine and its disk permanently. */
   lose (name: string): void {
     const node = this.node(name)

@@ -1,5 +1,5 @@
 import fc from 'fast-check'
-import { EVENTS, lateMax } from '../../sim/scenario/index.js'
+import { EVENTS, lateMax, WORKLOADS } from '../../sim/scenario/index.js'
 import type { Action, Check, Scenario, Step, When } from '../../sim/scenario/index.js'
 
 const us = (max: number): fc.Arbitrary<number> => fc.oneof(fc.nat({ max }), fc.nat({ max: Math.floor(max / 1_000_000) }).map((s) => s * 1_000_000))
@@ -53,15 +53,16 @@ function actionOf (sizes: Sizes, hasIt: boolean): fc.Arbitrary<Action> {
   const channel = fc.constantFrom('cluster', 'membership', 'replication', 'kv')
   const end = fc.oneof(node, fc.constant('all'))
   const request = { key: anyText(1), through: node, timeoutUs: periodUs, answer: maybe(anyText(1)) }
-  const ofNode = <Name extends 'start' | 'stop' | 'wipe' | 'bridge' | 'star' | 'readdress'>(...names: Name[]): fc.Arbitrary<Action> => fc.record({ do: fc.constantFrom(...names), node }) as fc.Arbitrary<Action>
+  const ofNode = <Name extends 'start' | 'stop' | 'wipe' | 'bridge' | 'star' | 'readdress' | 'upgrade'>(...names: Name[]): fc.Arbitrary<Action> => fc.record({ do: fc.constantFrom(...names), node }) as fc.Arbitrary<Action>
   return fc.oneof<[fc.Arbitrary<Action>, ...Array<fc.Arbitrary<Action>>]>(
     fc.record({ do: fc.constant('crash'), node, loses, restartUs, effects: fc.nat({ max: 9 }) }),
     fc.record({ do: fc.constant('crash-all'), loses, restartUs }),
-    ofNode('start', 'stop', 'wipe', 'bridge', 'star', 'readdress'),
+    ofNode('start', 'stop', 'wipe', 'bridge', 'star', 'readdress', 'upgrade'),
     fc.record({ do: fc.constant('lose'), node, replacedUs: maybe(us(9_000_000)), declaredUs: maybe(us(9_000_000)) }),
     fc.constantFrom('start-all', 'ring', 'chain', 'heal').map((name) => ({ do: name })),
     fc.record({ do: fc.constant('pause'), node, forUs: periodUs }),
     fc.record({ do: fc.constant('slow'), node, factor: fc.integer({ min: 1, max: 100 }), forUs: periodUs }),
+    fc.record({ do: fc.constant('wall-clock'), node, aheadUs: us(1_000_000_000), behindUs: us(1_000_000_000) }),
     fc.record({ do: fc.constant('clock-jump'), node, byUs: periodUs }),
     fc.record({ do: fc.constant('clock-drift'), node, ppm: fc.integer({ min: -900_000, max: 9_000_000 }) }),
     fc.record({ do: fc.constant('cut'), groups }),
@@ -141,6 +142,8 @@ export const scenarios: fc.Arbitrary<Scenario> = sizesOf.chain((sizes) => {
     clients: maybe(fc.tuple(fc.record({
       operationsPerSecond: fc.nat({ max: 400 }), keys: fc.integer({ min: 1, max: 100 }), sets: fc.integer({ min: 1, max: 9 }), deletes: fc.nat({ max: 9 }), gets: fc.nat({ max: 9 }), retries: fc.nat({ max: 9 })
     }), range).map(([load, [timeoutUsMin, timeoutUsMax]]) => ({ ...load, timeoutUsMin, timeoutUsMax }))),
+    store: maybe(fc.tuple(fc.nat({ max: 400 }), fc.shuffledSubarray(WORKLOADS.filter((name) => name !== 'clears'), { minLength: 1 }), range)
+      .map(([operationsPerSecond, workloads, [timeoutUsMin, timeoutUsMax]]) => ({ operationsPerSecond, workloads, timeoutUsMin, timeoutUsMax }))),
     durationUs: fc.constant(sizes.durationUs),
     late: fc.subarray(names.slice(1), { maxLength: lateMax(sizes.nodes) }),
     joiners: fc.constant([]),

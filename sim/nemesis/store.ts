@@ -1,0 +1,56 @@
+import { Prng } from '../../src/base/index.js'
+import type { Scenario, Step, Workload } from '../scenario/index.js'
+import { drawScenario, movingScenario, scalingScenario } from './draw-scenario.js'
+import type { DrawOptions } from './draw-scenario.js'
+
+type Drawn = Omit<Step, 'id'>
+
+/** The workloads of each kind of seed. Scans and watches need others that change keys. */
+const WORKLOADS_BY_KIND: Readonly<Record<Workload, readonly Workload[]>> = {
+  transactions: ['transactions'],
+  expiry: ['expiry'],
+  clears: ['clears', 'expiry', 'scans', 'watches'],
+  scans: ['scans', 'expiry'],
+  watches: ['watches', 'expiry'],
+  counters: ['counters'],
+  locks: ['locks'],
+  upgrade: ['upgrade', 'expiry', 'counters']
+}
+
+/** How wrong a wall clock is set: from a little to a year. */
+const WALL_ERRORS_US = [300_000, 5_000_000, 3_600_000_000, 365 * 86_400_000_000]
+
+/**
+ * Clients use the store during the faults of the other generators, most often with splits and merges. A minority of the wall clocks jumps both ways.
+ * @param kind the one kind of workload. If undefined, the seed has all of them, except that only some have an upgrade or clear everything: before
+ * the upgrade nothing new works, and a clear hides what was lost before it.
+ */
+export function storeScenario (seed: string, options: DrawOptions, kind: Workload | undefined): Scenario {
+  const random = new Prng(`${seed}/store`)
+  const base = pick(random, [drawScenario, movingScenario, scalingScenario, scalingScenario])(seed, options)
+  const { durationUs } = base
+  const names = Array.from({ length: base.nodes }, (_, i) => `node${i + 1}`)
+  const mixed: Workload[] = ['transactions', 'expiry', 'scans', 'watches', 'counters', 'locks', ...pick<Workload[]>(random, [[], ['upgrade'], ['clears']])]
+  const workloads = kind === undefined ? mixed : WORKLOADS_BY_KIND[kind]
+  const upgradeUs = kind === 'upgrade' ? durationUs : Math.ceil(durationUs / 3)
+  const upgrades = workloads.includes('upgrade') ? names.map((node): Drawn => ({ when: { kind: 'at', atUs: random.below(upgradeUs) }, action: { do: 'upgrade', node } })) : []
+  const memberCountMin = base.nodes - base.steps.filter(({ action }) => action.do === 'leave').length
+  const wrong = random.shuffle([...names]).slice(0, random.chance(1, 4) ? 0 : Math.floor((memberCountMin - 1) / 2))
+  return {
+    ...base, name: `store ${seed}`, about: `${base.about} Clients use the store.`, clients: undefined,
+    store: { workloads, operationsPerSecond: options.operationsPerSecond ?? pick(random, [30, 60, 100]), timeoutUsMin: 200_000, timeoutUsMax: pick(random, [300_000, 1_000_000, 3_000_000]) },
+    steps: [...base.steps, ...upgrades, ...wrong.flatMap((node) => drawWallClock(random, node, durationUs))].map((step, i): Step => ({ ...step, id: i + 1 }))
+  }
+}
+
+function drawWallClock (random: Prng, node: string, durationUs: number): Drawn[] {
+  return Array.from({ length: random.between(1, 4) }, (): Drawn => {
+    const errorUs = pick(random, WALL_ERRORS_US)
+    const [aheadUs = 0, behindUs = 0] = pick(random, [[errorUs, 0], [errorUs, 0], [0, errorUs], [0, errorUs], [0, 0]])
+    return { when: { kind: 'at', atUs: random.below(durationUs) }, action: { do: 'wall-clock', node, aheadUs, behindUs } }
+  })
+}
+
+function pick<Item> (random: Prng, items: readonly Item[]): Item {
+  return items[random.below(items.length)] as Item
+}

@@ -1,0 +1,25 @@
+import type { Call, StoreClients } from '../clients.js'
+import type { Scan } from '../workloads/scans.js'
+import { isReadOnly } from '../../../protocols/kv/index.js'
+import type { Evidence } from './evidence.js'
+import { Floors } from './floors.js'
+import { checkRead } from './reads.js'
+import { checkCount, checkPage, checkScan } from './scans.js'
+import { checkPrefixCleared, checkWrites } from './writes.js'
+
+/** Checks all answers against the model, in the order of their times, because each raises the floor for later requests. */
+export function checkAnswers (given: Omit<Evidence, 'floors'>, clients: StoreClients, scans: readonly Scan[]): void {
+  const evidence: Evidence = { ...given, floors: new Floors() }
+  const checks: Array<{ readonly call: Call, readonly check: () => void }> = []
+  const add = <Some extends Call>(calls: readonly Some[], check: (evidence: Evidence, call: Some) => void): void => {
+    for (const call of calls) if (call.answer !== undefined) checks.push({ call, check: () => { check(evidence, call) } })
+  }
+  const placed = checkWrites(evidence, clients)
+  add([...placed.keys()], ({ floors }, call) => { for (const { bucket, step } of placed.get(call) ?? []) floors.raise(bucket, step, call.returnedUs) })
+  add(clients.transactions.filter(({ request }) => isReadOnly(request)), checkRead)
+  add(clients.pages, checkPage)
+  add(clients.counts, checkCount)
+  add(clients.clears, checkPrefixCleared)
+  for (const { check } of checks.sort((a, b) => a.call.returnedUs - b.call.returnedUs)) check()
+  for (const scan of scans) checkScan(evidence, scan)
+}

@@ -1,0 +1,26 @@
+/** Promises that are checked from the clients' answers alone, without the model. They would notice a mistake that the store and the model share. */
+import { nameOf, show, textOf } from '../text.js'
+import type { Counter } from '../workloads/counters.js'
+import type { Lock } from '../workloads/locks.js'
+
+/** The values that were read at the end of a run, by `nameOf`. */
+export type FinalValues = ReadonlyMap<string, string>
+
+export function counterProblem ({ database, key, raisedCount }: Counter, values: FinalValues): string | undefined {
+  const shown = values.get(nameOf(database, textOf(key))) ?? '0'
+  return shown === String(raisedCount) ? undefined : `${show(key)} in database ${database} was raised ${raisedCount} times, but shows ${shown}`
+}
+
+/** Tokens and writes are revisions of one bucket, so they show the order in which the locks were taken and the writes were applied. */
+export function fencingProblem ({ key, tokens, writes }: Lock): string | undefined {
+  for (const { token, revision } of writes) {
+    const newer = tokens.find((other) => other > token && other < revision)
+    if (newer !== undefined) return `the holder of token ${token} of ${show(key)} wrote at revision ${revision}, after token ${newer} was given out`
+  }
+  return undefined
+}
+
+export function upgradeProblem (kept: ReadonlyMap<string, string>, values: FinalValues): string | undefined {
+  const lost = [...kept].find(([key, value]) => values.get(nameOf(0, key)) !== value)
+  return lost === undefined ? undefined : `${show(lost[0])} was set to ${show(lost[1])}, but in the end it is ${show(values.get(nameOf(0, lost[0])))}`
+}

@@ -1,0 +1,68 @@
+/** Holds the logged time against the true time, which only the simulator knows (STORE.md, section 3). */
+import type { Scenario } from '../../scenario/index.js'
+import { describeCall } from '../clients.js'
+import type { StoreClients } from '../clients.js'
+import type { Model } from '../model/model.js'
+import { trueWallMs } from '../wall-time.js'
+import type { Evidence, Report } from './evidence.js'
+
+/** How much longer than its time to live a key may be seen, beyond the clocks' error: by reads, and by scans and watches. */
+export const READ_LATE_MS_MAX = 50
+export const SCAN_LATE_MS_MAX = 2000
+
+/** Rounding, and the changes of a clock that a node takes for noise. */
+const EXACT_ERROR_MS = 5
+/** A clock that is read over a link is off by up to half the longest round trip that counts, and agreeing clocks by 250 ms (`cluster-time.ts`). */
+const READING_ERROR_MS = 1000 + 250
+/** A node does not notice a jump of its monotonic clock up to this many ms. */
+const UNNOTICED_JUMP_MS = 250
+/** A drifting clock carries an estimate on for as long as the faults last, and at most this many µs more. */
+const RECONNECT_US = 20_000_000
+/** The workloads' keys end within seconds, or after a day. */
+const SOON_MS = 3_600_000
+
+/** How far a node's estimate may be from the true time, in ms, provided that most wall clocks are right. With exact clocks, it must be exact too. */
+function errorOf ({ nodes, clocks, steps, durationUs }: Scenario): number {
+  const actions = steps.map(({ action }) => action)
+  const ppm = Math.max(0, ...Object.values(clocks).map(({ driftPpm }) => Math.abs(driftPpm)), ...actions.map((action) => action.do === 'clock-drift' ? Math.abs(action.ppm) : 0))
+  const jumpsMs = actions.flatMap((action) => action.do === 'clock-jump' ? action.byUs / 1000 : [])
+  if (nodes <= 2 || (ppm === 0 && jumpsMs.length === 0 && !actions.some((action) => action.do === 'wall-clock'))) return EXACT_ERROR_MS
+  return READING_ERROR_MS + ppm * (durationUs + RECONNECT_US) / 1e9 + jumpsMs.filter((ms) => ms <= UNNOTICED_JUMP_MS).reduce((sum, ms) => sum + ms, 0)
+}
+
+export class TimeRules {
+  readonly errorMs: number
+  readonly #calmUs: number
+
+  /** @param calmUs from this virtual time on, every partition has a master and is not sealed */
+  constructor (scenario: Scenario, calmUs: number) {
+    this.errorMs = errorOf(scenario)
+    this.#calmUs = calmUs
+  }
+
+  /** A read has the master log the time, or fails. A scan does not, and without a master nothing expires, so it is only late in a calm cluster. */
+  readonly isOverdue: Evidence['isOverdue'] = (request, expiresAtMs, calledUs) => {
+    if (expiresAtMs === undefined || (request === 'scan' && expiresAtMs < trueWallMs(this.#calmUs))) return false
+    return trueWallMs(calledUs) > expiresAtMs + this.errorMs + (request === 'read' ? READ_LATE_MS_MAX : SCAN_LATE_MS_MAX)
+  }
+
+  isDueSoon (expiresAtMs: number | undefined): boolean {
+    return expiresAtMs !== undefined && expiresAtMs < trueWallMs(this.#calmUs) + SOON_MS
+  }
+
+  /** No key ends early: no log's time is ahead of the true time, and no time to live counts from before its call. */
+  check (model: Model, clients: StoreClients, report: Report): void {
+    const early = model.times.find(({ loggedUs, timeMs }) => timeMs > trueWallMs(loggedUs) + this.errorMs)
+    if (early !== undefined) report('expiry', early.loggedUs, `partition ${early.partition} logs a time that is ${early.timeMs - trueWallMs(early.loggedUs)} ms ahead, so its keys end early`)
+    for (const call of clients.transactions) {
+      const { request, answer, calledUs, returnedUs } = call
+      if (answer?.kind !== 'committed' || request.idempotencyKey !== undefined) continue
+      for (const [at, operation] of request.operations.entries()) {
+        const result = answer.results?.[at]
+        if ((operation.op !== 'set' && operation.op !== 'expire') || typeof operation.expiry !== 'object' || (result?.kind !== 'set' && result?.kind !== 'expiry')) continue
+        const dueMs = operation.expiry.ms + (operation.expiry.kind === 'after' ? trueWallMs(calledUs) : 0)
+        if ((result.expiresAtMs ?? 0) < dueMs - this.errorMs) report('expiry', returnedUs, `operation ${at} ends its key ${dueMs - (result.expiresAtMs ?? 0)} ms early: ${describeCall(call)}`)
+      }
+    }
+  }
+}

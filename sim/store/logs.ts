@@ -1,0 +1,53 @@
+import { SYSTEM_PARTITION } from '../../src/base/index.js'
+import { logRange, parseMetaKey, verifiedPayload } from '../../src/disk-format/index.js'
+import type { DiskOperation } from '../../src/ports/index.js'
+import { decodeCommandEntry } from '../../protocols/kv/index.js'
+import { decodeLogEntries } from '../../protocols/replication/index.js'
+import type { LogEntry } from '../../protocols/replication/index.js'
+
+export interface LoggedEntry extends LogEntry {
+  /** When the entry was first passed to a disk, in virtual µs. */
+  readonly loggedUs: number
+}
+
+/** Whether an entry has something that the version before transactions cannot read. */
+export function needsLevelTwo ({ kind, payload }: LogEntry): boolean {
+  if (kind !== 'commands') return false
+  const { origins, timeMs, removals } = decodeCommandEntry(payload)
+  return timeMs !== undefined || removals !== undefined || origins.some(({ commands }) => commands.some(({ write: { op } }) => op !== 'set' && op !== 'delete'))
+}
+
+const LOG_PREFIX = logRange(SYSTEM_PARTITION).from[0]
+
+/** Every entry that any node has written to a partition's log. The nodes drop the heads of their logs, so the entries are copied as they are written. */
+export class Logs {
+  readonly #entries = new Map<string, LoggedEntry>()
+  readonly #committedTerm: (partition: number, index: number) => number | undefined
+
+  /** @param committedTerm the term of the committed entry at an index, or undefined if none is known to be committed there */
+  constructor (committedTerm: (partition: number, index: number) => number | undefined) {
+    this.#committedTerm = committedTerm
+  }
+
+  /** Takes the entries of a batch that is passed to a disk. @returns those that are new */
+  submitted (atUs: number, operations: readonly DiskOperation[]): LoggedEntry[] {
+    const added: LoggedEntry[] = []
+    for (const operation of operations) {
+      const place = operation.kind === 'put' && operation.key[0] === LOG_PREFIX ? parseMetaKey(operation.key) : undefined
+      if (operation.kind !== 'put' || place?.kind !== 'log' || place.partition === SYSTEM_PARTITION) continue
+      for (const entry of decodeLogEntries(verifiedPayload(operation.key, operation.value))) {
+        const name = `${place.partition} ${entry.index} ${entry.term}`
+        if (this.#entries.has(name)) continue
+        const logged = { ...entry, loggedUs: atUs }
+        this.#entries.set(name, logged)
+        added.push(logged)
+      }
+    }
+    return added
+  }
+
+  /** The committed entry at an index, or undefined if there is none yet. */
+  committed (partition: number, index: number): LoggedEntry | undefined {
+    return this.#entries.get(`${partition} ${index} ${this.#committedTerm(partition, index)}`)
+  }
+}

@@ -1,0 +1,79 @@
+/** What the model keeps of one partition, apart from its keys. */
+import type { OriginCommands } from '../../../protocols/kv/index.js'
+
+/** A partition after one entry of its log. */
+export interface Position {
+  /** The model's last step in this partition so far. */
+  readonly step: number
+  readonly first: number
+  readonly last: number
+  readonly revision: number
+  readonly timeMs: number
+}
+
+/** Which commands of a node the partition still takes (`src/kv/DESIGN.md`, "At most once"). */
+type Door = Pick<OriginCommands, 'generation' | 'floor'>
+
+export class Partition implements Position {
+  readonly id: number
+  step = 0
+  first: number
+  last: number
+  revision = 0
+  timeMs = 0
+  /** The index of the last entry that was replayed, and when that entry or any before it was first passed to a disk, whichever is later. */
+  index = 0
+  loggedUs = 0
+  /** The epoch of the seal, while the partition is sealed. */
+  sealed: number | undefined
+  /** The newest epoch of the map that a split or a step of a merge has followed. */
+  mapEpoch = 0
+  readonly positions = new Map<number, Position>()
+  readonly #doors = new Map<string, Door>()
+
+  constructor (id: number, { first, last }: Pick<Position, 'first' | 'last'>) {
+    this.id = id
+    this.first = first
+    this.last = last
+    this.passed(0)
+  }
+
+  holds (bucket: number): boolean {
+    return bucket >= this.first && bucket <= this.last
+  }
+
+  /** The entry with this index has been replayed. */
+  passed (index: number): void {
+    const { step, first, last, revision, timeMs } = this
+    this.index = index
+    this.positions.set(index, { step, first, last, revision, timeMs })
+  }
+
+  /** @returns the lowest sequence number of this process that may still take effect here */
+  admit (peer: string, door: Door): number {
+    const known = this.#doors.get(peer) ?? door
+    if (door.generation < known.generation) return Infinity
+    const floor = door.generation > known.generation ? door.floor : Math.max(door.floor, known.floor)
+    this.#doors.set(peer, { generation: door.generation, floor })
+    return floor
+  }
+
+  /** The right half begins as if it had applied one entry. */
+  split (id: number, at: number): Partition {
+    const right = new Partition(id, { first: at, last: this.last })
+    this.last = at - 1
+    right.mapEpoch = this.mapEpoch
+    right.inherit(this)
+    right.passed(1)
+    return right
+  }
+
+  /** Goes on from the greater of the two partitions' counters, times and floors. */
+  inherit (other: Partition): void {
+    this.step = Math.max(this.step, other.step)
+    this.revision = Math.max(this.revision, other.revision)
+    this.timeMs = Math.max(this.timeMs, other.timeMs)
+    this.loggedUs = Math.max(this.loggedUs, other.loggedUs)
+    for (const [peer, door] of other.#doors) this.admit(peer, door)
+  }
+}

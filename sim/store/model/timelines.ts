@@ -1,0 +1,81 @@
+/** What the model remembers of the past: every version of every key. A step is the number of one thing that the model did, counted over all logs. */
+import { nameOf } from '../text.js'
+
+/** A key as it is stored. */
+export interface Item {
+  readonly value: string
+  readonly revision: number
+  readonly expiresAtMs: number | undefined
+  /** The logged time has reached `expiresAtMs`. The key is invisible, but stays on the disk and is counted until it is removed. */
+  readonly isEnded: boolean
+}
+
+/** One step of the model. The steps that concern one bucket are numbered in the order of the logs. */
+export interface Moment {
+  readonly step: number
+  /** When the step's log entry was first passed to a disk, in virtual µs. Nobody can have seen its effect before. */
+  readonly loggedUs: number
+}
+
+export interface Version extends Moment {
+  /** Undefined if the key is not stored. */
+  readonly item: Item | undefined
+}
+
+export const visible = (item: Item | undefined): Item | undefined => item?.isEnded === true ? undefined : item
+
+export class Timeline {
+  readonly database: number
+  readonly key: string
+  readonly bucket: number
+  readonly versions: Version[] = [{ step: 0, loggedUs: 0, item: undefined }]
+
+  constructor (database: number, key: string, bucket: number) {
+    this.database = database
+    this.key = key
+    this.bucket = bucket
+  }
+
+  get now (): Item | undefined {
+    return this.versions.at(-1)?.item
+  }
+
+  /** A step is atomic: if it changes a key several times, only the last change can be seen. */
+  put ({ step, loggedUs }: Moment, item: Item | undefined): void {
+    if (this.versions.at(-1)?.step === step) this.versions.pop()
+    this.versions.push({ step, loggedUs, item })
+  }
+
+  #indexAt (step: number): number {
+    return this.versions.findLastIndex((version) => version.step <= step)
+  }
+
+  /** The key after this step. */
+  at (step: number): Item | undefined {
+    return this.versions[this.#indexAt(step)]?.item
+  }
+
+  /** The version after `step`, and all later ones that were logged by `untilUs`. */
+  from (step: number, untilUs: number): Version[] {
+    return this.versions.slice(this.#indexAt(step)).filter((version) => version.step <= step || version.loggedUs <= untilUs)
+  }
+}
+
+export class Timelines {
+  readonly all: Timeline[] = []
+  readonly #byName = new Map<string, Timeline>()
+
+  find (database: number, key: string): Timeline | undefined {
+    return this.#byName.get(nameOf(database, key))
+  }
+
+  open (database: number, key: string, bucket: number): Timeline {
+    let timeline = this.find(database, key)
+    if (timeline === undefined) {
+      timeline = new Timeline(database, key, bucket)
+      this.#byName.set(nameOf(database, key), timeline)
+      this.all.push(timeline)
+    }
+    return timeline
+  }
+}

@@ -1,0 +1,212 @@
+import type { DiskOperation } from '../../src/ports/index.js'
+import type { Observer } from '../observe/index.js'
+import type { Scenario, StoreLoad, Workload } from '../scenario/index.js'
+import type { VirtualNode, World } from '../world/world.js'
+import { checkAnswers } from './checks/answers.js'
+import { DiskSamples } from './checks/disks.js'
+import type { Report } from './checks/evidence.js'
+import { counterProblem, fencingProblem, upgradeProblem } from './checks/promises.js'
+import type { FinalValues } from './checks/promises.js'
+import { TimeRules } from './checks/time.js'
+import { checkWatch } from './checks/watches.js'
+import { StoreClients } from './clients.js'
+import { Logs, needsLevelTwo } from './logs.js'
+import { Model } from './model/model.js'
+import { show } from './text.js'
+import { Totals } from './totals.js'
+import type { Stage } from './workloads/actor.js'
+import { runCounters } from './workloads/counters.js'
+import type { Counter } from './workloads/counters.js'
+import { Finale } from './workloads/finale.js'
+import { runLocks } from './workloads/locks.js'
+import type { Lock } from './workloads/locks.js'
+import { runScans } from './workloads/scans.js'
+import type { Scan } from './workloads/scans.js'
+import { runClears, runTransactions } from './workloads/transactions.js'
+import { runUpgrade } from './workloads/upgrade.js'
+import { runWatches } from './workloads/watches.js'
+import type { StoreWatcher } from './workloads/watches.js'
+
+export interface StoreContext {
+  readonly world: World
+  readonly seed: string
+  readonly scenario: Scenario
+  readonly load: StoreLoad
+  readonly observer: Observer
+  readonly violate: (invariant: string, atUs: number, text: string) => void
+}
+
+/** How often the disks are looked at during the faults, in µs of virtual time. */
+const SAMPLE_EVERY_US = 500_000
+/** How long a healed cluster may take to answer the clients' last requests, to remove ended keys, or to deliver all changes, in virtual ms. */
+const SETTLE_MS = 120_000
+/** Only so many violations of each promise are reported. */
+const VIOLATIONS_PER_PROMISE_MAX = 5
+
+/** The store's part of a run: starts the workloads, collects logs and disks, and checks everything at the end. */
+export class StoreRun {
+  readonly totals = new Totals()
+  readonly #context: StoreContext
+  readonly #stage: Stage
+  readonly #logs: Logs
+  readonly #model: Model
+  readonly #disks = new DiskSamples()
+  /** The nodes whose last process played the version before transactions. */
+  readonly #oldNodes = new Set<VirtualNode>()
+  readonly #violationCounts = new Map<string, number>()
+  readonly #scans: Scan[] = []
+  #watchers: StoreWatcher[] = []
+  #counters: readonly Counter[] = []
+  #locks: readonly Lock[] = []
+  #kept: ReadonlyMap<string, string> = new Map()
+
+  constructor (context: StoreContext) {
+    const { world, seed, scenario, load, observer } = context
+    this.#context = context
+    this.#stage = { world, seed, load, clients: new StoreClients(world, this.#broken), totals: this.totals, isClosing: false, busyCount: 0 }
+    this.#logs = new Logs((partition, index) => observer.committedTerm(partition, index))
+    this.#model = new Model(this.#logs, scenario.partitions, this.totals)
+    // A node that starts late is of the present version, because an older one could not join after the upgrade.
+    const isEarly = ({ name }: VirtualNode): boolean => !scenario.late.includes(name) && !scenario.joiners.includes(name)
+    if (this.#has('upgrade')) for (const node of [...world.nodes.values()].filter(isEarly)) node.commandLevel = 1
+  }
+
+  #has (...workloads: Workload[]): boolean {
+    return workloads.some((workload) => this.#context.load.workloads.includes(workload))
+  }
+
+  readonly #violate = (invariant: string, atUs: number, text: string): void => {
+    const count = this.#violationCounts.get(invariant) ?? 0
+    this.#violationCounts.set(invariant, count + 1)
+    if (count < VIOLATIONS_PER_PROMISE_MAX) this.#context.violate(invariant, atUs, text)
+  }
+
+  readonly #report: Report = this.#violate
+
+  readonly #broken = (text: string): void => { this.#violate('client-contract', this.#nowUs, text) }
+
+  get #nowUs (): number {
+    return this.#context.world.events.nowUs
+  }
+
+  /** Starts the workloads. To be called after the warm-up. */
+  start (): void {
+    const stage = this.#stage
+    if (this.#has('transactions', 'expiry')) runTransactions(stage)
+    if (this.#has('transactions', 'clears')) runClears(stage)
+    if (this.#has('scans')) runScans(stage, this.#scans)
+    if (this.#has('watches')) this.#watchers = runWatches(stage, this.#broken)
+    if (this.#has('counters')) this.#counters = runCounters(stage)
+    if (this.#has('locks')) this.#locks = runLocks(stage)
+    if (this.#has('upgrade')) this.#kept = runUpgrade(stage)
+    const sample = (): void => {
+      for (const node of stage.world.running()) this.#disks.take(node, this.#nowUs)
+      if (!stage.isClosing) stage.world.events.after(SAMPLE_EVERY_US, sample)
+    }
+    sample()
+  }
+
+  /** A process starts. */
+  started (name: string): void {
+    const node = this.#context.world.node(name)
+    if (node.commandLevel === 1) this.#oldNodes.add(node)
+    else this.#oldNodes.delete(node)
+    this.#disks.take(node, this.#nowUs)
+  }
+
+  /** A batch is passed to a disk. */
+  submitted (atUs: number, operations: readonly DiskOperation[]): void {
+    const entries = this.#logs.submitted(atUs, operations)
+    if (this.#oldNodes.size === 0) return
+    this.totals.add('upgrade: entries among mixed versions', this.#oldNodes.size < this.#context.world.nodes.size ? entries.length : 0)
+    const entry = entries.find(needsLevelTwo)
+    if (entry === undefined) return
+    const maps = this.#context.world.running().flatMap(({ driver }) => driver?.map() ?? [])
+    const member = [...this.#oldNodes].find(({ peer }) => maps.every(({ members }) => members.some((each) => each.peer === peer)))
+    if (member !== undefined) this.#report('upgrade', atUs, `entry ${entry.index} of a log needs level 2, which the member ${member.name} does not know`)
+  }
+
+  nodeEnded (node: VirtualNode): void {
+    this.#stage.clients.nodeEnded(node)
+    for (const watcher of this.#watchers) watcher.nodeEnded(node)
+  }
+
+  /** Lets the clients finish what they have begun. To be called when the faults have ended. */
+  async close (): Promise<void> {
+    const stage = this.#stage
+    stage.isClosing = true
+    if (!this.#context.scenario.expect.heals) return
+    const isIdle = (): boolean => stage.busyCount === 0 && stage.clients.waitingCount === 0
+    if (!await stage.world.until(isIdle, SETTLE_MS)) this.#violate('liveness', this.#nowUs, `${SETTLE_MS / 1000} s after healing, clients of the store still wait: ${stage.clients.lastFailure}`)
+  }
+
+  /** Checks the whole run. To be called last, when the cluster is calm. @param lost the nodes whose disks need not be up to date */
+  async verify (lost: ReadonlySet<string>): Promise<void> {
+    const { world, scenario } = this.#context
+    const stage = this.#stage
+    const time = new TimeRules(scenario, this.#nowUs)
+    const finale = new Finale(stage, this.#scans, (watcher) => { this.#watchers.push(watcher) }, this.#broken)
+    const isHealed = scenario.expect.heals && stage.busyCount === 0
+    const problem = isHealed ? await finale.run(this.#counters, this.#kept, time, SETTLE_MS) : undefined
+    if (problem !== undefined) this.#violate(problem.invariant, this.#nowUs, problem.text)
+    // The observer learns of commits from batches and reports, which may follow the answers.
+    await world.run(1000)
+    this.#model.advance()
+    if (isHealed && problem === undefined) this.#checkPromises(finale.values)
+    for (const lock of this.#locks) this.#reportAny('fencing', fencingProblem(lock))
+    const present = (): VirtualNode[] => world.running().filter(({ name }) => !lost.has(name))
+    if (isHealed) await this.#settles('expiry', () => this.#unremoved(time))
+    if (isHealed) await this.#settles('visible-state', () => this.#disks.leftover(present()))
+    await this.#checkWatches(isHealed)
+    for (const node of present()) this.#disks.take(node, this.#nowUs)
+    time.check(this.#model, stage.clients, this.#report)
+    checkAnswers({ model: this.#model, report: this.#report, totals: this.totals, isOverdue: time.isOverdue }, stage.clients, this.#scans)
+    this.#disks.check(this.#model, this.#report, this.totals)
+  }
+
+  #reportAny (promise: Parameters<Report>[0], problem: string | undefined): void {
+    if (problem !== undefined) this.#report(promise, this.#nowUs, problem)
+  }
+
+  #checkPromises (values: FinalValues): void {
+    const isCleared = (database: number): boolean => this.#model.clears.some((clear) => clear.database === 'all' || clear.database === database)
+    for (const counter of this.#counters.filter(({ database }) => !isCleared(database))) {
+      this.#reportAny('counter', counterProblem(counter, values))
+      this.totals.add('counters: increments', counter.raisedCount)
+    }
+    if (!this.#has('upgrade') || isCleared(0)) return
+    this.#reportAny('upgrade', upgradeProblem(this.#kept, values))
+    this.totals.add('upgrade: keys kept', this.#kept.size)
+  }
+
+  /** A key that is due by the true time, but still stored. */
+  #unremoved (time: TimeRules): string | undefined {
+    const timeline = this.#model.timelines.all.find(({ now }) => time.isDueSoon(now?.expiresAtMs))
+    return timeline === undefined ? undefined : `${show(timeline.key)} of database ${timeline.database} has not been removed: ${show(timeline.now)}`
+  }
+
+  async #checkWatches (isHealed: boolean): Promise<void> {
+    const check = (): Array<ReturnType<typeof checkWatch>> => this.#watchers.map((watcher) => checkWatch(this.#model, watcher))
+    let verdicts = check()
+    // A watcher may get a change before the observer knows that it is committed. So whatever is wrong has to stay wrong for a while.
+    for (let waitMs = 250; waitMs < SETTLE_MS && verdicts.some(({ problem, awaited }) => (problem !== undefined && waitMs === 250) || (isHealed && awaited !== undefined)); waitMs *= 2) {
+      await this.#context.world.run(waitMs)
+      this.#model.advance()
+      verdicts = check()
+    }
+    for (const { problem, awaited, changeCount, resetCount } of verdicts) {
+      if (problem !== undefined) this.#report('watch', problem.atUs, problem.text)
+      if (isHealed) this.#reportAny('watch', awaited)
+      this.totals.addAll({ 'watches: changes': changeCount, 'watches: resets': resetCount })
+    }
+  }
+
+  /** Waits until `problem` finds nothing, and reports what it still finds after `SETTLE_MS`. */
+  async #settles (promise: Parameters<Report>[0], problem: () => string | undefined): Promise<void> {
+    for (let waitedMs = 0; waitedMs < SETTLE_MS && problem() !== undefined; waitedMs += 500) {
+      await this.#context.world.run(500)
+      this.#model.advance()
+    }
+    this.#reportAny(promise, problem())
+  }
+}

@@ -1,0 +1,85 @@
+/** The last requests of a run, in a calm cluster: they read what must be there, and see keys end while nobody writes. */
+import type { Operation } from '../../../protocols/kv/index.js'
+import type { TimeRules } from '../checks/time.js'
+import { READ_LATE_MS_MAX, SCAN_LATE_MS_MAX } from '../checks/time.js'
+import type { TransactionCall } from '../clients.js'
+import { bytesOf, nameOf, textOf } from '../text.js'
+import { Actor } from './actor.js'
+import type { Stage } from './actor.js'
+import type { Counter } from './counters.js'
+import { readScan } from './scans.js'
+import type { Scan } from './scans.js'
+import { DATABASES } from './spaces.js'
+import { StoreWatcher } from './watches.js'
+
+/** No other workload uses this database. */
+const QUIET_DATABASE = 11
+const QUIET_TTL_MS = 200
+
+export class Finale extends Actor {
+  /** What the counters and the keys of the upgrade hold, by `nameOf`. */
+  readonly values = new Map<string, string>()
+  readonly #scans: Scan[]
+  readonly #watch: (watcher: StoreWatcher) => void
+  readonly #broken: (text: string) => void
+  #openCount = 0
+
+  /** The finale's scans are added to `scans`, and its watcher is passed to `watch`, so that they are checked like all others. */
+  constructor (stage: Stage, scans: Scan[], watch: (watcher: StoreWatcher) => void, broken: (text: string) => void) {
+    super(stage, 'finale')
+    this.#scans = scans
+    this.#watch = watch
+    this.#broken = broken
+  }
+
+  /** @returns what went wrong, apart from what the checks of the answers find later */
+  async run (counters: readonly Counter[], kept: ReadonlyMap<string, string>, time: TimeRules, limitMs: number): Promise<{ readonly invariant: string, readonly text: string } | undefined> {
+    const { world, load, clients } = this.stage
+    const isAnswered = async (): Promise<boolean> => await world.until(() => this.#openCount === 0, limitMs)
+    const stuck = (): { invariant: string, text: string } => ({ invariant: load.workloads.includes('upgrade') ? 'upgrade' : 'liveness', text: `a calm cluster does not answer: ${clients.lastFailure}` })
+    for (const { database, key } of [...counters, ...[...kept.keys()].map((name) => ({ database: 0, key: bytesOf(name) }))]) this.#read(database, key)
+    if (load.workloads.includes('scans')) for (const database of DATABASES) this.#scan(database)
+    this.#setQuietly('read')
+    if (!await isAnswered()) return stuck()
+    await world.run(QUIET_TTL_MS + READ_LATE_MS_MAX + 2 * time.errorMs + 1)
+    this.#read(QUIET_DATABASE, bytesOf('read'))
+    if (!await isAnswered()) return stuck()
+    if (!load.workloads.includes('scans') && !load.workloads.includes('watches')) return undefined
+    const watcher = load.workloads.includes('watches') ? new StoreWatcher(this.stage, 'quiet watcher', this.#broken, [{ database: QUIET_DATABASE, kind: 'key', key: bytesOf('scanned') }]) : undefined
+    if (watcher !== undefined) this.#watch(watcher)
+    watcher?.connect()
+    await world.until(() => watcher === undefined || watcher.hasPosition, limitMs)
+    this.#setQuietly('scanned')
+    if (!await isAnswered()) return stuck()
+    await world.run(QUIET_TTL_MS + SCAN_LATE_MS_MAX + 2 * time.errorMs + 1)
+    const isTold = watcher?.records.some((record) => record.kind === 'event' && record.event.kind === 'changes' && record.event.changes.some(({ kind }) => kind === 'expired'))
+    if (load.workloads.includes('scans')) this.#scan(QUIET_DATABASE)
+    if (!await isAnswered()) return stuck()
+    return isTold === false ? { invariant: 'expiry', text: `in a calm cluster, a watcher has not seen a key expire ${SCAN_LATE_MS_MAX} ms after its end` } : undefined
+  }
+
+  #ask (database: number, operation: Operation, over: (call: TransactionCall) => void): void {
+    this.#openCount++
+    const once = operation.op === 'get' ? {} : { idempotencyKey: bytesOf(this.unique()) }
+    this.insist({ database, checks: [], operations: [operation], onFailure: 'abort', ...once }, (call) => {
+      this.#openCount--
+      over(call)
+    })
+  }
+
+  #read (database: number, key: Buffer): void {
+    this.#ask(database, { op: 'get', key }, ({ answer }) => {
+      const result = answer?.kind === 'committed' ? answer.results?.[0] : undefined
+      if (result?.kind === 'value') this.values.set(nameOf(database, textOf(key)), textOf(result.value))
+    })
+  }
+
+  #setQuietly (key: string): void {
+    this.#ask(QUIET_DATABASE, { op: 'set', key: bytesOf(key), value: bytesOf('soon gone'), expiry: { kind: 'after', ms: QUIET_TTL_MS } }, () => {})
+  }
+
+  #scan (database: number): void {
+    this.#openCount++
+    this.#scans.push(readScan(this, { database, reverse: false, order: 'bytes', withValues: true, limit: 1000 }, 1, () => { this.#openCount-- }))
+  }
+}

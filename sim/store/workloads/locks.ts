@@ -1,0 +1,69 @@
+/** The workload `locks` (STORE.md, section 6): clients take a lock, write under it, renew and release it. Some pause for longer than it lasts. */
+import type { Revision } from '../../../src/base/index.js'
+import type { Operation, Transaction } from '../../../protocols/kv/index.js'
+import { bytesOf } from '../text.js'
+import { Actor } from './actor.js'
+import type { Stage } from './actor.js'
+
+/** What the clients of one lock were told. A token is the revision of the lock's key. */
+export interface Lock {
+  readonly database: number
+  readonly key: Buffer
+  /** The key that the lock protects. */
+  readonly guarded: Buffer
+  readonly tokens: number[]
+  readonly writes: Array<{ readonly token: number, readonly revision: number }>
+}
+
+const CLIENT_COUNT = 3
+/** The most requests under one token. */
+const STEP_COUNT_MAX = 5
+
+class Holder extends Actor {
+  /** Tries to take the lock, and works under it. */
+  take (lock: Lock, again: () => void): void {
+    const { database, key } = lock
+    const ttlMs = this.pick([50, 200, 600])
+    const operations: Operation[] = [{ op: 'set', key, value: bytesOf(this.unique()), expiry: { kind: 'after', ms: ttlMs } }]
+    this.transact({ database, checks: [{ kind: 'absent', key }], operations, onFailure: 'abort' }, ({ answer }) => {
+      if (answer?.kind !== 'committed') return again()
+      lock.tokens.push(answer.revision)
+      this.stage.totals.add('locks: taken')
+      this.#work(lock, { token: answer.revision, ttlMs, stepsLeft: this.random.between(1, STEP_COUNT_MAX) }, again)
+    })
+  }
+
+  #work (lock: Lock, held: { readonly token: Revision, readonly ttlMs: number, readonly stepsLeft: number }, again: () => void): void {
+    const { database, key, guarded } = lock
+    const { token, ttlMs, stepsLeft } = held
+    const { totals } = this.stage
+    const isPaused = this.random.chance(1, 5)
+    const step = stepsLeft === 0 ? 'release' : isPaused || this.random.chance(2, 3) ? 'write' : 'renew'
+    const operation: Operation = step === 'write'
+      ? { op: 'set', key: guarded, value: bytesOf(`${this.unique()} with token ${token}`) }
+      : step === 'renew' ? { op: 'expire', key, expiry: { kind: 'after', ms: ttlMs + stepsLeft } } : { op: 'delete', key }
+    const transaction: Transaction = { database, checks: [{ kind: 'revision', key, revision: token }], operations: [operation], onFailure: 'abort' }
+    this.after(isPaused ? 2000 * ttlMs : 5000, () => {
+      this.transact(transaction, ({ answer }) => {
+        if (answer?.kind === 'committed' && step === 'write') lock.writes.push({ token, revision: answer.revision })
+        if (answer?.kind === 'committed') totals.add(`locks: ${step}s`)
+        if (answer?.kind === 'conflict' && step === 'write') totals.add('locks: writes fenced off')
+        if (step === 'release' || answer?.kind === 'conflict') again()
+        else this.#work(lock, { ...held, stepsLeft: stepsLeft - 1 }, again)
+      })
+    })
+  }
+}
+
+export function runLocks (stage: Stage): readonly Lock[] {
+  const locks: Lock[] = [
+    { database: 0, key: bytesOf('{job}lock'), guarded: bytesOf('{job}data'), tokens: [], writes: [] },
+    { database: 9, key: bytesOf('lock'), guarded: bytesOf('data'), tokens: [], writes: [] }
+  ]
+  stage.totals.add('locks: writes fenced off', 0)
+  for (let client = 0; client < CLIENT_COUNT; client++) {
+    const holder = new Holder(stage, `holder${client}`)
+    holder.loop(1 / 10, (again) => { holder.take(holder.pick(locks), again) })
+  }
+  return locks
+}

@@ -1,0 +1,69 @@
+/** The workload `scans`: clients list ranges in small pages, each page through another node, while the other workloads change the keys. */
+import type { KeyBound, ScanRequest } from '../../../src/ports/index.js'
+import type { Operation } from '../../../protocols/kv/index.js'
+import type { ScanCall } from '../clients.js'
+import { bytesOf } from '../text.js'
+import { Actor } from './actor.js'
+import type { Stage } from './actor.js'
+import { LOOSE_KEYS, LOOSE_PREFIX, SPACES } from './spaces.js'
+
+/** One scan, from its first page on. */
+export interface Scan {
+  readonly request: ScanRequest
+  /** The calls that returned a page. */
+  readonly pages: ScanCall[]
+  /** Whether the last page has come. */
+  isComplete: boolean
+}
+
+/** Keys that are written once, and so stand throughout most scans: in every partition of database 0, and among the keys of each space. */
+const STANDING_PREFIX = 'standing/'
+const STANDING_COUNT = 32
+/** A scan that has more pages than this does not advance. */
+const PAGE_COUNT_MAX = 3000
+
+/** Reads a scan to its end, and repeats the pages that fail. Calls `over` then, or after `PAGE_COUNT_MAX` pages. */
+export function readScan (actor: Actor, request: ScanRequest, pauseUs: number, over: (scan: Scan) => void): Scan {
+  const { stage } = actor
+  const scan: Scan = { request, pages: [], isComplete: false }
+  const read = (cursor: string | undefined): void => {
+    actor.withNode((node) => {
+      stage.clients.scan(node, { ...request, cursor }, actor.options(), (call) => {
+        if (call.answer?.kind !== 'page') return actor.after(50_000, () => { read(cursor) })
+        const next = call.answer.cursor
+        scan.pages.push(call)
+        scan.isComplete = next === undefined
+        if (scan.isComplete || scan.pages.length >= PAGE_COUNT_MAX) over(scan)
+        else actor.after(stage.isClosing ? 1 : pauseUs, () => { read(next) })
+      })
+    })
+  }
+  read(undefined)
+  return scan
+}
+
+function drawScan (actor: Actor): ScanRequest {
+  const { random } = actor
+  const { database, prefix, keys } = random.chance(1, 2) ? { database: 0, prefix: actor.pick(['', '', LOOSE_PREFIX, STANDING_PREFIX, '\xff']), keys: LOOSE_KEYS } : actor.pick(SPACES)
+  const [low, high] = [actor.pick(keys), actor.pick(keys)].sort((a, b) => a.compare(b)) as [Buffer, Buffer]
+  const bound = (key: Buffer): KeyBound | undefined => random.chance(1, 5) ? { key, isIncluded: random.chance(1, 2) } : undefined
+  const order = random.chance(1, 4) ? 'any' : 'bytes'
+  return {
+    database, prefix: prefix === '' ? undefined : bytesOf(prefix), lower: bound(low), upper: bound(high), order, reverse: order === 'bytes' && random.chance(1, 3),
+    withValues: random.chance(1, 2), limit: actor.pick(keys === LOOSE_KEYS ? [3, 10, 25, 1000] : [1, 2, 5, 1000])
+  }
+}
+
+export function runScans (stage: Stage, scans: Scan[]): void {
+  const filler = new Actor(stage, 'standing')
+  const set = (key: string): Operation => ({ op: 'set', key: bytesOf(key), value: bytesOf(filler.unique()) })
+  const fill = (database: number, keys: readonly string[]): void => {
+    filler.after(200_000, () => { filler.transact({ database, checks: [], operations: keys.map(set), onFailure: 'abort' }, () => {}) })
+  }
+  for (let i = 0; i < STANDING_COUNT; i++) fill(0, [`${STANDING_PREFIX}${i}`])
+  for (const { database, prefix } of SPACES) fill(database, ['0', 'a\x00\x00', 'aa', 'c', '\xff\xff'].map((ending) => prefix + ending))
+  for (const name of ['scan1', 'scan2']) {
+    const actor = new Actor(stage, name)
+    actor.loop(1 / 15, (again) => { scans.push(readScan(actor, drawScan(actor), actor.pick([100, 20_000, 150_000]), again)) })
+  }
+}

@@ -1,0 +1,123 @@
+/** The workload `watches`: clients follow keys, prefixes and databases. They disconnect, fall behind, and resume through other nodes. */
+import type { WatchEvent, WatchHandle, WatchRequest, WatchTarget } from '../../../src/ports/index.js'
+import type { VirtualNode } from '../../world/world.js'
+import { NEVER_DESERVED } from '../clients.js'
+import { bytesOf, show } from '../text.js'
+import { Actor } from './actor.js'
+import type { Stage } from './actor.js'
+import { LOOSE_KEYS, LOOSE_PREFIX, SPACES } from './spaces.js'
+
+/** What a watcher has done or received. */
+export type WatchRecord = { readonly atUs: number, readonly through: string } & (
+  /** `after` is the index of the record whose position the watch continues from. */
+  | { readonly kind: 'opened', readonly after: number | 'now' | 'start' }
+  | { readonly kind: 'event', readonly event: WatchEvent }
+)
+
+/** The request of a watcher, and the records of all its connections. */
+export interface WatchStory {
+  readonly name: string
+  readonly request: WatchRequest
+  readonly records: readonly WatchRecord[]
+}
+
+interface Connection {
+  readonly node: VirtualNode
+  handle: WatchHandle | undefined
+  isPaused: boolean
+}
+
+const WATCHER_COUNT = 3
+
+/** One client that watches the same targets during the whole run. */
+export class StoreWatcher extends Actor implements WatchStory {
+  readonly request: WatchRequest
+  readonly records: WatchRecord[] = []
+  /** The positions that it has received, each with the index of its record. */
+  readonly #positions: Array<{ readonly position: string, readonly at: number | 'start' }> = []
+  readonly #broken: (text: string) => void
+  #connection: Connection | undefined
+
+  constructor (stage: Stage, name: string, broken: (text: string) => void, targets?: readonly WatchTarget[]) {
+    super(stage, name)
+    const { random } = this
+    this.#broken = broken
+    this.request = {
+      targets: targets ?? Array.from({ length: this.pick([1, 1, 2, 4]) }, () => this.#target()),
+      since: random.chance(1, 3) ? 'start' : undefined, withPrevious: random.chance(1, 2), latestOnly: targets === undefined && random.chance(1, 6)
+    }
+  }
+
+  get hasPosition (): boolean {
+    return this.#positions.some(({ at }) => at !== 'start')
+  }
+
+  #target (): WatchTarget {
+    const { database, prefix, keys } = this.pick(SPACES)
+    switch (this.random.below(6)) {
+      case 0: return { database, kind: 'key', key: this.pick(keys) }
+      case 1: return { database: 0, kind: 'key', key: this.pick(LOOSE_KEYS) }
+      case 2: return { database: 0, kind: 'prefix', key: bytesOf(this.pick(['', '', LOOSE_PREFIX])) }
+      default: return { database, kind: 'prefix', key: bytesOf(prefix + this.pick(['', '', 'a'])) }
+    }
+  }
+
+  connect (avoided?: string): void {
+    this.withNode((node) => {
+      const { world, totals } = this.stage
+      // Now and then it has lost its newest positions, as a client does that restarts from a saved one.
+      if (!this.stage.isClosing && this.random.chance(1, 6)) this.#positions.splice(Math.max(1, this.#positions.length - this.random.below(20)))
+      const last = this.#positions.at(-1)
+      const connection: Connection = { node, handle: undefined, isPaused: false }
+      this.#connection = connection
+      this.records.push({ kind: 'opened', after: last?.at ?? (this.request.since === undefined ? 'now' : 'start'), atUs: world.events.nowUs, through: node.name })
+      if (last !== undefined) totals.add('watches: resumes')
+      connection.handle = node.clientStore?.watch({ ...this.request, since: last?.position ?? this.request.since }, { event: (event) => this.#event(connection, event) })
+      this.after(this.pick([200_000, 1_000_000, 4_000_000]), () => { if (!this.stage.isClosing) this.#disconnect(connection) })
+    }, avoided)
+  }
+
+  #event (connection: Connection, event: WatchEvent): boolean {
+    const { world, totals } = this.stage
+    const isUnwanted = connection !== this.#connection || (event.kind === 'ended' ? NEVER_DESERVED.has(event.detail.code) : connection.isPaused)
+    if (isUnwanted) this.#broken(`${this.name} got ${show(event)} through ${connection.node.name}${connection.isPaused ? ' while it could take nothing' : ''}`)
+    if (event.kind === 'reset') this.#positions.splice(0, Infinity, { position: 'start', at: 'start' })
+    if ('position' in event && event.position !== undefined && event.position !== 'start') this.#positions.push({ position: event.position, at: this.records.length })
+    this.records.push({ kind: 'event', event, atUs: world.events.nowUs, through: connection.node.name })
+    if (event.kind === 'ended') {
+      totals.add('watches: ended by the node')
+      this.#lost(connection)
+      return true
+    }
+    if (this.stage.isClosing || !this.random.chance(1, 30)) return true
+    connection.isPaused = true
+    this.after(this.pick([1000, 300_000]), () => {
+      connection.isPaused = false
+      if (connection === this.#connection) connection.handle?.resume()
+    })
+    return false
+  }
+
+  #disconnect (connection: Connection): void {
+    if (connection !== this.#connection) return
+    connection.handle?.cancel()
+    this.#lost(connection)
+  }
+
+  #lost ({ node }: Connection): void {
+    this.#connection = undefined
+    this.after(this.pick([5000, 50_000, 500_000]), () => { this.connect(node.name) })
+  }
+
+  nodeEnded (node: VirtualNode): void {
+    if (this.#connection?.node === node) this.#lost(this.#connection)
+  }
+}
+
+export function runWatches (stage: Stage, broken: (text: string) => void): StoreWatcher[] {
+  return Array.from({ length: WATCHER_COUNT }, (_, i) => {
+    const watcher = new StoreWatcher(stage, `watcher${i + 1}`, broken)
+    watcher.after(500_000, () => { watcher.connect() })
+    return watcher
+  })
+}
