@@ -52,9 +52,10 @@ export class NodeProcess {
   /**
    * Starts the process. Its drain time is 0 unless `environment` overrides it: there is no load balancer to wait for when it stops.
    * @param prefix a command that runs the process elsewhere, such as in a network namespace
+   * @param main the program, if it is not this checkout's
    */
-  constructor (args: readonly string[], environment: Readonly<Record<string, string>> = {}, cwd?: string, prefix: readonly string[] = []) {
-    const [command = process.execPath, ...words] = [...prefix, process.execPath, MAIN, ...args]
+  constructor (args: readonly string[], environment: Readonly<Record<string, string>> = {}, cwd?: string, prefix: readonly string[] = [], main = MAIN) {
+    const [command = process.execPath, ...words] = [...prefix, process.execPath, main, ...args]
     this.child = spawn(command, words, {
       env: { PATH: process.env['PATH'] ?? '', GOKEYDB_NETWORK_DRAIN: '0', ...environment }, stdio: ['ignore', 'pipe', 'pipe'], ...(cwd === undefined ? {} : { cwd })
     })

@@ -1,0 +1,157 @@
+/**
+ * `npm run test:upgrade [-- CHECKOUT]`: a rolling restart of three real processes, from the version before levels (`oldMain`) to this one, while
+ * clients set, get and delete through all nodes.
+ */
+import { deepStrictEqual, match, ok, strictEqual } from 'node:assert/strict'
+import { join } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import type { StatusReport } from '../../src/ports/index.js'
+import { ask, eventually, freePorts, getKey, json, MAIN, NodeProcess, setKey, temporaryDirectory } from '../process/processes.js'
+import type { HttpAnswer } from '../process/processes.js'
+import { oldMain } from './old-build.js'
+
+const CLIENT_COUNT = 3
+const KEYS_PER_CLIENT = 20
+/** How long the cluster is left alone where the level must not rise, in ms. The coordinator checks twice a second. */
+const WATCH_MS = 3000
+
+const OLD = oldMain(process.argv[2])
+const NAMES = ['a', 'b', 'c', 'late'] as const
+type Name = typeof NAMES[number]
+const MEMBERS = NAMES.slice(0, 3)
+const directory = temporaryDirectory()
+const firstPort = await freePorts(2 * NAMES.length)
+const nodes = new Map<Name, NodeProcess>()
+
+const at = (name: Name): string => `http://127.0.0.1:${firstPort + NAMES.indexOf(name)}`
+const addressOf = (name: Name): string => `/ip4/127.0.0.1/tcp/${firstPort + NAMES.length + NAMES.indexOf(name)}`
+const statusOf = async (name: Name): Promise<StatusReport> => await json(at(name), '/status') as StatusReport
+const newOperation = (name: Name): Promise<HttpAnswer> => setKey(at(name), 'expires', 'soon', '?ttl=600')
+
+function start (name: Name, main: string): NodeProcess {
+  const flags = ['--name', name, '--data', join(directory, name), '--port', new URL(at(name)).port, '--listen', addressOf(name)]
+  const node = new NodeProcess([...flags, ...name === 'a' ? ['--partitions', '4'] : ['--join', addressOf('a')]], {}, undefined, [], main)
+  nodes.set(name, node)
+  return node
+}
+
+async function stop (name: Name): Promise<void> {
+  const node = nodes.get(name)
+  node?.signal('SIGTERM')
+  deepStrictEqual(await node?.exited, { code: 0, signal: null }, node?.err)
+  ok(!/cannot be decoded|skipped/.test(node?.err ?? ''), node?.err)
+}
+
+const mayLoseOne = (): Promise<void> => eventually('one node may be lost', async () => (await Promise.all(MEMBERS.map(statusOf))).every(({ ready, failureTolerance }) => ready && failureTolerance === 1), 120_000, 200)
+
+async function restart (name: Name, main: string): Promise<void> {
+  await stop(name)
+  await start(name, main).ready()
+  await mayLoseOne()
+}
+
+/** Changes its own keys, and reads each change through another node. It tries the next node if one fails, as `docs/upgrade.md` asks. */
+class Client {
+  readonly values = new Map<string, string | undefined>()
+  answerCount = 0
+  isStopped = false
+  #turn = 0
+
+  async run (prefix: string): Promise<void> {
+    for (let step = 0; !this.isStopped; step++) {
+      const key = `${prefix} ${step % KEYS_PER_CLIENT}`
+      const value = step % 3 === 2 ? undefined : `value ${step}`
+      await this.#ask((http) => value === undefined ? ask(http, 'DELETE', `/delete?key=${encodeURIComponent(key)}`) : setKey(http, key, value))
+      this.values.set(key, value)
+      checkValue(await this.#ask((http) => getKey(http, key)), key, value)
+      await delay(10)
+    }
+  }
+
+  /** Fails unless one node of a single round answers. A second round allows for a connection that its node had just closed. */
+  async #ask (send: (http: string) => Promise<HttpAnswer>): Promise<HttpAnswer> {
+    const failures: string[] = []
+    while (failures.length < 2 * MEMBERS.length) {
+      const answer = await send(at(MEMBERS[this.#turn++ % MEMBERS.length] ?? 'a')).catch((error: unknown) => ({ status: 0, body: String(error), headers: {} }))
+      if (answer.status === 200 || answer.status === 404) {
+        this.answerCount++
+        return answer
+      }
+      failures.push(`${answer.status} ${answer.body}`)
+    }
+    throw new Error(`no node answered: ${failures.join('; ')}`)
+  }
+}
+
+function checkValue ({ status, body }: HttpAnswer, key: string, value: string | undefined): void {
+  deepStrictEqual({ key, value: status === 404 ? undefined : body }, { key, value })
+}
+
+/** Checks that the upgraded nodes refuse a new operation, and name the nodes that are not upgraded. */
+async function isRefused (upgraded: readonly Name[], old: string): Promise<void> {
+  await delay(WATCH_MS)
+  for (const name of upgraded) {
+    const { status, body } = await newOperation(name)
+    strictEqual(status, 501, body)
+    match(body, new RegExp(`${old} runs? an older version`))
+    strictEqual((await getKey(at(name), 'expires')).status, 404)
+    const members = new NodeProcess(['members', at(name)])
+    await members.exited
+    match(members.out, new RegExp(`at level 1.*${old} runs? an older version`))
+  }
+}
+
+const clients = Array.from({ length: CLIENT_COUNT }, () => new Client())
+let running: Array<Promise<void>> = []
+
+const steps: Readonly<Record<string, () => Promise<void>>> = {
+  'three nodes of the old version form a cluster': async () => {
+    for (const name of MEMBERS) await start(name, OLD).ready()
+    await mayLoseOne()
+    running = clients.map((client, index) => client.run(`client ${index}`)) // a client that fails ends the process
+  },
+  'with one node upgraded, new operations are refused': async () => {
+    await restart('b', MAIN)
+    await isRefused(['b'], 'a, c')
+  },
+  'that node can go back': () => restart('b', OLD),
+  'with two nodes upgraded, they are still refused': async () => {
+    for (const name of ['a', 'b'] as const) await restart(name, MAIN)
+    await isRefused(['a', 'b'], 'c')
+  },
+  'with all nodes upgraded, they are accepted': async () => {
+    await restart('c', MAIN)
+    await eventually('the level has risen', async () => (await Promise.all(MEMBERS.map(statusOf))).every(({ level }) => level.cluster === 2), 20_000)
+    for (const name of MEMBERS) strictEqual((await newOperation(name)).status, 200)
+  },
+  'the old version does not start on an upgraded node': async () => {
+    await stop('c')
+    const old = start('c', OLD)
+    ok((await old.exited).code !== 0)
+    match(old.err, /another version of the program wrote this database/)
+    await start('c', MAIN).ready()
+  },
+  'the old version cannot join, and is told why': async () => {
+    const old = start('late', OLD)
+    await eventually('it logs the refusal', () => old.err.includes('upgrade late'))
+    await delay(WATCH_MS)
+    const { ready, clusterId, reasons } = await statusOf('late')
+    deepStrictEqual([ready, clusterId ?? undefined], [false, undefined])
+    match(reasons.join(), /upgrade late|protocol version 1, not 2/)
+    await stop('late')
+    await start('late', MAIN).ready()
+  },
+  'every node has every acknowledged change': async () => {
+    for (const client of clients) client.isStopped = true
+    await Promise.all(running)
+    for (const name of NAMES) for (const [key, value] of clients.flatMap(({ values }) => [...values])) checkValue(await getKey(at(name), key), key, value)
+    for (const name of NAMES) await stop(name)
+  }
+}
+
+for (const [name, step] of Object.entries(steps)) {
+  await step()
+  console.log(`ok   ${name} (${clients.reduce((sum, { answerCount }) => sum + answerCount, 0)} answers so far)`)
+}
+console.log(`${Object.keys(steps).length} passed, 0 failed`)
+process.exit(0)
