@@ -112,7 +112,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     const changing = { replicas: this, buckets, retired: this.retired, commit, log }
     this.#splitAndMerge = new SplitAndMerge(changing)
     this.recoveredGroups = new RecoveredGroups({ ...changing, owner })
-    this.#machineParts = { commit, disk, sides, overlay, log, results: owner, neighbours: this.#splitAndMerge }
+    this.#machineParts = { commit, disk, sides, overlay, results: owner, neighbours: this.#splitAndMerge }
   }
 
   touched (replica: ScheduledReplica): void {
@@ -341,8 +341,8 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
    * without a state and waits for a snapshot.
    */
   #openSystem (map: ClusterMap, boot: PartitionBoot, nowMs: number): { readonly replica: Replica, readonly machine: MapMachine } {
-    const { commit, log } = this.#parts
-    const machine = new MapMachine(commit, log, boot.map ?? map, boot.group.appliedIndex, this.#owner)
+    const { commit } = this.#parts
+    const machine = new MapMachine(commit, boot.map ?? map, boot.group.appliedIndex, this.#owner)
     const isNew = boot.map === undefined && !boot.group.installing && boot.failure === undefined
     const isStateless = isNew && map.epoch !== FOUNDING_EPOCH
     const { logStart } = emptyPartition.group

@@ -4,19 +4,17 @@ import { DamagedReplica, ReplicationGroup } from '../../replication/index.js'
 import type { ConfigurationChange, Fitness, GroupBoot, GroupEffects, GroupOptions, GroupView, WakeUp } from '../../replication/index.js'
 import type { EntryKind, HardState, LogEntry, ReplicationMessage } from '../../../protocols/replication/index.js'
 import type { SnapshotHeader } from '../../../protocols/snapshot/index.js'
-import { DiskError } from '../../ports/index.js'
-import type { DiskRoom } from '../../ports/index.js'
+import { DiskError, type DiskRoom } from '../../ports/index.js'
 import type { SnapshotProgress } from './log-pace.js'
 import { LogRetention } from './log-retention.js'
 import type { LogRecords } from '../persistence/log-records.js'
 import type { AppliedPosition, Machine } from '../state-machines/machine.js'
+import { UndecodableEntry } from '../state-machines/undecodable-entry.js'
 import { canBeRefilled, Refills, REREAD_EVERY_MS } from './refills.js'
 import type { ReplicaListener } from './replica-listener.js'
 import type { ReplicaParts } from './replica-parts.js'
+import { ReplicaWarnings } from './replica-warnings.js'
 import { UnstoredState } from './unstored-state.js'
-
-/** Milliseconds between two log messages about the same kind of problem with one replica. */
-const WARN_EVERY_MS = 60_000
 
 /**
  * One replica of one partition: its Raft group, its state machine, and its records on disk. `ReplicationGroup` does no I/O. It returns effects:
@@ -45,8 +43,7 @@ export class Replica {
   #rereadAtMs = Infinity
   /** While this replica is stuck before a split or merge that it cannot carry out: the index of the last applied entry. Normally undefined. */
   #heldIndex: LogIndex | undefined
-  #warnAtMs = -Infinity
-  #anomalyAtMs = -Infinity
+  readonly #warnings: ReplicaWarnings
   /** Effects that have been through `#persistAndSend`, but whose committed entries are not applied yet. */
   #unapplied: GroupEffects | undefined
   readonly #unstored: UnstoredState
@@ -60,6 +57,7 @@ export class Replica {
     this.machine = machine
     this.#parts = parts
     this.#listener = listener
+    this.#warnings = new ReplicaWarnings(parts.log, options.partition)
     this.#records = records
     this.#retention = new LogRetention(parts.budget, records)
     this.#unstored = new UnstoredState(options.partition, storeDelayMs)
@@ -338,9 +336,17 @@ export class Replica {
     try {
       work()
     } catch (error) {
-      if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error
-      this.#failState(error.message)
+      if (error instanceof UndecodableEntry) this.#stopBefore(error)
+      else if (error instanceof DiskError || error instanceof DecodeError) this.#failState(error.message)
+      else throw error
     }
+  }
+
+  /** Keeps the log, and the state up to the entry before. A process that can decode the entry continues from there. */
+  #stopBefore ({ message: reason }: UndecodableEntry): void {
+    this.#parts.log.error('a replica has stopped at a log entry that it cannot decode', { partition: this.partition, reason })
+    this.store()
+    this.stop(reason)
   }
 
   #persistAndSend (effects: GroupEffects): void {
@@ -373,15 +379,11 @@ export class Replica {
     }
     for (const id of effects.readsRefused) this.#listener.readRefused(id)
     for (const to of effects.snapshotsWanted) this.#parts.owner.snapshotWanted(this.partition, to)
-    const reason = effects.anomalies.at(0)
-    if (reason === undefined || this.#nowMs < this.#anomalyAtMs) return
-    this.#anomalyAtMs = this.#nowMs + WARN_EVERY_MS // such a message may come with each heartbeat, e.g. from a master whose disk was rolled back
-    this.#parts.log.warn('ignored a message that no correct peer sends', { partition: this.partition, reason })
+    this.#warnings.anomaly(effects.anomalies.at(0), this.#nowMs)
   }
 
   #apply (committed: readonly LogEntry[]): void {
-    const last = committed.at(-1)
-    if (last === undefined) return
+    if (committed.length === 0) return
     for (const entry of committed) {
       if (this.#failure !== undefined) return // applying the previous entry has ended this replica
       if (!this.machine.apply(entry)) {
@@ -407,6 +409,7 @@ export class Replica {
 
   /** Puts the state into the next disk batch, even if no entry was applied since the last time. */
   storeAll (): void {
+    if (this.#failure !== undefined) return // the group's applied index may be ahead of the state
     const { appliedIndex: index } = this.#group
     this.#unstored.forget()
     this.#storeState({ index, term: this.#group.termAt(index) ?? toTerm(0) })
@@ -425,10 +428,7 @@ export class Replica {
   /** A value is unreadable. This replica waits for a snapshot if another replica can be the master. Otherwise requests for the value fail. */
   readFailed (reason: string): void {
     if (canBeRefilled(this.#group)) this.#failState(reason)
-    else if (this.#nowMs >= this.#warnAtMs) {
-      this.#warnAtMs = this.#nowMs + WARN_EVERY_MS
-      this.#parts.log.error('a value cannot be read, and no other replica could be the master: requests for it fail', { partition: this.partition, reason })
-    }
+    else this.#warnings.unreadableValue(reason, this.#nowMs)
   }
 
   /**

@@ -1,5 +1,5 @@
 import { assert, DecodeError, emptySlice, toBucket, toLogIndex, toRevision, unreachable } from '../../base/index.js'
-import type { Bucket, BucketRange, Epoch, Generation, Logger, LogIndex, PartitionId, PeerId, Revision, Slice } from '../../base/index.js'
+import type { Bucket, BucketRange, Epoch, Generation, LogIndex, PartitionId, PeerId, Revision, Slice } from '../../base/index.js'
 import { decodeSession, encodeSession, hasEnded, idempotencyRecordKey, isValueRecord, KvState, placeOf, RECORD_OVERHEAD_BYTES, recordText } from '../../kv/index.js'
 import type { AppliedCommand, Counts, Evaluation, ValueOverlay, Session, StoredValue, UnflushedWrite } from '../../kv/index.js'
 import {
@@ -14,6 +14,7 @@ import type { BucketSides } from '../persistence/bucket-sides.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import type { ChangeListener } from './change-listener.js'
 import type { AppliedPosition, Machine } from './machine.js'
+import { decodeEntry } from './undecodable-entry.js'
 import type { DiskReader } from '../../ports/index.js'
 
 /**
@@ -62,7 +63,6 @@ export interface KvMachineParts {
   readonly sides: Pick<BucketSides, 'dataKey'>
   readonly disk: DiskReader
   readonly overlay: ValueOverlay
-  readonly log: Logger
   readonly results: ResultListener
   readonly neighbours: Neighbours
 }
@@ -224,30 +224,11 @@ export class KvMachine implements Machine {
 
   apply (entry: LogEntry): boolean {
     switch (entry.kind) {
-      case 'commands': {
-        const commands = this.#decoded(entry, decodeCommandEntry)
-        if (commands !== undefined) this.#applyCommands(commands)
+      case 'commands':
+        this.#applyCommands(decodeEntry(entry, decodeCommandEntry))
         return true
-      }
-      case 'slice': {
-        const command = this.#decoded(entry, decodeSliceCommand)
-        return command === undefined || this.#reslice(command, entry)
-      }
+      case 'slice': return this.#reslice(decodeEntry(entry, decodeSliceCommand), entry)
       default: return true
-    }
-  }
-
-  /**
-   * Decodes an entry, or returns undefined if it is malformed. A malformed entry is skipped so that it does not stop the group. All replicas skip it,
-   * because they read the same bytes.
-   */
-  #decoded<Decoded> (entry: LogEntry, decode: (payload: Uint8Array) => Decoded): Decoded | undefined {
-    try {
-      return decode(entry.payload)
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error
-      this.#parts.log.error('skipped a log entry that cannot be decoded', { partition: this.partition, index: entry.index, reason: error.message })
-      return undefined
     }
   }
 

@@ -27,9 +27,10 @@ export interface Machine {
   /** Changes whenever the partition's buckets change, or the partition is sealed (closed to requests before a merge) or unsealed. */
   readonly sliceVersion: number
   /**
-   * Applies one committed entry. Every replica must come to the same result, even for a malformed entry.
+   * Applies one committed entry. Every replica must come to the same result.
    * @returns false if the entry cannot be carried out on this node, usually because the node lacks the data. The replica then has to get a snapshot
    * instead
+   * @throws {UndecodableEntry} before anything is changed
    */
   apply (entry: LogEntry): boolean
   /**

@@ -1,12 +1,13 @@
 import { DecodeError, SYSTEM_PARTITION, toRevision } from '../../base/index.js'
-import type { Logger, LogIndex, PartitionId, Revision } from '../../base/index.js'
+import type { LogIndex, PartitionId, Revision } from '../../base/index.js'
 import { applyMapCommand } from '../../cluster-map/index.js'
 import { encodeReplicaState, replicaStateKey, systemMapKey, verifiedPayload, withChecksum } from '../../disk-format/index.js'
 import { decodeClusterMap, decodeMapEntry, encodeClusterMap } from '../../../protocols/cluster/index.js'
-import type { ClusterMap, MapCommand, MapEntry } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, MapCommand } from '../../../protocols/cluster/index.js'
 import type { LogEntry } from '../../../protocols/replication/index.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import type { AppliedPosition, Machine } from './machine.js'
+import { decodeEntry } from './undecodable-entry.js'
 
 export interface MapListener {
   /**
@@ -25,7 +26,6 @@ export class MapMachine implements Machine {
   readonly keyCount = 0
   readonly storedBytes = 0
   readonly #commit: GroupCommit
-  readonly #log: Logger
   readonly #listener: MapListener
   #map: ClusterMap
   /** The index of the last log entry that has been applied to `#map`. */
@@ -33,9 +33,8 @@ export class MapMachine implements Machine {
   #installed: ClusterMap | undefined
   #isStoreDue = false
 
-  constructor (commit: GroupCommit, log: Logger, map: ClusterMap, appliedIndex: LogIndex, listener: MapListener) {
+  constructor (commit: GroupCommit, map: ClusterMap, appliedIndex: LogIndex, listener: MapListener) {
     this.#commit = commit
-    this.#log = log
     this.#map = map
     this.#appliedIndex = appliedIndex
     this.#listener = listener
@@ -66,15 +65,7 @@ export class MapMachine implements Machine {
 
   apply (entry: LogEntry): boolean {
     if (entry.kind !== 'map') return true
-    let decoded: MapEntry
-    try {
-      decoded = decodeMapEntry(entry.payload)
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error
-      this.#log.error('skipped a change of the cluster map that cannot be decoded', { index: entry.index, reason: error.message })
-      return true
-    }
-    const { command, requests } = decoded
+    const { command, requests } = decodeEntry(entry, decodeMapEntry)
     const { map, outcome } = applyMapCommand(this.#map, command)
     this.#map = requests === undefined ? map : { ...map, requests }
     if (outcome === 'changed') this.#listener.mapApplied(this.#map, command)
