@@ -26,7 +26,7 @@ const nodes = new Map<Name, NodeProcess>()
 const at = (name: Name): string => `http://127.0.0.1:${firstPort + NAMES.indexOf(name)}`
 const addressOf = (name: Name): string => `/ip4/127.0.0.1/tcp/${firstPort + NAMES.length + NAMES.indexOf(name)}`
 const statusOf = async (name: Name): Promise<StatusReport> => await json(at(name), '/status') as StatusReport
-const newOperation = (name: Name): Promise<HttpAnswer> => setKey(at(name), 'expires', 'soon', '?ttl=600')
+const newOperation = (name: Name): Promise<HttpAnswer> => ask(at(name), 'POST', '/set', 'key=expires&value=soon&ttl=600')
 
 function start (name: Name, main: string): NodeProcess {
   const flags = ['--name', name, '--data', join(directory, name), '--port', new URL(at(name)).port, '--listen', addressOf(name)]
