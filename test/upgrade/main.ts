@@ -23,6 +23,10 @@ const directory = temporaryDirectory()
 const firstPort = await freePorts(2 * NAMES.length)
 const nodes = new Map<Name, NodeProcess>()
 
+process.on('exit', (code) => {
+  if (code !== 0) for (const [name, { err }] of nodes) console.error(`the log of ${name} ends with:\n${err.slice(-4000)}`)
+})
+
 const at = (name: Name): string => `http://127.0.0.1:${firstPort + NAMES.indexOf(name)}`
 const addressOf = (name: Name): string => `/ip4/127.0.0.1/tcp/${firstPort + NAMES.length + NAMES.indexOf(name)}`
 const statusOf = async (name: Name): Promise<StatusReport> => await json(at(name), '/status') as StatusReport
