@@ -11,7 +11,10 @@ import type { WatchedBuckets } from './watched-buckets.js'
 export const PULL_WAIT_MS = 2000
 /** Waiting pulls are checked this often, in ms. They are answered together, so an idle node sends one frame for all its partitions. */
 const CHECK_EVERY_MS = PULL_WAIT_MS / 2
-/** A replica whose state may be older than this many ms has no living master. The replica of an idle group may go two seconds without news. */
+/**
+ * A replica whose state may be older than this many ms has no living master. The replica of an idle group may go two seconds without news. With a
+ * longer election timeout than the default, three of these count instead.
+ */
 export const MASTERLESS_MS = 3000
 /** The most pulls of one node that may wait: twice the number of partitions. Further ones are refused. */
 const WAITING_PER_PEER_MAX = 2048
@@ -36,13 +39,15 @@ interface WaitingPull {
 /** Records what this node's replicas apply, and answers the pulls of all nodes, this one included. */
 export class HistoryServer {
   readonly #parts: HistoryServerParts
+  readonly #masterlessMs: number
   /** Pulls that are looked at in this turn, and pulls that wait for a change. */
   #ready: WaitingPull[] = []
   #waiting: WaitingPull[] = []
   readonly #countByPeer = new Map<PeerId, number>()
   #checkAtMs = Infinity
 
-  constructor (parts: HistoryServerParts) {
+  constructor (parts: HistoryServerParts, electionTimeoutMs: number) {
+    this.#masterlessMs = Math.max(MASTERLESS_MS, 3 * electionTimeoutMs)
     this.#parts = parts
   }
 
@@ -120,7 +125,7 @@ export class HistoryServer {
     if (map === undefined || recoveryCountOf(map) !== recoveryCount) return 'elsewhere'
     const queue = replicas.queueAt(bucket)
     const machine = queue?.replica.serves === true ? queue.machine : undefined
-    const hasMaster = queue !== undefined && queue.ageMsMax(nowMs) <= MASTERLESS_MS
+    const hasMaster = queue !== undefined && queue.ageMsMax(nowMs) <= this.#masterlessMs
     if (machine === undefined || machine.revision > after || !hasMaster) {
       const span = history.read(bucket, after)
       if (span !== undefined) return span

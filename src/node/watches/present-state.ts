@@ -33,7 +33,7 @@ export class PresentState {
 
   /** Reads the next page, which may be empty. Not to be called once `isComplete`, or before the last call is answered. */
   next (done: (page: StatePage) => void): void {
-    const { database, kind, text } = this.#targets[this.#at] as Target
+    const { database, kind, text, bucket } = this.#targets[this.#at] as Target
     const key = Buffer.from(text, 'latin1')
     const found = (keys: readonly ScannedKey[], cursor: string | undefined): void => {
       this.#cursor = cursor
@@ -42,7 +42,7 @@ export class PresentState {
       done({ kind: 'page', changes: unchanged.map((each): KeyChange => Object.assign({ database, kind: 'set' as const }, each)) })
     }
     if (kind === 'prefix') {
-      const request = { database, prefix: key, reverse: false, order: 'any', withValues: true, limit: PAGE_KEYS_MAX, cursor: this.#cursor } as const
+      const request = { database, prefix: key, reverse: false, order: bucket === undefined ? 'any' : 'bytes', withValues: true, limit: PAGE_KEYS_MAX, cursor: this.#cursor } as const
       this.#store.scan(request, OPTIONS, (answer) => { if (answer.kind === 'failed') done(answer); else found(answer.keys, answer.cursor) })
       return
     }

@@ -37,9 +37,10 @@ export class Parcel {
   }
 }
 
-/** The memory that all queues of a node take, in bytes. */
+/** The memory that all queues of a node take, in bytes, and the readers for which events wait. */
 export interface QueuedBytes {
   total: number
+  readonly readers: Set<WatchReader>
 }
 
 /** Hands events to a reader, and keeps them while the reader cannot take more. The caller bounds its size. */
@@ -121,6 +122,7 @@ export class ReaderQueue {
   #hold (parcel: Parcel): Parcel {
     if (parcel.bytes === 0) parcel.pack()
     this.#all.total += PLACE_BYTES + (parcel.queueCount++ === 0 ? parcel.bytes : 0)
+    if (this.#bytes === 0) this.#all.readers.add(this.reader)
     this.#bytes += parcel.bytes
     this.#newBytes += parcel.bytes
     return parcel
@@ -129,5 +131,6 @@ export class ReaderQueue {
   #release (parcel: Parcel): void {
     this.#all.total -= PLACE_BYTES + (--parcel.queueCount === 0 ? parcel.bytes : 0)
     this.#bytes -= parcel.bytes
+    if (this.#bytes === 0) this.#all.readers.delete(this.reader)
   }
 }

@@ -22,7 +22,7 @@ export interface WatchGroup {
 
 /** All watches of a node, by reader and by scope. */
 export class WatchList {
-  readonly queued: QueuedBytes = { total: 0 }
+  readonly queued: QueuedBytes = { total: 0, readers: new Set() }
   readonly #byReader = new Map<WatchReader, Watch>()
   readonly #groups = new Map<string, WatchGroup>()
   #bytes = 0
@@ -37,6 +37,11 @@ export class WatchList {
 
   all (): Watch[] {
     return [...this.#byReader.values()]
+  }
+
+  /** The watches for whose readers events wait. */
+  withQueues (): Watch[] {
+    return [...this.queued.readers].flatMap((reader) => this.get(reader) ?? [])
   }
 
   groups (): Iterable<WatchGroup> {

@@ -58,7 +58,7 @@ export class WatchService implements ChangeListener {
     this.#watched = new WatchedBuckets(parts, boot.watched, turn.nowMs)
     this.#history = new History(parts, boot, options.tuning.historyBytes)
     this.#history.keepOnly(({ range }) => this.#watched.has(range))
-    this.#server = new HistoryServer({ cluster, replicas, history: this.#history, watched: this.#watched, send })
+    this.#server = new HistoryServer({ cluster, replicas, history: this.#history, watched: this.#watched, send }, options.tuning.electionTimeoutMsMin)
     this.#pulls = new Pulls({ self, cluster, locations, gateway, transport, send })
     this.#watches = new Watches({
       pulls: this.#pulls,
@@ -78,7 +78,12 @@ export class WatchService implements ChangeListener {
   }
 
   wantsChanges (range: BucketRange): boolean {
-    return this.#watched.has(range)
+    return this.#watched.has(range) && this.#mayWrite
+  }
+
+  /** Until the cluster has level 2, a node may go back to the older version, which refuses a disk with records that it does not know. */
+  get #mayWrite (): boolean {
+    return this.#parts.cluster.level >= COMMAND_LEVEL.transactions
   }
 
   changed (partition: PartitionId, span: ChangeSpan): void {
@@ -112,7 +117,7 @@ export class WatchService implements ChangeListener {
     const { cluster, turn } = this.#parts
     if (turn.isStopping) return { code: 'stopping' }
     if (this.#map === undefined) return { code: 'not_ready', reason: 'it has not found its cluster yet' }
-    return cluster.level >= COMMAND_LEVEL.transactions ? undefined : { code: 'upgrade_pending', feature: 'watch', reason: cluster.whyLevelIsLow() }
+    return this.#mayWrite ? undefined : { code: 'upgrade_pending', feature: 'watch', reason: cluster.whyLevelIsLow() }
   }
 
   /** Handles a message of another node, or of this one. */
@@ -169,6 +174,12 @@ export class WatchService implements ChangeListener {
 
   /** To be called at the end of every turn, after entries have been applied and the turn's frames have been sent. */
   endTurn (nowMs: number): void {
+    const isUnused = this.#watched.isEmpty && this.#work.length === 0 && this.#watches.count + this.#pulls.count + this.#server.pullCount === 0 && !this.#history.isTrimming
+    if (isUnused) this.nextDeadlineMs = Infinity
+    else this.#endTurn(nowMs)
+  }
+
+  #endTurn (nowMs: number): void {
     const { outbox, scheduler, turn } = this.#parts
     this.#followMap()
     this.#server.answer(nowMs)
@@ -181,13 +192,13 @@ export class WatchService implements ChangeListener {
     }
     if (turn.isStopping) this.#watches.endAll({ code: 'stopping' })
     if (this.#map !== undefined) this.#watches.step(this.#map, nowMs)
-    if (this.#watched.tick(nowMs)) {
+    if (this.#mayWrite && this.#watched.tick(nowMs)) {
       this.#history.closeAll()
       this.#history.keepOnly(({ range }) => this.#watched.has(range))
     }
     this.#history.trim()
     outbox.flush()
-    const dueMs = Math.min(this.#server.nextDeadlineMs, this.#pulls.nextDeadlineMs, this.#watches.nextDeadlineMs, this.#watched.nextDeadlineMs)
+    const dueMs = Math.min(this.#server.nextDeadlineMs, this.#pulls.nextDeadlineMs, this.#watches.nextDeadlineMs, this.#mayWrite ? this.#watched.nextDeadlineMs : Infinity)
     const isDue = dueMs <= nowMs || this.#work.length > 0 || this.#history.isTrimming
     this.nextDeadlineMs = isDue ? Infinity : dueMs
     if (isDue) scheduler.requestTurn()

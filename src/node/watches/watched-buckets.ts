@@ -37,6 +37,10 @@ export class WatchedBuckets {
     this.heard(stored, nowMs)
   }
 
+  get isEmpty (): boolean {
+    return !this.#isAnyWatched
+  }
+
   /** Whether any of these buckets is watched. */
   has ({ first, last }: BucketRange): boolean {
     if (!this.#isAnyWatched) return false

@@ -190,7 +190,7 @@ export class Watches implements LiveFeedOwner, WatchOwner {
   #relieve (): void {
     const { queued } = this.#list
     const isOver = queued.total > QUEUES_BYTES_MAX
-    const slow = this.#list.all().filter(({ queue, stage }) => isOver ? queue.bytes > 0 : stage === 'live' && queue.bytes > QUEUE_BYTES_MAX)
+    const slow = this.#list.withQueues().filter(({ queue, stage }) => isOver || (stage === 'live' && queue.bytes > QUEUE_BYTES_MAX))
     for (const watch of slow.toSorted((one, other) => other.queue.bytes - one.queue.bytes)) {
       if (watch.latestOnly) watch.queue.keepLatest()
       const isTooLong = watch.stage === 'live' && watch.queue.bytes > QUEUE_BYTES_MAX
