@@ -1,0 +1,56 @@
+import fc from 'fast-check'
+import { toBucket, toClusterId } from '../../src/base/index.js'
+import { decodePosition, encodePosition, encodeShortPosition, EVERY_BUCKET, Position, Scope } from '../../src/node/watches/position.js'
+import { distinctTargets, TargetIndex } from '../../src/node/watches/targets.js'
+import { bucketOf } from '../../src/placement/index.js'
+import { expect, suite } from '../harness.js'
+import { oneKey, prefix } from './watch-client.js'
+import { watchLife } from './watch-life.js'
+
+const timeline = { clusterId: toClusterId('00112233445566778899aabbccddeeff'), recoveryCount: 2 }
+const scopeOf = (buckets: readonly number[]): Scope => new Scope(buckets.toSorted((one, other) => one - other).map((bucket) => toBucket(bucket)))
+const word = fc.string({ unit: fc.constantFrom('a', 'b', '{', '}'), maxLength: 6 })
+
+suite('the positions of watches', ({ test }) => {
+  test('a position is read back as it was written, and is safe in a URL', () => {
+    const buckets = fc.uniqueArray(fc.nat(1023), { minLength: 1, maxLength: 200, size: 'max' })
+    fc.assert(fc.property(buckets, fc.func(fc.oneof(fc.nat(1), fc.maxSafeNat())), (chosen, revisionOf) => {
+      const scope = scopeOf(chosen)
+      const text = encodePosition(new Position(scope, revisionOf), scope, timeline)
+      const read = decodePosition(text, scope, timeline)
+      expect.match(text, /^[\w-]+$/)
+      expect.ok(read instanceof Position && scope.buckets.every((bucket) => read.at(bucket) === revisionOf(bucket)))
+      expect.is(encodeShortPosition(read, scope, timeline), text.length > 512 ? undefined : text)
+    }), { seed: 1, numRuns: 100 })
+  })
+
+  test('the longest position is accepted, but not after a recovery', () => {
+    const text = encodePosition(new Position(EVERY_BUCKET, (bucket) => Number.MAX_SAFE_INTEGER - bucket), EVERY_BUCKET, timeline)
+    expect.instance(decodePosition(text, EVERY_BUCKET, timeline), Position)
+    expect.is(decodePosition(text, EVERY_BUCKET, { ...timeline, recoveryCount: 3 }), 'void')
+  })
+
+  test('a position says nothing about the buckets between those of its watch', () => {
+    const scope = scopeOf([3, 9])
+    expect.match(JSON.stringify(decodePosition(encodePosition(new Position(scope, () => 5), scope, timeline), scopeOf([4]), timeline)), 'other keys')
+  })
+})
+
+suite('the targets of watches', ({ test }) => {
+  test('the index finds a watch once if any of its targets matches, and its keys lie in the buckets of its targets', () => {
+    fc.assert(fc.property(fc.array(word, { maxLength: 4 }), fc.array(word, { maxLength: 4 }), word, word, (prefixes, keys, head, tail) => {
+      const key = (prefixes[0] ?? head) + tail
+      const item = { targets: distinctTargets([...prefixes.map((each) => prefix(each)), ...keys.map((each) => oneKey(each))]) }
+      const index = new TargetIndex<typeof item>()
+      index.add(item)
+      expect.is(index.matching(0, Buffer.from(key)).length, Number(keys.includes(key) || prefixes.some((each) => key.startsWith(each))))
+      for (const { kind, text, bucket } of item.targets) if (kind === 'prefix' && bucket !== undefined) expect.is(bucketOf(Buffer.from(text + tail)), bucket)
+      index.delete(item)
+      expect.is(index.matching(0, Buffer.from(key)).length, 0)
+    }), { seed: 1, numRuns: 2000 })
+  })
+})
+
+suite('watches during crashes, cuts and scaling', ({ test }) => {
+  test('no change is missed, doubled or out of order', async () => { expect.ok((await watchLife(2, 300)).changeCount > 100) })
+})
