@@ -9,12 +9,30 @@ const NOT_ASCII = 0xff
 const escapes = new Uint8Array(256).fill('u'.charCodeAt(0), 0, 0x20).fill(NOT_ASCII, 0x80)
 for (const [byte, letter] of ['""', '\\\\', '\nn', '\rr', '\tt']) escapes[(byte as string).charCodeAt(0)] = (letter as string).charCodeAt(0)
 
+/** Longer keys and values are copied whole, and then checked four bytes at a time. For shorter ones, a loop is quicker than the call that copies. */
+const LOOPED_BYTES_MAX = 32
+/** A view of a buffer costs as much as a loop over a few hundred bytes, so only buffers of this size or larger get one. */
+const VIEWED_BYTES_MIN = 1024
+
+/** Whether the `size` bytes at `start`, at least four, are all printable ASCII without quotes and backslashes. The last word overlaps the one before. */
+function isPlain (view: DataView, start: number, size: number): boolean {
+  const last = start + size - 4
+  let found = 0
+  for (let at = start; at < last + 4; at += 4) {
+    const word = view.getInt32(Math.min(at, last), true)
+    // A byte's high bit is set in these terms if it is not ASCII, below a space, a quote, or a backslash. A borrow only follows such a byte.
+    found |= word | (word - 0x20202020) | ((word ^ 0x22222222) - 0x01010101) | ((word ^ 0x5c5c5c5c) - 0x01010101)
+  }
+  return (found & 0x80808080) === 0
+}
+
 /**
  * Writes JSON with keys and values straight into a buffer. Making a string of each for `JSON.stringify`, and bytes of the result, would cost three
  * calls into C++ for each of the 20,000 keys and values of a page.
  */
 export class JsonWriter {
   #buffer: Buffer
+  #view: DataView | undefined
   #size = 0
 
   /** @param sizeBytes the expected size; the buffer grows if that is too little */
@@ -79,7 +97,9 @@ export class JsonWriter {
     let size = this.#size
     let isText = false
     buffer[size++] = QUOTE
-    for (let at = 0; at < length; at++) {
+    const copiedCount = length > LOOPED_BYTES_MAX && buffer.length >= VIEWED_BYTES_MIN && this.#copyIfPlain(bytes, size) ? length : 0
+    size += copiedCount
+    for (let at = copiedCount; at < length; at++) {
       const byte = bytes[at] as number
       const escape = escapes[byte] as number
       if (escape === 0 || (escape === NOT_ASCII && (isText ||= isUtf8(bytes)))) buffer[size++] = byte
@@ -96,6 +116,12 @@ export class JsonWriter {
     return this
   }
 
+  #copyIfPlain (bytes: Uint8Array, start: number): boolean {
+    const buffer = this.#buffer
+    buffer.set(bytes, start)
+    return isPlain(this.#view ??= new DataView(buffer.buffer, buffer.byteOffset, buffer.length), start, bytes.length)
+  }
+
   #base64 (bytes: Uint8Array, encodingField: string): this {
     return this.text(`"${Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('base64')}","${encodingField}":"base64"`)
   }
@@ -106,6 +132,7 @@ export class JsonWriter {
     const grown = Buffer.allocUnsafe(Math.ceil((this.#size + sizeBytes) * 1.5))
     this.#buffer.copy(grown)
     this.#buffer = grown
+    this.#view = undefined
     return grown
   }
 }

@@ -9,7 +9,7 @@ const anyBytes = fc.oneof(texts, fc.tuple(texts, fc.uint8Array()).map((parts) =>
 
 suite('the JSON writer', ({ test }) => {
   test('writes any bytes as text if they are UTF-8, else as base64, however small its buffer began', () => {
-    fc.assert(fc.property(anyBytes, anyBytes, fc.maxSafeNat(), fc.nat(40), (key, value, number, sizeBytes) => {
+    fc.assert(fc.property(anyBytes, anyBytes, fc.maxSafeNat(), fc.oneof(fc.nat(40), fc.integer({ min: 1024, max: 1100 })), (key, value, number, sizeBytes) => {
       const { bytes } = new JsonWriter(sizeBytes).ascii('{').key(key).ascii(',').value(value).expiresAt(number).text(',"ä":0}')
       expect.ok(isUtf8(bytes))
       expect.equal(JSON.parse(bytes.toString()), {
@@ -19,6 +19,16 @@ suite('the JSON writer', ({ test }) => {
         ä: 0
       })
     }), { seed: SEED, numRuns: 2000 })
+  })
+
+  test('finds every byte that needs care, at every place of a long value', () => {
+    for (let byte = 0; byte < 256; byte++) {
+      for (let at = 0; at < 39; at++) {
+        const value = Buffer.alloc(39, 'v').fill(byte, at, at + 1)
+        const written = JSON.parse(new JsonWriter(1024).ascii('{').value(value).ascii('}').bytes.toString()) as { value: string }
+        expect.is(written.value, value.toString(byte < 0x80 ? 'utf8' : 'base64'))
+      }
+    }
   })
 
   test('writes numbers at the borders of their lengths', () => {
