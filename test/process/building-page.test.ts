@@ -1,0 +1,22 @@
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, suite } from '../harness.js'
+import { Page, Terminal } from './followed-page.js'
+import { temporaryDirectory } from './processes.js'
+
+const FILE = 'docs/building-on-the-store.md'
+
+suite(FILE, ({ test }) => {
+  test('prints what it shows, when its commands are pasted in order', async () => {
+    const page = new Page(FILE)
+    const home = temporaryDirectory()
+    writeFileSync(join(home, '.curlrc'), 'silent\nshow-error\n') // without a terminal, curl would show its progress
+    const terminal = await Terminal.open({ CURL_HOME: home })
+    try {
+      for (const [, heading = ''] of readFileSync(FILE, 'utf8').matchAll(/^## (.*)$/gm)) await terminal.follow(...page.steps(heading))
+    } finally {
+      await terminal.close()
+    }
+    expect.equal(page.unread, [])
+  })
+})
