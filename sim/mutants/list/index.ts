@@ -15,12 +15,13 @@ import { scalingMutants } from './scaling.js'
 import { sessionMutants } from './sessions.js'
 import { snapshotMutants } from './snapshots.js'
 import { storageMutants } from './storage.js'
+import { storeMutants } from './store.js'
 
 /** All mutants (planted bugs that the simulator must find), by area. */
 export const MUTANTS: readonly Mutant[] = [
   ...electionMutants, ...logMutants, ...commitMutants, ...readMutants, ...leaseMutants, ...durabilityMutants, ...storageMutants,
   ...sessionMutants, ...snapshotMutants, ...membershipMutants, ...routingMutants, ...mapMutants, ...scalingMutants, ...attendanceMutants, ...fitnessMutants,
-  ...determinismMutants
+  ...storeMutants, ...determinismMutants
 ]
 
 /** The classic mistakes of `docs/measured.md`, "What random faults miss". */

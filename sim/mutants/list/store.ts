@@ -1,0 +1,125 @@
+import type { Mutant } from '../mutant.js'
+
+/** Bugs in transactions, expiry, scans, watches and upgrades. `breaks` begins with the promise of `STORE_PROMISES` that must fire. */
+export const storeMutants: readonly Mutant[] = [
+  {
+    id: 'transaction-reads-locally',
+    area: 'store',
+    about: 'A transaction that only reads is answered by a replica without a read index.',
+    breaks: 'store-answers: a read sees every write that was acknowledged before',
+    file: 'src/node/store/transact.ts',
+    find: 'gateway.query(bucket, { kind: \'transaction\', transaction }, options,',
+    replace: 'gateway.query(bucket, { kind: \'transaction\', transaction }, { ...options, consistency: \'local\' },',
+    scenario: 'store-expiry',
+    scenarioKind: 'store=transactions',
+    seedsMax: 20
+  },
+  {
+    id: 'logged-time-not-stored',
+    area: 'store',
+    about: 'The logged time is not written to the disk, so a replica that restarts shows keys that have ended at the others.',
+    breaks: 'visible-state: replicas with the same applied index show the same keys',
+    file: 'src/kv/counts.ts',
+    find: 'catalog: { timeMs: this.timeMs, ...this.entries }',
+    replace: 'catalog: { timeMs: 0, ...this.entries }',
+    scenario: 'store-expiry',
+    scenarioKind: 'store=expiry',
+    seedsMax: 20
+  },
+  {
+    id: 'master-logs-its-own-clock',
+    area: 'store',
+    about: 'A node goes by its own wall clock, not by the median of the members\' clocks.',
+    breaks: 'expiry: no key ends early',
+    file: 'src/node/cluster/cluster-time.ts',
+    find: 'this.#offsetMs = median',
+    replace: 'this.#offsetMs = this.#ownOffsetMs',
+    scenario: 'store-expiry',
+    scenarioKind: 'store=expiry',
+    seedsMax: 50
+  },
+  {
+    id: 'reads-do-not-log-the-time',
+    area: 'store',
+    about: 'A read that meets a key which has ended by the clock returns it, until the master logs the time on its own.',
+    breaks: 'expiry: a key is seen at most 50 ms too long',
+    file: 'src/node/replicas/request-queue.ts',
+    find: 'work.isTimeLogged === true || expiresAtMs <=',
+    replace: 'work.isTimeLogged !== true || expiresAtMs <=',
+    scenario: 'store-scans-and-watches',
+    scenarioKind: 'store=expiry',
+    seedsMax: 50
+  },
+  {
+    id: 'position-ahead-of-its-event',
+    area: 'store',
+    about: 'The position after an event also covers the next revision.',
+    breaks: 'watch: no change is missed',
+    file: 'src/node/watches/delivery.ts',
+    find: 'audience.position.raise(range, revision)',
+    replace: 'audience.position.raise(range, revision + 1)',
+    scenario: 'store-scans-and-watches',
+    scenarioKind: 'store=watches',
+    seedsMax: 20
+  },
+  {
+    id: 'position-behind-its-event',
+    area: 'store',
+    about: 'The position of an event does not cover the event, so a watch that resumes there gets it again.',
+    breaks: 'watch: no change is doubled',
+    file: 'src/node/watches/delivery.ts',
+    find: 'audience.position.raise(range, revision)',
+    replace: 'audience.position.raise(range, revision - 1)',
+    scenario: 'store-scans-and-watches',
+    scenarioKind: 'store=watches',
+    seedsMax: 20
+  },
+  {
+    id: 'cursor-skips-a-key',
+    area: 'store',
+    about: 'The cursor of a full page names the one key that was gathered beyond the limit.',
+    breaks: 'scan: no key is left out that stood throughout',
+    file: 'src/node/store/scan-page.ts',
+    find: 'keys[limit - 1]?.key',
+    replace: 'keys[limit]?.key',
+    scenario: 'store-scans-and-watches',
+    scenarioKind: 'store=scans',
+    seedsMax: 20
+  },
+  {
+    id: 'idempotency-key-forgotten',
+    area: 'store',
+    about: 'The first result of an idempotency key is stored, but a repetition is applied all the same.',
+    breaks: 'counter: a counter raised N times shows N',
+    file: 'src/kv/entry-changes.ts',
+    find: 'if (stored !== undefined && !hasEnded(stored, timeMs)) return repeatedResult(',
+    replace: 'if (stored !== undefined && hasEnded(stored, timeMs)) return repeatedResult(',
+    scenario: 'store-counters-and-locks',
+    scenarioKind: 'store=counters',
+    seedsMax: 20
+  },
+  {
+    id: 'old-token-accepted',
+    area: 'store',
+    about: 'The check of a revision also holds if the key has a newer one.',
+    breaks: 'fencing: nobody writes with an old token',
+    file: 'src/kv/evaluation.ts',
+    find: 'found.revision === check.revision',
+    replace: 'found.revision >= check.revision',
+    scenario: 'store-counters-and-locks',
+    scenarioKind: 'store=locks',
+    seedsMax: 20
+  },
+  {
+    id: 'level-rises-without-the-absent',
+    area: 'store',
+    about: 'The level rises as soon as the members that are running know the next one.',
+    breaks: 'upgrade: no log gets an entry that a member cannot read',
+    file: 'src/node/rebalancing/level-raiser.ts',
+    find: 'peer === undefined || id === cluster.selfMember ||',
+    replace: 'peer === undefined || id === cluster.selfMember || !health.isRunning(id) ||',
+    scenario: 'store-upgrade',
+    scenarioKind: 'store=upgrade',
+    seedsMax: 50
+  }
+]

@@ -1,0 +1,10 @@
+about: |-
+  Given clients that repeat increments through other nodes, and holders of locks that pause beyond their time,
+  when answers are lost and the master crashes,
+  then each counter shows the number of its increments, and nobody writes with an old token.
+store: {workloads: [counters, locks], rate: 200/s, timeout: 200ms..400ms}
+steps:
+  - {at: 500ms, isolate: {node: node2, direction: in}}
+  - {at: 1200ms, heal: }
+  - {at: 3s, crash: {node: master of 0, restart: 100ms}}
+duration: 4s
