@@ -151,10 +151,10 @@ class Run {
       if (!this.#isOver) {
         await this.#store?.close()
         linearizations = await verify({
-          world, scenario, clients: this.#clients, observer: this.#observer, commands: this.#commands, lost: this.#actions.lost, masterChanges: this.#masterChanges,
+          world, scenario, clients: this.#clients, observer: this.#observer, commands: this.#commands, lost: this.#actions.lost, masterChanges: this.#masterChanges, store: this.#store,
           violate: (invariant, text, node) => { this.#violate(invariant, text, node) }
         })
-        await this.#store?.verify(this.#actions.lost)
+        this.#store?.checkDisks()
       }
     } catch (error) {
       if (error instanceof LeakError) this.#violate('determinism', error.message)

@@ -4,6 +4,7 @@ import type { KvAnswer, NodeCounts, PlanAnswer } from '../../src/ports/index.js'
 import { checkByKey } from '../linearizability/index.js'
 import type { Observer } from '../observe/index.js'
 import type { Scenario } from '../scenario/scenario.js'
+import type { StoreRun } from '../store/index.js'
 import type { VirtualNode, World } from '../world/world.js'
 import { keyIn, vagueAge } from './ages.js'
 import { lag } from './checks.js'
@@ -25,6 +26,7 @@ export interface VerifyContext {
   readonly clients: Clients
   readonly observer: Observer
   readonly commands: Commands
+  readonly store?: StoreRun | undefined
   /** Nodes that are no longer expected to run: lost machines, and nodes that have left the cluster. */
   readonly lost: ReadonlySet<string>
   readonly masterChanges: number
@@ -69,6 +71,7 @@ export async function verify (context: VerifyContext): Promise<Linearizations> {
     await checkReads(context)
     const disagreement = await findReunionProblem(context)
     if (disagreement !== undefined) context.violate('membership', disagreement)
+    await context.store?.verify(lost)
     const partitions = world.running().find((node) => !lost.has(node.name))?.driver?.partitions().length ?? scenario.partitions
     for (const partition of [...Array.from({ length: partitions }).keys(), SYSTEM_PARTITION]) {
       if (!await settles(world, () => lag(world, partition, lost) === undefined, CATCH_UP_MS)) {
@@ -89,7 +92,7 @@ export async function verify (context: VerifyContext): Promise<Linearizations> {
       const left = (): string => leftBehind(world.node(name).driver?.counts())
       if (!await settles(world, () => left() === '', CATCH_UP_MS)) context.violate('counted-out', `nothing is in progress, but there are still ${left()}`, name)
     }
-  }
+  } else await context.store?.verify(lost)
   if (clients.history.acknowledgedCount < expect.acknowledgedMin) {
     context.violate('expectation', `${clients.history.acknowledgedCount} writes were acknowledged; at least ${expect.acknowledgedMin} should be`)
   }

@@ -140,7 +140,7 @@ export class StoreRun {
     if (!await stage.world.until(isIdle, SETTLE_MS)) this.#violate('liveness', this.#nowUs, `${SETTLE_MS / 1000} s after healing, clients of the store still wait: ${stage.clients.lastFailure}`)
   }
 
-  /** Checks the whole run. To be called last, when the cluster is calm. @param lost the nodes whose disks need not be up to date */
+  /** Checks all answers and events, and ends the watches. To be called when the cluster is calm. @param lost nodes that need not be up to date */
   async verify (lost: ReadonlySet<string>): Promise<void> {
     const { world, scenario } = this.#context
     const stage = this.#stage
@@ -158,9 +158,15 @@ export class StoreRun {
     if (isHealed) await this.#settles('expiry', () => this.#unremoved(time))
     if (isHealed) await this.#settles('visible-state', () => this.#disks.leftover(present()))
     await this.#checkWatches(isHealed)
-    for (const node of present()) this.#disks.take(node, this.#nowUs)
+    for (const watcher of this.#watchers) watcher.stop()
     time.check(this.#model, stage.clients, this.#report)
     checkAnswers({ model: this.#model, report: this.#report, totals: this.totals, isOverdue: time.isOverdue }, stage.clients, this.#scans)
+  }
+
+  /** Compares the disks, as they were during the run and as they are now, with the model. To be called last. */
+  checkDisks (): void {
+    for (const node of this.#context.world.running()) this.#disks.take(node, this.#nowUs)
+    this.#model.advance()
     this.#disks.check(this.#model, this.#report, this.totals)
   }
 

@@ -1,6 +1,7 @@
 /** Pairs the commands in the logs with the clients' calls. Every answer must be the model's result, and no command may be left without a caller. */
 import { BUCKET_COUNT } from '../../../src/base/index.js'
 import { isReadOnly } from '../../../protocols/kv/index.js'
+import type { Transaction } from '../../../protocols/kv/index.js'
 import { describeCall, outcomeOf } from '../clients.js'
 import type { ClearCall, StoreClients, TransactionCall } from '../clients.js'
 import { groupBy } from '../group-by.js'
@@ -21,13 +22,17 @@ function isTold ({ answer }: TransactionCall, { result, isShort }: AppliedTransa
   return told === canonical(result) || (isShort && told === canonical(result).replace('created:true', 'created:false'))
 }
 
+/** A single set or delete cannot fail, so its short form in a log leaves out what a failure does. */
+const nameOfWrite = (peer: string, transaction: Transaction): string =>
+  `${peer} ${canonical(transaction.operations.length === 1 && transaction.operations[0]?.op !== 'add' ? { ...transaction, onFailure: undefined } : transaction)}`
+
 const hasResult = (call: TransactionCall): boolean => call.answer?.kind === 'failed' ? call.answer.detail.code === 'idempotency_key_reused' : call.answer !== undefined
 
 export function checkWrites (evidence: Evidence, clients: StoreClients): Placed {
   const { model, report } = evidence
   const placed: Placed = new Map()
-  const commands = groupBy(model.transactions, ({ peer, transaction }) => `${peer} ${canonical(transaction)}`)
-  const calls = groupBy(clients.transactions.filter(({ request }) => !isReadOnly(request)), ({ peer, request }) => `${peer} ${canonical(request)}`)
+  const commands = groupBy(model.transactions, ({ peer, transaction }) => nameOfWrite(peer, transaction))
+  const calls = groupBy(clients.transactions.filter(({ request }) => !isReadOnly(request)), ({ peer, request }) => nameOfWrite(peer, request))
   for (const [name, same] of calls) {
     for (const left of pair(evidence, same, commands.get(name) ?? [], placed)) {
       if (isPartOfClear(left, clients.clears)) continue

@@ -37,6 +37,7 @@ export class StoreWatcher extends Actor implements WatchStory {
   readonly #positions: Array<{ readonly position: string, readonly at: number | 'start' }> = []
   readonly #broken: (text: string) => void
   #connection: Connection | undefined
+  #isStopped = false
 
   constructor (stage: Stage, name: string, broken: (text: string) => void, targets?: readonly WatchTarget[]) {
     super(stage, name)
@@ -64,6 +65,7 @@ export class StoreWatcher extends Actor implements WatchStory {
 
   connect (avoided?: string): void {
     this.withNode((node) => {
+      if (this.#isStopped) return
       const { world, totals } = this.stage
       // Now and then it has lost its newest positions, as a client does that restarts from a saved one.
       if (!this.stage.isClosing && this.random.chance(1, 6)) this.#positions.splice(Math.max(1, this.#positions.length - this.random.below(20)))
@@ -111,6 +113,11 @@ export class StoreWatcher extends Actor implements WatchStory {
 
   nodeEnded (node: VirtualNode): void {
     if (this.#connection?.node === node) this.#lost(this.#connection)
+  }
+
+  stop (): void {
+    this.#isStopped = true
+    if (this.#connection !== undefined) this.#disconnect(this.#connection)
   }
 }
 
