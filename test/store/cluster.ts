@@ -5,7 +5,7 @@ import { eventually, freePorts, json, NodeProcess, temporaryDirectory } from '..
 
 const CHECK_EVERY_MS = 200
 
-/** Real nodes of one file, each with a copy of every partition. A node keeps its address when it is started again. */
+/** Real nodes of one file, which place their copies themselves. A node keeps its address when it is started again. */
 export class Cluster {
   readonly urls: readonly string[]
   readonly #config: string
@@ -17,15 +17,15 @@ export class Cluster {
     this.#nodes = urls.map((_, index) => this.#spawn(index))
   }
 
-  /** Returns when the cluster takes transactions. */
+  /** Returns when the cluster takes transactions, and may lose a node. */
   static async start (nodeCount: number, partitions: number): Promise<Cluster> {
     const directory = temporaryDirectory()
     const port = await freePorts(2 * nodeCount)
     const names = Array.from({ length: nodeCount }, (_, index) => `node${index + 1}`)
-    const groups = names.slice(0, partitions).map((master) => ({ master, slaves: names.filter((name) => name !== master) }))
+    const hosts = Object.fromEntries(names.map((name, index) => [name, `/ip4/127.0.0.1/tcp/${port + nodeCount + index}`]))
     const config = join(directory, 'config.yaml')
-    const network = { port, p2p_port: port + nodeCount, bind_ip: '127.0.0.1' }
-    writeFileSync(config, JSON.stringify({ cluster: { nodes: partitions, master_slaves: groups }, storage: { path: join(directory, 'data') }, network }))
+    const network = { port, bind_ip: '127.0.0.1', hosts }
+    writeFileSync(config, JSON.stringify({ cluster: { nodes: partitions }, storage: { path: join(directory, 'data') }, network }))
     const cluster = new Cluster(config, names.map((_, index) => `http://127.0.0.1:${port + index}`))
     await Promise.all(cluster.#nodes.map((node) => node.ready()))
     const client = cluster.client()
@@ -33,6 +33,9 @@ export class Cluster {
       return (await client.transact({ database: 1, checks: [{ key: 'probe', absent: true }], operations: [{ op: 'delete', key: 'probe' }] })).kind === 'committed'
     }, 60_000, CHECK_EVERY_MS)
     client.close()
+    await eventually('the cluster may lose a node', async () => {
+      return (await json(cluster.urls[0] as string, '/status') as { failureTolerance: number }).failureTolerance > 0
+    }, 120_000, CHECK_EVERY_MS)
     return cluster
   }
 
