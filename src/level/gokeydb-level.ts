@@ -9,13 +9,19 @@ import type { RangeOptions } from './range-iterator.js'
 export interface GoKeyDbLevelOptions<K, V> extends AbstractDatabaseOptions<K, V>, ClientOptions {
   /** 1 to 65,535. Database 0 has no atomic batches over arbitrary keys. */
   readonly database: number
+  /**
+   * What happens to a batch above 128 operations or 4 MiB, which no transaction can hold. Default: `refuse`. With `split` it is written in parts,
+   * in order, and is not atomic: others may see a part, and after a failure the first parts stay.
+   */
+  readonly largeBatches?: 'refuse' | 'split' | undefined
 }
 
 type BatchOperation = { readonly type: 'put', readonly key: Buffer, readonly value: Buffer } | { readonly type: 'del', readonly key: Buffer }
 
 const DATABASE_MAX = 65_535
-/** The most operations in one transaction. */
+/** The most operations in one transaction, and the most bytes of its keys and values. */
 const OPERATION_COUNT_MAX = 128
+const TRANSACTION_BYTES_MAX = 4 * 1024 * 1024
 
 const MANIFEST = {
   encodings: { buffer: true },
@@ -29,22 +35,24 @@ const MANIFEST = {
 
 /**
  * One database of a cluster as an abstract-level database. Any number of processes may have it open. Keys have up to 1,024 bytes and values up to
- * 1 MiB. A batch is atomic, and is refused if it has more than 128 operations or 4 MiB. There are no snapshots. A failure of the cluster is a
+ * 1 MiB. A batch is atomic, up to the size that `largeBatches` names. There are no snapshots. A failure of the cluster is a
  * `ClientError`, whose `outcome` says whether a write may have taken effect.
  */
 export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, K, V> {
   readonly database: number
   readonly #client: Client
+  readonly #splits: boolean
   /** The requests that `close` waits for. */
   readonly #running = new Set<Promise<unknown>>()
 
   /** @throws {TypeError} if `urls` or `database` is wrong */
-  constructor ({ urls, timeoutMs, idempotencyKeys, database, ...options }: GoKeyDbLevelOptions<K, V>) {
+  constructor ({ urls, timeoutMs, idempotencyKeys, database, largeBatches, ...options }: GoKeyDbLevelOptions<K, V>) {
     if (!Number.isInteger(database) || database < 1 || database > DATABASE_MAX) throw new TypeError(`database must be a whole number from 1 to ${DATABASE_MAX}`)
     const client = new Client({ urls, timeoutMs, idempotencyKeys })
     super(MANIFEST, options)
     this.database = database
     this.#client = client
+    this.#splits = largeBatches === 'split'
   }
 
   /** Fails if the cluster cannot read the database. */
@@ -81,9 +89,9 @@ export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, 
     return this._batch([{ type: 'del', key }])
   }
 
-  async _batch (batch: readonly BatchOperation[]): Promise<void> {
-    const operations = batch.map((each): Operation => each.type === 'put' ? { op: 'set', key: storedKeyOf(each.key), value: each.value } : { op: 'delete', key: storedKeyOf(each.key) })
-    await this.#track(this.#client.transact({ database: this.database, operations }))
+  _batch (batch: readonly BatchOperation[]): Promise<void> {
+    const stored = batch.map((each) => ({ ...each, key: storedKeyOf(each.key) }))
+    return this.#track(this.#write(this.#splits ? partsOf(stored) : [stored]))
   }
 
   _iterator (options: RangeOptions): RangeIterator<this> {
@@ -92,6 +100,18 @@ export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, 
 
   _clear (options: RangeOptions): Promise<void> {
     return this.#track(this.#deleteRange(options))
+  }
+
+  async #write (parts: ReadonlyArray<readonly BatchOperation[]>): Promise<void> {
+    for (const [index, part] of parts.entries()) {
+      const operations = part.map((each): Operation => each.type === 'put' ? { op: 'set', key: each.key, value: each.value } : { op: 'delete', key: each.key })
+      try {
+        await this.#client.transact({ database: this.database, operations })
+      } catch (error) {
+        if (index === 0 || !(error instanceof ClientError)) throw error
+        throw new ClientError(`${index} of the batch's ${parts.length} parts were written, then: ${error.message}`, { code: error.code, outcome: 'unknown', cause: error })
+      }
+    }
   }
 
   async #readAll (keys: readonly Buffer[]): Promise<Array<Buffer | undefined>> {
@@ -132,4 +152,19 @@ export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, 
       this.#running.delete(request)
     }
   }
+}
+
+/** Cuts a batch into as few transactions as possible. */
+function partsOf (batch: readonly BatchOperation[]): BatchOperation[][] {
+  const parts: BatchOperation[][] = []
+  let partBytes = 0
+  for (const operation of batch) {
+    const sizeBytes = operation.key.length + (operation.type === 'put' ? operation.value.length : 0)
+    const part = parts.at(-1)
+    const fits = part !== undefined && part.length < OPERATION_COUNT_MAX && partBytes + sizeBytes <= TRANSACTION_BYTES_MAX
+    if (fits) part.push(operation)
+    else parts.push([operation])
+    partBytes = fits ? partBytes + sizeBytes : sizeBytes
+  }
+  return parts
 }

@@ -22,6 +22,7 @@ type Row =
 
 /** The run has hung if tape reports nothing for this long. */
 const SILENCE_MS_MAX = 120_000
+const PROGRESS_EVERY = 200
 
 const require = createRequire(import.meta.url)
 const test = (require('tape') as Tape).createHarness()
@@ -40,14 +41,16 @@ const silence = setTimeout(() => {
 const rows = test.createStream({ objectMode: true }).on('data', (row: Row) => {
   silence.refresh()
   if (row.type === 'test' && row.skip === true) console.log(`skipped by the suite itself: ${row.name}`)
-  else if (row.type === 'test') names.set(row.id, row.name)
+  else if (row.type === 'test' && names.set(row.id, row.name).size % PROGRESS_EVERY === 0) console.log(`test ${names.size} after ${(performance.now() / 1000).toFixed(0)} s`)
   if (row.type !== 'assert') return
   assertionCount++
   if (row.ok) return
   failed.add(row.test)
   console.log(`FAILED  ${names.get(row.test)}: ${row.name}`, { expected: row.expected, actual: row.actual })
 })
-;(require('abstract-level/test') as Suite)({ test, factory })
+// The tests "iterate sublevel keys with bytes above 196" write 256 keys in one batch. No other batch is large enough to be split.
+const suite = require('abstract-level/test') as Suite
+suite({ test, factory: (options) => factory({ ...options, largeBatches: 'split' }) })
 ownTests(test, factory, cluster)
 await new Promise((resolve) => { rows.on('end', resolve) })
 await cluster.stop()

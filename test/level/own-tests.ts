@@ -26,18 +26,18 @@ export function ownTests (test: Test, factory: Factory, cluster: Cluster): void 
     await db.close()
   })
 
-  test('getMany reads more than one answer can hold', async (t) => {
-    const db = factory()
+  test('a split batch and getMany take more than one transaction can hold', async (t) => {
+    const db = factory({ largeBatches: 'split' })
     const keys = numbered(6)
-    for (const key of keys) await db.put(key, key.padEnd(1024 * 1024))
+    await db.batch(keys.map((key) => ({ type: 'put', key, value: key.padEnd(1024 * 1024) })))
     t.same((await db.getMany([...keys, 'none'])).map((value) => value?.trim()), [...keys, undefined])
     await db.close()
   })
 
   test('an iterator, getMany and clear go over many pages, also when their node is killed', async (t) => {
-    const db = factory()
+    const db = factory({ largeBatches: 'split' })
     const keys = numbered(2500)
-    for (let at = 0; at < keys.length; at += 125) await db.batch(puts(keys.slice(at, at + 125)))
+    await db.batch(puts(keys))
     const iterator = db.keys()
     const first = await iterator.nextv(10)
     await cluster.kill(db.database % cluster.urls.length)
