@@ -44,8 +44,11 @@ export interface Connection {
   quietSinceMs: number
   /** The time at which the connection last received a request or sent an answer, by `performance.now()`. */
   activeAtMs: number
-  /** Bytes of answers that the client had not read at the last check, and when that byte count last changed. */
-  unreadAnswers: { readonly sizeBytes: number, readonly sinceMs: number } | undefined
+  /**
+   * Bytes of answers that the client had not read at the last check, all bytes written by then, and when either last changed. A slow reader of a stream
+   * with equal pages has the same number of unread bytes at each check.
+   */
+  unreadAnswers: { readonly sizeBytes: number, readonly writtenBytes: number, readonly sinceMs: number } | undefined
   /** A timer for each large answer being sent, kept until the whole answer has been passed to the kernel. */
   readonly largeAnswers: Set<NodeJS.Timeout>
   readonly order: RequestOrder
@@ -162,8 +165,9 @@ export class Connections {
       const { socket, unreadAnswers } = connection
       const sizeBytes = socket.writableLength
       if (sizeBytes === 0) connection.unreadAnswers = undefined
-      else if (unreadAnswers?.sizeBytes !== sizeBytes) connection.unreadAnswers = { sizeBytes, sinceMs: nowMs }
-      else if (nowMs - unreadAnswers.sinceMs > limitMs) socket.destroy()
+      else if (unreadAnswers?.sizeBytes !== sizeBytes || unreadAnswers.writtenBytes !== socket.bytesWritten) {
+        connection.unreadAnswers = { sizeBytes, writtenBytes: socket.bytesWritten, sinceMs: nowMs }
+      } else if (nowMs - unreadAnswers.sinceMs > limitMs) socket.destroy()
     }
   }
 

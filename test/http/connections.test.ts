@@ -41,6 +41,20 @@ suite('kept-alive connections', ({ test }) => {
   })
 })
 
+suite('a connection with unread answers', ({ test }) => {
+  test('is closed only if its client reads nothing, not if each check finds an equal page of a stream', () => {
+    const connections = new Connections()
+    const socket = new Socket()
+    let writtenBytes = 0
+    Object.defineProperties(socket, { writableLength: { value: 1000 }, bytesWritten: { get: () => writtenBytes } })
+    connections.open(socket)
+    for (let nowMs = 0; nowMs < 300; nowMs += 10, writtenBytes += 1000) connections.closeStalled(nowMs, 100)
+    expect.not(socket.destroyed)
+    for (const nowMs of [300, 401]) connections.closeStalled(nowMs, 100)
+    expect.ok(socket.destroyed)
+  })
+})
+
 suite('idle connections', ({ test }) => {
   test('are closed unless unread data have arrived', async () => {
     const connections = new Connections()
