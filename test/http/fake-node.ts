@@ -39,7 +39,7 @@ export class FakeNode implements NodeApi {
 
   get (key: Uint8Array, options: { readonly consistency: Consistency, readonly timeoutMs: number }, answer: AnswerCallback): void {
     const name = Buffer.from(key).toString()
-    this.calls.push({ kind: 'get', key: name, ...options })
+    this.calls.push({ kind: 'get', key: name, consistency: options.consistency, timeoutMs: options.timeoutMs })
     this.#answer(answer, () => {
       const found = this.#values.get(name)
       if (found === undefined) return { kind: 'missing', ageMsMax: 17 }
