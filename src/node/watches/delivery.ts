@@ -65,12 +65,21 @@ function changesByWatch (event: readonly Change[], found: ReadonlyArray<Readonly
   return byWatch
 }
 
-/** The parcels of one event. Watches that would get equal ones get the same, so that a door such as HTTP can encode it once. */
+/** What the watches of one scope share of an event: its position, and the parcels with all its changes. */
+interface Shared {
+  readonly position: string | undefined
+  plain?: Parcel
+  withPrevious?: Parcel
+}
+
+/** The parcels of one event. All watches get the same object for a change, so that a door such as HTTP can encode it once. */
 class Parcels {
   readonly #event: readonly Change[]
   readonly #position: Position
   readonly #timeline: Timeline
-  readonly #byScope = new Map<Scope, { readonly position: string | undefined, plain?: Parcel, withPrevious?: Parcel }>()
+  readonly #byScope = new Map<Scope, Shared>()
+  readonly #plain = new Map<Change, KeyChange>()
+  readonly #withPrevious = new Map<Change, KeyChange>()
 
   constructor (event: readonly Change[], position: Position, timeline: Timeline) {
     this.#event = event
@@ -85,11 +94,18 @@ class Parcels {
   }
 
   part (watch: Watch, changes: readonly Change[]): Parcel {
-    return new Parcel({ kind: 'changes', changes: changes.map((change) => toKeyChange(change, watch.withPrevious)), position: this.#shared(watch).position })
+    return new Parcel({ kind: 'changes', changes: changes.map((change) => this.#keyChange(change, watch)), position: this.#shared(watch).position })
+  }
+
+  #keyChange (change: Change, { withPrevious }: Watch): KeyChange {
+    const known = withPrevious ? this.#withPrevious : this.#plain
+    const keyChange = known.get(change) ?? toKeyChange(change, withPrevious)
+    known.set(change, keyChange)
+    return keyChange
   }
 
   /** A watch that is resetting is alone in its audience. */
-  #shared ({ scope, stage }: Watch): { readonly position: string | undefined, plain?: Parcel, withPrevious?: Parcel } {
+  #shared ({ scope, stage }: Watch): Shared {
     let shared = this.#byScope.get(scope)
     if (shared === undefined) {
       shared = { position: stage === 'resetting' ? undefined : encodeShortPosition(this.#position, scope, this.#timeline) }
