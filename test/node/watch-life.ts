@@ -41,10 +41,11 @@ function stir (world: World, { client }: Watcher, random: Prng): void {
   }
 }
 
-/** @returns how many changes the watchers got, and how often they were reset */
-export async function watchLife (seed: number, steps = 600): Promise<{ changeCount: number, resetCount: number }> {
+/** @returns what was drawn, how many changes the watchers got, and how often they were reset */
+export async function watchLife (seed: number, steps = 600): Promise<{ replicas: number, isHistoryShort: boolean, changeCount: number, resetCount: number }> {
   const random = new Prng(`watch life ${seed}`)
-  const world = await grown(`watch life ${seed}`, NAMES.join(''), 2, { replicas: pick(random, [1, 3, 3]), tuning: random.between(0, 3) === 0 ? { historyBytes: 24 * 1024, logRetainBytes: 0, logBytesMin: 0 } : {} })
+  const [replicas, isHistoryShort] = [pick(random, [1, 3, 3]), random.between(0, 3) === 0]
+  const world = await grown(`watch life ${seed}`, NAMES.join(''), 2, { replicas, tuning: isHistoryShort ? { historyBytes: 24 * 1024, logRetainBytes: 0, logBytesMin: 0 } : {} })
   const watchers: Watcher[] = [
     { client: new WatchClient(world, [prefix('')]), keys: KEYS, wantsAll: true },
     { client: new WatchClient(world, [prefix('odd')]), keys: KEYS.filter((key) => key.startsWith('odd')), wantsAll: true },
@@ -66,7 +67,8 @@ export async function watchLife (seed: number, steps = 600): Promise<{ changeCou
   for (const name of NAMES) world.startIfStopped(name)
   await world.run(10_000)
   for (const watcher of watchers) await check(world, watcher, acknowledged)
-  return { changeCount: watchers.reduce((sum, { client }) => sum + client.changes.length, 0), resetCount: watchers.reduce((sum, { client }) => sum + client.count('reset'), 0) }
+  const changeCount = watchers.reduce((sum, { client }) => sum + client.changes.length, 0)
+  return { replicas, isHistoryShort, changeCount, resetCount: watchers.reduce((sum, { client }) => sum + client.count('reset'), 0) }
 }
 
 async function check (world: World, { client, keys, wantsAll }: Watcher, acknowledged: ReadonlyArray<{ readonly key: string, readonly value: string }>): Promise<void> {

@@ -1,9 +1,14 @@
 import fc from 'fast-check'
-import { toBucket, toClusterId } from '../../src/base/index.js'
+import { toBucket, toClusterId, toRevision } from '../../src/base/index.js'
+import { LiveFeed } from '../../src/node/watches/live-feed.js'
 import { decodePosition, encodePosition, encodeShortPosition, EVERY_BUCKET, Position, Scope } from '../../src/node/watches/position.js'
+import { Pull } from '../../src/node/watches/pulls.js'
+import type { Wanted } from '../../src/node/watches/pulls.js'
+import { rangeOf } from '../../src/node/watches/ranges.js'
 import { distinctTargets, TargetIndex } from '../../src/node/watches/targets.js'
 import { bucketOf } from '../../src/placement/index.js'
 import { expect, suite } from '../harness.js'
+import { grown, mapOn } from './scaling-world.js'
 import { oneKey, prefix } from './watch-client.js'
 import { watchLife } from './watch-life.js'
 
@@ -48,6 +53,39 @@ suite('the targets of watches', ({ test }) => {
       index.delete(item)
       expect.is(index.matching(0, Buffer.from(key)).length, 0)
     }), { seed: 1, numRuns: 2000 })
+  })
+})
+
+suite('the live feed', ({ test }) => {
+  test('after a merge, what the other half has left comes first, and then one pull serves both', async () => {
+    const map = mapOn(await grown('live-feed', 'a', 2), 'a')
+    const pulls = new Set<Pull>()
+    const arrived: string[] = []
+    const start = (wanted: Wanted, done: Pull['done']): Pull => [...pulls.add(new Pull(wanted, done))].at(-1) as Pull
+    const feed: LiveFeed = new LiveFeed({ start, cancel: (pull) => pulls.delete(pull) }, {
+      watching: () => {},
+      interrupted: () => {},
+      arrived: ({ range, upTo }) => {
+        arrived.push(`${range.first}-${range.last} up to ${upTo}`)
+        feed.position.raise(range, upTo)
+      }
+    })
+    const wanted = (): string[] => [...pulls].map(({ wanted: { range, after } }) => `${range.first}-${range.last} after ${after}`)
+    const answerNewest = (first: number, last: number, upTo: number): void => {
+      const pull = [...pulls].at(-1) as Pull
+      pulls.delete(pull)
+      pull.done({ kind: 'span', span: { range: rangeOf(first, last), after: pull.wanted.after, upTo: toRevision(upTo), changes: [] } })
+    }
+    feed.follow(EVERY_BUCKET, new Position(EVERY_BUCKET, (bucket) => bucket < 512 ? 40 : 100))
+    feed.plan(map)
+    expect.equal(wanted(), ['0-511 after 40', '512-1023 after 100'])
+    answerNewest(0, 1023, 110)
+    expect.equal([arrived, wanted().at(-1)], [[], '0-0 after 40'])
+    answerNewest(0, 511, 100)
+    answerNewest(0, 1023, 110)
+    expect.equal([arrived, wanted()], [['0-511 up to 100', '0-1023 up to 110'], ['0-1023 after 110']])
+    answerNewest(0, 255, 110)
+    expect.equal(wanted(), ['0-255 after 110', '256-1023 after 110'], 'a split that the map does not show yet')
   })
 })
 

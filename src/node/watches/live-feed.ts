@@ -32,7 +32,7 @@ export class LiveFeed {
   readonly position = new Position(EVERY_BUCKET)
   /** The watches whose position is that of the feed. */
   readonly index = new TargetIndex<Watch>()
-  readonly #pulls: Pulls
+  readonly #pulls: Pick<Pulls, 'start' | 'cancel'>
   readonly #owner: LiveFeedOwner
   readonly #watchCounts = new Map<Scope, number>()
   readonly #scopeCounts = new Uint32Array(BUCKET_COUNT)
@@ -40,7 +40,7 @@ export class LiveFeed {
   readonly #lanes = new Set<Lane>()
   #isPlanned = true
 
-  constructor (pulls: Pulls, owner: LiveFeedOwner) {
+  constructor (pulls: Pick<Pulls, 'start' | 'cancel'>, owner: LiveFeedOwner) {
     this.#pulls = pulls
     this.#owner = owner
   }
