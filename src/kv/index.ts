@@ -5,7 +5,7 @@
 export type { Amount, Counts } from './counts.js'
 export type { Evaluation } from './evaluation.js'
 export { keyText } from './key-text.js'
-export { ValueOverlay, type UnflushedWrite } from './overlay.js'
+export { ValueOverlay, type OverlayObserver, type UnflushedWrite } from './overlay.js'
 export {
   EXPIRY_ORDER_END, expiryRecordKey, generationRange, idempotencyRecordKey, isValueRecord, parseRecordKey, recordText, valueRecordKey,
   valueRecordRange, type RecordRange

@@ -11,6 +11,13 @@ export interface UnflushedWrite extends KvWrite {
   batch: BatchNumber | undefined
 }
 
+/** Another cache of the applied state, which has to follow every change of it. */
+export interface OverlayObserver {
+  written (write: KvWrite): void
+  /** The state has changed in another way than by writes. */
+  forget (): void
+}
+
 /**
  * Values that are applied but not in the database yet (`../node/DESIGN.md`, "Applied means readable"), and a cache of values that are in the
  * database. The state machines look here before they read the database. This class limits only the size of the cache. The state machines must flush
@@ -21,10 +28,12 @@ export class ValueOverlay {
   /** The writes of each storage batch, oldest batch first. A key that was written again later occurs several times. */
   readonly #batches: Array<{ readonly batch: BatchNumber, readonly writes: readonly UnflushedWrite[] }> = []
   readonly #cache: ValueCache
+  readonly #observer: OverlayObserver | undefined
   #sizeBytes = 0
 
   /** @param cacheBytesMax memory for the cache of values that are in the database (0 disables the cache) */
-  constructor (cacheBytesMax = 0) {
+  constructor (cacheBytesMax = 0, observer?: OverlayObserver) {
+    this.#observer = observer
     this.#cache = new ValueCache(cacheBytesMax)
   }
 
@@ -41,7 +50,9 @@ export class ValueOverlay {
    * Adds a write.
    * @returns the write if the caller has to put it into a batch, or undefined if it replaced an earlier write that is still waiting for a batch
    */
-  put ({ bucket, key, text, value }: KvWrite): UnflushedWrite | undefined {
+  put (given: KvWrite): UnflushedWrite | undefined {
+    const { bucket, key, text, value } = given
+    this.#observer?.written(given)
     const before = this.#writes.get(text)
     if (before === undefined) {
       const write: UnflushedWrite = { bucket, key, text, value, batch: undefined }
@@ -96,6 +107,7 @@ export class ValueOverlay {
   /** Empties the cache, because a change to the database bypassed `put`: a snapshot was installed, or a former replica's data was deleted. */
   forget (): void {
     this.#cache.clear()
+    this.#observer?.forget()
   }
 
   /** To be called when every write up to `batch` is in the database. Moves these writes to the cache. */

@@ -34,6 +34,7 @@ import { Gateway } from './requests/gateway.js'
 import { ReceivedRequests } from './requests/received-requests.js'
 import { SnapshotReceiver } from './snapshots/snapshot-receiver.js'
 import { SnapshotSender } from './snapshots/snapshot-sender.js'
+import { ListingCache } from './store/listing-cache.js'
 import { NumberedPlaces } from './store/numbered-places.js'
 import { Queries } from './store/queries.js'
 import { Reaper } from './store/reaper.js'
@@ -105,7 +106,8 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     const [peersRandom, replicasRandom, rebalancerRandom] = [new Prng(random.uint32()), new Prng(random.uint32()), new Prng(random.uint32())]
     this.fitnessMonitor = new FitnessMonitor(options.tuning, nowMs)
     this.time = new ClusterTime(ports.wallClock, log, options)
-    this.overlay = new ValueOverlay(options.tuning.valueCacheBytes)
+    const listings = new ListingCache(options.tuning.valueCacheBytes / 2)
+    this.overlay = new ValueOverlay(options.tuning.valueCacheBytes, listings)
     this.commit = new GroupCommit(disk, effects, boot.durableBatch, (number) => ({ kind: 'put', key: batchKey(), value: encodeBatchNumber(number) }), options.tuning.lazyFlushMs)
     this.outbox = new Outbox(transport, effects, (peer, isAnswer) => { this.peerManager.sent(peer, isAnswer) })
     const { commit, outbox, overlay } = this
@@ -123,7 +125,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     this.gateway = this.#newGateway(locations)
     this.changes = new WatchService({ cluster, replicas, locations, gateway: this.gateway, commit, outbox, disk, transport, scheduler: ports.scheduler, turn, log }, options, boot.history)
     const places = this.places = new NumberedPlaces({ cluster, gateway: this.gateway, outbox, turn }, boot.generation)
-    this.#queries = new Queries({ ranges: this.ranges, replicas, turn })
+    this.#queries = new Queries({ ranges: this.ranges, listings, replicas, turn })
     this.housekeeping = new Housekeeping([cluster, this.time, this.peerManager, this.rebalancer, this.watches, places, new Reaper({ queues: replicas.queues, ranges: this.ranges, turn })])
     this.receivedRequests = new ReceivedRequests({ cluster, replicas, gateway: this.gateway, places, outbox, turn, mapComparisons: new RequestLimits(cluster) }, REMOTE_REQUESTS_FACTOR * options.tuning.requestsMax)
     this.store = new StoreCalls({ cluster, replicas, gateway: this.gateway, answers: this.answers, places, turn })

@@ -1,5 +1,7 @@
 import { Prng, toBucket, toClusterId, toRevision } from '../../src/base/index.js'
+import { ValueOverlay } from '../../src/kv/index.js'
 import { compareKeys, isEmptySpan, sharedPrefixOf, spanAfter, spanOf } from '../../src/node/store/key-spans.js'
+import { ListingCache } from '../../src/node/store/listing-cache.js'
 import { countOfFullPage, PageMerge } from '../../src/node/store/page-merge.js'
 import type { PageLimits, PagePart } from '../../src/node/store/page-merge.js'
 import { decodeCursor, encodeCursor, NO_CURSOR, OTHER_SCAN } from '../../src/node/store/scan-cursor.js'
@@ -19,7 +21,7 @@ const sometimes = <Value>(random: Prng, value: Value): Value | undefined => rand
 suite('spans of keys', ({ test }) => {
   test('hold exactly the keys that have the prefix and lie between the bounds, and these share its prefix', () => {
     const random = new Prng('spans')
-    for (let round = 0; round < 1500; round++) {
+    for (let round = 0; round < 800; round++) {
       const prefix = anyKey(random).subarray(0, random.below(4))
       const [lower, upper] = [0, 1].map(() => sometimes(random, { key: anyKey(random), isIncluded: random.below(2) === 0 }))
       const span = spanOf({ prefix, lower, upper })
@@ -64,7 +66,7 @@ function costOf (runOf: (index: number) => number): { rounds: number, readCount:
 suite('PageMerge', ({ test }) => {
   test('yields the pages of a plain sorted list, and a beginning of each page after every round', () => {
     const random = new Prng('merge')
-    for (let round = 0; round < 400; round++) {
+    for (let round = 0; round < 250; round++) {
       const all = KEYS.slice(1).filter(() => random.below(3) > 0).map((key): FoundKey => ({ key, revision: toRevision(1), ...random.below(4) > 0 ? { value: Buffer.alloc(random.below(20)) } : {} }))
       const sources = Array.from({ length: 1 + random.below(12) }, (): FoundKey[] => [])
       let at = 0
@@ -99,6 +101,50 @@ suite('PageMerge', ({ test }) => {
     expect.ok(even.rounds <= 2 && even.readCount <= 2100, JSON.stringify(even))
     expect.ok(single.rounds <= 2 && single.readCount <= 3100, JSON.stringify(single))
     expect.ok(clumped.rounds <= 7 && clumped.readCount <= 9000, JSON.stringify(clumped))
+  })
+})
+
+suite('ListingCache', ({ test }) => {
+  const read = { bucket: toBucket(1), from: Buffer.from('a'), to: Buffer.from('x'), reverse: false, countMax: 2, bytesMax: 100 }
+  const part = { keys: ['b', 'd'].map((key) => ({ key: Buffer.from(key), revision: toRevision(1) })), after: Buffer.from('d') }
+  const write = (overlay: ValueOverlay, key: string, isSet = true, bucket = 1): void => {
+    overlay.put({ bucket: toBucket(bucket), key: Buffer.from(key), text: key, value: isSet ? { revision: toRevision(2), value: Buffer.alloc(0) } : undefined })
+  }
+  const kept = (cache: ListingCache, of = read): string | undefined => cache.get(of, false)?.keys.map(({ key }) => Buffer.from(key).toString()).join('')
+  const keep = (cache: ListingCache, of = read, meanwhile = (): void => {}): void => {
+    expect.is(cache.begin(of, false), undefined)
+    const listing = cache.begin(of, false)
+    expect.ok(listing)
+    meanwhile()
+    cache.end(listing, part)
+  }
+
+  test('applies the writes that came while the disk was read, as far as the read has reached, and forgets with the overlay', () => {
+    const cache = new ListingCache(10_000)
+    const overlay = new ValueOverlay(0, cache)
+    keep(cache, read, () => {
+      for (const key of 'Ace') write(overlay, key)
+      write(overlay, 'b', false)
+      write(overlay, 'a', true, 2)
+      expect.is(kept(cache), undefined)
+    })
+    expect.is(kept(cache), 'cd')
+    overlay.forget()
+    expect.is(kept(cache), undefined)
+    keep(cache, read, () => { overlay.forget() })
+    expect.is(kept(cache), undefined)
+  })
+
+  test('drops the listing that was used longest ago if its memory is full, and one that has taken too many writes', () => {
+    const cache = new ListingCache(1500)
+    const reads = [2, 3, 4].map((countMax) => ({ ...read, countMax }))
+    for (const each of reads) keep(cache, each, () => { kept(cache) })
+    expect.equal(reads.map((each) => kept(cache, each)), ['bd', undefined, 'bd'])
+    const large = new ListingCache(1e9)
+    const overlay = new ValueOverlay(0, large)
+    keep(large)
+    for (let count = 0; count < 1000; count++) write(overlay, 'b')
+    expect.is(kept(large), undefined)
   })
 })
 

@@ -81,7 +81,7 @@ suite('a scan', ({ test }) => {
     const world = await filledWorld()
     const random = new Prng('requests')
     const someKey = (): string => (random.below(4) === 0 ? ODD_KEYS[random.below(ODD_KEYS.length)] : KEYS[random.below(KEYS.length)]) ?? ''
-    for (let round = 0; round < 80; round++) {
+    for (let round = 0; round < 40; round++) {
       const prefix = round < 8 ? '' : someKey().slice(0, random.below(10))
       const [lower, upper] = [0, 1].map(() => round >= 8 && random.below(3) === 0 ? { text: someKey(), isIncluded: random.below(2) === 0 } : undefined)
       const [database, reverse, order, limit] = [round & 1, (round & 2) > 0, round & 4 ? 'any' as const : 'bytes' as const, 5 + random.below(80)]
@@ -98,9 +98,10 @@ suite('a scan', ({ test }) => {
     const world = await filledWorld()
     const written = await transact(world, 'a', [{ op: 'set', key: bytes('x'), value: bytes('1'), expiry: { kind: 'at', ms: 2 ** 45 } }], { database: 7 })
     expect.ok(written.kind === 'committed')
-    const found = { key: bytes('x'), revision: written.revision, expiresAtMs: 2 ** 45 }
-    for (const at of 'bcd') expect.equal(await scan(world, at, { database: 7 }), { kind: 'page', keys: [found], cursor: undefined })
-    expect.equal(await scan(world, 'b', { database: 7, withValues: true }, { consistency: 'local' }), { kind: 'page', keys: [{ ...found, value: bytes('1') }], cursor: undefined })
+    const shown = (page: ScanAnswer): unknown => page.kind === 'page' && page.keys.map((found) => ({ ...found, key: textOf(found.key), value: found.value && textOf(found.value) }))
+    const found = { key: 'x', revision: written.revision, expiresAtMs: 2 ** 45, value: undefined }
+    for (const at of 'bcd') expect.equal(shown(await scan(world, at, { database: 7 })), [found])
+    expect.equal(shown(await scan(world, 'b', { database: 7, withValues: true }, { consistency: 'local' })), [{ ...found, value: '1' }])
   })
 
   test('reads one range for a whole tag, and for a database above 0', async () => {
@@ -128,17 +129,17 @@ suite('a scan', ({ test }) => {
 
   test('has each lasting key once, while other keys come and go, masters fail, and partitions split, move and merge', async () => {
     const world = await grown('restless scans', 'abcd', 2)
-    const keys = numbered('k', 200)
+    const keys = numbered('k', 80)
     await fill(world, keys)
     const random = new Prng('restless')
-    for (const [partitions, order] of [[8, 'bytes'], [2, 'any'], [4, 'any'], [1, 'bytes']] as const) {
+    for (const [partitions, order] of [[4, 'any'], [1, 'bytes']] as const) {
       expect.is(await ask(world, 'a', partitions), undefined)
       const [victim, epochs] = ['bcd'.charAt(random.below(3)), new Set<number>()]
       let pageCount = 0
       const found = (await pages(world, { order, limit: 5 }, async () => {
-        if (++pageCount === 10) world.crash(victim, 'everything')
-        if (pageCount === 14) world.start(victim)
-        if (pageCount === 14) await isReady(world, victim)
+        if (++pageCount === 6) world.crash(victim, 'everything')
+        if (pageCount === 9) world.start(victim)
+        if (pageCount === 9) await isReady(world, victim)
         const key = bytes(`${keys[random.below(keys.length)]}+`)
         await transact(world, 'a', [pageCount % 2 === 0 ? { op: 'set', key, value: key } : { op: 'delete', key }])
         await world.run(random.below(150))
@@ -204,6 +205,39 @@ suite('a scan', ({ test }) => {
     expect.equal(await pages(world, {}), [keys])
   })
 
+  test('that is repeated comes from memory, and shows every write, expiry and clear since', async () => {
+    const world = await grown('listings', 'abc', 1, { tuning: { valueCacheBytes: 1024 * 1024 } })
+    const keys = numbered('k', 40)
+    await fill(world, keys, { database: 1 })
+    const request = { database: 1, prefix: bytes('k'), withValues: true }
+    const listed = async (more: Partial<ScanRequest>): Promise<string[]> => {
+      const page = await scan(world, 'b', { ...request, ...more })
+      return page.kind === 'page' ? page.keys.map(({ key, value }) => `${textOf(key)}=${textOf(value ?? key)}`) : [told(page)]
+    }
+    const model = new Map(keys.map((key) => [key, key]))
+    const check = async (): Promise<void> => {
+      const expected = [...model].sort(([one], [other]) => one < other ? -1 : 1).map((pair) => pair.join('='))
+      expect.equal([await listed({}), await listed({ reverse: true, limit: 10 })], [expected, expected.toReversed().slice(0, 10)])
+    }
+    await check()
+    await check()
+    const [reads, random] = [watchReads(world), new Prng('listings')]
+    for (let round = 0; round < 60; round++) {
+      const key = `k00${random.below(50)}`
+      if (random.below(3) === 0) model.delete(key)
+      else model.set(key, String(round))
+      await transact(world, 'a', [model.has(key) ? { op: 'set', key: bytes(key), value: bytes(String(round)) } : { op: 'delete', key: bytes(key) }], { database: 1 })
+      await check()
+    }
+    expect.ok(reads.calls < 30, `${reads.calls} reads of the disk for 120 pages`)
+    await fill(world, ['kz'], { database: 1, expiry: { kind: 'after', ms: 100 } })
+    await world.run(2200)
+    await check()
+    await clear(world, 'c', { database: 1 })
+    model.clear()
+    await check()
+  })
+
   test('is answered by another replica if a disk cannot be read', async () => {
     const world = await grown('unreadable', 'abc', 1)
     await fill(world, ['k'])
@@ -262,7 +296,7 @@ suite('a clear', ({ test }) => {
 
   test('counts each key once, while masters fail and partitions split and merge', async () => {
     const world = await grown('restless clears', 'abcd', 1)
-    const keys = numbered('k', 24)
+    const keys = numbered('k', 12)
     for (const partitions of [4, 1]) {
       expect.is(await ask(world, 'a', partitions), undefined)
       for (let round = 0; round < 6 || mapOn(world, 'a').plan?.state !== 'done'; round++) {

@@ -1,10 +1,10 @@
 import { toBucket } from '../../base/index.js'
 import type { Bucket } from '../../base/index.js'
-import { parseRecordKey, valueRecordRange } from '../../kv/index.js'
+import { valueRecordRange } from '../../kv/index.js'
 import { foundKey } from '../../../protocols/kv/index.js'
-import type { FoundKey, ScanQuery, ScanResult } from '../../../protocols/kv/index.js'
+import type { ScanQuery, ScanResult } from '../../../protocols/kv/index.js'
 import type { Turn } from '../../ports/index.js'
-import type { BucketRead, BucketResult, RangeOutcome, RangeReader } from '../persistence/range-reader.js'
+import type { BucketRead, BucketResult, RangeReader } from '../persistence/range-reader.js'
 import { failed, MOVED } from '../replicas/pending-request.js'
 import type { PendingRead, RequestResult } from '../replicas/pending-request.js'
 import type { ReadMoment } from '../replicas/queue-services.js'
@@ -12,8 +12,10 @@ import type { ReplicaSet } from '../replicas/replica-set.js'
 import type { RequestQueue } from '../replicas/request-queue.js'
 import { BucketWalk } from './bucket-walk.js'
 import { spanAfter } from './key-spans.js'
+import { clientKeyOf } from './listing-cache.js'
+import type { Listing, ListingCache } from './listing-cache.js'
 import { PageMerge } from './page-merge.js'
-import type { RunRead } from './page-merge.js'
+import type { PagePart, Run, RunRead } from './page-merge.js'
 import { Slots } from './slots.js'
 
 /** Each running scan holds up to one page. More than twice the jobs of the `RangeReader` would only wait there. */
@@ -29,6 +31,7 @@ const AHEAD_COUNT_MAX = 10_000
 
 export interface ReplicaScansParts {
   readonly ranges: Pick<RangeReader, 'read'>
+  readonly listings: ListingCache
   readonly replicas: Pick<ReplicaSet, 'queueAt'>
   readonly turn: Pick<Turn, 'nowMs'>
 }
@@ -73,6 +76,7 @@ class ReplicaScan {
   readonly #page: PageMerge<Bucket> | BucketWalk
   readonly #pauseAtMs: number
   readonly #endedCounts = new Map<Bucket, number>()
+  #isFirstRound = true
 
   constructor (parts: ReplicaScansParts, asked: Asked, sliceVersion: number, done: (result: RequestResult) => void) {
     this.#parts = parts
@@ -107,42 +111,65 @@ class ReplicaScan {
     const result = reads.length === 0 || nowMs > this.#pauseAtMs ? this.#result() : undefined
     if (result !== undefined) this.#done({ kind: 'query', result, ageMsMax })
     else if (nowMs >= work.deadlineMs) this.#done(failed('read_timeout', 'the disk was not read in time'))
+    else if (this.#tookCached(reads)) this.next()
     else this.#read(reads)
   }
 
-  #read (reads: ReadonlyArray<RunRead<Bucket>>): void {
-    const { queue, query: { database }, moment } = this.#asked
-    let timeMs = 0
-    this.#parts.ranges.read(() => {
-      if (!this.#isValid) return []
-      const { counts } = queue.machine
-      // The time of the same moment as the records: by a later time, a key could seem to have ended although it was renewed.
-      timeMs = moment.isLocal ? queue.timeMs : counts.timeMs
-      return reads.map(({ run: { source: bucket }, span, after, reverse, countMax, bytesMax }): BucketRead => {
-        const { from, to } = valueRecordRange(database, counts.generation(bucket, database), spanAfter(span, after, reverse))
-        const aheadCount = Math.min(AHEAD_FACTOR * (this.#endedCounts.get(bucket) ?? 0), Math.ceil(AHEAD_COUNT_MAX / reads.length))
-        return { bucket, from, to, reverse, countMax: countMax + aheadCount, bytesMax }
-      })
-    }, (outcome) => { this.#take(reads, outcome, timeMs) })
+  /** Only the first round of a query for one bucket uses the cache. The 1,024 reads of a page in database 0 would not fit in. */
+  get #mayCache (): boolean {
+    return this.#isFirstRound && this.#asked.query.buckets.first === this.#asked.query.buckets.last
   }
 
-  #take (reads: ReadonlyArray<RunRead<Bucket>>, outcome: RangeOutcome<BucketResult>, timeMs: number): void {
-    if (outcome.kind === 'failed' && this.#isValid) {
+  #tookCached ([read]: ReadonlyArray<RunRead<Bucket>>): boolean {
+    if (read === undefined || !this.#mayCache) return false
+    const part = this.#parts.listings.get(this.#bucketRead(read, 0), this.#asked.query.withValues)
+    if (part === undefined) return false
+    this.#isFirstRound = false
+    this.#add(read.run, part, this.#timeMs)
+    return true
+  }
+
+  /** Keys that end at this time or earlier are hidden. Records must be judged by the time of their own moment, because they may be renewed later. */
+  get #timeMs (): number {
+    const { queue, moment } = this.#asked
+    return moment.isLocal ? queue.timeMs : queue.machine.counts.timeMs
+  }
+
+  #bucketRead ({ run: { source: bucket }, span, after, reverse, countMax, bytesMax }: RunRead<Bucket>, aheadCountMax: number): BucketRead {
+    const { queue: { machine: { counts } }, query: { database } } = this.#asked
+    const { from, to } = valueRecordRange(database, counts.generation(bucket, database), spanAfter(span, after, reverse))
+    return { bucket, from, to, reverse, countMax: countMax + Math.min(aheadCountMax, AHEAD_FACTOR * (this.#endedCounts.get(bucket) ?? 0)), bytesMax }
+  }
+
+  #read (reads: ReadonlyArray<RunRead<Bucket>>): void {
+    const { ranges, listings } = this.#parts
+    const { withValues } = this.#asked.query
+    let timeMs = 0
+    let listing: Listing | undefined
+    ranges.read(() => {
+      if (!this.#isValid) return []
+      timeMs = this.#timeMs
+      const planned = reads.map((read) => this.#bucketRead(read, Math.ceil(AHEAD_COUNT_MAX / reads.length)))
+      if (planned[0] !== undefined && this.#mayCache) listing = listings.begin(planned[0], withValues)
+      this.#isFirstRound = false
+      return planned
+    }, (outcome) => {
+      const parts = outcome.kind === 'read' ? outcome.results.map((result) => partOf(result, withValues)) : []
+      if (listing !== undefined) listings.end(listing, parts[0])
+      for (const [at, part] of parts.entries()) if (part !== undefined) this.#add((reads[at] as RunRead<Bucket>).run, part, timeMs)
+      if (outcome.kind === 'read' || !this.#isValid) {
+        this.next()
+        return
+      }
       if (outcome.isDamage) this.#asked.queue.replica.readFailed(outcome.reason)
       this.#done(failed(outcome.isDamage ? 'storage_failed' : 'overloaded', outcome.reason))
-      return
-    }
-    for (const [at, { records, rest, last }] of outcome.kind === 'read' ? outcome.results.entries() : []) {
-      const { run } = reads[at] as RunRead<Bucket>
-      if (rest !== undefined && last === undefined) continue // the disk has left this read out, to limit its memory
-      const keys: FoundKey[] = []
-      for (const { key, stored: { revision, value, expiresAtMs } } of records) {
-        if (expiresAtMs === undefined || expiresAtMs > timeMs) keys.push(foundKey(clientKeyOf(key), revision, this.#asked.query.withValues ? value : undefined, expiresAtMs))
-      }
-      if (keys.length < records.length) this.#endedCounts.set(run.source, (this.#endedCounts.get(run.source) ?? 0) + records.length - keys.length)
-      this.#page.add(run, { keys, after: rest === undefined || last === undefined ? undefined : clientKeyOf(last) })
-    }
-    this.next()
+    })
+  }
+
+  #add (run: Run<Bucket>, part: PagePart, timeMs: number): void {
+    const keys = part.keys.filter(({ expiresAtMs }) => expiresAtMs === undefined || expiresAtMs > timeMs)
+    if (keys.length < part.keys.length) this.#endedCounts.set(run.source, (this.#endedCounts.get(run.source) ?? 0) + part.keys.length - keys.length)
+    this.#page.add(run, { keys, after: part.after })
   }
 
   /** What is certain so far. Undefined if that would not get the scan any further. */
@@ -158,7 +185,9 @@ class ReplicaScan {
   }
 }
 
-function clientKeyOf (record: Uint8Array): Uint8Array {
-  const parsed = parseRecordKey(record)
-  return parsed.kind === 'value' ? parsed.key : record
+/** Undefined if the disk has left the read out, to limit its memory. */
+function partOf ({ records, rest, last }: BucketResult, withValues: boolean): PagePart | undefined {
+  if (rest !== undefined && last === undefined) return undefined
+  const keys = records.map(({ key, stored }) => foundKey(clientKeyOf(key), stored.revision, withValues ? stored.value : undefined, stored.expiresAtMs))
+  return { keys, after: rest === undefined || last === undefined ? undefined : clientKeyOf(last) }
 }
