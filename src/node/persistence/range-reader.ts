@@ -139,10 +139,13 @@ function decoded (reads: readonly BucketRead[], results: readonly RangeResult[],
 function merged (read: BucketRead, { entries, isExhausted }: RangeResult, unflushed: readonly Unflushed[]): BucketResult {
   const records: BucketRecord[] = []
   const direction = read.reverse ? -1 : 1
-  let [entryAt, writeAt, sizeBytes] = [0, 0, 0]
+  let entryAt = 0
+  let writeAt = 0
+  let sizeBytes = 0
   let last: Uint8Array | undefined
   while (records.length < read.countMax && sizeBytes <= read.bytesMax) {
-    const [entry, write] = [entries[entryAt], unflushed[writeAt]]
+    const entry = entries[entryAt]
+    const write = unflushed[writeAt]
     if (entry === undefined && !isExhausted) break
     let next = write
     if (entry !== undefined) {

@@ -42,7 +42,8 @@ export class PageMerge<Source> {
   readonly #compare: (one: Uint8Array, other: Uint8Array) => number
   #open: Array<Run<Source>> = []
   #keys: FoundKey[] = []
-  #isSorted = true
+  /** The keys of the reads since the last round. */
+  #added: Array<readonly FoundKey[]> = []
   /** The page's last key, if the page is full. */
   #horizon: Uint8Array | undefined
 
@@ -79,9 +80,7 @@ export class PageMerge<Source> {
   add (run: Run<Source>, { keys, after }: PagePart): void {
     run.after = after ?? run.after
     run.isDone = after === undefined
-    if (keys.length === 0) return
-    if (this.#keys.length > 0) this.#isSorted = false
-    for (const found of keys) this.#keys.push(found)
+    if (keys.length > 0) this.#added.push(keys)
   }
 
   /** The keys that are certain so far: the whole page, once no reads are left. Undefined if some run has not been read at all. */
@@ -96,13 +95,15 @@ export class PageMerge<Source> {
   /** Cuts the keys down to one page, and closes the runs that can add nothing to it. */
   #settle (): void {
     const compare = this.#compare
-    const keys = this.#keys
-    if (!this.#isSorted) keys.sort((one, other) => compare(one.key, other.key)) // V8's sort finds the sorted runs, and merges them
-    this.#isSorted = true
-    const count = countOfFullPage(keys, this.#limits)
-    if (count !== undefined) {
-      keys.length = count
-      this.#horizon = keys.at(-1)?.key
+    if (this.#added.length > 0) {
+      const keys = this.#keys.concat(...this.#added)
+      // V8's sort finds the sorted runs, and merges them.
+      if (keys.length > (this.#added[0]?.length ?? 0)) keys.sort((one, other) => compare(one.key, other.key))
+      const count = countOfFullPage(keys, this.#limits)
+      keys.length = count ?? keys.length
+      this.#horizon = count === undefined ? undefined : keys.at(-1)?.key
+      this.#keys = keys
+      this.#added = []
     }
     const horizon = this.#horizon
     this.#open = this.#open
@@ -125,9 +126,10 @@ export class PageMerge<Source> {
 
 /** How many of these keys fill a page, or undefined if all of them do not. */
 export function countOfFullPage (keys: readonly FoundKey[], { countMax, bytesMax }: Pick<PageLimits, 'countMax' | 'bytesMax'>): number | undefined {
-  let [count, sizeBytes] = [0, 0]
-  for (const found of keys) {
-    sizeBytes += foundBytes(found)
+  let count = 0
+  let sizeBytes = 0
+  while (count < keys.length) {
+    sizeBytes += foundBytes(keys[count] as FoundKey)
     if (++count === countMax || sizeBytes > bytesMax) return count
   }
   return undefined

@@ -25,6 +25,8 @@ const SLOTS = { runningMax: 8, waitingMax: 4096 }
  * waiting nor makes the asking node believe that its request was lost.
  */
 const BUSY_MS_MAX = 200
+/** Without ended keys, this many rounds are made however long they take. On a busy node, stopping earlier would only throw reads away. */
+const USUAL_ROUNDS_MAX = 4
 /** A bucket in which ended keys were met is read further ahead, by this many records for each of them, but by `AHEAD_COUNT_MAX` in a whole round. */
 const AHEAD_FACTOR = 3
 const AHEAD_COUNT_MAX = 10_000
@@ -76,7 +78,7 @@ class ReplicaScan {
   readonly #page: PageMerge<Bucket> | BucketWalk
   readonly #pauseAtMs: number
   readonly #endedCounts = new Map<Bucket, number>()
-  #isFirstRound = true
+  #roundCount = 0
 
   constructor (parts: ReplicaScansParts, asked: Asked, sliceVersion: number, done: (result: RequestResult) => void) {
     this.#parts = parts
@@ -108,7 +110,7 @@ class ReplicaScan {
       return
     }
     const reads = this.#page.nextReads()
-    const result = reads.length === 0 || nowMs > this.#pauseAtMs ? this.#result() : undefined
+    const result = reads.length === 0 || (nowMs > this.#pauseAtMs && (this.#endedCounts.size > 0 || this.#roundCount >= USUAL_ROUNDS_MAX)) ? this.#result() : undefined
     if (result !== undefined) this.#done({ kind: 'query', result, ageMsMax })
     else if (nowMs >= work.deadlineMs) this.#done(failed('read_timeout', 'the disk was not read in time'))
     else if (this.#tookCached(reads)) this.next()
@@ -117,14 +119,14 @@ class ReplicaScan {
 
   /** Only the first round of a query for one bucket uses the cache. The 1,024 reads of a page in database 0 would not fit in. */
   get #mayCache (): boolean {
-    return this.#isFirstRound && this.#asked.query.buckets.first === this.#asked.query.buckets.last
+    return this.#roundCount === 0 && this.#asked.query.buckets.first === this.#asked.query.buckets.last
   }
 
   #tookCached ([read]: ReadonlyArray<RunRead<Bucket>>): boolean {
     if (read === undefined || !this.#mayCache) return false
     const part = this.#parts.listings.get(this.#bucketRead(read, 0), this.#asked.query.withValues)
     if (part === undefined) return false
-    this.#isFirstRound = false
+    this.#roundCount++
     this.#add(read.run, part, this.#timeMs)
     return true
   }
@@ -151,7 +153,7 @@ class ReplicaScan {
       timeMs = this.#timeMs
       const planned = reads.map((read) => this.#bucketRead(read, Math.ceil(AHEAD_COUNT_MAX / reads.length)))
       if (planned[0] !== undefined && this.#mayCache) listing = listings.begin(planned[0], withValues)
-      this.#isFirstRound = false
+      this.#roundCount++
       return planned
     }, (outcome) => {
       const parts = outcome.kind === 'read' ? outcome.results.map((result) => partOf(result, withValues)) : []
