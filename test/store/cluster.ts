@@ -5,7 +5,7 @@ import { eventually, freePorts, json, NodeProcess, temporaryDirectory } from '..
 
 const CHECK_EVERY_MS = 200
 
-/** Real nodes of one file, which place their copies themselves. A node keeps its address when it is started again. */
+/** Real nodes of one file, each with a copy of every partition from the start. A node keeps its address when it is started again. */
 export class Cluster {
   readonly urls: readonly string[]
   readonly #config: string
@@ -22,10 +22,10 @@ export class Cluster {
     const directory = temporaryDirectory()
     const port = await freePorts(2 * nodeCount)
     const names = Array.from({ length: nodeCount }, (_, index) => `node${index + 1}`)
-    const hosts = Object.fromEntries(names.map((name, index) => [name, `/ip4/127.0.0.1/tcp/${port + nodeCount + index}`]))
+    const groups = [{ master: names[0], slaves: names.slice(1) }]
     const config = join(directory, 'config.yaml')
-    const network = { port, bind_ip: '127.0.0.1', hosts }
-    writeFileSync(config, JSON.stringify({ cluster: { nodes: partitions }, storage: { path: join(directory, 'data') }, network }))
+    const network = { port, p2p_port: port + nodeCount, bind_ip: '127.0.0.1' }
+    writeFileSync(config, JSON.stringify({ cluster: { nodes: partitions, master_slaves: groups }, storage: { path: join(directory, 'data') }, network }))
     const cluster = new Cluster(config, names.map((_, index) => `http://127.0.0.1:${port + index}`))
     await Promise.all(cluster.#nodes.map((node) => node.ready()))
     const client = cluster.client()
