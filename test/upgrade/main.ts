@@ -14,9 +14,11 @@ const CLIENT_COUNT = 3
 const KEYS_PER_CLIENT = 20
 /** How long the cluster is left alone where the level must not rise, in ms. The coordinator checks twice a second. */
 const WATCH_MS = 3000
+/** What either version logs if it does not understand the other. */
+const MISUNDERSTANDING = /cannot be decoded|cannot decode|cannot read|skipped/
 
 const OLD = oldMain(process.argv[2])
-const NAMES = ['a', 'b', 'c', 'late'] as const
+const NAMES = ['a', 'b', 'c', 'guest', 'late'] as const
 type Name = typeof NAMES[number]
 const MEMBERS = NAMES.slice(0, 3)
 const directory = temporaryDirectory()
@@ -43,7 +45,14 @@ async function stop (name: Name): Promise<void> {
   const node = nodes.get(name)
   node?.signal('SIGTERM')
   deepStrictEqual(await node?.exited, { code: 0, signal: null }, node?.err)
-  ok(!/cannot be decoded|skipped/.test(node?.err ?? ''), node?.err)
+  ok(!MISUNDERSTANDING.test(node?.err ?? ''), node?.err)
+}
+
+/** Runs a command of this version, and returns what it prints. */
+async function command (...args: string[]): Promise<string> {
+  const run = new NodeProcess(args)
+  strictEqual((await run.exited).code, 0, run.err)
+  return run.out
 }
 
 const mayLoseOne = (): Promise<void> => eventually('one node may be lost', async () => (await Promise.all(MEMBERS.map(statusOf))).every(({ ready, failureTolerance }) => ready && failureTolerance === 1), 120_000, 200)
@@ -99,9 +108,7 @@ async function isRefused (upgraded: readonly Name[], old: string): Promise<void>
     strictEqual(status, 501, body)
     match(body, new RegExp(`${old} runs? an older version`))
     strictEqual((await getKey(at(name), 'expires')).status, 404)
-    const members = new NodeProcess(['members', at(name)])
-    await members.exited
-    match(members.out, new RegExp(`at level 1.*${old} runs? an older version`))
+    match(await command('members', at(name)), new RegExp(`at level 1.*${old} runs? an older version`))
   }
 }
 
@@ -122,6 +129,16 @@ const steps: Readonly<Record<string, () => Promise<void>>> = {
   'with two nodes upgraded, they are still refused': async () => {
     for (const name of ['a', 'b'] as const) await restart(name, MAIN)
     await isRefused(['a', 'b'], 'c')
+  },
+  'partitions are split, and copies move to a new node of the old version and back': async () => {
+    await command('scale', '8', at('a'))
+    const guest = start('guest', OLD)
+    await guest.ready()
+    await eventually('it has copies', async () => (await statusOf('guest')).partitions.replicas >= 4, 120_000, 200)
+    await command('leave', at('guest'))
+    strictEqual((await guest.exited).code, 0)
+    ok(!MISUNDERSTANDING.test(guest.err), guest.err)
+    await mayLoseOne()
   },
   'with all nodes upgraded, they are accepted': async () => {
     await restart('c', MAIN)
@@ -148,8 +165,9 @@ const steps: Readonly<Record<string, () => Promise<void>>> = {
   'every node has every acknowledged change': async () => {
     for (const client of clients) client.isStopped = true
     await Promise.all(running)
-    for (const name of NAMES) for (const [key, value] of clients.flatMap(({ values }) => [...values])) checkValue(await getKey(at(name), key), key, value)
-    for (const name of NAMES) await stop(name)
+    const names = [...MEMBERS, 'late'] as const
+    for (const name of names) for (const [key, value] of clients.flatMap(({ values }) => [...values])) checkValue(await getKey(at(name), key), key, value)
+    for (const name of names) await stop(name)
   }
 }
 
