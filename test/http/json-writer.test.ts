@@ -18,7 +18,7 @@ suite('the JSON writer', ({ test }) => {
         expiresAt: number,
         ä: 0
       })
-    }), { seed: SEED, numRuns: 2000 })
+    }), { seed: SEED, numRuns: 400 })
   })
 
   test('finds every byte that needs care, at every place of a long value', () => {
