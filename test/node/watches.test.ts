@@ -218,6 +218,26 @@ suite('watches: positions and history', ({ test }) => {
     expect.is(client.count('reset'), 0)
   })
 
+  test('a watch waits a moment for a replica that has its history, rather than being reset', async () => {
+    const world = await grown('watch-waits', 'abc', 1, { tuning: { logRetainBytes: 0, logBytesMin: 0 } })
+    const client = await new WatchClient(world, [prefix('')]).open('a')
+    client.close()
+    world.crash('c')
+    await filled(world, 5)
+    await world.run(15_000)
+    world.crash('b')
+    world.start('c')
+    await isReady(world, 'c')
+    await world.set('c', 'after the snapshot', '1', 20_000)
+    world.node('a').disk.clear(historyChangesRange(), () => {})
+    await client.open('c')
+    await world.run(1000)
+    expect.is(client.changes.length, 0, 'only b has the first changes')
+    world.start('b')
+    await client.gets(6)
+    expect.is(client.count('reset'), 0)
+  })
+
   test('a recovery resets the watches, since it may have lost what they got', async () => {
     const world = await grown('watch-recovery', 'abc', 2)
     const client = await new WatchClient(world, [prefix('')]).open('a')

@@ -14,7 +14,7 @@ import type { Watch, WatchOwner } from './watch.js'
 
 /** At most this many pulls and pages are under way for watches that catch up. The others take turns, so that the answers cannot fill the memory. */
 const READS_MAX = 16
-/** A watch with `latestOnly` reads ahead of its reader until this many bytes wait, to find changes that it can leave out. Others do not read ahead. */
+/** A watch with `latestOnly` reads ahead of its reader until this many bytes wait, to find changes to leave out. Others do not read ahead. */
 const READ_AHEAD_BYTES = 1024 * 1024
 
 /** A watch with a position of its own. */
@@ -42,8 +42,8 @@ export interface CatchUpsParts {
 }
 
 /**
- * The watches that are not at the position of the live feed. Each pulls what it lacks, at the pace of its reader. It also takes the feed's changes for
- * the partitions in which it has caught up, so that it gets there in one after the other. Once the positions are equal, the watch joins the feed.
+ * The watches that are not at the position of the live feed. Each pulls what it lacks, at the pace of its reader. It also takes the feed's changes
+ * for the partitions in which it has caught up, so that it catches up in one after the other. At equal positions, it joins the feed.
  */
 export class CatchUps {
   readonly #parts: CatchUpsParts

@@ -19,8 +19,8 @@ interface Round {
 }
 
 /**
- * Finds the present revisions of a watch's buckets, by a linearizable read in each partition. Watches share reads, but only reads that begin after they
- * have asked.
+ * Finds the present revisions of a watch's buckets, by a linearizable read in each partition. Watches share reads, but only reads that begin after
+ * they have asked.
  */
 export class Heads {
   readonly #read: (bucket: Bucket, done: (answer: HeadAnswer) => void) => void

@@ -74,7 +74,7 @@ export class LiveFeed {
     this.#isPlanned = false
   }
 
-  /** Gives every followed bucket a lane. To be called in every turn. A lane that is no longer needed ends with its pull, unless a watch comes first. */
+  /** Gives every followed bucket a lane. To be called in every turn. A lane without watches ends with its pull, unless a new one comes first. */
   plan (map: ClusterMap): void {
     if (this.#isPlanned) return
     this.#isPlanned = true

@@ -103,8 +103,8 @@ const clusterTag = (clusterId: ClusterId): number => Number.parseInt(clusterId.s
 const checkOf = (bytes: Uint8Array): number => crc32(bytes) & 0xffff
 
 /**
- * A position as text: base64url of varints. After the timeline and `gapsHash` come, for each range of buckets with one revision, its distance from the
- * range before, its size less one, and the revision. A range continues across the gaps of the scope. Two bytes of a checksum detect a typo or a cut.
+ * A position as text: base64url of varints. After the timeline and `gapsHash` come, for each range of buckets with one revision, its distance from
+ * the range before, its size less one, and the revision. A range continues across the gaps of the scope. A checksum detects a typo or a cut.
  */
 export const encodePosition = (position: Position, scope: Scope, timeline: Timeline): string => toText(written(position, scope, timeline, Infinity))
 

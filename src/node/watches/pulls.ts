@@ -46,7 +46,11 @@ export class Pull {
   arrivedBytes = 0
   /** The nodes that were asked in this round. */
   asked: PeerId[] = []
+  /** Whether a replica has said that it is past the revision, and whether it had said so before this round began. */
   isForgotten = false
+  wasForgotten = false
+  /** Whether a node has not answered in this round. It may have the changes. */
+  isAnySilent = false
   /** Since when no replica with a master has answered, or Infinity if the last answer came from one. */
   troubledSinceMs = Infinity
 
@@ -153,12 +157,16 @@ export class Pulls {
     pull.id = 0
     this.#sources.delete(pull.wanted.bucket)
     const isExpected = reason === 'elsewhere' && pull.peer === this.#parts.self
+    if (reason === 'silent') pull.isAnySilent = true
     if (reason === 'forgotten') pull.isForgotten = true
     else if (!isExpected) pull.troubledSinceMs = Math.min(pull.troubledSinceMs, reason === 'masterless' ? nowMs - MASTERLESS_MS : nowMs)
     const next = this.#next(pull)
     if (next !== undefined) this.#ask(pull, next)
-    else if (pull.isForgotten) this.#finish(pull, { kind: 'gone' })
+    else if (pull.wasForgotten && !pull.isAnySilent) this.#finish(pull, { kind: 'gone' })
     else {
+      // One round does not show that the changes are gone: a node may have applied them after it was asked.
+      pull.wasForgotten = pull.isForgotten
+      pull.isAnySilent = false
       pull.troubledSinceMs = Math.min(pull.troubledSinceMs, nowMs)
       pull.asked = []
       pull.dueMs = nowMs + RETRY_MS
@@ -196,6 +204,7 @@ export class Pulls {
     if (nowMs < pull.dueMs) return
     if (pull.id === 0 || pull.peer === undefined) {
       if (nowMs < pull.troubledSinceMs + GIVE_UP_MS) this.#ask(pull, self)
+      else if (pull.isForgotten) this.#finish(pull, { kind: 'gone' })
       else this.#fail(pull)
       return
     }
