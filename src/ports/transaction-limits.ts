@@ -53,6 +53,9 @@ function checkProblem (check: Check): KvErrorDetail | undefined {
 function operationProblem (operation: Operation): KvErrorDetail | undefined {
   if (operation.op === 'add' && (operation.by < INTEGER_MIN || operation.by > INTEGER_MAX)) return bad('by', `${operation.by} does not fit into a signed 64-bit integer`)
   const expiry = 'expiry' in operation ? operation.expiry : undefined
+  // The types rule this out, but JavaScript callers have none. No replica could decode such an operation, and all would stop at its entry.
+  const isFitting = expiry === undefined ? operation.op !== 'expire' : operation.op === 'set' || (expiry !== 'keep' && (operation.op === 'add' || operation.op === 'expire'))
+  if (!isFitting) return bad('ttl', `${expiry === undefined ? 'is missing in' : 'does not fit'} the operation "${operation.op}"`)
   const problem = typeof expiry === 'object' ? timeProblem(expiry.kind === 'after' ? 'ttl' : 'expiresAt', expiry.ms) : undefined
   return problem ?? (operation.op === 'set' ? valueProblem(operation.value) : undefined)
 }
