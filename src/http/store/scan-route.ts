@@ -11,7 +11,7 @@ import { CommonHeaders, answersOverloaded, readJsonHeaders } from '../reply.js'
 import { MANY_KEYS } from '../request-order.js'
 import { AnswerStream, Piece, type StreamOwner } from './answer-stream.js'
 
-/** The size of a page without `?limit=`, and of the pages that a stream is made of. */
+/** The size of a page without `?limit=`, and of the pages that most streams are made of. */
 const LIMIT_DEFAULT = 1000
 const NDJSON = 'application/x-ndjson'
 const streamHeaders = new CommonHeaders('Content-Type', NDJSON, 'Cache-Control', 'no-store', 'X-Accel-Buffering', 'no')
@@ -117,7 +117,9 @@ class ScanStream implements StreamOwner {
   onRoom (): void {
     const exchange = this.#exchange
     if (exchange.settled) return
-    const request = { ...this.#request, limit: Math.min(this.#leftCount, LIMIT_DEFAULT), cursor: this.#cursor }
+    // A sorted page of database 0 takes a seek in each of 1,024 buckets, whatever its size.
+    const pageLimit = this.#request.database === 0 && this.#request.order === 'bytes' ? SCAN_LIMIT_MAX : LIMIT_DEFAULT
+    const request = { ...this.#request, limit: Math.min(this.#leftCount, pageLimit), cursor: this.#cursor }
     exchange.shared.api.store.scan(request, this.#options, exchange.awaitAnswer((answer) => { this.#onPage(answer) }))
   }
 
