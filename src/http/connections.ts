@@ -45,8 +45,8 @@ export interface Connection {
   /** The time at which the connection last received a request or sent an answer, by `performance.now()`. */
   activeAtMs: number
   /**
-   * Bytes of answers that the client had not read at the last check, all bytes written by then, and when either last changed. A slow reader of a stream
-   * with equal pages has the same number of unread bytes at each check.
+   * Bytes of answers that the client had not read at the last check, all bytes written by then, and when either last changed. A slow reader of a
+   * stream with equal pages has the same number of unread bytes at each check.
    */
   unreadAnswers: { readonly sizeBytes: number, readonly writtenBytes: number, readonly sinceMs: number } | undefined
   /** A timer for each large answer being sent, kept until the whole answer has been passed to the kernel. */

@@ -14,7 +14,7 @@ const LOOPED_BYTES_MAX = 32
 /** A view of a buffer costs as much as a loop over a few hundred bytes, so only buffers of this size or larger get one. */
 const VIEWED_BYTES_MIN = 1024
 
-/** Whether the `size` bytes at `start`, at least four, are all printable ASCII without quotes and backslashes. The last word overlaps the one before. */
+/** Whether the `size` bytes at `start`, at least four, are all printable ASCII without quotes and backslashes. The last two words may overlap. */
 function isPlain (view: DataView, start: number, size: number): boolean {
   const last = start + size - 4
   let found = 0

@@ -10,14 +10,15 @@ import { EventReader } from './server-events.js'
 /** The document, with each object closed, so that a field that it does not describe is an error. */
 const { paths, components } = JSON.parse(JSON.stringify(openApiDocument()), (_name, value: unknown) =>
   typeof value === 'object' && value !== null && 'properties' in value ? { additionalProperties: false, ...value } : value) as { paths: Paths, components: object }
-const ajv = new Ajv2020({ formats: { int64: true }, validateSchema: false }).addKeyword('components').addSchema({ components }, 'document')
+const ajv = new Ajv2020({ formats: { int64: true }, validateSchema: false, inlineRefs: false, code: { optimize: false } }).addKeyword('components').addSchema({ components }, 'document')
 
 function expectValid (schema: Schema, value: unknown, what: string): void {
-  const validate = validators.get(schema) ?? ajv.compile(JSON.parse(JSON.stringify(schema).replaceAll('"#/', '"document#/')) as Schema)
-  validators.set(schema, validate)
+  const text = JSON.stringify(schema).replaceAll('"#/', '"document#/')
+  const validate = validators.get(text) ?? ajv.compile(JSON.parse(text) as Schema)
+  validators.set(text, validate)
   expect.ok(validate(value), `${what}: ${JSON.stringify(value).slice(0, 2000)} ${JSON.stringify(validate.errors)}`)
 }
-const validators = new Map<Schema, ReturnType<typeof ajv.compile>>()
+const validators = new Map<string, ReturnType<typeof ajv.compile>>()
 
 /** A request for an operation: the values of its parameters by name, and perhaps a body. */
 interface Call {
