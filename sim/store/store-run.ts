@@ -152,6 +152,7 @@ export class StoreRun {
     // The observer learns of commits from batches and reports, which may follow the answers.
     await world.run(1000)
     this.#model.advance()
+    time.check(this.#model, stage.clients, this.#report)
     if (isHealed && problem === undefined) this.#checkPromises(finale.values)
     for (const lock of this.#locks) this.#reportAny('fencing', fencingProblem(lock))
     const present = (): VirtualNode[] => world.running().filter(({ name }) => !lost.has(name))
@@ -159,7 +160,6 @@ export class StoreRun {
     if (isHealed) await this.#settles('visible-state', () => this.#disks.leftover(present()))
     await this.#checkWatches(isHealed)
     for (const watcher of this.#watchers) watcher.stop()
-    time.check(this.#model, stage.clients, this.#report)
     checkAnswers({ model: this.#model, report: this.#report, totals: this.totals, isOverdue: time.isOverdue }, stage.clients, this.#scans)
   }
 
