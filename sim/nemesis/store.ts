@@ -17,8 +17,8 @@ const WORKLOADS_BY_KIND: Readonly<Record<Workload, readonly Workload[]>> = {
   upgrade: ['upgrade', 'expiry', 'counters']
 }
 
-/** How wrong a wall clock is set: from a little to a year. */
-const WALL_ERRORS_US = [300_000, 5_000_000, 3_600_000_000, 365 * 86_400_000_000]
+/** How wrong a wall clock is set: from a little to a month. */
+const WALL_ERRORS_US = [300_000, 5_000_000, 3_600_000_000, 30 * 86_400_000_000]
 
 /**
  * Clients use the store during the faults of the other generators, most often with splits and merges. A minority of the wall clocks jumps both ways.

@@ -25,6 +25,14 @@ suite('seeds of the store', ({ test }) => {
     expect.equal(MUST_HAPPEN.filter((name) => (totals.counts[name] ?? 0) === 0), [])
   }, { limitMs: 120_000 })
 
+  test('can be written to a file and read again', () => {
+    for (let seed = 1; seed <= 10; seed++) {
+      const drawn = storeScenario(String(seed), OPTIONS, undefined)
+      const read = readScenario(writeScenario(drawn), 'kept.yaml')
+      expect.equal('scenario' in read ? [read.scenario.store, read.scenario.steps] : read.problems, [drawn.store, drawn.steps])
+    }
+  })
+
   test('run the same from a kept file', async () => {
     const drawn = storeScenario('1', { ...OPTIONS, durationUs: 1_000_000, nodes: 1 }, 'clears')
     const read = readScenario(writeScenario(drawn), 'kept.yaml')
