@@ -95,7 +95,10 @@ export type ClearRequest =
 
 export type ClearAnswer = { readonly kind: 'cleared', readonly keyCount: number } | Failed
 
-/** Keys that have ended are counted until they are removed from the disk. `sizeBytes` counts keys and values. */
+/**
+ * Keys that have ended are counted until they are removed from the disk. `sizeBytes` counts keys and values. In database 0 it is an estimate after a
+ * split, and while the keys of a clear are being removed.
+ */
 export type CountAnswer = { readonly kind: 'count', readonly keyCount: number, readonly sizeBytes: number } | Failed
 
 /** The most keys, prefixes and databases in one watch. */

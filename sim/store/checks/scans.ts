@@ -73,8 +73,9 @@ export function checkCount ({ model, floors, report, totals }: Evidence, call: C
     return [...steps].map((step) => countAt(timelines, step))
   })
   const sum = (field: 'keyCount' | 'sizeBytes', end: (...values: number[]) => number): number => states.reduce((total, each) => total + end(...each.map((state) => state[field])), 0)
-  // A split divides the bytes of database 0 by estimate (`src/kv/DESIGN.md`, "Records").
-  const fields = database === 0 && model.reslicedUs.some((atUs) => atUs <= returnedUs) ? ['keyCount'] as const : ['keyCount', 'sizeBytes'] as const
+  // Splits and clears divide the bytes of database 0 among its buckets by estimate (`CountAnswer`).
+  const dividedUs = [...model.reslicedUs, ...model.clears.filter(({ emptied }) => emptied.includes(0)).map(({ loggedUs }) => loggedUs)]
+  const fields = database === 0 && dividedUs.some((atUs) => atUs <= returnedUs) ? ['keyCount'] as const : ['keyCount', 'sizeBytes'] as const
   const ranges = fields.map((field) => ({ field, min: sum(field, Math.min), max: sum(field, Math.max) }))
   const isRight = states.length === 1
     ? states[0]?.some((state) => fields.every((field) => state[field] === answer[field]))
