@@ -2,7 +2,7 @@ import { toRevision } from '../../base/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
 import { transactionBucket } from '../../kv/index.js'
 import { bucketOf } from '../../placement/index.js'
-import { isReadOnly } from '../../../protocols/kv/index.js'
+import { isReadOnly, withExpiry } from '../../../protocols/kv/index.js'
 import type { Operation, OperationResult, StoreResult, Transaction } from '../../../protocols/kv/index.js'
 import { isTextKey, readableKey, transactionProblem } from '../../ports/index.js'
 import type { KvAnswer, StoreOptions, TransactionAnswer } from '../../ports/index.js'
@@ -79,7 +79,7 @@ function resultOf (plain: Exclude<KvAnswer, { readonly kind: 'failed' }>): Opera
   switch (plain.kind) {
     case 'set': return { kind: 'set', created: false }
     case 'delete': return { kind: 'delete', deleted: plain.deleted }
-    case 'value': return { kind: 'value', value: plain.value, revision: plain.revision }
+    case 'value': return withExpiry({ kind: 'value', value: plain.value, revision: plain.revision }, plain.expiresAtMs)
     case 'missing': return { kind: 'missing' }
   }
 }
