@@ -89,7 +89,7 @@ export const RUN_PROMISES = {
   'client-contract': 'clients get only answers that the API allows'
 } as const
 
-/** The promises of the store (STORE.md, section 8). They are checked in runs that have a `store` load, by `sim/store`. */
+/** The promises of the store. They are checked in runs that have a `store` load, by `sim/store`. */
 export const STORE_PROMISES = {
   /** Includes conflicts, revisions, reads and counts. A write that was answered `unchanged` is in no log, and an `unknown` one at most once. */
   'store-answers': 'every answer is the model\'s, at a point between the call and the answer',

@@ -19,7 +19,7 @@ export function needsLevelTwo ({ kind, payload }: LogEntry): boolean {
 
 const LOG_PREFIX = logRange(SYSTEM_PARTITION).from[0]
 
-/** Every entry that any node has written to a partition's log. The nodes drop the heads of their logs, so the entries are copied as they are written. */
+/** Every entry that any node has written to a partition's log. Nodes drop the heads of their logs, so entries are copied as they are written. */
 export class Logs {
   readonly #entries = new Map<string, LoggedEntry>()
   readonly #committedTerm: (partition: number, index: number) => number | undefined

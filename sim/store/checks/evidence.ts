@@ -14,6 +14,6 @@ export interface Evidence {
   readonly floors: Floors
   readonly report: Report
   readonly totals: Totals
-  /** Whether a request that was sent at `calledUs` must no longer see a key with this end, by the true time (STORE.md, section 3). */
+  /** Whether a request that was sent at `calledUs` must no longer see a key with this end, by the true time. */
   readonly isOverdue: (request: 'read' | 'scan', expiresAtMs: number | undefined, calledUs: number) => boolean
 }

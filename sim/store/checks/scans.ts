@@ -1,4 +1,4 @@
-/** Checks pages, whole scans and counts against the model (STORE.md, sections 2 and 4). */
+/** Checks pages, whole scans and counts against the model. */
 import type { ScannedKey, ScanRequest } from '../../../src/ports/index.js'
 import { describeCall } from '../clients.js'
 import type { CountCall, ScanCall } from '../clients.js'

@@ -1,4 +1,4 @@
-/** Holds the logged time against the true time, which only the simulator knows (STORE.md, section 3). */
+/** Holds the logged time against the true time, which only the simulator knows. */
 import type { Scenario } from '../../scenario/index.js'
 import { describeCall } from '../clients.js'
 import type { StoreClients } from '../clients.js'

@@ -1,4 +1,4 @@
-/** Checks what a watcher received against the changes in the logs (STORE.md, section 5). */
+/** Checks what a watcher received against the changes in the logs. */
 import { BUCKET_COUNT } from '../../../src/base/index.js'
 import type { KeyChange, WatchEvent, WatchRequest, WatchTarget } from '../../../src/ports/index.js'
 import { groupBy } from '../group-by.js'

@@ -1,5 +1,5 @@
 /**
- * What one transaction does and answers, written from STORE.md, sections 1 and 3. It shares no code with `src/kv`, so that each checks the other.
+ * What one transaction does and answers, written from the contract of the store. It shares no code with `src/kv`, so that each checks the other.
  * Where the contract is silent, it follows `src/kv/DESIGN.md`: a key that is written several times changes once, and a time that is past becomes now.
  */
 import { toRevision } from '../../../src/base/index.js'

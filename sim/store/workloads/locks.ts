@@ -1,4 +1,4 @@
-/** The workload `locks` (STORE.md, section 6): clients take a lock, write under it, renew and release it. Some pause for longer than it lasts. */
+/** The workload `locks`: clients take a lock, write under it, renew and release it. Some pause for longer than it lasts. */
 import type { Revision } from '../../../src/base/index.js'
 import type { Operation, Transaction } from '../../../protocols/kv/index.js'
 import { bytesOf } from '../text.js'

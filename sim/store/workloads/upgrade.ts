@@ -1,4 +1,4 @@
-/** The workload `upgrade`: plain sets, deletes and gets, which nodes of every level know. Each key is set once, so that a lost write stays visible. */
+/** The workload `upgrade`: plain sets, deletes and gets, which nodes of every level know. Each key is set once, so that a lost write shows. */
 import type { Operation } from '../../../protocols/kv/index.js'
 import type { TransactionCall } from '../clients.js'
 import { bytesOf } from '../text.js'
