@@ -38,6 +38,8 @@ export function storeScenario (seed: string, options: DrawOptions, kind: Workloa
   const wrong = random.shuffle([...names]).slice(0, random.chance(1, 4) ? 0 : Math.floor((memberCountMin - 1) / 2))
   return {
     ...base, name: `store ${seed}`, about: `${base.about} Clients use the store.`, clients: undefined,
+    // With so little history, watchers that were away are reset.
+    tuning: new Prng(`${seed}/history`).chance(1, 3) ? { ...base.tuning, historyBytes: 500 } : base.tuning,
     store: { workloads, operationsPerSecond: options.operationsPerSecond ?? pick(random, [30, 60, 100]), timeoutUsMin: 200_000, timeoutUsMax: pick(random, [300_000, 1_000_000, 3_000_000]) },
     steps: [...base.steps, ...upgrades, ...wrong.flatMap((node) => drawWallClock(random, node, durationUs))].map((step, i): Step => ({ ...step, id: i + 1 }))
   }

@@ -83,6 +83,7 @@ export class StoreWatcher extends Actor implements WatchStory {
     const { world, totals } = this.stage
     const isUnwanted = connection !== this.#connection || (event.kind === 'ended' ? NEVER_DESERVED.has(event.detail.code) : connection.isPaused)
     if (isUnwanted) this.#broken(`${this.name} got ${show(event)} through ${connection.node.name}${connection.isPaused ? ' while it could take nothing' : ''}`)
+    if (event.kind === 'reset') totals.add('watches: resets for lost history', this.hasPosition ? 1 : 0)
     if (event.kind === 'reset') this.#positions.splice(0, Infinity, { position: 'start', at: 'start' })
     if ('position' in event && event.position !== undefined && event.position !== 'start') this.#positions.push({ position: event.position, at: this.records.length })
     this.records.push({ kind: 'event', event, atUs: world.events.nowUs, through: connection.node.name })
