@@ -19,6 +19,12 @@ async function fill ({ urls }: Cluster, keyCount: number): Promise<void> {
   })
 }
 
+function startScaling (url: string): NodeProcess {
+  const scale = new NodeProcess(['scale', String(PARTITIONS_AFTER), url])
+  void scale.exited.then(() => { console.log(`        gokeydb scale: ${scale.out.trim().split('\n').at(-1)}`) })
+  return scale
+}
+
 /**
  * Two scans of database 0, one in each order, begin before `gokeydb scale 8`, go on while it runs, and end after it. They are slowed down if the
  * plan takes longer than they would.
@@ -26,8 +32,9 @@ async function fill ({ urls }: Cluster, keyCount: number): Promise<void> {
 export function scanWhileScaling (keyCount: number): Promise<string> {
   return withCluster(PARTITIONS_BEFORE, async (cluster) => {
     await fill(cluster, keyCount)
+    console.log(`        ${keyCount} keys are set`)
     const [url = ''] = cluster.urls
-    const pageKeyCount = Math.min(1000, Math.ceil(keyCount / 500))
+    const pageKeyCount = Math.min(1000, Math.ceil(keyCount / 200))
     let scale: NodeProcess | undefined
     let pagesWhileScaling = 0
     const scan = async (order: 'bytes' | 'any', client: Client): Promise<void> => {
@@ -40,7 +47,7 @@ export function scanWhileScaling (keyCount: number): Promise<string> {
           counts[index] = (counts[index] ?? 0) + 1
           seenCount++
         }
-        scale ??= new NodeProcess(['scale', String(PARTITIONS_AFTER), url])
+        scale ??= startScaling(url)
         if (scale.exit !== undefined) continue
         pagesWhileScaling++
         // While the plan runs, a scan reads at most a tenth of the keys each second, and leaves the last tenth for afterwards.
