@@ -34,7 +34,7 @@ export function scanWhileScaling (keyCount: number): Promise<string> {
     await fill(cluster, keyCount)
     console.log(`        ${keyCount} keys are set`)
     const [url = ''] = cluster.urls
-    const pageKeyCount = Math.min(1000, Math.ceil(keyCount / 200))
+    const pageKeyCount = Math.min(1000, Math.ceil(keyCount / 50))
     let scale: NodeProcess | undefined
     let pagesWhileScaling = 0
     const scan = async (order: 'bytes' | 'any', client: Client): Promise<void> => {
