@@ -74,9 +74,11 @@ know), the present state, and "current". With --json, lines have a "position", f
     summary: 'runs a command while it has a lock',
     details: `It waits for the lock, renews it while COMMAND runs, and releases it. If the lock is lost or cannot be renewed in time, COMMAND
 and its children get SIGTERM, and a fifth of --ttl later SIGKILL. Signals are passed on. COMMAND cannot open /dev/tty.
+The lock is kept until the children of COMMAND have ended too, except for those that leave its process group, as daemons do.
 
 A process can be paused for longer than any ttl, so only writes that check the lock are safe: use --fenced in COMMAND, or pass on
 the fencing token. COMMAND gets GOKEYDB_LOCK_TOKEN, GOKEYDB_LOCK_KEY, GOKEYDB_LOCK_DB and GOKEYDB_URL.
+A write with --fenced is in the database of the lock; all other commands still need their own --db.
   gokeydb lock '{report}:lock' -- sh -c 'make-report | gokeydb set "{report}:text" --fenced'`
   },
   members: {

@@ -4,14 +4,16 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { acquireLock, STOP_SHARE } from '../../client/index.js'
 import type { Lock } from '../../client/index.js'
 import { LOCK_EXIT } from './exit-codes.js'
+import { isGroupRunning } from './process-group.js'
 import { VARIABLES } from './read-command.js'
 import type { LockAction } from './read-command.js'
 import type { Session } from './session.js'
 
 /** The signals that end the wait for the lock, and that are passed on once the command runs. */
 const PASSED_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const
-/** No event says that the last process of a group has ended. */
-const GONE_CHECK_EVERY_MS = 20
+/** No event says that the last process of a group has ended. The pause between two checks doubles from the first to the second of these. */
+const GONE_CHECK_MS_MIN = 16
+const GONE_CHECK_MS_MAX = 512
 
 const exitCodeOf = (signal: NodeJS.Signals): number => LOCK_EXIT.signalBase + constants.signals[signal]
 const messageOf = (error: unknown): string => error instanceof Error ? error.message : String(error)
@@ -62,7 +64,7 @@ async function release ({ streams }: Session, lock: Lock, exitCode: number): Pro
 }
 
 interface RunningCommand {
-  /** With the exit code. */
+  /** Resolves with the command's exit code, once the processes that it has started have ended too. */
   readonly ended: Promise<number>
   signal (signal: NodeJS.Signals): void
   /** SIGTERM, and after `graceMs` SIGKILL. */
@@ -73,32 +75,44 @@ interface RunningCommand {
 function startCommand ({ urls, database, streams }: Session, { key, command: [program, ...args] }: LockAction, { token }: Lock): RunningCommand {
   const hasGroups = process.platform !== 'win32'
   const env = { ...process.env, [VARIABLES.urls]: urls.join(','), [VARIABLES.database]: String(database), [VARIABLES.key]: key, [VARIABLES.token]: String(token) }
-  const child = spawn(program, args, { stdio: 'inherit', env, detached: hasGroups })
-  const ended = new Promise<number>((resolve) => {
+  let pid: number | undefined
+  // `spawn` throws some errors and emits the others. Both reject this promise.
+  const ended = new Promise<number>((resolve, reject) => {
+    const child = spawn(program, args, { stdio: 'inherit', env, detached: hasGroups })
+    pid = child.pid
     child.on('exit', (code, signal) => { resolve(signal === null ? code ?? LOCK_EXIT.failed : exitCodeOf(signal)) })
-    child.on('error', ({ code }: NodeJS.ErrnoException) => {
-      streams.tell(`${program} ${code === 'ENOENT' ? 'was not found' : `cannot be run (${code})`}`)
-      resolve(code === 'ENOENT' ? LOCK_EXIT.notFound : LOCK_EXIT.cannotRun)
-    })
+    child.on('error', reject)
+  }).then(async (exitCode) => {
+    if (hasGroups && pid !== undefined) await awaitGroup(pid, streams)
+    return exitCode
+  }, (error: unknown) => {
+    const { code } = error as NodeJS.ErrnoException
+    streams.tell(`${program} ${code === 'ENOENT' ? 'was not found' : `cannot be run (${code})`}`)
+    return code === 'ENOENT' ? LOCK_EXIT.notFound : LOCK_EXIT.cannotRun
   })
-  /** Signal 0 only asks. @returns whether any process of the command was reached */
-  const signal = (name: NodeJS.Signals | 0): boolean => {
+  const signal = (name: NodeJS.Signals): void => {
     try {
-      return child.pid !== undefined && process.kill(hasGroups ? -child.pid : child.pid, name)
+      if (pid !== undefined) process.kill(hasGroups ? -pid : pid, name)
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ESRCH') streams.tell(`the command cannot be sent a signal: ${messageOf(error)}`)
-      return false
     }
   }
   if (hasGroups) followTerminal(signal)
   const stop = async (graceMs: number): Promise<void> => {
-    const endMs = performance.now() + graceMs
     signal('SIGTERM')
-    while (performance.now() < endMs && signal(0)) await sleep(GONE_CHECK_EVERY_MS)
-    signal('SIGKILL')
+    const kill = setTimeout(() => { signal('SIGKILL') }, graceMs)
     await ended
+    clearTimeout(kill)
   }
   return { ended, signal, stop }
+}
+
+/** Waits for the processes that the command has left behind. A shell ends at once on SIGTERM, for example, while its child may still finish its work. */
+async function awaitGroup (groupId: number, streams: Session['streams']): Promise<void> {
+  for (let pauseMs = GONE_CHECK_MS_MIN; isGroupRunning(groupId); pauseMs *= 2) {
+    if (pauseMs === GONE_CHECK_MS_MAX) streams.tell(`the command has ended; waiting for the processes that it has started (process group ${groupId})`)
+    await sleep(Math.min(pauseMs, GONE_CHECK_MS_MAX))
+  }
 }
 
 /** The terminal sends its signals only to this process. After Ctrl-Z nothing renews the lock, so the command must not go on either. */

@@ -102,8 +102,18 @@ suite('the data commands with a real node', ({ test, before, after }) => {
     expect.equal([(await first.exited).code, (await second.exited).code, second.out], [42, 0, '1\n'])
     const stale = { ...env, GOKEYDB_LOCK_KEY: 'job', GOKEYDB_LOCK_DB: '9', GOKEYDB_LOCK_TOKEN: String(revision) }
     expect.is((await run('incr runs --fenced', { env: stale })).code, 4)
-    expect.is((await new NodeProcess(['lock', 'job', '--db=9', '--', 'no-such-program'], env).exited).code, 127)
-    expect.is(await codeOf('get job --db 9'), 3, 'the lock is released')
+    for (const [program, code] of [['no-such-program', 127], [join(MAIN, 'below-a-file'), 126]] as const) {
+      expect.is((await new NodeProcess(['lock', 'job', '--db=9', '--', program], env).exited).code, code)
+      expect.is(await codeOf('get job --db 9'), 3, 'the lock is released')
+    }
+  })
+
+  test('keep the lock until the children of the command have ended too', async () => {
+    const holder = locked('forked', 'sleep 1000 & exit 7')
+    await eventually('the command has ended', () => holder.err.includes('waiting for the processes'))
+    expect.is(await codeOf('get forked'), 0)
+    holder.signal('SIGTERM')
+    expect.equal([(await holder.exited).code, await codeOf('get forked')], [7, 3])
   })
 
   test('kill a command and its children if the lock is lost, and leave the lock to its new holder', async () => {
