@@ -29,6 +29,19 @@ export function bodyFormat (contentType: string | undefined, contentEncoding: st
   }
 }
 
+/** Types that say nothing about a body, because clients send them by default: `curl -d` a form, and `fetch` plain text. */
+const DEFAULT_TYPES = ['', FORM, 'text/plain']
+
+/** Checks the headers for a route whose body has only one format. */
+export function onlyFormatProblem (format: 'form' | 'json', contentType: string | undefined, contentEncoding: string | undefined): Refusal | undefined {
+  const expected = format === 'json' ? JSON_TYPE : FORM
+  if (contentType !== undefined && contentType !== expected) {
+    const type = contentType.split(';', 1)[0]?.trim().toLowerCase() ?? ''
+    if (type !== expected && !DEFAULT_TYPES.includes(type)) return unsupported(contentType, `the header "Content-Type: ${expected}"`)
+  }
+  return encodingProblem(contentEncoding)
+}
+
 /** Refuses a compressed body. */
 export function encodingProblem (contentEncoding: string | undefined): Refusal | undefined {
   if (contentEncoding === undefined || contentEncoding.trim().toLowerCase() === 'identity') return undefined

@@ -149,6 +149,11 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
     expect.equal(results.map((result) => 'value' in result), [true, true, true, true, false])
   })
 
+  test('a batch may have the content type that fetch gives a string', async () => {
+    const { response } = await ask('/v1/batch', { method: 'POST', body: '{"operations":[{"op":"get","key":"a"}]}' }, valueAt(4))
+    expect.is(response.status, 200)
+  })
+
   test('a bad request names its field and value, or its limit, and does not reach the node', async () => {
     const get = { op: 'get', key: 'a' }
     const table: Array<[string, RequestInit, number, string]> = [
@@ -167,6 +172,8 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
       ['/v1/batch', batchOf({ operations: [get] }, { 'if-match': '"1"' }), 400, 'If-Match: has no meaning here'],
       ['/v1/batch', batchOf({ atomic: false, operations: [get] }, { 'idempotency-key': 'k' }), 400, 'Idempotency-Key: needs an atomic batch'],
       ['/v1/batch', batchOf({ atomic: false, checks: [{ key: 'a', absent: true }] }), 400, 'checks: need an atomic batch'],
+      ['/v1/batch', batchOf({}, { 'content-type': 'text/xml' }), 415, 'send the header "Content-Type: application/json"'],
+      ['/v1/watch', batchOf({}), 415, 'send the header "Content-Type: application/x-www-form-urlencoded"'],
       ['/v1/batch', batchOf({}), 400, 'operations: is empty'],
       ['/v1/batch', batchOf({ operations: [get, { ...get, ttl: 5 }] }), 400, 'operations[1].ttl: is not a field'],
       ['/v1/batch', batchOf({ operations: [null] }), 400, 'operations[0].op: must be one of'],

@@ -6,7 +6,7 @@ import { errorObject } from '../error-status.js'
 import { checkConsistency, checkTimeout } from '../fields.js'
 import { formFields, parseForm } from '../form.js'
 import { JsonWriter } from '../json-writer.js'
-import { bodyFormat, charsetProblem, refuseMultipart } from '../media.js'
+import { charsetProblem, onlyFormatProblem } from '../media.js'
 import { Refusal, badRequest } from '../refusal.js'
 import { type Header, jsonHeaders } from '../reply.js'
 import { MANY_KEYS } from '../request-order.js'
@@ -16,7 +16,7 @@ import { ANSWER_LOST, errorOf, invalidOperation } from './outcomes.js'
 
 const queryFields = formFields('timeout', 'consistency')
 
-/** `POST /v1/batch`. The body is JSON, also if it is labelled as a form, which is what `curl -d` does. */
+/** `POST /v1/batch`. The body is JSON, also if it is labelled as a form or as text, which is what `curl -d` and `fetch` do. */
 export function batch (exchange: BaseExchange, query: Buffer): void {
   const fields = refuseConditions(exchange, 'a batch has its conditions in "checks"') ?? parseForm(query, queryFields)
   if (fields instanceof Refusal) return exchange.fail(fields.detail)
@@ -27,8 +27,8 @@ export function batch (exchange: BaseExchange, query: Buffer): void {
   const idempotencyKey = idempotencyKeyOf(exchange)
   if (idempotencyKey instanceof Refusal) return exchange.fail(idempotencyKey.detail)
   const contentType = exchange.header('content-type')
-  const format = bodyFormat(contentType, exchange.header('content-encoding'))
-  if (format instanceof Refusal || format === 'multipart') return exchange.fail((format === 'multipart' ? refuseMultipart() : format).detail)
+  const problem = onlyFormatProblem('json', contentType, exchange.header('content-encoding'))
+  if (problem !== undefined) return exchange.fail(problem.detail)
   exchange.withBody(Math.min(BATCH_BODY_BYTES_MAX, exchange.shared.bodies.sizeBytesMax), (body) => {
     const parsed = charsetProblem(contentType, 'json', body) ?? parseBatch(body)
     if (parsed instanceof Refusal) return exchange.fail(parsed.detail)

@@ -1,10 +1,11 @@
 import type { KvErrorDetail } from '../../base/index.js'
 import { WATCH_TARGET_COUNT_MAX, type WatchEvent, type WatchHandle, type WatchReader, type WatchRequest, type WatchTarget } from '../../ports/index.js'
-import { formatOf, queryBytes } from '../data-routes.js'
+import { queryBytes } from '../data-routes.js'
 import { errorObject } from '../error-status.js'
 import type { Exchange } from '../exchange.js'
 import { badValue, checkDatabase, checkKey, checkSwitch } from '../fields.js'
 import { formFields, parseForm } from '../form.js'
+import { onlyFormatProblem } from '../media.js'
 import { Refusal, badRequest } from '../refusal.js'
 import { CommonHeaders, answersOverloaded } from '../reply.js'
 import { MANY_KEYS } from '../request-order.js'
@@ -26,9 +27,8 @@ export function watch (exchange: Exchange, query: string): void {
 
 /** `POST /v1/watch`: the same, for more keys than a URL has room for. */
 export function watchByForm (exchange: Exchange, query: string): void {
-  const format = formatOf(exchange)
-  if (format instanceof Refusal) return exchange.fail(format.detail)
-  if (format !== 'form') return exchange.fail({ code: 'unsupported_media_type', mediaType: 'application/json', expected: 'a form' })
+  const problem = onlyFormatProblem('form', exchange.header('content-type'), exchange.header('content-encoding'))
+  if (problem !== undefined) return exchange.fail(problem.detail)
   exchange.withBody(FORM_BYTES_MAX, (body) => {
     exchange.releaseBody()
     begin(exchange, Buffer.concat([queryBytes(`${query}&`), body]))
