@@ -6,7 +6,7 @@ import type { Exchange } from './exchange.js'
 import { map } from './map-routes.js'
 import { openApiDocument } from './openapi/document.js'
 import { DATABASE_PATH, KEY_PATH, WATCH_PATH } from './paths.js'
-import { quote } from './refusal.js'
+import { badRequest, quote } from './refusal.js'
 import { livez, members, partitions, readyz, status } from './report-routes.js'
 import { batch } from './store/batch-route.js'
 import { clear, count } from './store/database-routes.js'
@@ -17,6 +17,11 @@ import { watch, watchByForm } from './store/watch-route.js'
 const oneKey: Route = (exchange, query) => { keyRequest(exchange, queryBytes(exchange.pathParameter), queryBytes(query)) }
 /** `/v1/kv?key=…` is the same as `/v1/kv/{key}`. */
 const oneKeyOr = (manyKeys: Route): Route => (exchange, query) => { (namesKey(query) ? oneKey : manyKeys)(exchange, query) }
+/** Refuses a body, because `curl -X DELETE … -d db=1` would otherwise delete in database 0. */
+const withoutBody = (deleting: Route): Route => (exchange, query) => {
+  if (Number(exchange.request.headers['content-length'] ?? 0) === 0) deleting(exchange, query)
+  else exchange.fail(badRequest('body', 'must be empty in a DELETE; its parameters belong into the URL').detail)
+}
 
 /** The routes, by path and method. */
 const routes: ReadonlyMap<string, ReadonlyMap<string, Route>> = new Map([
@@ -24,8 +29,8 @@ const routes: ReadonlyMap<string, ReadonlyMap<string, Route>> = new Map([
   ['/set', methods({ POST: set })],
   ['/get', methods({ GET: get, HEAD: get })],
   ['/delete', methods({ POST: deleteByBody, DELETE: deleteByQuery })],
-  ['/v1/kv', methods({ GET: oneKeyOr(scan), HEAD: oneKeyOr(scan), PUT: oneKey, DELETE: oneKeyOr(clear) })],
-  [KEY_PATH, methods({ GET: oneKey, HEAD: oneKey, PUT: oneKey, DELETE: oneKey })],
+  ['/v1/kv', methods({ GET: oneKeyOr(scan), HEAD: oneKeyOr(scan), PUT: oneKey, DELETE: withoutBody(oneKeyOr(clear)) })],
+  [KEY_PATH, methods({ GET: oneKey, HEAD: oneKey, PUT: oneKey, DELETE: withoutBody(oneKey) })],
   ['/v1/batch', methods({ POST: (exchange, query) => { batch(exchange, queryBytes(query)) } })],
   [WATCH_PATH, methods({ GET: watch, POST: watchByForm })],
   [DATABASE_PATH, methods({ GET: count, HEAD: count })],

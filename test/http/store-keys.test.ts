@@ -162,6 +162,8 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
       ['/v1/kv/a%zz', {}, 400, 'key: malformed escape "%zz"'],
       ['/v1/kv/a?key=b', {}, 400, 'key: comes twice'],
       ['/v1/kv/?prefix=a', { method: 'DELETE' }, 400, 'prefix: is not a field'],
+      ['/v1/kv/a', { method: 'DELETE', body: 'db=1' }, 400, 'body: must be empty'],
+      ['/v1/kv?prefix=a', { method: 'DELETE', body: 'db=1' }, 400, 'body: must be empty'],
       ['/v1/kv/a?wait=601', {}, 400, 'found "601"'],
       ['/v1/kv/a', { method: 'PUT', headers: { 'if-match': 'seven' } }, 400, 'If-Match: must be * or a revision in quotes, such as "7", found "seven"'],
       ['/v1/kv/a', { method: 'PUT', headers: { 'if-match': '"1", "2"' } }, 400, 'If-Match: must be one revision'],
