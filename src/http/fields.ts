@@ -23,7 +23,7 @@ export function checkTimeout (text: Buffer | undefined, timeoutMsDefault: number
   const digits = text.toString('latin1', 0, 16)
   const timeoutMs = Number(digits)
   if (!/^[0-9]{1,5}$/.test(digits) || timeoutMs < 1 || timeoutMs > TIMEOUT_MS_MAX) {
-    return badRequest('timeout', `must be a whole number of milliseconds, 1 to ${TIMEOUT_MS_MAX}`)
+    return badValue('timeout', `a whole number of milliseconds, 1 to ${TIMEOUT_MS_MAX}`, text)
   }
   return timeoutMs
 }
@@ -46,19 +46,22 @@ export function checkPartitions (text: Buffer | undefined): number | Refusal {
 export function checkConsistency (text: Buffer | undefined): Consistency | Refusal {
   if (text === undefined) return 'linearizable'
   const name = text.toString('latin1', 0, 16)
-  return name === 'local' || name === 'linearizable' ? name : badRequest('consistency', 'must be "linearizable" or "local"')
+  return name === 'local' || name === 'linearizable' ? name : badValue('consistency', '"linearizable" or "local"', text)
 }
 
 /** A field as a form or a query gives it (bytes), or as JSON does (anything). */
 function textOf (given: unknown): string {
   if (Buffer.isBuffer(given)) return given.toString('utf8', 0, 256)
   if (typeof given === 'string') return given
-  // `JSON.stringify` throws an error if arrays are nested deeply.
-  return typeof given !== 'object' || given === null ? JSON.stringify(given) : Array.isArray(given) ? '[…]' : '{…}'
+  return typeof given !== 'object' || given === null ? String(given) : Array.isArray(given) ? '[…]' : '{…}'
 }
 
 /** Refuses a field, and names its value. */
-export const badValue = (field: string, expected: string, given: unknown): Refusal => badRequest(field, `must be ${expected}, found "${quote(textOf(given))}"`)
+export function badValue (field: string, expected: string, given: unknown): Refusal {
+  if (given === undefined) return badRequest(field, `is absent; it must be ${expected}`)
+  const text = quote(textOf(given))
+  return badRequest(field, `must be ${expected}, found ${text.includes('"') ? `'${text}'` : `"${text}"`}`)
+}
 
 /** Parses a whole number from `least` to `most`, given as a number or as digits. */
 export function checkWhole (field: string, given: unknown, least: number, most: number): number | Refusal {

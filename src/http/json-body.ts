@@ -63,6 +63,7 @@ export function jsonKey ({ key, keyEncoding }: JsonFields): Buffer | Refusal {
 
 /** The valid value in the fields `value` and `encoding`. */
 export function jsonValue ({ value, encoding }: JsonFields): Buffer | Refusal {
+  if (value === undefined) return badRequest('value', 'is absent; "" is an empty one')
   const bytes = encodedBytes('value', value, 'encoding', encoding)
   return bytes instanceof Refusal ? bytes : checkValue(bytes)
 }

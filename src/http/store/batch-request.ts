@@ -107,9 +107,10 @@ function parseRevisionCheck (key: Buffer, given: unknown, expiresAt: unknown): C
 }
 
 function parseOperation (given: unknown): Operation | Refusal {
+  if (typeof given !== 'object' || given === null) return badRequest('', 'must be one JSON object')
   const op = fieldOf(given, 'op')
   const known = fieldsByOp.get(op)
-  if (known === undefined) return badValue('op', `one of ${[...fieldsByOp.keys()].join(', ')}`, op ?? null)
+  if (known === undefined) return badValue('op', `one of ${[...fieldsByOp.keys()].join(', ')}`, op)
   const fields = checkObject('', given, known)
   if (fields instanceof Refusal) return fields
   const key = jsonKey(fields)

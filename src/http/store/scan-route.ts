@@ -1,5 +1,5 @@
 import type { KvErrorDetail } from '../../base/index.js'
-import { type KeyBound, SCAN_LIMIT_MAX, type ScanAnswer, type ScanRequest, type ScannedKey, type StoreOptions } from '../../ports/index.js'
+import { KEY_BYTES_MAX, type KeyBound, SCAN_LIMIT_MAX, type ScanAnswer, type ScanRequest, type ScannedKey, type StoreOptions } from '../../ports/index.js'
 import { parseQuery } from '../data-routes.js'
 import { errorObject } from '../error-status.js'
 import type { Exchange } from '../exchange.js'
@@ -42,6 +42,9 @@ function parseScan (fields: ReadonlyArray<Buffer | undefined>, isStream: boolean
   if (database instanceof Refusal) return database
   if (from !== undefined && after !== undefined) return badRequest('after', 'must be absent if there is from')
   if (to !== undefined && through !== undefined) return badRequest('through', 'must be absent if there is to')
+  for (const [field, key] of Object.entries({ after, through })) { // the node would call them `from` and `to`
+    if (key !== undefined && key.length > KEY_BYTES_MAX) return badRequest(field, `it has ${key.length} bytes, and no key has more than ${KEY_BYTES_MAX}`)
+  }
   const lower = boundOf(from, after)
   const upper = boundOf(through, to)
   if (lower !== undefined && upper !== undefined && Buffer.compare(lower.key, upper.key) > 0) {
