@@ -31,6 +31,8 @@ const MARK_MS_MAX = 10_000
 const SILENCE_MS_MAX = 2.5 * MARK_MS_MAX
 /** How many changes since the last position are remembered, at about 100 bytes each. Those beyond may come twice after an interruption. */
 const REMEMBERED_COUNT_MAX = 200_000
+/** Longer parameters are sent as a body. A node takes heads of 16 KiB, and many proxies only half of that. */
+const QUERY_BYTES_MAX = 4096
 
 /** See `Client.watch`. @throws {ClientError} if the watch is refused, or if it cannot begin in time */
 export async function * watch (nodes: Nodes, request: WatchRequest, signal: AbortSignal | undefined): AsyncGenerator<WatchEvent, void> {
@@ -39,7 +41,7 @@ export async function * watch (nodes: Nodes, request: WatchRequest, signal: Abor
   for (let failures = 0; ; failures++) {
     let reason = 'the node has ended the watch'
     try {
-      for await (const received of receive(nodes, pathOf(request, progress.resume()), signal)) {
+      for await (const received of receive(nodes, formOf(request, progress.resume()), signal)) {
         const event = progress.take(received)
         hasBegun = true
         failures = 0
@@ -56,17 +58,19 @@ export async function * watch (nodes: Nodes, request: WatchRequest, signal: Abor
   }
 }
 
-function pathOf ({ database, keys = [], prefixes = [], withPrevious = false, latestOnly = false }: WatchRequest, since: string | undefined): string {
-  return `/v1/watch?${queryOf([
+function formOf ({ database, keys = [], prefixes = [], withPrevious = false, latestOnly = false }: WatchRequest, since: string | undefined): string {
+  return queryOf([
     ['db', database], ...keys.map((key): QueryField => ['key', key]), ...prefixes.map((prefix): QueryField => ['prefix', prefix]),
     ['since', since], ['previous', withPrevious ? 1 : undefined], ['latest', latestOnly ? 1 : undefined]
-  ])}`
+  ])
 }
 
 /** The events of one connection. */
-async function * receive (nodes: Nodes, path: string, signal: AbortSignal | undefined): AsyncGenerator<ServerEvent, void> {
+async function * receive (nodes: Nodes, form: string, signal: AbortSignal | undefined): AsyncGenerator<ServerEvent, void> {
+  const sent = form.length > QUERY_BYTES_MAX ? { method: 'POST', path: '/v1/watch', body: form } as const : { method: 'GET', path: `/v1/watch?${form}` } as const
+  const headers = { accept: 'text/event-stream', 'content-type': 'application/x-www-form-urlencoded' }
   // The answer begins only with its first event.
-  const request = { method: 'GET', path, headers: { accept: 'text/event-stream' }, effect: 'read', deadlineMs: 'none', waitMs: MARK_MS_MAX } as const
+  const request = { ...sent, headers, effect: 'read', deadlineMs: 'none', waitMs: MARK_MS_MAX } as const
   const response = await nodes.stream(request, SILENCE_MS_MAX, { signal })
   const parser = new ServerEventParser()
   try {

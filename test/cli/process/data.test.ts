@@ -84,6 +84,12 @@ suite('the data commands with a real node', ({ test, before, after }) => {
     expect.match(await outOf(`watch --db 8 --previous --limit 1 --since ${String(lines[3]?.['position'])}`), /^REVISION +KIND +KEY +VALUE +PREVIOUS\n\d+ +delete +w +2\n$/)
   })
 
+  test('watch more keys than a URL has room for', async () => {
+    const keys = Array.from({ length: 20 }, (_, index) => String(index).padEnd(1000, 'k'))
+    await outOf(`set ${keys[19]} last --db 10`)
+    expect.is(linesOf(await outOf(`watch ${keys.join(' ')} --db 10 --since start --limit 1 --json`)).at(-1)?.['value'], 'last')
+  })
+
   test('say nothing if their pipe is closed', async () => {
     await outOf('set piped', { stdin: Buffer.alloc(500_000, 'a') })
     const { status, stdout, stderr } = spawnSync('bash', ['-o', 'pipefail', '-c', `${GOKEYDB} scan piped --json | head -c 1`], { env: { ...process.env, ...env }, encoding: 'utf8' })
