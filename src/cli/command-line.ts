@@ -123,7 +123,7 @@ function readTokens (argv: readonly string[], problems: ConfigProblem[]): { read
     } else if (flag.value === undefined) {
       if (token.value === undefined) given.set(token.name, [])
       else problems.push(problem(typed, 'takes no value'))
-    } else if (token.value === undefined || token.value === '' || (!token.inlineValue && /^-./.test(argv[token.index + 1] ?? ''))) {
+    } else if (token.value === undefined || (token.value === '' && flag.mayBeEmpty !== true) || (!token.inlineValue && /^-./.test(argv[token.index + 1] ?? ''))) {
       problems.push(problem(typed, `needs a value: --${token.name}=${flag.value}`))
     } else {
       const values = given.get(token.name) ?? []

@@ -17,6 +17,8 @@ export interface Flag {
   readonly commands: readonly CommandName[]
   /** The placeholder for the value in the help, or undefined if the flag takes no value. Shells complete `FILE` and `DIR` as paths. */
   readonly value?: string
+  /** Whether the value may be empty. For other flags that is refused, because it is usually an unset variable of a script. */
+  readonly mayBeEmpty?: true
   /** The values that shell completion offers. */
   readonly choices?: readonly string[]
   /** The key of the configuration file that the flag overrides; the environment variable is named after this key. */
@@ -59,8 +61,8 @@ export const FLAGS = {
   wait: { commands: ['lock'], value: 'TIME', help: 'gives up if another still has the lock after this time; 0 does not wait (for ever)' },
   'if-absent': { commands: ['set', 'incr'], help: 'only if the key does not exist' },
   'if-present': { commands: ['set', 'incr'], help: 'only if the key exists' },
-  'if-revision': { commands: KEY_WRITES, value: 'NUMBER', help: 'only if the key is still at this revision' },
-  'if-value': { commands: KEY_WRITES, value: 'VALUE', help: 'only if the key has this value' },
+  'if-revision': { commands: KEY_WRITES, value: 'NUMBER', help: 'only if the key is still at this revision; 0 means that it does not exist' },
+  'if-value': { commands: KEY_WRITES, value: 'VALUE', mayBeEmpty: true, help: 'only if the key has this value' },
   fenced: { commands: [...KEY_WRITES, 'batch'], help: 'only if the "gokeydb lock" around this command still has its lock, in the same {tag} or database' },
   prefix: {
     commands: ['del', 'watch'], value: 'PREFIX', repeatable: true, help: 'watches all keys that begin with this; repeatable',

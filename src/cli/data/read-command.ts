@@ -112,7 +112,7 @@ function fenceOf (args: Arguments): Condition[] {
 }
 
 function conditionsOf (args: Arguments, key: Buffer): Condition[] {
-  const revision = args.whole('if-revision', 1)
+  const revision = args.whole('if-revision', 0)
   const own: Condition[] = [
     ...args.has('if-absent') ? [{ flag: '--if-absent', check: { key, absent: true } } as const] : [],
     ...args.has('if-present') ? [{ flag: '--if-present', check: { key, present: true } } as const] : [],

@@ -44,7 +44,8 @@ suite('the data commands with a real node', ({ test, before, after }) => {
     expect.equal([conflict.code, linesOf(conflict.out)[0]?.['revision']], [4, revision])
     const codes: Array<[string, number]> = [
       ['get none', 3], ['get k --db 1', 3], ['del none', 3], ['set none v --if-present', 4], ['del k --if-value b', 4], ['incr k', 1],
-      [`set k b --if-revision ${String(revision)}`, 0], [`del k --if-revision ${String(revision)}`, 4], ['del k --if-value b', 0], ['get k', 3]
+      [`set k b --if-revision ${String(revision)}`, 0], [`del k --if-revision ${String(revision)}`, 4], ['del k --if-value b', 0], ['get k', 3],
+      ['set k --if-revision 0', 0], ['set k --if-revision 0', 4], ['set k a --if-value=', 0], ['set k a --if-value=', 4]
     ]
     for (const [line, code] of codes) expect.is(await codeOf(line), code, line)
   })
