@@ -1,7 +1,7 @@
 /** What a watch is about: checks its targets, and finds the watches that a change concerns. */
 import type { Bucket, KvErrorDetail } from '../../base/index.js'
 import { keyText } from '../../kv/index.js'
-import { bucketOf } from '../../placement/index.js'
+import { bucketOf, tagBucket } from '../../placement/index.js'
 import { DATABASE_MAX, KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
 import { WATCH_TARGET_COUNT_MAX } from '../../ports/index.js'
 import type { WatchTarget } from '../../ports/index.js'
@@ -36,8 +36,7 @@ export function distinctTargets (given: readonly WatchTarget[]): Target[] {
     const text = keyText(key)
     const before = targets.at(-1)
     if (before?.database === database && (before.kind === 'prefix' ? text.startsWith(before.text) : text === before.text)) continue
-    const isInOneBucket = kind === 'key' || database !== 0 || /\{[^}]+\}/.test(text.replaceAll('{}', '}'))
-    targets.push({ database, kind, text, bucket: isInOneBucket ? bucketOf(key, database) : undefined })
+    targets.push({ database, kind, text, bucket: kind === 'key' || database !== 0 ? bucketOf(key, database) : tagBucket(key) })
   }
   return targets
 }
