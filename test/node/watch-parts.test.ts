@@ -1,5 +1,7 @@
 import fc from 'fast-check'
 import { toBucket, toClusterId, toRevision } from '../../src/base/index.js'
+import { Heads } from '../../src/node/watches/heads.js'
+import type { HeadAnswer } from '../../src/node/watches/heads.js'
 import { LiveFeed } from '../../src/node/watches/live-feed.js'
 import { decodePosition, encodePosition, encodeShortPosition, EVERY_BUCKET, Position, Scope } from '../../src/node/watches/position.js'
 import { Pull } from '../../src/node/watches/pulls.js'
@@ -53,6 +55,26 @@ suite('the targets of watches', ({ test }) => {
       index.delete(item)
       expect.is(index.matching(0, Buffer.from(key)).length, 0)
     }), { seed: 1, numRuns: 2000 })
+  })
+
+  test('a prefix has a bucket exactly if it has a tag', () => {
+    expect.equal(['{{}', '{}a}', '{a'].map((each) => distinctTargets([prefix(each)])[0]?.bucket), [bucketOf(Buffer.from('{{}')), undefined, undefined])
+  })
+})
+
+suite('the heads of a watch', ({ test }) => {
+  test('buckets that were one partition at one of the reads get one revision, so that no later clear concerns only some of them', async () => {
+    const map = mapOn(await grown('heads', 'a', 2), 'a')
+    for (const [whole, half] of [[8, 12], [105, 10]] as const) {
+      const reads: Array<(answer: HeadAnswer) => void> = []
+      const heads = new Heads((_, done) => { reads.push(done) })
+      let found: number[] = []
+      heads.ask(EVERY_BUCKET, (head) => { if (head instanceof Position) found = [head.at(toBucket(0)), head.at(toBucket(1023))] })
+      heads.send(map)
+      reads[0]?.({ kind: 'head', range: rangeOf(0, 1023), revision: toRevision(whole) })
+      reads[1]?.({ kind: 'head', range: rangeOf(512, 1023), revision: toRevision(half) })
+      expect.equal(found, [whole, whole])
+    }
   })
 })
 

@@ -14,6 +14,8 @@ export type HeadCallback = (head: Position | KvErrorDetail) => void
 interface Round {
   readonly position: Position
   readonly callbacks: readonly HeadCallback[]
+  /** For each bucket that has a revision: how many buckets its partition had at that read. */
+  readonly widths: Map<Bucket, number>
   openCount: number
   failure: KvErrorDetail | undefined
 }
@@ -48,7 +50,7 @@ export class Heads {
     for (const [scope, callbacks] of this.#waiting) {
       if (this.#rounds.has(scope)) continue
       this.#waiting.delete(scope)
-      this.#rounds.set(scope, { position: new Position(scope), callbacks, openCount: 0, failure: undefined })
+      this.#rounds.set(scope, { position: new Position(scope), callbacks, widths: new Map(), openCount: 0, failure: undefined })
     }
     const reads = new Map<PartitionId, { readonly bucket: Bucket, readonly rounds: Round[] }>()
     for (const round of this.#rounds.values()) {
@@ -66,13 +68,20 @@ export class Heads {
     for (const { bucket, rounds } of reads.values()) this.#read(bucket, (answer) => { for (const round of rounds) this.#answered(round, answer) })
   }
 
+  /**
+   * During a split or merge, two answers may cover a bucket. Both are recent enough. The wider one counts, so that a position never lies before a
+   * clear in some of the clear's buckets and after it in others: the reader would lose the keys that it has got for the latter.
+   */
   #answered (round: Round, answer: HeadAnswer): void {
-    const { position } = round
+    const { position, widths } = round
     const { scope } = position
     if (answer.kind === 'failed') round.failure ??= answer.detail
     else {
+      const width = answer.range.last - answer.range.first + 1
       for (const bucket of scope.buckets.slice(scope.indexFrom(answer.range.first), scope.indexFrom(answer.range.last + 1))) {
-        position.set(bucket, Math.max(position.at(bucket), answer.revision))
+        if (width < (widths.get(bucket) ?? 0)) continue
+        widths.set(bucket, width)
+        position.set(bucket, answer.revision)
       }
     }
     if (--round.openCount > 0) return
