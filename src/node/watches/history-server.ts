@@ -1,5 +1,6 @@
 import type { BucketRange, PartitionId, PeerId } from '../../base/index.js'
 import { recoveryCountOf } from '../../cluster-map/index.js'
+import { spanBytes } from '../../../protocols/kv/index.js'
 import type { ChangeSpan, PullAnswer, PullRefusal, PullRequest } from '../../../protocols/kv/index.js'
 import type { ClusterView } from '../cluster/cluster-view.js'
 import type { ReplicaSet } from '../replicas/replica-set.js'
@@ -18,8 +19,9 @@ const CHECK_EVERY_MS = PULL_WAIT_MS / 2
 export const MASTERLESS_MS = 3000
 /** The most pulls of one node that may wait: twice the number of partitions. Further ones are refused. */
 const WAITING_PER_PEER_MAX = 2048
-/** Once the answers of a turn have read this many changes, the remaining pulls wait for the next turn, so that clients' writes can pass. */
+/** Once the answers of a turn have this many changes or bytes, the remaining pulls wait for the next turn, so that clients' writes can pass. */
 const TURN_CHANGES_MAX = 20_000
+const TURN_BYTES_MAX = 8 * 1024 * 1024
 
 export interface HistoryServerParts {
   readonly cluster: Pick<ClusterView, 'map'>
@@ -98,16 +100,18 @@ export class HistoryServer {
     if (this.#ready.length === 0) return
     const ready = this.#ready
     this.#ready = []
-    let changeCount = 0
+    let [changeCount, sizeBytes] = [0, 0]
     for (const pull of ready) {
-      if (changeCount >= TURN_CHANGES_MAX) {
+      if (changeCount >= TURN_CHANGES_MAX || sizeBytes >= TURN_BYTES_MAX) {
         this.#ready.push(pull)
         continue
       }
       const found = this.#find(pull, nowMs)
       if (found === undefined) this.#waiting.push(pull)
       else this.#send(pull, found)
-      if (typeof found === 'object') changeCount += found.changes.length
+      if (typeof found !== 'object') continue
+      changeCount += found.changes.length
+      sizeBytes += spanBytes(found)
     }
     if (this.#waiting.length > 0 && this.#checkAtMs === Infinity) this.#checkAtMs = nowMs + CHECK_EVERY_MS
   }
