@@ -18,8 +18,12 @@ const PLACES = 2 ** 30
 const MEMBERS = 2 ** 13
 /** Each start of a node begins this much further on, so that an old cursor does not name a new key. */
 const PLACES_PER_GENERATION = 2 ** 24
-/** The keys of this many newest cursors are kept: at most 10 MiB. */
+/**
+ * The keys of this many newest cursors are kept, and of those that have been used, this many more, in case that a page is asked again: at most 11 MiB.
+ * If used ones counted among the first, one fast scan would make all slow ones begin their buckets again and again.
+ */
 const KEPT_COUNT_MAX = 10_000
+const USED_COUNT_MAX = 1000
 /** Another node is asked at these intervals, in ms, and counts as gone after `ASK_MS_MAX`, or after half of the page's time if that is less. */
 const ASK_EVERY_MS = 250
 const ASK_MS_MAX = 1000
@@ -41,6 +45,17 @@ interface Asked {
   readonly done: (after: Uint8Array | undefined) => void
 }
 
+interface Kept {
+  readonly bucket: Bucket
+  readonly subject: number
+  readonly after: Uint8Array
+}
+
+function keep (places: Map<number, Kept>, place: number, kept: Kept, countMax: number): void {
+  places.set(place, kept)
+  if (places.size > countMax) places.delete(places.keys().next().value as number)
+}
+
 /** The parts of a numeric cursor. */
 export interface NumberedPlace {
   readonly bucket: Bucket
@@ -59,7 +74,8 @@ export function parseNumberedPlace (text: string): NumberedPlace | undefined {
 export class NumberedPlaces {
   readonly #parts: NumberedPlacesParts
   /** By place, oldest first. */
-  readonly #kept = new Map<number, { readonly bucket: Bucket, readonly subject: number, readonly after: Uint8Array }>()
+  readonly #kept = new Map<number, Kept>()
+  readonly #used = new Map<number, Kept>()
   /** By the id of the request. */
   readonly #asked = new Map<number, Asked>()
   #lastPlace: number
@@ -72,15 +88,16 @@ export class NumberedPlaces {
   cursorOf (subject: ScanSubject, { bucket, after }: ScanPlace): string {
     if (after === undefined) return String(bucket * MEMBERS * PLACES)
     const place = this.#lastPlace = this.#lastPlace % (PLACES - 1) + 1
-    this.#kept.set(place, { bucket, subject: checksumOfSubject(subject), after: Uint8Array.from(after) }) // a copy, which keeps no page alive
-    this.#kept.delete((place - KEPT_COUNT_MAX + PLACES - 2) % (PLACES - 1) + 1)
+    keep(this.#kept, place, { bucket, subject: checksumOfSubject(subject), after: Uint8Array.from(after) }, KEPT_COUNT_MAX) // a copy, which keeps no page alive
     return String((bucket * MEMBERS + (this.#parts.cluster.selfMember ?? 0) % MEMBERS) * PLACES + place)
   }
 
   /** The key of a cursor that this node has made, if it still has it. */
   keyOf ({ bucket, subject, place }: PlaceQuery): Uint8Array | undefined {
-    const kept = this.#kept.get(place)
-    return kept?.bucket === bucket && kept.subject === subject ? kept.after : undefined
+    const kept = this.#kept.get(place) ?? this.#used.get(place)
+    if (kept?.bucket !== bucket || kept.subject !== subject) return undefined
+    if (this.#kept.delete(place)) keep(this.#used, place, kept, USED_COUNT_MAX)
+    return kept.after
   }
 
   /** Finds the key behind which a scan continues. `done` may be called before this returns, and gets undefined if the bucket has to begin again. */
