@@ -14,8 +14,12 @@ import type { Watch, WatchOwner } from './watch.js'
 
 /** At most this many pulls and pages are under way for watches that catch up. The others take turns, so that the answers cannot fill the memory. */
 const READS_MAX = 16
+/** So many more may be pulls that have asked all nodes in vain. These wait up to five seconds for a silent node, and seldom get any changes. */
+const DOUBTFUL_PULLS_MAX = 240
 /** A watch with `latestOnly` reads ahead of its reader until this many bytes wait, to find changes to leave out. Others do not read ahead. */
 const READ_AHEAD_BYTES = 1024 * 1024
+/** While more bytes than this wait for the node's readers, the rest of a span is not queued, but pulled again. At twice as many, readers are cut off. */
+const CROWDED_BYTES = 32 * 1024 * 1024
 
 /** A watch with a position of its own. */
 interface CatchUp {
@@ -27,7 +31,6 @@ interface CatchUp {
   /** After a reset, once the state is read: the position from which on all keys that it left out have been delivered. */
   currentAt: Position | undefined
   pull: Pull | undefined
-  isReading: boolean
   /** A bucket whose earlier changes have to come before the span that was last pulled. */
   laggard: Bucket | undefined
 }
@@ -51,7 +54,8 @@ export class CatchUps {
   /** Those that may be able to take a step, and those that only wait for their turn to read. */
   readonly #due = new Set<CatchUp>()
   readonly #queued = new Set<CatchUp>()
-  #readCount = 0
+  /** Those with a pull or a page under way, also if the watch has left since it asked for the page. */
+  readonly #reading = new Set<CatchUp>()
 
   constructor (parts: CatchUpsParts) {
     this.#parts = parts
@@ -62,7 +66,7 @@ export class CatchUps {
     watch.stage = state === undefined ? 'catching-up' : 'resetting'
     if (this.#joins(watch, position)) return
     const own = new Position(watch.scope, (bucket) => position.at(bucket))
-    const catchUp: CatchUp = { watch, position: own, index: new TargetIndex(), state, currentAt: undefined, pull: undefined, isReading: false, laggard: undefined }
+    const catchUp: CatchUp = { watch, position: own, index: new TargetIndex(), state, currentAt: undefined, pull: undefined, laggard: undefined }
     catchUp.index.add(watch)
     this.#all.set(watch, catchUp)
     this.#due.add(catchUp)
@@ -76,7 +80,7 @@ export class CatchUps {
     this.#queued.delete(catchUp)
     if (catchUp.pull === undefined) return
     this.#parts.pulls.cancel(catchUp.pull)
-    this.#readCount--
+    this.#reading.delete(catchUp)
   }
 
   positionOf (watch: Watch): Position | undefined {
@@ -103,7 +107,7 @@ export class CatchUps {
     const { position, watch } = catchUp
     const lowest = position.lowest(span.range)
     if (lowest !== undefined && position.at(lowest) < span.after) return lowest
-    deliver(span, catchUp, this.#parts.owner.timeline)
+    deliver(span, catchUp, this.#parts.owner.timeline, () => isCrowdedOut(watch))
     if (watch.latestOnly) watch.queue.keepLatest()
     return undefined
   }
@@ -112,12 +116,14 @@ export class CatchUps {
   step (): void {
     for (const catchUp of this.#due) {
       this.#due.delete(catchUp)
-      if (!this.#settles(catchUp) && !catchUp.isReading) this.#queued.add(catchUp)
+      if (!this.#settles(catchUp) && !this.#reading.has(catchUp)) this.#queued.add(catchUp)
     }
+    if (this.#queued.size === 0) return
+    const readsMax = READS_MAX + Math.min(DOUBTFUL_PULLS_MAX, [...this.#reading].filter(({ pull }) => pull?.wasForgotten === true).length)
     for (const catchUp of this.#queued) {
-      if (this.#readCount >= READS_MAX) return
+      if (this.#reading.size >= readsMax) return
       this.#queued.delete(catchUp)
-      if (!hasRoom(catchUp.watch)) continue
+      if (!wantsMore(catchUp)) continue
       if (catchUp.state === undefined) this.#pull(catchUp)
       else this.#readPage(catchUp, catchUp.state)
     }
@@ -152,7 +158,7 @@ export class CatchUps {
       if (position.at(each) < feed.position.at(each) && (bucket === undefined || position.at(each) < position.at(bucket))) bucket = each
     }
     if (bucket === undefined) return
-    this.#beginRead(catchUp)
+    this.#reading.add(catchUp)
     catchUp.pull = pulls.start({ bucket, after: toRevision(position.at(bucket)), range: rangeOf(bucket, bucket) }, (result) => {
       catchUp.pull = undefined
       this.#endRead(catchUp)
@@ -164,7 +170,7 @@ export class CatchUps {
 
   #readPage (catchUp: CatchUp, state: PresentState): void {
     const { watch } = catchUp
-    this.#beginRead(catchUp)
+    this.#reading.add(catchUp)
     state.next((page) => {
       this.#parts.soon(() => {
         if (!this.#endRead(catchUp)) return
@@ -189,15 +195,9 @@ export class CatchUps {
     })
   }
 
-  #beginRead (catchUp: CatchUp): void {
-    catchUp.isReading = true
-    this.#readCount++
-  }
-
   /** @returns whether the watch still wants what was read */
   #endRead (catchUp: CatchUp): boolean {
-    catchUp.isReading = false
-    this.#readCount--
+    this.#reading.delete(catchUp)
     if (this.#all.get(catchUp.watch) !== catchUp) return false
     this.#due.add(catchUp)
     return true
@@ -205,3 +205,8 @@ export class CatchUps {
 }
 
 const hasRoom = ({ latestOnly, queue }: Watch): boolean => queue.bytes <= (latestOnly ? READ_AHEAD_BYTES : 0)
+
+const isCrowdedOut = ({ queue }: Watch): boolean => queue.isBlocked && queue.totalBytes > CROWDED_BYTES
+
+/** What is read for a reader that pauses has to wait, and counts against the node's limit. That only pays if changes may then be left out. */
+const wantsMore = ({ watch, state }: CatchUp): boolean => watch.latestOnly && state === undefined ? hasRoom(watch) && !isCrowdedOut(watch) : !watch.queue.isBlocked

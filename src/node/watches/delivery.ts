@@ -18,14 +18,16 @@ export interface Audience {
 /**
  * Delivers the changes that are new for an audience, and advances its position. The caller has to check that the position is at least `span.after`
  * in all buckets of the span.
+ * @param shouldStop is asked before each event. The position then stays before that event
  */
-export function deliver ({ range, upTo, changes }: ChangeSpan, audience: Audience, timeline: Timeline): void {
+export function deliver ({ range, upTo, changes }: ChangeSpan, audience: Audience, timeline: Timeline, shouldStop?: () => boolean): void {
   for (let from = 0, to = 0; from < changes.length; from = to) {
     const { revision } = changes[from] as Change
     while (changes[to]?.revision === revision) to++
     const event = changes.slice(from, to)
     const found = event.map((change) => watchesOf(change, audience))
     if (found.every((sets) => sets.length === 0)) continue
+    if (shouldStop?.() === true) return
     audience.position.raise(range, revision)
     const parcels = new Parcels(event, audience.position, timeline)
     if (event.length === 1) {

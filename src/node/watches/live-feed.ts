@@ -68,6 +68,11 @@ export class LiveFeed {
     return this.#scopeCounts[bucket] = (this.#scopeCounts[bucket] as number) + by
   }
 
+  /** The buckets for which the feed has no replica with a living master at the moment. */
+  get troubled (): BucketRange[] {
+    return [...this.#lanes].flatMap(({ pull }) => pull === undefined || pull.troubledSinceMs === Infinity ? [] : pull.wanted.range)
+  }
+
   /** Forgets the pulls that are under way. */
   restart (): void {
     for (const lane of this.#lanes) this.#close(lane)

@@ -16,7 +16,9 @@ const ANSWER_MS_MAX = 1500
 const LARGE_ANSWER_MS_MAX = 30_000
 /** Milliseconds between two rounds in which all nodes are asked. Pulls are checked for timeouts as often while one of them is in trouble. */
 const RETRY_MS = 100
-/** The same check is made this often while all is well, in ms. */
+/** Milliseconds between rounds once two have not found the changes, and only a silent node may have them. Hundreds of pulls may wait like that. */
+const DOUBTFUL_RETRY_MS = 500
+/** Pulls are checked for timeouts this often while all is well, in ms. */
 const CHECK_EVERY_MS = 500
 /** Beside a partition's replicas, at most this many other nodes are asked. One of them may have had a replica that was moved away. */
 const FORMER_REPLICAS_MAX = 32
@@ -103,11 +105,6 @@ export class Pulls {
     return pull
   }
 
-  /** The buckets for which no replica with a living master is known at the moment. */
-  get troubled (): BucketRange[] {
-    return [...this.#all].flatMap(({ troubledSinceMs, wanted }) => troubledSinceMs === Infinity ? [] : wanted.range)
-  }
-
   cancel (pull: Pull): void {
     this.#all.delete(pull)
     this.#byId.delete(pull.id)
@@ -165,11 +162,11 @@ export class Pulls {
     else if (pull.wasForgotten && !pull.isAnySilent) this.#finish(pull, { kind: 'gone' })
     else {
       // One round does not show that the changes are gone: a node may have applied them after it was asked.
+      pull.dueMs = nowMs + (pull.wasForgotten ? DOUBTFUL_RETRY_MS : RETRY_MS)
       pull.wasForgotten = pull.isForgotten
       pull.isAnySilent = false
       pull.troubledSinceMs = Math.min(pull.troubledSinceMs, nowMs)
       pull.asked = []
-      pull.dueMs = nowMs + RETRY_MS
       this.#checkAtMs = Math.min(this.#checkAtMs, pull.dueMs)
     }
   }

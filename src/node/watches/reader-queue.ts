@@ -65,6 +65,21 @@ export class ReaderQueue {
     return this.#bytes
   }
 
+  /** Like `bytes`, without the first event. One event alone may have 7 MiB, and does not show that the reader is slow. */
+  get backlogBytes (): number {
+    return this.#bytes - (this.#parcels[0]?.bytes ?? 0)
+  }
+
+  /** Bytes that wait for all readers of the node. */
+  get totalBytes (): number {
+    return this.#all.total
+  }
+
+  /** Whether the reader has asked for a pause. */
+  get isBlocked (): boolean {
+    return this.#isBlocked
+  }
+
   push (parcel: Parcel): void {
     if (!this.#isBlocked) {
       this.#hand(parcel.event)

@@ -23,7 +23,7 @@ const MIB = 1024 * 1024
 /** Marks are sent after this many ms, at the next check. Together that is less than the ten seconds that clients are promised. */
 const MARK_EVERY_MS = 8000
 const CHECK_EVERY_MS = 1000
-/** A live watch is cut off if more than this many bytes wait for its reader when further changes arrive. */
+/** A live watch is cut off if more than this many bytes wait behind its reader's next event when further changes arrive. */
 const QUEUE_BYTES_MAX = 4 * MIB
 /** If more than this many bytes wait for all readers of the node together, those with the most are cut off. */
 const QUEUES_BYTES_MAX = 64 * MIB
@@ -190,10 +190,10 @@ export class Watches implements LiveFeedOwner, WatchOwner {
   #relieve (): void {
     const { queued } = this.#list
     const isOver = queued.total > QUEUES_BYTES_MAX
-    const slow = this.#list.withQueues().filter(({ queue, stage }) => isOver || (stage === 'live' && queue.bytes > QUEUE_BYTES_MAX))
+    const slow = this.#list.withQueues().filter(({ queue, stage }) => isOver || (stage === 'live' && queue.backlogBytes > QUEUE_BYTES_MAX))
     for (const watch of slow.toSorted((one, other) => other.queue.bytes - one.queue.bytes)) {
       if (watch.latestOnly) watch.queue.keepLatest()
-      const isTooLong = watch.stage === 'live' && watch.queue.bytes > QUEUE_BYTES_MAX
+      const isTooLong = watch.stage === 'live' && watch.queue.backlogBytes > QUEUE_BYTES_MAX
       if (queued.total > QUEUES_BYTES_MAX || (isTooLong && !watch.latestOnly)) this.end(watch, { code: 'reader_too_slow' })
       else if (isTooLong) {
         this.#feed.index.delete(watch)
@@ -218,7 +218,7 @@ export class Watches implements LiveFeedOwner, WatchOwner {
     this.#heads.send(map)
     if (nowMs < this.#checkAtMs) return
     this.#checkAtMs = this.#list.size === 0 ? Infinity : nowMs + CHECK_EVERY_MS
-    const { troubled } = this.#parts.pulls
+    const { troubled } = this.#feed
     for (const group of this.#list.groups()) {
       if (nowMs < group.markAtMs || troubled.some((range) => group.scope.overlaps(range))) continue
       group.markAtMs = nowMs + MARK_EVERY_MS

@@ -1,0 +1,126 @@
+import { toBucket, toGeneration, toRevision } from '../../src/base/index.js'
+import { NumberedPlaces, parseNumberedPlace } from '../../src/node/store/numbered-places.js'
+import type { NumberedPlacesParts } from '../../src/node/store/numbered-places.js'
+import { ALL_BUCKETS } from '../../src/disk-format/index.js'
+import { HistoryServer } from '../../src/node/watches/history-server.js'
+import type { HistoryServerParts } from '../../src/node/watches/history-server.js'
+import type { World } from '../../sim/world/world.js'
+import { expect, suite } from '../harness.js'
+import { grown, mapOn } from './scaling-world.js'
+import { prefix, setOf, transact, WatchClient } from './watch-client.js'
+
+const MIB = 1024 * 1024
+
+/** Database 1 has a change that no history has, and a replica is down. So a watch from revision 0 waits five seconds for its reset. */
+async function withLostHistory (seed: string): Promise<World> {
+  const world = await grown(seed, 'abc', 1)
+  await transact(world, 'a', 1, [setOf('k', 'not in the history')])
+  world.crash('c')
+  await transact(world, 'a', 1, [setOf('k', 'nor this')])
+  return world
+}
+
+suite('watches that get in each other\'s way', ({ test }) => {
+  test('a watch that looks for lost history does not hold up the marks of others', async () => {
+    const world = await withLostHistory('crowd-marks')
+    const live = await new WatchClient(world, [prefix('', 1)]).open('a')
+    await world.run(7000)
+    await new WatchClient(world, [prefix('', 1)], { since: '0' }).open('a')
+    expect.ok(await world.until(() => live.count('mark') === 2, 3000))
+  })
+
+  test('watches that look for lost history do not hold up one that can catch up', async () => {
+    const world = await withLostHistory('crowd-slots')
+    const away = await new WatchClient(world, [prefix('', 1)]).open('a')
+    away.close()
+    await transact(world, 'a', 1, [setOf('k', 'meanwhile')])
+    const lost = Array.from({ length: 48 }, () => new WatchClient(world, [prefix('', 1)], { since: '0' }))
+    for (const client of [...lost, away]) client.connect('a')
+    const startMs = world.nowMs
+    await away.gets(1)
+    expect.ok(world.nowMs - startMs < 5000, `${world.nowMs - startMs} ms`)
+    await away.until(() => lost.every((client) => client.count('current') === 1), 'all resets')
+  })
+
+  test('readers of a large state are not cut off for pausing between its pages', async () => {
+    const world = await grown('crowd-pages', 'a', 1)
+    for (let i = 0; i < 8; i++) await transact(world, 'a', 1, [setOf(`${i}`, 'x'.repeat(MIB))])
+    const clients = Array.from({ length: 17 }, () => new WatchClient(world, [prefix('', 1)], { since: 'start' }))
+    for (const client of clients) {
+      client.room = 2
+      client.connect('a')
+    }
+    await world.run(2000)
+    expect.equal(clients.flatMap(({ ended }) => ended ?? []), [])
+    clients[0]?.resume()
+    await clients[0]?.gets(8)
+  })
+
+  test('readers that catch up are not cut off for pausing within a span, and miss nothing', async () => {
+    const world = await grown('crowd-spans', 'a', 1)
+    const { position: since } = await new WatchClient(world, [prefix('other', 1)]).open('a')
+    await transact(world, 'a', 1, [setOf('small', '1')])
+    await transact(world, 'a', 1, [0, 1, 2].map((i) => setOf(`${i}`, 'x'.repeat(MIB))))
+    const clients = Array.from({ length: 24 }, (_, i) => new WatchClient(world, [prefix('', 1)], { since, latestOnly: i % 2 === 0 }))
+    for (const client of clients) {
+      client.room = 2
+      client.connect('a')
+    }
+    await world.run(200)
+    for (const client of clients) client.resume()
+    await world.run(200)
+    expect.equal(clients.map(({ ended, changes }) => ended?.code ?? changes.length), clients.map(() => 4))
+  })
+
+  test('a live reader is not cut off because one large event waits for it', async () => {
+    const world = await grown('crowd-event', 'a', 1)
+    const large = [0, 1, 2].map((i) => setOf(`${i}`, 'x'.repeat(MIB)))
+    await transact(world, 'a', 1, large)
+    const client = new WatchClient(world, [prefix('', 1)], { withPrevious: true })
+    client.room = 1
+    await client.open('a')
+    await transact(world, 'a', 1, large)
+    await transact(world, 'a', 2, [setOf('of another database', '1')])
+    await world.run(10)
+    client.resume()
+    await client.gets(3)
+  })
+
+  test('many pulls of large changes are not all answered in one turn', async () => {
+    const world = await grown('crowd-pulls', 'a', 1)
+    const [bucket, after, revision] = [toBucket(0), toRevision(0), toRevision(1)]
+    const change = { bucket, lastBucket: bucket, database: 0, key: Buffer.from('k'), kind: 'set', revision, value: Buffer.alloc(MIB), previous: undefined }
+    let answerCount = 0
+    const server = new HistoryServer({
+      cluster: { map: mapOn(world, 'a') },
+      replicas: { queueAt: () => undefined },
+      history: { read: () => ({ range: ALL_BUCKETS, after, upTo: revision, changes: [change] }) },
+      watched: { renew: () => false },
+      send: () => { answerCount++ }
+    } as unknown as HistoryServerParts, 1000)
+    for (let id = 1; id <= 2000; id++) server.pull(world.node('a').peer, { kind: 'pull', id, recoveryCount: 0, bucket, after, mayWait: false, range: ALL_BUCKETS }, 0)
+    server.answer(0)
+    expect.equal([answerCount, server.nextDeadlineMs], [8, 0])
+  })
+})
+
+suite('scans that get in each other\'s way', ({ test }) => {
+  test('a fast scan does not displace the numeric cursor of a slow one', () => {
+    const places = new NumberedPlaces({ cluster: {}, turn: { nowMs: 0 } } as NumberedPlacesParts, toGeneration(1))
+    const subject = { database: 1, span: { from: new Uint8Array(0), to: undefined }, reverse: false, order: 'any' } as const
+    const cursorAt = (key: string): string => places.cursorOf(subject, { bucket: toBucket(512), after: Buffer.from(key) })
+    const keyAt = (cursor: string): string | undefined => {
+      let key: string | undefined
+      const place = parseNumberedPlace(cursor)
+      if (place !== undefined) places.find(subject, place, 1000, (after) => { key = after && Buffer.from(after).toString() })
+      return key
+    }
+    const [slow, used] = [cursorAt('slow'), cursorAt('used')]
+    expect.equal([keyAt(used), keyAt(used)], ['used', 'used'], 'a page can be asked again')
+    for (let page = 0; page < 11_000; page++) keyAt(cursorAt(`${page}`))
+    expect.equal([keyAt(slow), keyAt(used)], ['slow', undefined])
+    const abandoned = cursorAt('abandoned')
+    for (let page = 0; page < 10_000; page++) cursorAt(`${page}`)
+    expect.is(keyAt(abandoned), undefined)
+  })
+})
