@@ -296,9 +296,14 @@ export class RequestQueue implements ReplicaListener {
     return this.clock.timeMs(loggedMs, this.#owner.services.nowMs) ?? loggedMs
   }
 
-  /** Keeps a linearizable read back if it has met a key that has ended by the clock, but not by the log. @returns whether it did */
+  /**
+   * Keeps a linearizable read back if it has met a key that has ended by the clock, but not by the log. If this node does not know the time, any key
+   * with an expiry may have ended long ago.
+   * @returns whether it did
+   */
   waitsForTime (work: PendingRead, expiresAtMs: number | undefined): boolean {
-    if (expiresAtMs === undefined || work.isTimeLogged === true || expiresAtMs <= this.machine.counts.timeMs || expiresAtMs > this.timeMs) return false
+    if (expiresAtMs === undefined || work.isTimeLogged === true || expiresAtMs <= this.machine.counts.timeMs) return false
+    if (expiresAtMs > (this.clock.timeMs(this.machine.counts.timeMs, this.#owner.services.nowMs) ?? Infinity)) return false
     this.#late.add(work)
     return true
   }
