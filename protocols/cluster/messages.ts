@@ -238,7 +238,8 @@ export interface GroupCopy {
    */
   readonly isMaster: boolean
   /**
-   * Whether the group cannot count on this copy to elect a master, for one of two reasons:
+   * Whether the group cannot count on this copy to elect a master, for one of three reasons:
+   * - The copy has stopped at a log entry that its version cannot decode.
    * - The group has removed an earlier replica from this member, and the copy's log has not reached the position of that removal yet.
    * - The copy could not carry out a merge, because this member does not have the state of the other partition. Such a copy cannot become the master,
    *   but a recovery can continue from its state before the merge.

@@ -6,6 +6,7 @@ import { decodeEntry } from '../../src/node/state-machines/undecodable-entry.js'
 import type { KvAnswer } from '../../src/ports/index.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
+import { recover } from './recovery-life.js'
 import { grown, isReady } from './scaling-world.js'
 
 const PARTITION = toPartitionId(0)
@@ -51,6 +52,23 @@ suite('a replica that cannot decode an entry', ({ test }) => {
       expect.equal([replicaOn(world, name).serves, replicaOn(world, name).machine.revision], [true, 2])
     })
   }
+
+  test('keeps its keys through a recovery, which is carried out after a restart that can decode the entry', async () => {
+    const world = await three('recovered')
+    const master = ['a', 'b', 'c'].find((name) => replicaOn(world, name).isMaster) ?? ''
+    const lost = ['a', 'b', 'c'].filter((name) => name !== master)
+    replicaOn(world, master).machine.apply = (entry) => decodeEntry(entry, () => { throw new DecodeError('unknown operation') })
+    await world.set(master, 'other', 'x', 10_000)
+    for (const name of lost) world.crash(name)
+    await world.run(8000)
+    expect.is(await recover(world, master, lost), undefined)
+    await world.run(2000)
+    expect.is(valueOf(await world.get(master, 'k', { timeoutMs: 2000 })), 'failed')
+    world.crash(master, 'nothing')
+    world.start(master)
+    await isReady(world, master)
+    expect.is(valueOf(await world.get(master, 'k', { timeoutMs: 10_000 })), 'before')
+  })
 
   for (const [kind, partition] of [['commands', PARTITION], ['slice', PARTITION], ['map', SYSTEM_PARTITION]] as const) {
     test(`never gets past a malformed ${kind} entry, also after a restart`, async () => {

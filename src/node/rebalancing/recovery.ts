@@ -87,9 +87,11 @@ export class Recovery {
 
   get #own (): Omit<Answer, 'heardMs'> {
     // Replicas that have lost their logs are left out: they do not vote, and no group can continue from them.
-    const copies = this.#parts.replicas.all.filter(({ failure }) => failure === undefined).map(({ partition, hasState, isReadable, isMaster, group, machine: { slice, keyCount } }): GroupCopy => ({
+    // One that has stopped at an entry counts, or its keys would be given up. Its recovery waits for a process that can decode the entry.
+    const counted = this.#parts.replicas.all.filter(({ failure, hasState }) => failure === undefined || hasState)
+    const copies = counted.map(({ partition, failure, hasState, isReadable, isMaster, group, machine: { slice, keyCount } }): GroupCopy => ({
       partition, term: group.term, lastTerm: group.termAt(group.lastIndex) ?? toTerm(0), lastIndex: group.lastIndex,
-      hasState: hasState && (group.lastIndex > 0 || keyCount > 0), isMaster: isMaster && !hasStuckVoter(group), isBarred: (isReadable && group.isInstalling && group.lastIndex > 0) || !group.mayVote, voters: group.configuration.voters, range: slice?.range, mapEpoch: slice?.mapEpoch
+      hasState: hasState && (group.lastIndex > 0 || keyCount > 0), isMaster: isMaster && !hasStuckVoter(group), isBarred: failure !== undefined || (isReadable && group.isInstalling && group.lastIndex > 0) || !group.mayVote, voters: group.configuration.voters, range: slice?.range, mapEpoch: slice?.mapEpoch
     }))
     return { epoch: this.#parts.cluster.map?.epoch ?? toEpoch(0), copies }
   }

@@ -23,7 +23,7 @@ export class RemainingCopies {
       for (const copy of copies) this.#byPartition.set(copy.partition, [...this.#byPartition.get(copy.partition) ?? [], { ...copy, member }])
     }
     for (const [partition, copies] of this.#byPartition) {
-      const [newest] = copies.filter((copy) => copy.hasState && !lacksHalf(copy, copies)).sort((a, b) => newestFirst(a, b) || a.member - b.member)
+      const [newest] = copies.filter((copy) => copy.hasState && !lacksHalf(copy, copies)).sort((a, b) => newestFirst(a, b) || Number(a.isBarred) - Number(b.isBarred) || a.member - b.member)
       if (newest !== undefined) this.#newest.set(partition, newest)
     }
   }

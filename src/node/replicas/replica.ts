@@ -34,6 +34,8 @@ export class Replica {
   /** The index of the last applied entry whose changes are durable in the stored state. */
   #durableApplied: LogIndex
   #failure: string | undefined
+  /** Whether it has stopped at an entry that this version cannot decode, and so has an intact log and intact keys. */
+  #hasStoppedWithKeys = false
   /** Answers other members in place of `#group` if the replica's records are damaged. */
   #damaged: DamagedReplica | undefined
   readonly #refills = new Refills()
@@ -112,7 +114,7 @@ export class Replica {
 
   /** Whether this replica has a state for recovery after quorum loss. The state may be temporarily unreadable, or conflict with a master's log. */
   get hasState (): boolean {
-    return this.isReadable || (this.#failure === undefined && this.#rereadAtMs < Infinity)
+    return this.isReadable || this.#hasStoppedWithKeys || (this.#failure === undefined && this.#rereadAtMs < Infinity)
   }
 
   /** Like `hasState`, but false while the state is unreadable. A state that is stuck before a split or merge counts as readable (`#holdBefore`). */
@@ -347,6 +349,7 @@ export class Replica {
     this.#parts.log.error('a replica has stopped at a log entry that it cannot decode', { partition: this.partition, reason })
     this.store()
     this.stop(reason)
+    this.#hasStoppedWithKeys = this.machine.slice !== undefined
   }
 
   #persistAndSend (effects: GroupEffects): void {
@@ -431,10 +434,7 @@ export class Replica {
     else this.#warnings.unreadableValue(reason, this.#nowMs)
   }
 
-  /**
-   * Called if the state on this disk cannot be read. This replica's log and vote are intact in memory, so it keeps them. It gets a new state from its
-   * master. Until then, the old state stays on the disk, and the replica retries reading it if no master is heard from.
-   */
+  /** The state cannot be read. Log and vote are kept, and the master sends a new state. While no master is heard, the old one is tried again. */
   #failState (reason: string): void {
     if (this.#failure !== undefined || this.#group.isInstalling) return
     this.#parts.log.error('a replica cannot read its state, and gets a new one from its master', { partition: this.partition, reason })
