@@ -11,9 +11,8 @@ export const URGENT_REPLICATION_PROTOCOL = '/gokeydb/replication-urgent/1.0.0'
 const MIB = 1024 * 1024
 
 /**
- * Payload bytes of one log entry. A leader stops adding writes to an entry once it has 256 KiB, but the last write may add a value of 1 MiB. The
- * limit also leaves room for atomic batches, a planned feature. A batch takes less than 4.2 MiB if it has 128 operations, each with a key of 1 KiB,
- * and 4 MiB of values in total.
+ * Payload bytes of one log entry. A leader stops adding writes to an entry once it has 256 KiB, but the last write may be a transaction with
+ * 4 MiB of keys and values.
  */
 export const LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX = 5 * MIB
 

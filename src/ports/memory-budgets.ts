@@ -37,8 +37,8 @@ export const MEMORY_BUDGETS = {
   queuedBodiesBytesMax: { least: 3.5 * MIB, most: 48 * MIB },
   answersBytesMax: { least: 6.5 * MIB, most: 64 * MIB },
   clientConnectionsMax: { least: 512, most: 4096 },
-  /** For `TransportLimits`. A send queue has room for the log entries in flight to its peer, plus two values of the maximum size. */
-  sendQueueBytesMax: { least: 4 * MIB, most: 16 * MIB },
+  /** For `TransportLimits`. A send queue has room for the log entries in flight to its peer, plus one of the maximum size (5 MiB). */
+  sendQueueBytesMax: { least: 6.5 * MIB, most: 16 * MIB },
   /** Above this many bytes of V8's objects and buffers, garbage collections are forced (`MemoryGuard`). Without a limit, they never are. */
   heapBytesMax: { least: 64 * MIB, most: 640 * MIB }
 } as const satisfies Readonly<Record<string, { readonly least: number, readonly most: number }>>

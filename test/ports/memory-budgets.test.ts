@@ -1,6 +1,7 @@
+import { LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX } from '../../protocols/replication/index.js'
 import { setBodyBytesMax } from '../../src/http/body.js'
 import { httpOptionsDefault } from '../../src/http/index.js'
-import { defaultTuning, mapTuning, MEMORY_BUDGETS, MEMORY_BYTES_AMPLE, MEMORY_BYTES_MIN, memoryBudgetsOf, nodeTuningOf, VALUE_BYTES_MAX } from '../../src/ports/index.js'
+import { defaultTuning, mapTuning, MEMORY_BUDGETS, MEMORY_BYTES_AMPLE, MEMORY_BYTES_MIN, memoryBudgetsOf, nodeTuningOf } from '../../src/ports/index.js'
 import type { MemoryBudgetName, MemoryBudgets } from '../../src/ports/index.js'
 import { defaultGroupOptions } from '../../src/replication/index.js'
 import { defaultLevelDiskOptions, toLevelDiskOptions } from '../../src/storage/options.js'
@@ -56,7 +57,7 @@ suite('the budgets of a memory limit', ({ test }) => {
       const budgets = budgetsOf(limit)
       expect.ok(budgets.bodiesBytesMax >= setBodyBytesMax('json'), 'its body fits')
       expect.ok(budgets.answersBytesMax >= setBodyBytesMax('json'), 'its answer fits')
-      expect.ok(budgets.sendQueueBytesMax >= budgets.inflightBytesMax + 2 * VALUE_BYTES_MAX, 'replication does not overflow its queue')
+      expect.ok(budgets.sendQueueBytesMax >= budgets.inflightBytesMax + LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX, 'replication does not overflow its queue')
       expect.ok(Math.max(budgets.queuedBodiesBytesMax, budgets.unroutedBytesMax) < budgets.bodiesBytesMax, 'other requests have room beside it')
     }
   })
