@@ -34,7 +34,7 @@ export interface Transaction {
   readonly idempotencyKey?: Uint8Array
 }
 
-/** Why an operation is impossible. `answer_too_large`: the values that one transaction reads may have 4 MiB in all. */
+/** Why an operation is impossible. `answer_too_large`: one transaction may read 4 MiB of values, and change the expiry of another 4 MiB. */
 export type InvalidReason = 'not_an_integer' | 'overflow' | 'answer_too_large'
 
 /** The result of one operation. `expiresAtMs` is in ms since 1970, and absent if the key does not end. */

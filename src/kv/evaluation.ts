@@ -43,6 +43,8 @@ export class Evaluation {
   readonly #database: number
   readonly #keys = new Map<string, TouchedKey>()
   #readBytes = 0
+  /** The bytes of the values that have to be written again only because their expiry changes. */
+  #rewrittenBytes = 0
 
   /** @throws what `situation.read` throws */
   constructor (transaction: Transaction, situation: Situation) {
@@ -111,14 +113,18 @@ export class Evaluation {
         return { kind: 'delete', deleted: found !== undefined }
       case 'add': return this.#add(operation, touched, found)
       case 'expire':
-      case 'persist': {
-        if (found === undefined) return MISSING
-        const expiresAtMs = operation.op === 'expire' ? this.#endOf(operation.expiry) : undefined
-        touched.now = withExpiry({ value: found.value, revision: found.revision }, expiresAtMs)
-        touched.written ??= 'expiry'
-        return withExpiry({ kind: 'expiry', revision: found.revision, hadExpiry: found.expiresAtMs !== undefined }, expiresAtMs)
-      }
+      case 'persist': return found === undefined ? MISSING : this.#setExpiry(touched, found, operation.op === 'expire' ? this.#endOf(operation.expiry) : undefined)
     }
+  }
+
+  #setExpiry (touched: TouchedKey, found: StoredValue, expiresAtMs: number | undefined): OperationResult {
+    if (touched.written === undefined && expiresAtMs !== found.expiresAtMs) {
+      if (this.#rewrittenBytes + found.value.length > TRANSACTION_SIZE_BYTES_MAX) return invalid('answer_too_large')
+      this.#rewrittenBytes += found.value.length
+      touched.written = 'expiry'
+    }
+    touched.now = withExpiry({ value: found.value, revision: found.revision }, expiresAtMs)
+    return withExpiry({ kind: 'expiry', revision: found.revision, hadExpiry: found.expiresAtMs !== undefined }, expiresAtMs)
   }
 
   #add ({ by, expiry }: Operation & { op: 'add' }, touched: TouchedKey, found: StoredValue | undefined): OperationResult {

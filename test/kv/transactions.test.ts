@@ -94,6 +94,15 @@ suite('a transaction', ({ test }) => {
     expect.is(store.run(Array.from({ length: 5 }, () => get('a'))), 'invalid 4 answer_too_large')
   })
 
+  test('changes the expiry of at most 4 MiB of values, because these are written again', () => {
+    const store = new Store()
+    const names = [...'abcde']
+    for (const name of names) store.run([set(name, 'x'.repeat(1 << 20))])
+    const expire = (name: string): Operation => ({ op: 'expire', key: key(name), expiry: after(9) })
+    expect.is(store.run(names.map(expire)), 'invalid 4 answer_too_large')
+    expect.match(store.run([...[...'aabcd'].map(expire), { op: 'persist', key: key('e') }, get('a')]), /^r5: /)
+  })
+
   test('whose keys lie in two buckets is not applied', () => {
     expect.is(new Store().run([set('a', ''), set('x', '')]), 'misrouted')
   })

@@ -11,7 +11,7 @@ export const ANSWER_LOST = '"answerLost":true'
 const invalidReasons: Readonly<Record<InvalidReason, string>> = {
   not_an_integer: 'the value is not a signed 64-bit integer in decimal',
   overflow: 'the sum does not fit into a signed 64-bit integer',
-  answer_too_large: `the values that one batch reads may have ${TRANSACTION_SIZE_BYTES_MAX} bytes in all`
+  answer_too_large: `the values that one batch reads may have ${TRANSACTION_SIZE_BYTES_MAX} bytes in all, and so may those whose expiry it changes`
 }
 
 export const invalidOperation = (operation: number, reason: InvalidReason): KvErrorDetail => ({ code: 'operation_invalid', operation, reason: invalidReasons[reason] })
