@@ -8,6 +8,9 @@ interface Anchor {
   readonly atMs: number
 }
 
+/** The fields with which a log entry carries the time. */
+export type Stamp = Pick<CommandEntry, 'timeMs' | 'aheadMs'>
+
 const slowMs = ({ loggedMs, atMs }: Anchor, nowMs: number): number => loggedMs + Math.floor((nowMs - atMs) / 2)
 
 /**
@@ -23,8 +26,23 @@ export class PartitionClock {
     this.#estimate = estimate
   }
 
+  /** Whether the time went at half speed when it was last read. */
+  get isSlow (): boolean {
+    return this.#anchor !== undefined
+  }
+
+  /** Only the master may go at half speed. A clock that had begun before the next master's would be ahead of it, and end its keys early. */
+  mastershipLost (): void {
+    this.#anchor = undefined
+  }
+
+  /** The time at a slave, in ms since 1970: the estimate, or the logged time if that is ahead or there is no estimate. */
+  slaveTimeMs (loggedMs: number, nowMs: number): number {
+    return this.#estimate.isKnown ? Math.max(loggedMs, this.#estimate.timeMs(nowMs)) : loggedMs
+  }
+
   /**
-   * In ms since 1970, or undefined while the node has no estimate that can be relied on.
+   * The time at the master, in ms since 1970, or undefined while the node has no estimate that can be relied on.
    * @param loggedMs the partition's logged time
    * @param nowMs the monotonic time
    */
@@ -40,8 +58,8 @@ export class PartitionClock {
     return Math.min(TIME_MS_MAX, slowMs(this.#anchor, nowMs))
   }
 
-  /** The fields with which a log entry carries this time. */
-  stamp (loggedMs: number, nowMs: number): Pick<CommandEntry, 'timeMs' | 'aheadMs'> | undefined {
+  /** `timeMs`, for a log entry. */
+  stamp (loggedMs: number, nowMs: number): Stamp | undefined {
     const timeMs = this.timeMs(loggedMs, nowMs)
     if (timeMs === undefined) return undefined
     const aheadMs = timeMs - this.#estimate.timeMs(nowMs)

@@ -269,6 +269,7 @@ export class RequestQueue implements ReplicaListener {
   }
 
   mastershipLost (): void {
+    this.clock.mastershipLost()
     this.#writes.settleProposed(failed('mastership_lost', 'the mastership ended before the write was committed', this.#replica?.master))
   }
 
@@ -293,7 +294,8 @@ export class RequestQueue implements ReplicaListener {
   /** The time that the master would log now, as far as this node can tell, in ms since 1970. The logged time if it cannot tell. */
   get timeMs (): number {
     const loggedMs = this.machine.counts.timeMs
-    return this.clock.timeMs(loggedMs, this.#owner.services.nowMs) ?? loggedMs
+    const { nowMs } = this.#owner.services
+    return this.replica.isMaster ? this.clock.timeMs(loggedMs, nowMs) ?? loggedMs : this.clock.slaveTimeMs(loggedMs, nowMs)
   }
 
   /**
@@ -303,7 +305,7 @@ export class RequestQueue implements ReplicaListener {
    */
   waitsForTime (work: PendingRead, expiresAtMs: number | undefined): boolean {
     if (expiresAtMs === undefined || work.isTimeLogged === true || expiresAtMs <= this.machine.counts.timeMs) return false
-    if (expiresAtMs > (this.clock.timeMs(this.machine.counts.timeMs, this.#owner.services.nowMs) ?? Infinity)) return false
+    if (this.#owner.services.time.isKnown && expiresAtMs > this.timeMs) return false
     this.#late.add(work)
     return true
   }

@@ -11,6 +11,8 @@ import type { Round } from './dead-records.js'
 
 /** How often a master looks whether something has ended, in ms. */
 const LOOK_EVERY_MS = 1000
+/** A failover loses the time that has passed at half speed and was not logged. So that time is logged whenever it has grown by this many ms. */
+const SLOW_UNLOGGED_MS_MAX = 1000
 /** While there is something to remove, rounds begin this many ms apart at the least. */
 const STEP_EVERY_MS = 10
 /** How many of a node's partitions have a round under way at once. */
@@ -80,7 +82,8 @@ export class Reaper {
         ? known
         : { queue, term: replica.group.term, sliceVersion: machine.sliceVersion, dead: new DeadRecords(machine), isReading: false, lastIndex: 0, activeSinceMs: nowMs }
       this.#jobs.set(queue, job)
-      const isDue = job.isReading || job.dead.dueBuckets(queue.timeMs).length > 0
+      const { timeMs, clock } = queue
+      const isDue = job.isReading || job.dead.dueBuckets(timeMs).length > 0 || (clock.isSlow && timeMs >= machine.counts.timeMs + SLOW_UNLOGGED_MS_MAX)
       if (!isDue && machine.counts.clearedCount === 0) continue
       if (!this.#active.has(job)) job.activeSinceMs = nowMs
       this.#active.add(job)
