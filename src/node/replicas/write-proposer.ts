@@ -9,7 +9,7 @@ import { AwaitedResults } from './awaited-results.js'
 import type { LargeWrites } from './large-writes.js'
 import { failed, failUnreadable, MOVED } from './pending-request.js'
 import type { RequestResult, PendingWrite } from './pending-request.js'
-import type { PartitionClock } from './partition-clock.js'
+import type { PartitionClock, Stamp } from './partition-clock.js'
 import type { Replica } from './replica.js'
 import { needsRoom, needsTime } from './write-needs.js'
 
@@ -93,7 +93,7 @@ export class WriteProposer {
     const { hasRoom, needsFullLog } = replica.group
     let bytes = 0
     let used = 0
-    let isTimed = false
+    let stamp: Stamp | undefined
     for (const work of this.#writes) {
       if (taken.length === ENTRY_COMMANDS_MAX || bytes >= ENTRY_BYTES_MAX) break
       const known = origins.get(work.peer)
@@ -108,11 +108,11 @@ export class WriteProposer {
         continue
       }
       if (needsTime(write)) {
-        if (this.#stamp(nowMs) === undefined) {
+        stamp ??= this.#stamp(nowMs)
+        if (stamp === undefined) {
           work.settle(failed('misrouted', 'the master does not know the time yet: it has heard too few members\' clocks'))
           continue
         }
-        isTimed = true
       }
       bytes += write.op === 'set' ? write.key.length + write.value.length : write.op === 'delete' ? write.key.length : commandSizeGuess(command) + storedBytes
       taken.push(work)
@@ -123,7 +123,7 @@ export class WriteProposer {
       }
     }
     if (taken.length > 0) {
-      const proposal = replica.propose('commands', this.#encode([...origins.values()], isTimed, nowMs))
+      const proposal = replica.propose('commands', this.#encode([...origins.values()], stamp, nowMs))
       if (proposal.kind === 'refused') {
         if (proposal.reason === 'transferring') {
           this.#writes = [...taken, ...this.#writes.slice(used)]
@@ -142,15 +142,18 @@ export class WriteProposer {
     return true
   }
 
-  /** An entry carries the time only if one of its writes needs it, or if something in the partition is going to end. */
-  #encode (origins: CommandEntry['origins'], isTimed: boolean, nowMs: number): Buffer {
+  /**
+   * An entry carries the time only if one of its writes needs it, or if something in the partition is going to end.
+   * @param needed the time with which such a write was accepted. It is not read again, because it may have become unknown since
+   */
+  #encode (origins: CommandEntry['origins'], needed: Stamp | undefined, nowMs: number): Buffer {
     const { replica: { group }, machine } = this.#queue
-    if (isTimed) this.#timedIndex = group.lastIndex + 1
+    if (needed !== undefined) this.#timedIndex = group.lastIndex + 1
     const isStamped = machine.counts.expiryBytes > 0 || group.appliedIndex < this.#timedIndex
-    return encodeCommandEntry(isStamped ? { origins, ...this.#stamp(nowMs) } : { origins })
+    return encodeCommandEntry(isStamped ? { origins, ...needed ?? this.#stamp(nowMs) } : { origins })
   }
 
-  #stamp (nowMs: number): ReturnType<PartitionClock['stamp']> {
+  #stamp (nowMs: number): Stamp | undefined {
     return this.#queue.clock.stamp(this.#queue.machine.counts.timeMs, nowMs)
   }
 
