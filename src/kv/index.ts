@@ -4,6 +4,7 @@
  */
 export type { Amount, Counts } from './counts.js'
 export type { Evaluation } from './evaluation.js'
+export { fingerprintOf, repeatedResult } from './idempotency.js'
 export { keyText } from './key-text.js'
 export { ValueOverlay, type OverlayObserver, type UnflushedWrite } from './overlay.js'
 export {

@@ -11,7 +11,7 @@ import { failed, failUnreadable, MOVED } from './pending-request.js'
 import type { RequestResult, PendingWrite } from './pending-request.js'
 import type { PartitionClock, Stamp } from './partition-clock.js'
 import type { Replica } from './replica.js'
-import { needsRoom, needsTime } from './write-needs.js'
+import { hasIdempotencyKey, needsRoom, needsTime } from './write-needs.js'
 
 /** The maximum number of commands in one log entry. */
 const ENTRY_COMMANDS_MAX = 1024
@@ -191,15 +191,27 @@ export class WriteProposer {
       this.#proposed.add(work)
       return true
     }
-    if (!hasRoom && needsRoom(work.operation)) {
-      work.settle(failed('disk_full', 'that of the master, or those of most replicas'))
+    // An idempotency key takes room too. It may come with a write that deletes a stored key, as it does from the client and the command line.
+    if (!hasRoom && (needsRoom(work.operation) || (hasIdempotencyKey(work.operation) && !this.#shrinksState(work)))) {
+      work.settle(this.#firstResult(work) ?? failed('disk_full', 'that of the master, or those of most replicas'))
       return true
     }
     if (needsFullLog && !this.#shrinksState(work)) {
-      work.settle(failed('overloaded', 'a slave that the quorum needs is waiting for a snapshot, and its log is full'))
+      work.settle(this.#firstResult(work) ?? failed('overloaded', 'a slave that the quorum needs is waiting for a snapshot, and its log is full'))
       return true
     }
     return this.#queue.replica.voterCount === 1 && this.#failedUnread(work)
+  }
+
+  /** The result that a write's idempotency key has already. A retry must get it even if the log takes no new writes. */
+  #firstResult ({ bucket, operation }: PendingWrite): RequestResult | undefined {
+    try {
+      const result = operation.op === 'transaction' ? this.#queue.machine.firstResult(bucket, operation.transaction) : undefined
+      return result === undefined ? undefined : { kind: 'result', result }
+    } catch (error) {
+      if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error
+      return undefined
+    }
   }
 
   /**

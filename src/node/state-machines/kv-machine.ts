@@ -1,6 +1,8 @@
 import { assert, DecodeError, emptySlice, toBucket, toLogIndex, toRevision, unreachable } from '../../base/index.js'
 import type { Bucket, BucketRange, Epoch, Generation, LogIndex, PartitionId, PeerId, Revision, Slice } from '../../base/index.js'
-import { decodeSession, encodeSession, hasEnded, idempotencyRecordKey, isValueRecord, KvState, placeOf, RECORD_OVERHEAD_BYTES, recordText } from '../../kv/index.js'
+import {
+  decodeSession, encodeSession, fingerprintOf, hasEnded, idempotencyRecordKey, isValueRecord, KvState, placeOf, RECORD_OVERHEAD_BYTES, recordText, repeatedResult
+} from '../../kv/index.js'
 import type { AppliedCommand, Counts, Evaluation, ValueOverlay, Session, StoredValue, UnflushedWrite } from '../../kv/index.js'
 import {
   decodeReplicaState, decodeValueRecord, encodeReplicaState, encodeValueRecord, isDataKey, parseDataKey, parseMetaKey, replicaStateKey, sessionKey, verifiedPayload, withChecksum
@@ -199,6 +201,13 @@ export class KvMachine implements Machine {
   /** See `KvState.evaluate`. @throws {DiskError | DecodeError} */
   evaluate (transaction: Transaction, bucket: Bucket, timeMs?: number): Evaluation {
     return this.#state.evaluate(transaction, bucket, this.readRecord, timeMs)
+  }
+
+  /** The stored answer to a transaction whose idempotency key was used before. @throws {DiskError | DecodeError} */
+  firstResult (bucket: Bucket, transaction: Transaction): CommandResult | undefined {
+    const { database, idempotencyKey } = transaction
+    const stored = idempotencyKey === undefined ? undefined : this.#unlessEnded(this.readRecord(bucket, idempotencyRecordKey(database, idempotencyKey)))
+    return stored === undefined ? undefined : repeatedResult(fingerprintOf(transaction), stored.value)
   }
 
   /** Reads the records into memory that a write will need when it is applied. @throws {DiskError | DecodeError} if one cannot be read */
