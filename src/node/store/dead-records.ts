@@ -33,6 +33,7 @@ export class DeadRecords {
   readonly #expiries = new Map<Bucket, ExpiryCursor>()
   /** Where the old generations of a bucket's database are read on. */
   readonly #cleared = new Map<string, Uint8Array>()
+  #roundCount = 0
 
   constructor (machine: KvMachine) {
     this.#machine = machine
@@ -61,9 +62,10 @@ export class DeadRecords {
     return cursor
   }
 
-  /** The next round of at most `countMax` removals, or undefined if nothing is dead. Ended keys come first, because watchers wait for them. */
+  /** The next round of at most `countMax` removals, or undefined if nothing is dead. Ended and cleared keys take turns, so that neither starves. */
   round (countMax: number): Round | undefined {
-    return this.#endedRound(countMax) ?? this.#clearedRound(countMax)
+    if (this.#roundCount++ % 2 === 0) return this.#endedRound(countMax) ?? this.#clearedRound(countMax)
+    return this.#clearedRound(countMax) ?? this.#endedRound(countMax)
   }
 
   #endedRound (countMax: number): Round | undefined {
