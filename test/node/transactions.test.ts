@@ -1,13 +1,18 @@
 import type { Operation } from '../../protocols/kv/index.js'
 import type { World } from '../../sim/world/world.js'
 import { dataRange, ALL_BUCKETS } from '../../src/disk-format/index.js'
+import type { NodeParts } from '../../src/node/assembly.js'
+import { PartitionClock } from '../../src/node/replicas/partition-clock.js'
+import type { RequestQueue } from '../../src/node/replicas/request-queue.js'
 import { expect, suite } from '../harness.js'
 import { ask, ends, grown } from './scaling-world.js'
-import { transact, valueAt } from './store-world.js'
+import { called, transact, valueAt } from './store-world.js'
 
 const bytes = (text: string): Buffer => Buffer.from(text)
 const set = (key: string, value: string, ttlMs?: number): Operation => ({ op: 'set', key: bytes(key), value: bytes(value), ...ttlMs !== undefined && { expiry: { kind: 'after', ms: ttlMs } } })
 const add = (key: string): Operation => ({ op: 'add', key: bytes(key), by: 1n })
+const queueOf = (world: World, name: string): RequestQueue => [...(world.node(name).driver as unknown as { readonly parts: NodeParts }).parts.replicas.queues.all()][0]!
+const masterOf = (world: World): string => world.running().find(({ name }) => queueOf(world, name).replica.isMaster)?.name ?? ''
 const keyCounts = (world: World): number[] => world.running().map(({ driver }) => driver?.partitions().reduce((sum, { keyCount = 0 }) => sum + keyCount, 0) ?? 0)
 const commitIndexes = (world: World): string => JSON.stringify(world.node('a').driver?.partitions().map(({ commitIndex }) => commitIndex))
 const recordCounts = (world: World): number[] => world.running().map(({ disk }) => disk.entries(dataRange(ALL_BUCKETS)).length + disk.entries(dataRange(ALL_BUCKETS, true)).length)
@@ -45,6 +50,18 @@ suite('transactions in a cluster', ({ test }) => {
     }
     expect.is(await valueAt(world, 'a', 'n'), '1')
   })
+
+  test('with an idempotency key can delete on a full disk, and get their first answer there', async () => {
+    const world = await grown('full', 'a', 1)
+    const run = (name: string, operation: Operation): ReturnType<typeof transact> => transact(world, 'a', [operation], { idempotencyKey: bytes(name) })
+    const first = await run('first', add('n'))
+    world.node('a').disk.availableBytes = -1
+    await world.run(5000)
+    expect.match(JSON.stringify(await run('second', add('n'))), /disk_full/)
+    const deleted = await run('third', { op: 'delete', key: bytes('n') })
+    expect.is(deleted.kind, 'committed')
+    expect.equal([await run('first', add('n')), await run('third', { op: 'delete', key: bytes('n') })], [first, deleted])
+  })
 })
 
 suite('expiry in a cluster', ({ test }) => {
@@ -74,5 +91,76 @@ suite('expiry in a cluster', ({ test }) => {
     const before = commitIndexes(world)
     await world.run(5000)
     expect.is(commitIndexes(world), before)
+  })
+
+  test('a time to live counts from the time at which its write was accepted, even if the clock jumps before the entry is complete', async () => {
+    const world = await grown('jump', 'a', 1)
+    const { clock } = queueOf(world, 'a')
+    clock.stamp = (...given) => {
+      clock.stamp = () => undefined
+      return PartitionClock.prototype.stamp.apply(clock, given)
+    }
+    expect.is((await transact(world, 'a', [set('lock', 'mine', 60_000)])).kind, 'committed')
+    Reflect.deleteProperty(clock, 'stamp')
+    expect.is(await valueAt(world, 'a', 'lock'), 'mine')
+  })
+
+  test('cleared keys leave the disk although other keys end all the time', async () => {
+    const world = await grown('starved', 'a', 1)
+    for (let round = 0; round < 3; round++) await transact(world, 'a', Array.from({ length: 100 }, (_, at) => set(`${round} ${at}`, 'x')), { database: 1 })
+    const write = async (ms: number): Promise<void> => {
+      for (const untilMs = world.nowMs + ms; world.nowMs < untilMs;) {
+        await transact(world, 'a', [set(`${world.nowMs}`, 'x', 20)])
+        await world.run(4)
+      }
+    }
+    await write(1200)
+    await called(world, 'a', (store, answer) => { store.clear({ database: 1 }, { timeoutMs: 5000 }, answer) })
+    await write(1500)
+    expect.is(queueOf(world, 'a').machine.counts.clearedCount, 0)
+  })
+})
+
+suite('expiry while the log is an hour ahead of the clocks', ({ test }) => {
+  async function ahead (seed: string): Promise<World> {
+    const world = await grown(seed, 'abc', 1)
+    expect.ok(await world.until(() => world.node('a').driver?.status().failureTolerance === 1, 30_000))
+    for (const errorMs of [3_600_000, 0]) {
+      for (const { clock } of world.running()) clock.wallErrorMs = errorMs
+      await world.run(8000)
+      await transact(world, 'a', [set('first', 'x', 0)])
+    }
+    return world
+  }
+
+  test('no key ends early at a node whose half-speed clock has begun before that of the master', async () => {
+    const world = await ahead('early')
+    const master = masterOf(world)
+    const others = ['a', 'b', 'c'].filter((name) => name !== master)
+    await world.run(3000)
+    await valueAt(world, others[0]!, 'lock', { consistency: 'local' })
+    await world.run(15_000)
+    world.crash(master, 'nothing')
+    await world.run(3000)
+    world.start(master)
+    for (let step = 0; step < 3; step++) {
+      await transact(world, others[1]!, [set('lock', 'mine', 5000)])
+      await world.run(2000)
+      for (const at of others) expect.equal([await valueAt(world, at, 'lock', { consistency: 'local' }), await valueAt(world, at, 'lock')], ['mine', 'mine'], at)
+    }
+  })
+
+  test('a key ends although each master is replaced before its time is over', async () => {
+    const world = await ahead('late')
+    await transact(world, 'a', [set('lock', 'mine', 15_000)])
+    for (let step = 0; step < 4; step++) {
+      await world.run(15_000)
+      const master = masterOf(world)
+      world.crash(master, 'nothing')
+      await world.run(2000)
+      world.start(master)
+    }
+    await world.run(2000)
+    expect.is(await valueAt(world, 'a', 'lock'), 'missing')
   })
 })
