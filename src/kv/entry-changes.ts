@@ -6,11 +6,13 @@ import type { Counts } from './counts.js'
 import { Evaluation, isChanged } from './evaluation.js'
 import { encodeFirstResult, fingerprintOf, IDEMPOTENCY_MS, repeatedResult } from './idempotency.js'
 import { idempotencyRecordKey, isExpiryRecord, parseRecordKey, recordText } from './record-keys.js'
-import { hasEnded, placeOf, Records } from './records.js'
+import { hasEnded, placeOf, Records, valueBytesOf } from './records.js'
 import type { Place } from './records.js'
 import type { KvChange, KvWrite, StoredValue, ValueReader } from './types.js'
 
 const NO_KEY = new Uint8Array(0)
+/** The changes of one entry list at most this many bytes of previous values. An entry of short deletes could otherwise hold a GiB of them. */
+const PREVIOUS_BYTES_MAX = 16 * 1024 * 1024
 
 export interface EntryOptions {
   readonly revision: Revision
@@ -29,6 +31,7 @@ export class EntryChanges {
   readonly #counts: Counts
   readonly #records: Records
   readonly #options: EntryOptions
+  #previousBytes = 0
 
   constructor (counts: Counts, read: ValueReader, options: EntryOptions) {
     this.revision = options.revision
@@ -94,14 +97,21 @@ export class EntryChanges {
 
   /** Changes a key at the newest revision. If it had ended, watchers are told that first. */
   #change (place: Place, stored: StoredValue | undefined, after: StoredValue | undefined): void {
+    if (this.changes !== undefined) this.#list(this.changes, place, stored, after)
     this.#records.replace(place, stored, after)
-    if (this.changes === undefined) return
-    const { bucket, database, key } = place
+  }
+
+  #list (changes: KvChange[], { bucket, database, key }: Place, stored: StoredValue | undefined, after: StoredValue | undefined): void {
     const { revision } = this
-    const previous = stored === undefined || hasEnded(stored, this.#counts.timeMs) ? undefined : stored.value
-    if (stored !== undefined && previous === undefined) this.changes.push({ kind: 'expired', bucket, lastBucket: bucket, database, key, revision, previous: stored.value })
-    if (after !== undefined) this.changes.push(withExpiry({ kind: 'set', bucket, lastBucket: bucket, database, key, revision, previous, value: after.value }, after.expiresAtMs))
-    else if (previous !== undefined) this.changes.push({ kind: 'delete', bucket, lastBucket: bucket, database, key, revision, previous })
+    const fits = this.#previousBytes + valueBytesOf(stored) <= PREVIOUS_BYTES_MAX
+    if (fits) this.#previousBytes += valueBytesOf(stored)
+    let previous: KvChange['previous'] = fits ? stored?.value : 'omitted'
+    if (stored !== undefined && hasEnded(stored, this.#counts.timeMs)) {
+      changes.push({ kind: 'expired', bucket, lastBucket: bucket, database, key, revision, previous })
+      previous = undefined
+    }
+    if (after !== undefined) changes.push(withExpiry({ kind: 'set', bucket, lastBucket: bucket, database, key, revision, previous, value: after.value }, after.expiresAtMs))
+    else if (previous !== undefined) changes.push({ kind: 'delete', bucket, lastBucket: bucket, database, key, revision, previous })
   }
 
   #clear ({ database: which, buckets }: LoggedWrite & { op: 'clear' }): StoreResult {

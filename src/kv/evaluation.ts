@@ -3,7 +3,7 @@ import type { Bucket, Revision } from '../base/index.js'
 import { INTEGER_MAX, INTEGER_MIN, TIME_MS_MAX, TRANSACTION_SIZE_BYTES_MAX, withExpiry } from '../../protocols/kv/index.js'
 import type { Check, Expiry, InvalidReason, Operation, OperationResult, Transaction, TransactionResult } from '../../protocols/kv/index.js'
 import type { Counts } from './counts.js'
-import { hasEnded, placeOf } from './records.js'
+import { hasEnded, placeOf, UnloadedValue, valueBytesOf } from './records.js'
 import type { Place } from './records.js'
 import type { StoredValue, ValueReader } from './types.js'
 
@@ -43,6 +43,8 @@ export class Evaluation {
   readonly #database: number
   readonly #keys = new Map<string, TouchedKey>()
   #readBytes = 0
+  /** The bytes of the stored values of all keys that were touched. */
+  #touchedBytes = 0
   /** The bytes of the values that have to be written again only because their expiry changes. */
   #rewrittenBytes = 0
 
@@ -83,7 +85,10 @@ export class Evaluation {
     const place = placeOf(counts, bucket, this.#database, key)
     let touched = this.#keys.get(place.text)
     if (touched === undefined) {
-      const stored = read(bucket, place.record, place.text)
+      let stored = read(bucket, place.record, place.text)
+      // A few bytes of checks and deletes can name 256 values of 1 MiB. Keeping them all could exhaust the memory of every replica at once.
+      this.#touchedBytes += valueBytesOf(stored)
+      if (stored !== undefined && this.#touchedBytes > TRANSACTION_SIZE_BYTES_MAX) stored = new UnloadedValue(stored, place, read)
       touched = { place, stored, now: stored, written: undefined }
       this.#keys.set(place.text, touched)
     }
@@ -99,8 +104,8 @@ export class Evaluation {
     switch (operation.op) {
       case 'get':
         if (found === undefined) return MISSING
-        if (this.#readBytes + found.value.length > TRANSACTION_SIZE_BYTES_MAX) return invalid('answer_too_large')
-        this.#readBytes += found.value.length
+        if (this.#readBytes + valueBytesOf(found) > TRANSACTION_SIZE_BYTES_MAX) return invalid('answer_too_large')
+        this.#readBytes += valueBytesOf(found)
         return withExpiry({ kind: 'value', value: found.value, revision: found.revision }, found.expiresAtMs)
       case 'set': {
         const expiresAtMs = operation.expiry === 'keep' ? found?.expiresAtMs : this.#endOf(operation.expiry)
@@ -119,11 +124,11 @@ export class Evaluation {
 
   #setExpiry (touched: TouchedKey, found: StoredValue, expiresAtMs: number | undefined): OperationResult {
     if (touched.written === undefined && expiresAtMs !== found.expiresAtMs) {
-      if (this.#rewrittenBytes + found.value.length > TRANSACTION_SIZE_BYTES_MAX) return invalid('answer_too_large')
-      this.#rewrittenBytes += found.value.length
+      if (this.#rewrittenBytes + valueBytesOf(found) > TRANSACTION_SIZE_BYTES_MAX) return invalid('answer_too_large')
+      this.#rewrittenBytes += valueBytesOf(found)
       touched.written = 'expiry'
     }
-    touched.now = withExpiry({ value: found.value, revision: found.revision }, expiresAtMs)
+    if (expiresAtMs !== found.expiresAtMs) touched.now = withExpiry({ value: found.value, revision: found.revision }, expiresAtMs)
     return withExpiry({ kind: 'expiry', revision: found.revision, hadExpiry: found.expiresAtMs !== undefined }, expiresAtMs)
   }
 

@@ -1,5 +1,5 @@
-import { toRevision } from '../base/index.js'
-import type { Bucket } from '../base/index.js'
+import { DecodeError, toRevision } from '../base/index.js'
+import type { Bucket, Revision } from '../base/index.js'
 import type { Counts } from './counts.js'
 import { expiryRecordKey, recordText, valueRecordKey } from './record-keys.js'
 import type { KvWrite, StoredValue, ValueReader } from './types.js'
@@ -24,6 +24,33 @@ export function placeOf (counts: Counts, bucket: Bucket, database: number, key: 
   const record = valueRecordKey(database, generation, key)
   return { bucket, database, generation, key, record, text: recordText(bucket, record) }
 }
+
+/** Stands for a record whose value is not kept in memory. The value is read again whenever it is used, so the record must not have been written since. */
+export class UnloadedValue implements StoredValue {
+  readonly revision: Revision
+  declare readonly expiresAtMs?: number
+  readonly sizeBytes: number
+  readonly #place: Place
+  readonly #read: ValueReader
+
+  constructor ({ revision, expiresAtMs, value }: StoredValue, place: Place, read: ValueReader) {
+    this.revision = revision
+    if (expiresAtMs !== undefined) this.expiresAtMs = expiresAtMs
+    this.sizeBytes = value.length
+    this.#place = place
+    this.#read = read
+  }
+
+  /** @throws what the reader throws, and {DecodeError} if the record is gone */
+  get value (): Uint8Array {
+    const stored = this.#read(this.#place.bucket, this.#place.record, this.#place.text)
+    if (stored === undefined) throw new DecodeError('a record that was just read is missing: the replica state is damaged')
+    return stored.value
+  }
+}
+
+/** The bytes of a record's value, or 0 if there is no record. Loads nothing. */
+export const valueBytesOf = (stored: StoredValue | undefined): number => stored === undefined ? 0 : stored instanceof UnloadedValue ? stored.sizeBytes : stored.value.length
 
 /** Whether a key is gone at this time, although its record may still be there. */
 export const hasEnded = ({ expiresAtMs }: StoredValue, timeMs: number): boolean => expiresAtMs !== undefined && expiresAtMs <= timeMs
@@ -58,7 +85,7 @@ export class Records {
   /** Writes or deletes a client's key. @param before what `read` returns for it */
   replace ({ bucket, database, generation, key, record, text }: Place, before: StoredValue | undefined, after: StoredValue | undefined): void {
     const keys = (after === undefined ? 0 : 1) - (before === undefined ? 0 : 1)
-    this.#counts.count(bucket, database, generation, keys, keys * key.length + (after?.value.length ?? 0) - (before?.value.length ?? 0))
+    this.#counts.count(bucket, database, generation, keys, keys * key.length + valueBytesOf(after) - valueBytesOf(before))
     this.#write(bucket, record, text, before, after)
   }
 

@@ -41,8 +41,8 @@ export interface KvChange {
   /** Only for `set`. */
   readonly value?: Uint8Array
   readonly expiresAtMs?: number
-  /** The value before the change, if the key existed. */
-  readonly previous: Uint8Array | undefined
+  /** The value before the change, if the key existed. It is `omitted` if the entry's earlier changes have listed too many bytes of them. */
+  readonly previous: Uint8Array | 'omitted' | undefined
 }
 
 /** `misrouted` means that another partition owns the key's hash bucket. Nothing was changed, and the request can be sent to that partition. */

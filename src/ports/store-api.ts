@@ -135,7 +135,7 @@ export interface KeyChange {
   readonly expiresAtMs?: number
   /** Only with `withPrevious`, and if the key existed. */
   readonly previous?: Uint8Array
-  /** The key existed, but `previous` is left out, because the previous values of one event may have 3 MiB in all. */
+  /** The key existed, but `previous` is left out, because the previous values may have 3 MiB in one event, and 16 MiB in one log entry. */
   readonly isPreviousOmitted?: true
   /** Only for `cleared` in database 0: the buckets whose keys are gone. Each partition reports its own. */
   readonly buckets?: BucketRange

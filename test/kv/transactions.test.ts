@@ -103,6 +103,19 @@ suite('a transaction', ({ test }) => {
     expect.match(store.run([...[...'aabcd'].map(expire), { op: 'persist', key: key('e') }, get('a')]), /^r5: /)
   })
 
+  test('keeps few of the large values that it checks and deletes in memory, and lists few for watchers', () => {
+    const store = new Store()
+    const names = Array.from({ length: 24 }, (_, at) => `a${at}`)
+    const large = Buffer.alloc(1 << 20)
+    for (const name of names) store.write({ op: 'set', key: key(name), value: large })
+    const checks = names.map((name): Check => ({ kind: 'present', key: key(name) }))
+    const { keys } = store.state.evaluate({ database: 0, checks, operations: names.map((name) => ({ op: 'persist', key: key(name) })), onFailure: 'abort' }, toBucket(0), store.read)
+    expect.is([...keys].filter(({ stored, now }) => Object.hasOwn(stored ?? {}, 'value') || Object.hasOwn(now ?? {}, 'value')).length, 4)
+    expect.match(store.run([get('a23'), ...names.map((name): Operation => ({ op: 'delete', key: key(name) }))], { checks }), /^r25: value .* 24, delete true/)
+    expect.equal(store.changes.map(({ previous }) => previous === 'omitted' ? previous : previous?.length), names.map((_, at) => at < 16 ? 1 << 20 : 'omitted'))
+    expect.equal([store.records.size, store.state.counts.sizeBytes], [0, 0])
+  })
+
   test('whose keys lie in two buckets is not applied', () => {
     expect.is(new Store().run([set('a', ''), set('x', '')]), 'misrouted')
   })

@@ -1,4 +1,5 @@
 import { toBucket } from '../../base/index.js'
+import { valueBytesOf } from '../../kv/index.js'
 import type { CountQuery, Query, Transaction } from '../../../protocols/kv/index.js'
 import { failed } from '../replicas/pending-request.js'
 import type { PendingRead } from '../replicas/pending-request.js'
@@ -35,7 +36,7 @@ export class Queries {
     let readBytes = 0
     for (const { stored } of keys) {
       if (!isLocal && queue.waitsForTime(work, stored?.expiresAtMs)) return
-      readBytes += stored?.value.length ?? 0
+      readBytes += valueBytesOf(stored)
     }
     queue.countRead(readBytes)
     work.settle({ kind: 'query', result: { kind: 'transaction', result }, ageMsMax })
