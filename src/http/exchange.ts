@@ -77,6 +77,7 @@ export class Exchange extends BaseExchange {
 
   /** Tells the client to send its body, if it waits for permission (`Expect: 100-continue`). */
   continueBody (): void {
+    if (this.#isContinued) return
     this.#isContinued = true
     if (this.request.headers.expect !== undefined && this.request.httpVersion === '1.1') this.response.writeContinue()
   }

@@ -1,5 +1,6 @@
 import type { IncomingMessage } from 'node:http'
 import type { KvErrorDetail } from '../base/index.js'
+import { keyBodyBytesMax } from './body.js'
 import { cancelPlan, config, leave, plan, recover, scale, stay } from './cluster-routes.js'
 import { type Route, deleteByBody, deleteByQuery, get, queryBytes, set } from './data-routes.js'
 import type { Exchange } from './exchange.js'
@@ -19,8 +20,14 @@ const oneKey: Route = (exchange, query) => { keyRequest(exchange, queryBytes(exc
 const oneKeyOr = (manyKeys: Route): Route => (exchange, query) => { (namesKey(query) ? oneKey : manyKeys)(exchange, query) }
 /** Refuses a body, because `curl -X DELETE … -d db=1` would otherwise delete in database 0. */
 const withoutBody = (deleting: Route): Route => (exchange, query) => {
-  if (Number(exchange.request.headers['content-length'] ?? 0) === 0) deleting(exchange, query)
-  else exchange.fail(badRequest('body', 'must be empty in a DELETE; its parameters belong into the URL').detail)
+  const { headers } = exchange.request
+  const proceed = (sizeBytes: number): void => {
+    if (sizeBytes === 0) deleting(exchange, query)
+    else exchange.fail(badRequest('body', 'must be empty in a DELETE; its parameters belong into the URL').detail)
+  }
+  // Only reading tells whether a chunked body is empty.
+  if (headers['transfer-encoding'] === undefined) proceed(Number(headers['content-length'] ?? 0))
+  else exchange.withBody(keyBodyBytesMax('form'), (body) => { proceed(body.length) })
 }
 
 /** The routes, by path and method. */

@@ -149,6 +149,15 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
     expect.equal(results.map((result) => 'value' in result), [true, true, true, true, false])
   })
 
+  test('a DELETE with a chunked body is refused, unless that body is empty', async () => {
+    const chunked = (target: string, chunks: string): string => `DELETE ${target} HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n${chunks}0\r\n\r\n`
+    fixture.node.scripted.onCall = (call) => { if (call.call === 'transact') call.answer(committed({ kind: 'delete', deleted: true })) }
+    const client = new RawClient(fixture.port)
+    for (const target of ['/v1/kv/a', '/v1/kv?prefix=a']) expect.match(errorOf((await client.send(chunked(target, '4\r\ndb=1\r\n')).answer()).body).message, 'body: must be empty')
+    expect.equal(fixture.node.scripted.calls, [])
+    expect.is((await client.send(chunked('/v1/kv/a', '')).answer()).status, 200)
+  })
+
   test('a batch may have the content type that fetch gives a string', async () => {
     const { response } = await ask('/v1/batch', { method: 'POST', body: '{"operations":[{"op":"get","key":"a"}]}' }, valueAt(4))
     expect.is(response.status, 200)
