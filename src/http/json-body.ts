@@ -115,17 +115,26 @@ export function isMostlyStrings (body: Buffer, outsideBytesMax: number): boolean
   return true
 }
 
-/** Returns valid JSON with its integers of 16 or more digits put in quotes, because `JSON.parse` would round them. */
-export function quoteLongIntegers (body: Buffer): Buffer {
+/** Returns valid JSON with the integers of 16 or more digits in its members called `name` put in quotes, because `JSON.parse` would round them. */
+export function quoteLongIntegers (body: Buffer, name: string): Buffer {
   const pieces: Buffer[] = []
+  let stringStart = 0
   for (let at = 0; at < body.length;) {
     const found = body.indexOf(QUOTE, at)
     const open = found < 0 ? body.length : found
-    const outside = body.toString('latin1', at, open).replaceAll(/[-+.0-9eE]+/g, (number) => /^-?[0-9]{16,}$/.test(number) ? `"${number}"` : number)
+    const outside = body.toString('latin1', at, open)
+      .replace(/^\s*:\s*(-?[0-9]{16,})(?![.0-9eE])/, (member, digits: string) => stringAt(body, stringStart, at) === name ? `:"${digits}"` : member)
+    stringStart = open
     at = found < 0 ? open : endOfString(body, open + 1)
     pieces.push(Buffer.from(outside, 'latin1'), body.subarray(open, at))
   }
   return Buffer.concat(pieces)
+}
+
+/** The text of a valid JSON string, whose quotes are at `start` and before `end`. */
+function stringAt (body: Buffer, start: number, end: number): string {
+  const text = body.toString('utf8', start + 1, end - 1)
+  return text.includes('\\') ? JSON.parse(`"${text}"`) as string : text
 }
 
 /** The end of the string whose first character is at `start`: after its closing quote, or at the end of the body. */

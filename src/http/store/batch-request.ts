@@ -28,7 +28,7 @@ export function parseBatch (body: Buffer): Batch | Refusal {
   if (!isMostlyStrings(body, OUTSIDE_STRINGS_BYTES_MAX)) return refuseStructure(body)
   const parsed = parseJson(body)
   if (parsed instanceof Refusal) return parsed
-  const fields = checkObject('body', hasRoundedInteger(parsed) ? parseJson(quoteLongIntegers(body)) : parsed, batchFields)
+  const fields = checkObject('body', hasRoundedInteger(parsed) ? parseJson(quoteLongIntegers(body, 'by')) : parsed, batchFields)
   if (fields instanceof Refusal) return fields
   const database = checkDatabase(fields.db)
   if (database instanceof Refusal) return database
