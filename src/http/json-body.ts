@@ -6,6 +6,9 @@ import { Refusal, badRequest } from './refusal.js'
 
 const QUOTE = 0x22
 const BACKSLASH = 0x5c
+const COLON = 0x3a
+const OPENING_BRACE = 0x7b
+const CLOSING_BRACE = 0x7d
 
 /**
  * The maximum number of bytes outside a body's strings: braces, colons, white space, a number. Without this limit, `JSON.parse` could block the whole
@@ -129,6 +132,28 @@ export function quoteLongIntegers (body: Buffer, name: string): Buffer {
     pieces.push(Buffer.from(outside, 'latin1'), body.subarray(open, at))
   }
   return Buffer.concat(pieces)
+}
+
+/** Refuses valid JSON in which an object has a name twice. `JSON.parse` silently keeps only the last of them. */
+export function refuseRepeatedName (body: Buffer): Refusal | undefined {
+  const openObjects: Array<Set<string>> = []
+  let stringStart = 0
+  let stringEnd = 0
+  for (let at = 0; at < body.length; at++) {
+    const byte = body[at]
+    if (byte === QUOTE) {
+      stringStart = at
+      stringEnd = endOfString(body, at + 1)
+      at = stringEnd - 1
+    } else if (byte === COLON) {
+      const name = stringAt(body, stringStart, stringEnd)
+      const names = openObjects.at(-1)
+      if (names?.has(name) === true) return badRequest(name, 'comes twice in one object')
+      names?.add(name)
+    } else if (byte === OPENING_BRACE) openObjects.push(new Set())
+    else if (byte === CLOSING_BRACE) openObjects.pop()
+  }
+  return undefined
 }
 
 /** The text of a valid JSON string, whose quotes are at `start` and before `end`. */

@@ -193,6 +193,8 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
       ['/v1/batch', batchOf({ operations: [{ key: 'a' }] }), 400, 'operations[0].op: is absent; it must be one of'],
       ['/v1/batch', batchOf({ operations: [{ op: 'set', key: 'a' }] }), 400, 'operations[0].value: is absent; "" is an empty one'],
       ['/v1/batch', batchOf('{"operations":[{"op":"add","key":"a","by" : 9007199254740993},{"op":"set","key":"by","value":1234567890123456}]}'), 400, 'operations[1].value: must be a string'],
+      ['/v1/batch', batchOf('{"checks":[{"key":"a","absent":true}],"operations":[{"op":"delete","key":"a"}],"checks":[]}'), 400, 'checks: comes twice'],
+      ['/v1/batch', batchOf(String.raw`{"operations":[{"op":"delete","key":"}:\"","k\u0065y" :"b"}]}`), 400, 'key: comes twice'],
       ['/v1/batch', batchOf('{"db":1e400}'), 400, 'found "Infinity"'],
       ['/v1/batch', batchOf({ operations: [{ op: 'expire', key: 'a' }] }), 400, 'operations[0].ttl: is absent'],
       ['/v1/batch', batchOf({ checks: [{ key: 'a' }] }), 400, 'checks[0]: must have exactly one of'],

@@ -1,7 +1,7 @@
 import { toRevision } from '../../base/index.js'
 import { type Check, type Expiry, INTEGER_MAX, INTEGER_MIN, type Operation, TIME_MS_MAX, TRANSACTION_OPERATION_COUNT_MAX, TRANSACTION_SIZE_BYTES_MAX, type Transaction, transactionBytes } from '../../../protocols/kv/index.js'
 import { badValue, checkDatabase, checkTtl, checkWhole } from '../fields.js'
-import { type JsonFields, checkObject, isMostlyStrings, jsonKey, jsonValue, parseJson, quoteLongIntegers } from '../json-body.js'
+import { type JsonFields, checkObject, isMostlyStrings, jsonKey, jsonValue, parseJson, quoteLongIntegers, refuseRepeatedName } from '../json-body.js'
 import { Refusal, badRequest } from '../refusal.js'
 import { revisionCheck } from './conditions.js'
 import { setOperation } from './one-key.js'
@@ -28,7 +28,7 @@ export function parseBatch (body: Buffer): Batch | Refusal {
   if (!isMostlyStrings(body, OUTSIDE_STRINGS_BYTES_MAX)) return refuseStructure(body)
   const parsed = parseJson(body)
   if (parsed instanceof Refusal) return parsed
-  const fields = checkObject('body', hasRoundedInteger(parsed) ? parseJson(quoteLongIntegers(body, 'by')) : parsed, batchFields)
+  const fields = refuseRepeatedName(body) ?? checkObject('body', hasRoundedInteger(parsed) ? parseJson(quoteLongIntegers(body, 'by')) : parsed, batchFields)
   if (fields instanceof Refusal) return fields
   const database = checkDatabase(fields.db)
   if (database instanceof Refusal) return database
