@@ -66,6 +66,9 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
 
   abstract header (name: HeaderName): string | undefined
 
+  /** Whether the request has this header more than once. `header` then joins the values with commas. */
+  abstract isRepeated (name: HeaderName): boolean
+
   /** Whether the request has a header that a plain get or set cannot honour (`TERM_HEADERS`). */
   abstract readonly hasTerms: boolean
 

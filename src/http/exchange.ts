@@ -75,6 +75,10 @@ export class Exchange extends BaseExchange {
     return typeof value === 'string' ? value : undefined
   }
 
+  override isRepeated (name: HeaderName): boolean {
+    return (this.request.headersDistinct[name]?.length ?? 0) > 1
+  }
+
   /** Tells the client to send its body, if it waits for permission (`Expect: 100-continue`). */
   continueBody (): void {
     if (this.#isContinued) return

@@ -158,6 +158,13 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
     expect.is((await client.send(chunked('/v1/kv/a', '')).answer()).status, 200)
   })
 
+  test('two Idempotency-Key headers are refused, but one may have a comma', async () => {
+    const client = new RawClient(fixture.port).send('DELETE /v1/kv/a HTTP/1.1\r\nHost: x\r\nIdempotency-Key: a\r\nidempotency-key: b\r\n\r\n')
+    expect.match(errorOf((await client.answer()).body).message, 'Idempotency-Key: comes twice')
+    const { transaction } = await ask('/delete?key=a', { method: 'DELETE', headers: { 'idempotency-key': 'a, b' } }, answerLost)
+    expect.equal(transaction.idempotencyKey, bytes('a, b'))
+  })
+
   test('a batch may have the content type that fetch gives a string', async () => {
     const { response } = await ask('/v1/batch', { method: 'POST', body: '{"operations":[{"op":"get","key":"a"}]}' }, valueAt(4))
     expect.is(response.status, 200)

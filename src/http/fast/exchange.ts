@@ -40,6 +40,11 @@ export class FastExchange extends BaseExchange {
     return this.#head.header(name)
   }
 
+  /** A request with a repeated header is left to node:http. */
+  override isRepeated (): boolean {
+    return false
+  }
+
   /** Calls `use` at once. The body has arrived in one or two reads, so it is smaller than any route's limit. */
   override withBody (_sizeBytesMax: number, use: (body: Buffer) => void): void {
     if (this.reserveBodyBytes(this.#body.length)) use(this.#body)

@@ -47,6 +47,7 @@ export function checksOf (exchange: BaseExchange, key: Uint8Array): Check[] | Re
 export function idempotencyKeyOf (exchange: BaseExchange): Buffer | undefined | Refusal {
   const text = exchange.header('idempotency-key')
   if (text === undefined) return undefined
+  if (exchange.isRepeated('idempotency-key')) return badRequest('Idempotency-Key', 'comes twice')
   if (text.length > 0 && text.length <= IDEMPOTENCY_KEY_SIZE_BYTES_MAX) return Buffer.from(text, 'latin1')
   return badRequest('Idempotency-Key', `must have 1 to ${IDEMPOTENCY_KEY_SIZE_BYTES_MAX} bytes, found ${text.length}`)
 }
