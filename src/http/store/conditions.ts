@@ -9,18 +9,29 @@ import { Refusal, badRequest } from '../refusal.js'
 /** `*` for any revision, or a list of revisions, in which 0 stands for an absent key. */
 export type Revisions = '*' | readonly number[]
 
-/** An entity tag. Proxies that compress an answer mark its tag as weak (`W/`), and shells remove quotes. Neither changes the revision. */
-const TAG = /^(?:(?:W\/)?"([0-9]{1,16})"|([0-9]{1,16}))$/
+/** An entity tag in a list. Proxies that compress an answer mark its tag as weak (`W/`), and shells remove quotes. Neither changes the revision. */
+const TAG = /[ \t]*(?:(?:W\/)?"([!#-~\x80-\xff]*)"|([0-9]{1,16}))[ \t]*(?:,|$)/y
+/** A revision that no key reaches. A check for it fails, and so reports the key's present revision. */
+const REVISION_NEVER = Number.MAX_SAFE_INTEGER
 
-/** Parses a conditional header. Returns undefined if the request does not have it. */
+/**
+ * Parses a conditional header. Returns undefined if the request does not have it. A well-formed tag that is no revision, such as a proxy's
+ * `"2-gzip"`, matches nothing and is left out, so the list may be empty.
+ */
 export function revisionsIn (exchange: BaseExchange, name: 'If-Match' | 'If-None-Match'): Revisions | undefined | Refusal {
   const text = exchange.header(name === 'If-Match' ? 'if-match' : 'if-none-match')
   if (text === undefined || text === '*') return text
-  const revisions = text.split(',').map((tag) => {
-    const found = TAG.exec(tag.trim())
-    return Number(found?.[1] ?? found?.[2])
-  })
-  return revisions.every((revision) => Number.isSafeInteger(revision)) ? revisions : badValue(name, '* or a revision in quotes, such as "7"', text)
+  const revisions: number[] = []
+  let end = 0
+  do {
+    TAG.lastIndex = end
+    const found = TAG.exec(text)
+    if (found === null) return badValue(name, '* or a revision in quotes, such as "7"', text)
+    end = TAG.lastIndex
+    const tag = found[1] ?? found[2] ?? ''
+    if (/^[0-9]+$/.test(tag) && Number.isSafeInteger(Number(tag))) revisions.push(Number(tag))
+  } while (end < text.length)
+  return revisions
 }
 
 /** @param revision 0 if the key is absent */
@@ -35,7 +46,7 @@ export function checksOf (exchange: BaseExchange, key: Uint8Array): Check[] | Re
   const match = revisionsIn(exchange, 'If-Match')
   if (match instanceof Refusal) return match
   if (match === '*') checks.push({ kind: 'present', key })
-  else if (match?.length === 1) checks.push(revisionCheck(key, match[0] as number))
+  else if (match !== undefined && match.length <= 1) checks.push(revisionCheck(key, match[0] ?? REVISION_NEVER))
   else if (match !== undefined) return badValue('If-Match', 'one revision in a write', exchange.header('if-match'))
   const noneMatch = exchange.header('if-none-match')
   if (noneMatch === '*') checks.push({ kind: 'absent', key })
