@@ -82,6 +82,8 @@ export function parseCommandLine (argv: readonly string[], env: Environment): Co
   if (argv[0] === 'sim') return { kind: 'sim', args: argv.slice(1) }
   const problems: ConfigProblem[] = []
   const { given, words: [first, ...words] } = readTokens(argv, problems)
+  const mistaken = first !== undefined && isCommandName(first) && isDataCommand(first) ? mistakenFlag(first, given, words) : undefined
+  if (mistaken !== undefined) return usageError([mistaken])
   if (given.has('help')) return { kind: 'help', command: first !== undefined && isCommandName(first) ? first : undefined }
   if (given.has('version')) return { kind: 'version' }
   const command = first ?? COMMAND_DEFAULT
@@ -92,6 +94,13 @@ export function parseCommandLine (argv: readonly string[], env: Environment): Co
   if (problems.length > 0) return usageError(problems) // the value of an unknown flag would be reported as one more mistake
   const data = readDataCommand(command, new Arguments(given, env, problems), words)
   return problems.length > 0 ? usageError(problems) : data
+}
+
+/** In `set KEY -v` and `set KEY -h`, the flag may be meant as the value. A script would take exit code 0 for a write that was done. */
+function mistakenFlag (command: DataCommandName, given: GivenFlags, words: readonly string[]): ConfigProblem | undefined {
+  const hint = 'arguments that begin with a dash go after --'
+  if (given.has('version')) return problem('--version', `belongs to "gokeydb" alone, as does -v, not to "${command}"; ${hint}`)
+  return given.has('help') && words.length > 0 ? problem('--help', `(or -h) takes no arguments: gokeydb ${command} --help; ${hint}`) : undefined
 }
 
 /** Reports each flag that belongs only to other commands. */

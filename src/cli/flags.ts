@@ -1,7 +1,7 @@
 import { TIMEOUT_MS_DEFAULT } from '../client/index.js'
 import { OVERRIDABLE_KEYS, SETTINGS } from '../config/index.js'
 import type { SettingKey } from '../config/index.js'
-import { COMMAND_NAMES, DATA_COMMANDS } from './commands.js'
+import { COMMAND_NAMES, DATA_COMMANDS, isDataCommand } from './commands.js'
 import type { CommandName } from './commands.js'
 
 export const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const
@@ -85,7 +85,7 @@ export const FLAGS = {
   },
   'dry-run': { commands: ['scale'], help: 'shows every split, merge and move that would be needed, and changes nothing' },
   help: { commands: COMMAND_NAMES, help: 'shows this help' },
-  version: { commands: COMMAND_NAMES, help: 'shows the version' }
+  version: { commands: COMMAND_NAMES.filter((name) => !isDataCommand(name)), help: 'shows the version' }
 } as const satisfies Record<string, Flag>
 
 export type FlagName = keyof typeof FLAGS

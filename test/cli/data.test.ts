@@ -21,6 +21,9 @@ function commandOf (line: string, env: Environment = {}): DataCommand {
 const WRONG: ReadonlyArray<readonly [line: string, problem: string]> = [
   ['get', 'get: needs a key; usage: gokeydb get KEY'],
   ['set k two words', 'words: is one argument too many; usage: gokeydb set KEY [VALUE]'],
+  ['set k -v', '--version: belongs to "gokeydb" alone, as does -v, not to "set"; arguments that begin with a dash go after --'],
+  ['del -version', '--version: belongs to "gokeydb" alone, as does -v, not to "del"; arguments that begin with a dash go after --'],
+  ['set k -h', '--help: (or -h) takes no arguments: gokeydb set --help; arguments that begin with a dash go after --'],
   ['set k v --file f', '--file: the value is given twice; keep one'],
   ['set k \ufffd', 'VALUE: is not UTF-8; write its bytes as \\xNN with --escaped, or give a value with --file'],
   ['get --escaped a\\x4', 'KEY: with --escaped, a backslash must begin \\xNN, \\n, \\r, \\t or \\\\'],
