@@ -106,6 +106,26 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
     expect.is(watchCount, 3)
   })
 
+  test('a local waiting read does not take the past of a lagging replica for news', async () => {
+    const { scripted } = fixture.node
+    const wait = (): Promise<Response> => fetch(`${fixture.url}/v1/kv/a?db=1&wait=600&consistency=local`, { headers: { 'if-none-match': '"4"' } })
+    for (const past of [valueAt(3), committed({ kind: 'missing' })]) {
+      const asked = wait();
+      (await scripted.next('transact')).answer(past)
+      const second = await scripted.next('transact')
+      expect.is(second.options.consistency, 'linearizable')
+      second.answer(valueAt(4))
+      await scripted.watch({ kind: 'mark', position: '5' });
+      (await scripted.next('transact')).answer(valueAt(5))
+      expect.is((await asked).headers.get('etag'), '"5"')
+      await scripted.next('cancel-watch')
+    }
+    const asked = wait()
+    const only = await scripted.next('transact')
+    only.answer(valueAt(5))
+    expect.equal([only.options.consistency, (await asked).status], ['local', 200])
+  })
+
   test('a waiting read for a missing key ends its watch when the client is gone', async () => {
     const { scripted } = fixture.node
     const client = new RawClient(fixture.port).send('GET /v1/kv/a?wait=600 HTTP/1.1\r\nHost: x\r\n\r\n')

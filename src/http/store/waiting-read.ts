@@ -19,6 +19,12 @@ export interface Wait {
   readonly known: Revisions
 }
 
+/** Whether what a local read has found differs from what the client knows, but may only do so because the replica lags. */
+function mayBeOlder (found: KvAnswer, known: Revisions): boolean {
+  if (found.kind === 'missing') return !matches(known, 0)
+  return found.kind === 'value' && known !== '*' && !known.includes(found.revision) && known.some((revision) => revision > found.revision)
+}
+
 /**
  * A read with `?wait=`: it is answered as soon as the key is at a revision that the client does not know, or else when the time is over. Each answer
  * comes from a read. The watch only says when to read again: once it has begun, since the key may have changed just before, and at each change.
@@ -52,7 +58,7 @@ export class WaitingRead {
       this.#watch?.cancel()
     })
     exchange.whenDisconnected(() => {}, () => { this.#after(HALF_CLOSED_MS_MAX, this.#finish) })
-    this.#read()
+    this.#read(this.#wait.options)
   }
 
   readonly #finish = (): void => {
@@ -68,16 +74,17 @@ export class WaitingRead {
     this.#timers.add(timer)
   }
 
-  #read (): void {
+  /** Only the first read may be local. One after a change might not see that change yet, and nothing would make this class read again. */
+  #read (options: ReadOptions = { ...this.#wait.options, consistency: 'linearizable' }): void {
     if (this.#exchange.settled) return
     this.#isOutdated = this.#isReading
     if (this.#isReading) return
     this.#isReading = true
-    const { database, key, options, known } = this.#wait
+    const { database, key, known } = this.#wait
     const isFirst = this.#found === undefined
-    // A local read after a change might not see that change yet, and nothing would make this class read again.
-    readKey(this.#exchange.shared.api, database, key, isFirst ? options : { ...options, consistency: 'linearizable' }, this.#exchange.awaitAnswer((found) => {
+    readKey(this.#exchange.shared.api, database, key, options, this.#exchange.awaitAnswer((found) => {
       this.#isReading = false
+      if (options.consistency === 'local' && mayBeOlder(found, known)) return this.#read()
       if (this.#isOver || found.kind === 'failed' || !matches(known, found.kind === 'value' ? found.revision : 0)) return this.#answer(found)
       this.#found = found
       if (isFirst) this.#beginWatch()
