@@ -1,9 +1,9 @@
 import type { Consistency } from '../../protocols/kv/messages.js'
 import { checkConsistency, checkKey, checkTimeout, checkTtl, checkValue } from './fields.js'
-import { type FormFields, formFields, parseForm } from './form.js'
+import { formFields, parseForm } from './form.js'
 import { type SetRequest, parseJsonSet } from './json-body.js'
 import type { BodyFormat } from './media.js'
-import { Refusal, badRequest } from './refusal.js'
+import { Refusal } from './refusal.js'
 
 /** Parses and checks requests to `/get` and `/set`. */
 
@@ -29,20 +29,23 @@ export function parseGet (query: Buffer, timeoutMsDefault: number): GetRequest |
   return consistency instanceof Refusal ? consistency : { key, timeoutMs, consistency }
 }
 
-/** Parses the query of `/set`, and returns the timeout in ms. */
-export function parseSetQuery (query: Buffer, timeoutMsDefault: number): number | Refusal {
-  return parseWriteQuery(query, setQueryFields, timeoutMsDefault)
+/** What the query of `/set` says. */
+export interface SetQuery {
+  readonly timeoutMs?: number
+  readonly expiry?: SetRequest['expiry']
 }
 
-/**
- * Parses the query string of a write request that has its key in the body, and returns the timeout in ms.
- * @param known the query fields to look for: `timeout`, then optionally `ttl` (which is refused with a hint)
- */
-export function parseWriteQuery (query: Buffer, known: FormFields, timeoutMsDefault: number): number | Refusal {
-  if (query.length === 0) return timeoutMsDefault
-  const fields = parseForm(query, known)
+const EMPTY_SET_QUERY: SetQuery = {}
+
+/** Parses the query of `/set`. An empty one costs no allocation. */
+export function parseSetQuery (query: Buffer, timeoutMsDefault: number): SetQuery | Refusal {
+  if (query.length === 0) return EMPTY_SET_QUERY
+  const fields = parseForm(query, setQueryFields)
   if (fields instanceof Refusal) return fields
-  return fields[1] === undefined ? checkTimeout(fields[0], timeoutMsDefault) : badRequest('ttl', 'belongs into the body, beside key and value')
+  const timeoutMs = checkTimeout(fields[0], timeoutMsDefault)
+  if (timeoutMs instanceof Refusal) return timeoutMs
+  const expiry = checkTtl(fields[1])
+  return expiry instanceof Refusal ? expiry : { timeoutMs, expiry }
 }
 
 /** Parses the body of `/set`. */

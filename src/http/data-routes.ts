@@ -1,5 +1,5 @@
 import { keyBodyBytesMax, readBody, setBodyBytesMax } from './body.js'
-import { checkSet, parseSet, parseSetQuery, parseWriteQuery, setFields } from './data-requests.js'
+import { checkSet, parseSet, parseSetQuery, setFields } from './data-requests.js'
 import type { Exchange } from './exchange.js'
 import { checkKey, checkTimeout } from './fields.js'
 import { type FormFields, formFields, parseForm } from './form.js'
@@ -18,14 +18,14 @@ const deleteKeyQueryFields = formFields('key', 'timeout')
 
 /** `POST /set` */
 export function set (exchange: Exchange, query: string): void {
-  const timeoutMs = parseSetQuery(queryBytes(query), exchange.shared.options.timeoutMsDefault)
-  if (timeoutMs instanceof Refusal) return exchange.fail(timeoutMs.detail)
+  const inQuery = parseSetQuery(queryBytes(query), exchange.shared.options.timeoutMsDefault)
+  if (inQuery instanceof Refusal) return exchange.fail(inQuery.detail)
   const { headers } = exchange.request
   const format = bodyFormat(headers['content-type'], headers['content-encoding'])
   if (format instanceof Refusal) return exchange.fail(format.detail)
   readBody(exchange, setBodyBytesMax(format), (body) => {
     const parsed = format === 'multipart' ? checkSet(readMultipart(headers['content-type'] ?? '', body, setFields)) : parseSet(body, format)
-    setValue(exchange, charsetProblem(headers['content-type'], format, body) ?? parsed, timeoutMs)
+    setValue(exchange, charsetProblem(headers['content-type'], format, body) ?? parsed, inQuery)
   })
 }
 
@@ -36,7 +36,9 @@ export function get (exchange: Exchange, query: string): void {
 
 /** `POST /delete` */
 export function deleteByBody (exchange: Exchange, query: string): void {
-  const timeoutMs = parseWriteQuery(queryBytes(query), deleteQueryFields, exchange.shared.options.timeoutMsDefault)
+  const fields = parseQuery(query, deleteQueryFields)
+  if (fields instanceof Refusal) return exchange.fail(fields.detail)
+  const timeoutMs = checkTimeout(fields[0], exchange.shared.options.timeoutMsDefault)
   if (timeoutMs instanceof Refusal) return exchange.fail(timeoutMs.detail)
   const format = formatOf(exchange)
   if (format instanceof Refusal) return exchange.fail(format.detail)

@@ -1,10 +1,10 @@
 import { isTextKey } from '../ports/index.js'
 import { answerDelete, answerGet, answerSet } from './answers.js'
 import type { BaseExchange } from './base-exchange.js'
-import { parseGet } from './data-requests.js'
+import { type SetQuery, parseGet } from './data-requests.js'
 import type { SetRequest } from './json-body.js'
 import { wantsJson } from './media.js'
-import { Refusal } from './refusal.js'
+import { Refusal, badRequest } from './refusal.js'
 import { readKey, setOperation, writeKey } from './store/one-key.js'
 
 /**
@@ -23,9 +23,11 @@ export function getValue (exchange: BaseExchange, query: Buffer): void {
   })
 }
 
-export function setValue (exchange: BaseExchange, parsed: SetRequest | Refusal, timeoutMs: number): void {
+export function setValue (exchange: BaseExchange, parsed: SetRequest | Refusal, query: SetQuery): void {
   if (parsed instanceof Refusal) return exchange.fail(parsed.detail)
-  const { key, value, expiry } = parsed
+  if (parsed.expiry !== undefined && query.expiry !== undefined) return exchange.fail(badRequest('ttl', 'comes twice, in the query and in the body').detail)
+  const { key, value, expiry = query.expiry } = parsed
+  const timeoutMs = query.timeoutMs ?? exchange.shared.options.timeoutMsDefault
   if (expiry !== undefined || exchange.hasTerms || !isTextKey(key)) return writeKey(exchange, 0, setOperation(key, value, expiry), timeoutMs)
   exchange.runInOrder(key, () => {
     exchange.shared.api.write({ op: 'set', key, value }, { timeoutMs }, (answer) => { exchange.writeAnswer(answerSet, key, answer) })

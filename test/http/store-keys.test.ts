@@ -187,6 +187,16 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
     expect.equal(transaction.idempotencyKey, bytes('a, b'))
   })
 
+  test('/set takes its ttl from the query too, with either parser', async () => {
+    const multipart = new FormData()
+    multipart.set('key', 'a')
+    multipart.set('value', 'b')
+    for (const body of [new URLSearchParams('key=a&value=b'), multipart]) {
+      const { transaction } = await ask('/set?ttl=60', { method: 'POST', body }, committed({ kind: 'set', created: true }))
+      expect.equal(transaction.operations, [{ op: 'set', key: bytes('a'), value: bytes('b'), expiry: { kind: 'after', ms: 60_000 } }])
+    }
+  })
+
   test('a batch may have the content type that fetch gives a string', async () => {
     const { response } = await ask('/v1/batch', { method: 'POST', body: '{"operations":[{"op":"get","key":"a"}]}' }, valueAt(4))
     expect.is(response.status, 200)

@@ -164,12 +164,12 @@ export class FastConnection {
 
   #set (exchange: FastExchange, query: Buffer, contentType: string | undefined, body: Buffer): void {
     const { shared } = this.#front
-    const timeoutMs = parseSetQuery(query, shared.options.timeoutMsDefault)
-    if (timeoutMs instanceof Refusal) return exchange.fail(timeoutMs.detail)
+    const inQuery = parseSetQuery(query, shared.options.timeoutMsDefault)
+    if (inQuery instanceof Refusal) return exchange.fail(inQuery.detail)
     const format = bodyFormat(contentType, undefined)
     if (format instanceof Refusal) return exchange.fail(format.detail)
     assert(format !== 'multipart', 'such a request is left to node:http')
-    setValue(exchange, charsetProblem(contentType, format, body) ?? parseSet(body, format), timeoutMs)
+    setValue(exchange, charsetProblem(contentType, format, body) ?? parseSet(body, format), inQuery)
   }
 
   #pause (unread: Buffer): void {

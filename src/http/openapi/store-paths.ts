@@ -149,10 +149,10 @@ export const storePaths: Paths = {
     post: {
       operationId: 'set',
       summary: 'Set a key of database 0',
-      parameters: [timeout, ...writeTerms],
+      parameters: [inQuery('ttl', ttl, 60, 'Seconds until the key ends, or `keep`. Here or in the body, not in both.'), timeout, ...writeTerms],
       requestBody: {
         required: true,
-        content: { [FORM]: setForm, 'multipart/form-data': setForm, 'application/json': { schema: object({ ...key, ...value, 'ttl?': ttl }), example: { ...setExample, ttl: 60 } } }
+        content: { [FORM]: setForm, 'multipart/form-data': setForm, 'application/json': { schema: object({ ...key, ...value, 'ttl?': ttl }), example: setExample } }
       },
       responses: { 200: jsonAnswer('The key is set.', ref('Written')), 412: conflict }
     }
