@@ -65,6 +65,25 @@ suite('the store\'s routes on a real node', ({ test, before, after }) => {
     expect.is(await (await ask('GET', 'kv/text')).text(), 'abc')
   })
 
+  test('a cursor and a position of another cluster are refused', async () => {
+    const other = await startRealNode('node1', '--partitions', '4')
+    try {
+      const reader = new EventReader(await ask('GET', 'watch?prefix=own/'))
+      for (const key of ['own/a', 'own/b']) await ask('PUT', `kv/${key}`, '')
+      const { id = '' } = await nextChange(reader)
+      await reader.close()
+      const { cursor = '' } = await (await ask('GET', 'kv?prefix=own/&limit=1')).json() as Page
+      const table = [[`kv?prefix=own/&cursor=${cursor}`, {}], [`watch?prefix=own/&since=${encodeURIComponent(id)}`, {}], ['watch?prefix=own/', { 'last-event-id': id }]] as const
+      for (const [path, headers] of table) {
+        const response = await fetch(`${other.http}/v1/${path}`, { headers })
+        expect.is(response.status, 400, path)
+        expect.match(errorOf(await response.text()).message, /^(?:cursor|since): .*another cluster/)
+      }
+    } finally {
+      await other.stop()
+    }
+  })
+
   test('a watch continues after Last-Event-ID, and ends with its position when the node stops', async () => {
     const first = new EventReader(await ask('GET', 'watch?prefix=feed/'))
     await ask('PUT', 'kv/feed/a', '1')
