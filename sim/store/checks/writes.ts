@@ -1,7 +1,7 @@
 /** Pairs the commands in the logs with the clients' calls. Every answer must be the model's result, and no command may be left without a caller. */
 import { BUCKET_COUNT } from '../../../src/base/index.js'
 import { isReadOnly } from '../../../protocols/kv/index.js'
-import type { Transaction } from '../../../protocols/kv/index.js'
+import type { Operation, Transaction } from '../../../protocols/kv/index.js'
 import { describeCall, outcomeOf } from '../clients.js'
 import type { ClearCall, StoreClients, TransactionCall } from '../clients.js'
 import { groupBy } from '../group-by.js'
@@ -50,11 +50,16 @@ export function checkWrites (evidence: Evidence, clients: StoreClients): Placed 
 }
 
 /** Pairs the calls and the commands of one transaction through one node. @returns the commands that no call explains */
-function pair ({ report, totals }: Evidence, calls: readonly TransactionCall[], commands: readonly AppliedTransaction[], placed: Placed): AppliedTransaction[] {
+function pair ({ model, report, totals }: Evidence, calls: readonly TransactionCall[], commands: readonly AppliedTransaction[], placed: Placed): AppliedTransaction[] {
   const left = new Set(commands)
   for (const call of calls.filter(hasResult)) {
     const meanwhile = [...left].filter(({ loggedUs }) => loggedUs >= call.calledUs && loggedUs <= call.returnedUs)
     const command = meanwhile.find((each) => isTold(call, each))
+    const first = command === undefined ? firstWithKey(call, model.transactions) : undefined
+    if (first !== undefined) {
+      totals.add('writes: answered from an idempotency key, without a log entry')
+      continue
+    }
     if (command === undefined) {
       const [other] = meanwhile
       report('store-answers', call.returnedUs, `${other === undefined ? 'no log has it between call and answer' : `by the log, the result is ${show(other.result)}`}: ${describeCall(call)}`)
@@ -72,6 +77,22 @@ function pair ({ report, totals }: Evidence, calls: readonly TransactionCall[], 
     totals.add(`writes: ${outcomeOf(call)}${command === undefined ? '' : ' but applied'}`)
   }
   return [...left]
+}
+
+/**
+ * A master whose log takes no writes still answers a retry, from the record of its idempotency key.
+ * @returns the command that has left this record, if the answer follows from it
+ */
+function firstWithKey (call: TransactionCall, commands: readonly AppliedTransaction[]): AppliedTransaction | undefined {
+  const { request, returnedUs, answer } = call
+  if (request.idempotencyKey === undefined) return undefined
+  const key = textOf(request.idempotencyKey)
+  return commands.find((command) => {
+    const { transaction: { idempotencyKey, database }, transaction, bucket, loggedUs, isRepetition, result } = command
+    if (isRepetition || result.kind === 'refused' || loggedUs > returnedUs || idempotencyKey === undefined || textOf(idempotencyKey) !== key) return false
+    if (database !== request.database || bucket !== bucketFor(database, textOf((request.operations[0] as Operation).key))) return false
+    return canonical(transaction) === canonical(request) ? isTold(call, command) : answer?.kind === 'failed'
+  })
 }
 
 /** Whether a command deletes only keys with a prefix that its node was asked to clear before. */
