@@ -25,8 +25,10 @@ export interface Suite {
 }
 
 /** Long enough for any machine: the limit only ends cases that hang. */
+/** No case or hook gets less time than this. The runner sets it for long files, which may run at a low priority. */
+const LIMIT_MS_MIN = Number(process.env['TEST_CASE_LIMIT_MS'] ?? 0)
 const CASE_LIMIT_MS = 120_000
-const HOOK_LIMIT_MS = 120_000
+const HOOK_LIMIT_MS = Math.max(120_000, LIMIT_MS_MIN)
 /**
  * After one case has hung, all later time limits are multiplied by this, because the same mistake often makes other cases hang too. That way the test
  * file still ends within the time limit that `run.ts` sets for it.
@@ -51,7 +53,7 @@ export function suite (name: string, define: (suite: Suite) => void): void {
     list.push(item)
   }
   define({
-    test: (caseName, body, options) => { add(cases, { name: caseName, body, limitMs: options?.limitMs ?? CASE_LIMIT_MS }) },
+    test: (caseName, body, options) => { add(cases, { name: caseName, body, limitMs: Math.max(options?.limitMs ?? CASE_LIMIT_MS, LIMIT_MS_MIN) }) },
     before: (body) => { add(hooks.before, body) },
     after: (body) => { add(hooks.after, body) },
     beforeEach: (body) => { add(hooks.beforeEach, body) },

@@ -1,6 +1,6 @@
 /**
  * The test runner for `npm test`. It runs every `test/**\/*.test.ts` as a separate process, from the compiled file.
- * Usage: `node dist/test/run.js [part of a path …]`.
+ * Usage: `node dist/test/run.js [part of a path …]`, or `--long` for the files in `LONG_FILES`, which run only if they are asked for.
  *
  * Two files run at the same time. Files in a directory named `process` start whole nodes, so each of them runs alone, after all others.
  * A file passes only if it exits with 0 in time and its summary shows that at least one case ran and all cases passed. Using `test.skip` from uvu
@@ -19,6 +19,17 @@ const FILES_MIN = 10
 const FILE_LIMIT_MS = Number(process.env['TEST_LIMIT_MS'] ?? 600_000)
 const PROCESS_FILE_LIMIT_MS = Number(process.env['TEST_LIMIT_MS'] ?? 900_000)
 const CONCURRENCY = 2
+/**
+ * Files that compute for long, in virtual time and without processes of their own. `npm run test:long` runs them, and CI does so at a low priority
+ * beside the soak. So their cases get more time.
+ */
+const LONG_FILES = [
+  /^test\/sim\/(scenarios-\d|kept-seeds|lying-membership|membership-interval|membership-threshold)\.test/,
+  /^test\/node\/(overlay|tolerance|full-disks|recovery|rebalancer|succession)\.test/,
+  /^test\/cluster-map\/founding-exploration\.test/
+]
+const LONG_LIMIT_MS = 1_500_000
+const isLong = (file: string): boolean => LONG_FILES.some((pattern) => pattern.test(file))
 /** Only this many characters of a file's output are kept, the newest ones. */
 const OUTPUT_SIZE_MAX = 1024 * 1024
 
@@ -37,13 +48,14 @@ interface Ended {
   readonly output: string
 }
 
-/** The process groups of files that are running. */
+/** The files that are running, as `process.kill` names them: negative for a process group. */
 const running = new Set<number>()
 
 async function main (filters: readonly string[]): Promise<number> {
   const all = findTests()
-  const files = all.filter((file) => filters.length === 0 || filters.some((filter) => file.includes(filter)))
-  const unmatched = filters.filter((filter) => !all.some((file) => file.includes(filter)))
+  const matches = (file: string, filter: string): boolean => filter === '--long' ? isLong(file) : file.includes(filter)
+  const files = all.filter((file) => filters.length === 0 ? !isLong(file) : filters.some((filter) => matches(file, filter)))
+  const unmatched = filters.filter((filter) => !all.some((file) => matches(file, filter)))
   if (unmatched.length > 0 || (filters.length === 0 && files.length < FILES_MIN)) {
     console.log(unmatched.length > 0
       ? `no test file under ${SOURCE_DIRECTORY}/ has ${unmatched.join(' or ')} in its path`
@@ -56,7 +68,7 @@ async function main (filters: readonly string[]): Promise<number> {
   const outcomes: Outcome[] = []
   const queue = [...together]
   await Promise.all(Array.from({ length: CONCURRENCY }, async () => {
-    for (let file = queue.shift(); file !== undefined; file = queue.shift()) outcomes.push(await runAndTell(file, FILE_LIMIT_MS))
+    for (let file = queue.shift(); file !== undefined; file = queue.shift()) outcomes.push(await runAndTell(file, isLong(file) ? LONG_LIMIT_MS : FILE_LIMIT_MS))
   }))
   for (const file of alone) outcomes.push(await runAndTell(file, PROCESS_FILE_LIMIT_MS))
   const passed = outcomes.reduce((sum, outcome) => sum + outcome.passed, 0)
@@ -78,7 +90,7 @@ async function runAndTell (file: string, limitMs: number): Promise<Outcome> {
   const startMs = performance.now()
   const compiled = join(COMPILED_DIRECTORY, file.slice(SOURCE_DIRECTORY.length + 1).replace(/\.ts$/, '.js'))
   const outcome = existsSync(compiled)
-    ? judge(await runFile(compiled, limitMs), limitMs)
+    ? judge(await runFile(compiled, limitMs, isLong(file)), limitMs)
     : { passed: 0, failed: 1, problems: [`${compiled} is not there: run npm run build`], output: '' }
   const seconds = ((performance.now() - startMs) / 1000).toFixed(1)
   console.log(`${outcome.failed === 0 ? 'ok  ' : 'FAIL'} ${file}  ${outcome.passed}/${outcome.passed + outcome.failed}  ${seconds} s`)
@@ -109,13 +121,16 @@ function judge ({ code, signal, timedOut, output }: Ended, limitMs: number): Out
   return { passed, failed, problems, output }
 }
 
-/** Runs one file as the leader of a process group, and ends all remaining processes of the group afterwards. */
-async function runFile (compiled: string, limitMs: number): Promise<Ended> {
-  const environment: NodeJS.ProcessEnv = { ...process.env, NO_COLOR: '1' }
+/**
+ * Runs one file as the leader of a process group, and ends all remaining processes of the group afterwards. A long file stays in this session, because
+ * Linux may share the processors equally between sessions, whatever their priorities.
+ */
+async function runFile (compiled: string, limitMs: number, isLongFile: boolean): Promise<Ended> {
+  const environment: NodeJS.ProcessEnv = { ...process.env, NO_COLOR: '1', ...isLongFile && { TEST_CASE_LIMIT_MS: String(limitMs) } }
   delete environment['FORCE_COLOR']
-  const child = spawn(process.execPath, [compiled], { detached: true, stdio: ['ignore', 'pipe', 'pipe'], env: environment })
-  const { pid } = child
-  if (pid === undefined) return { code: null, signal: null, timedOut: false, output: 'could not be started' }
+  const child = spawn(process.execPath, [compiled], { detached: !isLongFile, stdio: ['ignore', 'pipe', 'pipe'], env: environment })
+  if (child.pid === undefined) return { code: null, signal: null, timedOut: false, output: 'could not be started' }
+  const pid = isLongFile ? child.pid : -child.pid
   running.add(pid)
   let output = ''
   for (const stream of [child.stdout, child.stderr]) {
@@ -125,11 +140,11 @@ async function runFile (compiled: string, limitMs: number): Promise<Ended> {
   let timedOut = false
   const timer = setTimeout(() => {
     timedOut = true
-    killGroup(pid)
+    kill(pid)
   }, limitMs)
   const { code, signal } = await new Promise<{ code: number | null, signal: NodeJS.Signals | null }>((resolve) => {
     child.on('exit', (exitCode, exitSignal) => {
-      killGroup(pid)
+      if (!isLongFile) kill(pid)
       // the rest of the output comes before `close`, unless a process outside the group keeps the pipes open
       const patience = setTimeout(() => { resolve({ code: exitCode, signal: exitSignal }) }, 2000)
       child.on('close', () => {
@@ -145,9 +160,9 @@ async function runFile (compiled: string, limitMs: number): Promise<Ended> {
   return { code, signal, timedOut, output }
 }
 
-function killGroup (pid: number): void {
+function kill (pid: number): void {
   try {
-    process.kill(-pid, 'SIGKILL')
+    process.kill(pid, 'SIGKILL')
   } catch {
     return // no process is left
   }
@@ -155,7 +170,7 @@ function killGroup (pid: number): void {
 
 for (const signal of ['SIGINT', 'SIGTERM'] as const) {
   process.on(signal, () => {
-    for (const pid of running) killGroup(pid)
+    for (const pid of running) kill(pid)
     process.exit(1)
   })
 }
