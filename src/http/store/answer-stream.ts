@@ -25,11 +25,28 @@ export interface StreamOwner {
   onFail (detail: KvErrorDetail): void
 }
 
-/** The streams that have text to send at the end of this turn of the event loop. */
-const unflushed = new Set<AnswerStream>()
+/**
+ * At most this many streams are flushed in one turn of the event loop. Each takes a system call, so an event for a thousand watchers would otherwise
+ * stall every other client of the node. The streams that wait collect further events meanwhile, and send them in the same call.
+ */
+const TURN_STREAMS_MAX = 16
 
-function flushAll (): void {
-  for (const stream of unflushed) stream.flush()
+/** The streams that have text to send, the one that has waited longest first. */
+const unflushed = new Set<AnswerStream>()
+let isFlushDue = false
+
+function flushSoon (): void {
+  if (!isFlushDue) setImmediate(flushSome)
+  isFlushDue = true
+}
+
+function flushSome (): void {
+  isFlushDue = false
+  let count = 0
+  for (const stream of unflushed) {
+    if (count++ === TURN_STREAMS_MAX) return flushSoon()
+    stream.flush()
+  }
 }
 
 /**
@@ -57,7 +74,7 @@ export class AnswerStream {
 
   /** @param latin1 bytes, one in each character */
   writeText (latin1: string): void {
-    if (unflushed.size === 0) setImmediate(flushAll)
+    flushSoon()
     unflushed.add(this)
     this.#text += latin1
   }
