@@ -1,6 +1,6 @@
 import './runtime/polyfill.js'
 import { toClusterId } from './base/index.js'
-import type { Logger, Multiaddr, NodeName, PeerId } from './base/index.js'
+import type { KvErrorDetail, Logger, Multiaddr, NodeName, PeerId } from './base/index.js'
 import type { StartSettings } from './cli/index.js'
 import { createHttpServer, httpOptionsDefault, middlewareOf } from './http/index.js'
 import type { HttpOptions, HttpServer } from './http/index.js'
@@ -196,11 +196,7 @@ const delay = (ms: number): Promise<void> => new Promise((resolve) => { setTimeo
 function lateApi (driver: () => NodeDriver | undefined): NodeApi {
   const refusal = { kind: 'failed', detail: { code: 'not_ready', reason: 'it is still starting' } } as const
   return {
-    store: storeApiOf((call) => {
-      const found = driver()
-      if (found === undefined) refuseCall(call, refusal.detail)
-      else found.input({ kind: 'store', call })
-    }),
+    store: lateStore(driver, refusal.detail),
     get: (key, options, answer) => {
       const found = driver()
       if (found === undefined) answer(refusal)
@@ -278,3 +274,12 @@ function originOf (settings: StartSettings, before: string | undefined): NodeOri
 }
 
 const formatHost = (host: string): string => host.includes(':') ? `[${host}]` : host
+
+/** The store's part of `lateApi`. */
+function lateStore (driver: () => NodeDriver | undefined, refusal: KvErrorDetail): NodeApi['store'] {
+  return storeApiOf((call) => {
+    const found = driver()
+    if (found === undefined) refuseCall(call, refusal)
+    else found.input({ kind: 'store', call })
+  })
+}
