@@ -35,7 +35,9 @@ export class Logs {
     for (const operation of operations) {
       const place = operation.kind === 'put' && operation.key[0] === LOG_PREFIX ? parseMetaKey(operation.key) : undefined
       if (operation.kind !== 'put' || place?.kind !== 'log' || place.partition === SYSTEM_PARTITION) continue
-      for (const entry of decodeLogEntries(verifiedPayload(operation.key, operation.value))) {
+      const payload = verifiedPayload(operation.key, operation.value)
+      if (payload.length === 0) continue // marks a truncation
+      for (const entry of decodeLogEntries(payload)) {
         const name = `${place.partition} ${entry.index} ${entry.term}`
         if (this.#entries.has(name)) continue
         const logged = { ...entry, loggedUs: atUs }
