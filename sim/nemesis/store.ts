@@ -34,8 +34,9 @@ export function storeScenario (seed: string, options: DrawOptions, kind: Workloa
   const workloads = kind === undefined ? mixed : WORKLOADS_BY_KIND[kind]
   const upgradeUs = kind === 'upgrade' ? durationUs : Math.ceil(durationUs / 3)
   const upgrades = workloads.includes('upgrade') ? names.map((node): Drawn => ({ when: { kind: 'at', atUs: random.below(upgradeUs) }, action: { do: 'upgrade', node } })) : []
-  const memberCountMin = base.nodes - base.steps.filter(({ action }) => action.do === 'leave').length
-  const wrong = random.shuffle([...names]).slice(0, random.chance(1, 4) ? 0 : Math.floor((memberCountMin - 1) / 2))
+  // Wrong clocks must be a minority at all times, also before the late nodes have joined and after others have left.
+  const memberCountMin = base.nodes - base.late.length - base.steps.filter(({ action }) => action.do === 'leave').length
+  const wrong = random.shuffle([...names]).slice(0, random.chance(1, 4) ? 0 : Math.max(0, Math.floor((memberCountMin - 1) / 2)))
   return {
     ...base, name: `store ${seed}`, about: `${base.about} Clients use the store.`, clients: undefined,
     // With so little history, watchers that were away are reset.
