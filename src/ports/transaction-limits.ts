@@ -1,12 +1,12 @@
 /** Checks a client's transaction. The protocol between nodes has the same limits, and asserts them when it encodes. */
 import { isUtf8 } from 'node:buffer'
 import {
-  DATABASE_MAX, IDEMPOTENCY_KEY_SIZE_BYTES_MAX, INTEGER_MAX, INTEGER_MIN, KEY_SIZE_BYTES_MAX, TIME_MS_MAX, TRANSACTION_OPERATION_COUNT_MAX,
+  DATABASE_MAX, IDEMPOTENCY_KEY_SIZE_BYTES_MAX, INTEGER_MAX, INTEGER_MIN, TIME_MS_MAX, TRANSACTION_OPERATION_COUNT_MAX,
   TRANSACTION_SIZE_BYTES_MAX, transactionBytes
 } from '../../protocols/kv/index.js'
 import type { Check, Operation, Transaction } from '../../protocols/kv/index.js'
 import type { KvErrorDetail } from '../base/index.js'
-import { valueProblem } from './client-limits.js'
+import { keyProblem, valueProblem } from './client-limits.js'
 
 const isWholeUpTo = (number: number, max: number): boolean => Number.isInteger(number) && number >= 0 && number <= max
 const bad = (field: string, reason: string): KvErrorDetail => ({ code: 'bad_request', field, reason })
@@ -15,12 +15,6 @@ const bad = (field: string, reason: string): KvErrorDetail => ({ code: 'bad_requ
 export function readableKey (key: Uint8Array): string {
   const bytes = Buffer.from(key.subarray(0, 100))
   return (isUtf8(key) ? JSON.stringify(bytes.toString()) : `0x${bytes.toString('hex')}`) + (key.length > bytes.length ? '…' : '')
-}
-
-/** Why a key of any bytes is refused, or undefined if it has 1 to 1024 of them. */
-export function keySizeProblem (key: Uint8Array): KvErrorDetail | undefined {
-  if (key.length === 0) return bad('key', 'is empty')
-  return key.length > KEY_SIZE_BYTES_MAX ? { code: 'key_too_large', sizeBytes: key.length, sizeBytesMax: KEY_SIZE_BYTES_MAX } : undefined
 }
 
 export const databaseProblem = (database: number): KvErrorDetail | undefined =>
@@ -37,8 +31,8 @@ export function transactionProblem (transaction: Transaction): KvErrorDetail | u
     return bad('Idempotency-Key', `has ${idempotencyKey.length} bytes; 1 to ${IDEMPOTENCY_KEY_SIZE_BYTES_MAX} are allowed`)
   }
   let problem = databaseProblem(database)
-  for (const check of checks) problem ??= keySizeProblem(check.key) ?? checkProblem(check)
-  for (const operation of operations) problem ??= keySizeProblem(operation.key) ?? operationProblem(operation)
+  for (const check of checks) problem ??= keyProblem(check.key) ?? checkProblem(check)
+  for (const operation of operations) problem ??= keyProblem(operation.key) ?? operationProblem(operation)
   const bytes = transactionBytes(transaction)
   return problem ?? (bytes > TRANSACTION_SIZE_BYTES_MAX ? { code: 'batch_too_large', what: 'bytes', count: bytes, countMax: TRANSACTION_SIZE_BYTES_MAX } : undefined)
 }

@@ -4,17 +4,12 @@ import type { Bucket, BucketRange, KvErrorDetail } from '../../base/index.js'
 import { partitionAt } from '../../cluster-map/index.js'
 import { ALL_BUCKETS } from '../../disk-format/index.js'
 import { databaseBucket, tagBucket } from '../../placement/index.js'
-import { DATABASE_MAX, KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
+import { KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { CountQuery, QueryResult, ScanQuery } from '../../../protocols/kv/index.js'
 import type { Failed, StoreOptions } from '../../ports/index.js'
 import type { StoreParts } from './store-parts.js'
 
 export const failure = (detail: KvErrorDetail): Failed => ({ kind: 'failed', detail })
-
-export function databaseProblem (database: number): KvErrorDetail | undefined {
-  if (Number.isInteger(database) && database >= 0 && database <= DATABASE_MAX) return undefined
-  return { code: 'bad_request', field: 'db', reason: `${database} is not a whole number from 0 to ${DATABASE_MAX}` }
-}
 
 /** Checks a prefix or a bound, which unlike a key may be empty. */
 export function boundProblem (field: string, key: Uint8Array | undefined): KvErrorDetail | undefined {

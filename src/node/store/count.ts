@@ -1,5 +1,6 @@
+import { databaseProblem } from '../../ports/index.js'
 import type { CountAnswer, StoreOptions } from '../../ports/index.js'
-import { bucketsOf, databaseProblem, Deadline, failure, inParallel, piecesOf, restOf } from './bucket-requests.js'
+import { bucketsOf, Deadline, failure, inParallel, piecesOf, restOf } from './bucket-requests.js'
 import { levelProblem } from './store-parts.js'
 import type { StoreParts } from './store-parts.js'
 
