@@ -99,7 +99,7 @@ export const STORE_PROMISES = {
   watch: 'no change is missed, doubled or out of order in a watch',
   scan: 'a scan has every key that stood throughout, once, and no key that was not there',
   counter: 'a counter raised N times shows N, whatever was repeated',
-  fencing: 'nobody writes with an old fencing token',
+  fencing: 'no write with an old fencing token is applied',
   /** No log gets an entry that some member cannot read, no write is lost, and in the end everything new works. */
   upgrade: 'a cluster in the middle of an upgrade loses nothing'
 } as const

@@ -1,7 +1,7 @@
 about: |-
   Given clients that repeat increments through other nodes, and holders of locks that pause beyond their time,
   when answers are lost and the master crashes,
-  then each counter shows the number of its increments, and nobody writes with an old token.
+  then each counter shows the number of its increments, and no write with an old token is applied.
 store: {workloads: [counters, locks], rate: 200/s, timeout: 200ms..400ms}
 steps:
   - {at: 500ms, isolate: {node: node2, direction: in}}

@@ -38,7 +38,7 @@ export async function acquireLock (client: LockClient, request: LockRequest, sig
   for (;;) {
     signal?.throwIfAborted()
     let sentMs = performance.now()
-    // This request is never aborted: nobody would release the lock that it may take.
+    // This request is never aborted: it might still take the lock, which would then not be released.
     let answer = await client.transact({ database, checks: [{ key, absent: true }], operations: [{ op: 'set', key, value: holder, ttl: ttlMs / 1000 }] })
     const token = answer.kind === 'committed' ? answer.revision : undefined
     if (token !== undefined && performance.now() - sentMs > ttlMs * RENEW_SHARE) { // the answer is so late that the lock may have ended

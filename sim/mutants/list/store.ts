@@ -102,7 +102,7 @@ export const storeMutants: readonly Mutant[] = [
     id: 'old-token-accepted',
     area: 'store',
     about: 'The check of a revision also holds if the key has a newer one.',
-    breaks: 'fencing: nobody writes with an old token',
+    breaks: 'fencing: no write with an old token is applied',
     file: 'src/kv/evaluation.ts',
     find: 'found.revision === check.revision',
     replace: 'found.revision >= check.revision',

@@ -13,7 +13,7 @@ export interface Item {
 /** One step of the model. The steps that concern one bucket are numbered in the order of the logs. */
 export interface Moment {
   readonly step: number
-  /** When the step's log entry was first passed to a disk, in virtual µs. Nobody can have seen its effect before. */
+  /** When the step's log entry was first passed to a disk, in virtual µs. No client can see its effect earlier. */
   readonly loggedUs: number
 }
 

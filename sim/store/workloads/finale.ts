@@ -1,4 +1,4 @@
-/** The last requests of a run, in a calm cluster: they read what must be there, and see keys end while nobody writes. */
+/** The last requests of a run, in a calm cluster: they read what must be there, and see keys end while no client writes. */
 import type { Operation } from '../../../protocols/kv/index.js'
 import type { TimeRules } from '../checks/time.js'
 import { READ_LATE_MS_MAX, SCAN_LATE_MS_MAX } from '../checks/time.js'

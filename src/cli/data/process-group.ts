@@ -7,7 +7,7 @@ export function isGroupRunning (groupId: number): boolean {
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ESRCH') return false
   }
-  // Signal 0 also finds zombies. In a container without an init process, nobody ever removes those whose parent has ended.
+  // Signal 0 also finds zombies. In a container without an init process, orphaned zombies are never reaped.
   const states = statesOf(groupId)
   return states.length === 0 || states.some((state) => state !== 'Z')
 }

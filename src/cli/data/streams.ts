@@ -25,7 +25,7 @@ export class Streams {
 
   /**
    * Writes to stdout, and waits until it has taken the data, so that a slow reader slows the command down.
-   * @returns false if nobody reads any more, as with `| head` @throws {Error} if the data cannot be written, as on a full disk
+   * @returns false if the pipe is closed, as with `| head` @throws {Error} if the data cannot be written, as on a full disk
    */
   print (data: string | Buffer): Promise<boolean> {
     return new Promise((resolve, reject) => {

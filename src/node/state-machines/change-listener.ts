@@ -3,7 +3,7 @@ import type { ChangeSpan } from '../../../protocols/kv/index.js'
 
 /** Gets the changes that state machines apply, for watches. `WatchService` implements this interface. */
 export interface ChangeListener {
-  /** Asked before each entry. Changes that nobody wants are not even listed. */
+  /** Asked before each entry. Changes are only listed if the partition is watched. */
   wantsChanges (range: BucketRange): boolean
   /** After a crash, the changes since the last stored state are reported again. Those that a snapshot skips are not reported. */
   changed (partition: PartitionId, span: ChangeSpan): void

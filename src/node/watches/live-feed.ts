@@ -28,7 +28,7 @@ export interface LiveFeedOwner {
 
 /** Follows the newest changes of all buckets that are watched on this node, with one pull for each partition, however many watches there are. */
 export class LiveFeed {
-  /** `UNKNOWN` for buckets that nobody watches here. */
+  /** `UNKNOWN` for buckets without a watch on this node. */
   readonly position = new Position(EVERY_BUCKET)
   /** The watches whose position is that of the feed. */
   readonly index = new TargetIndex<Watch>()
