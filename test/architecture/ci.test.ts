@@ -44,6 +44,6 @@ suite('.ci/run', ({ test }) => {
 
   test('installs, tests, lints, runs a soak beside fresh seeds, the long tests and the test of the package, tests network faults, and tests again with Node.js 24', () => {
     const { lines } = runCi(TESTS_PASS, 'echo "1 passed, 0 failed"')
-    expect.equal(lines.filter((line) => /^np[mx] /.test(line)), ['npm ci', 'npm test', 'npm run lint', 'npm run soak -- --minutes 10', 'npm run --ignore-scripts sim -- --fresh ', 'npm run --ignore-scripts sim -- --scalin', 'npm run --ignore-scripts sim -- --losses', 'npm run --ignore-scripts sim -- --edits ', 'npm run --ignore-scripts sim -- --store ', 'npm run --ignore-scripts test:long', 'npm run test:package', 'npm run test:network', 'npx -y -p node@24 node dist/test/run.js '])
+    expect.equal(lines.filter((line) => /^np[mx] /.test(line)), ['npm ci', 'npm test', 'npm run lint', 'npm run soak -- --minutes 10', 'npm run --ignore-scripts sim -- --fresh ', 'npm run --ignore-scripts sim -- --scalin', 'npm run --ignore-scripts sim -- --losses', 'npm run --ignore-scripts sim -- --edits ', 'npm run --ignore-scripts sim -- --store ', 'npm run test:long --ignore-scripts', 'npm run test:package', 'npm run test:network', 'npx -y -p node@24 node dist/test/run.js '])
   })
 })
