@@ -2,7 +2,7 @@ import { toBucket } from '../../base/index.js'
 import type { Bucket } from '../../base/index.js'
 import { valueRecordRange } from '../../kv/index.js'
 import { foundKey } from '../../../protocols/kv/index.js'
-import type { ScanQuery, ScanResult } from '../../../protocols/kv/index.js'
+import type { FoundKey, ScanQuery, ScanResult } from '../../../protocols/kv/index.js'
 import type { Turn } from '../../ports/index.js'
 import type { BucketRead, BucketResult, RangeReader } from '../persistence/range-reader.js'
 import { failed, MOVED } from '../replicas/pending-request.js'
@@ -169,7 +169,7 @@ class ReplicaScan {
   }
 
   #add (run: Run<Bucket>, part: PagePart, timeMs: number): void {
-    const keys = part.keys.filter(({ expiresAtMs }) => expiresAtMs === undefined || expiresAtMs > timeMs)
+    const keys = withoutEnded(part.keys, timeMs)
     if (keys.length < part.keys.length) this.#endedCounts.set(run.source, (this.#endedCounts.get(run.source) ?? 0) + part.keys.length - keys.length)
     this.#page.add(run, { keys, after: part.after })
   }
@@ -186,6 +186,14 @@ class ReplicaScan {
     return { kind: 'scan', keys, last: after === undefined ? toBucket(bucket - 1) : bucket, after }
   }
 }
+
+/** The same array if no key has ended, which is usual. */
+function withoutEnded (keys: readonly FoundKey[], timeMs: number): readonly FoundKey[] {
+  for (const found of keys) if (hasEnded(found, timeMs)) return keys.filter((each) => !hasEnded(each, timeMs))
+  return keys
+}
+
+const hasEnded = ({ expiresAtMs }: FoundKey, timeMs: number): boolean => expiresAtMs !== undefined && expiresAtMs <= timeMs
 
 /** Undefined if the disk has left the read out, to limit its memory. */
 function partOf ({ records, rest, last }: BucketResult, withValues: boolean): PagePart | undefined {
