@@ -1,4 +1,5 @@
 import { isUtf8 } from 'node:buffer'
+import { assert } from '../base/index.js'
 
 const QUOTE = 0x22
 const BACKSLASH = 0x5c
@@ -13,17 +14,40 @@ for (const [byte, letter] of ['""', '\\\\', '\nn', '\rr', '\tt']) escapes[(byte 
 const LOOPED_BYTES_MAX = 32
 /** A view of a buffer costs as much as a loop over a few hundred bytes, so only buffers of this size or larger get one. */
 const VIEWED_BYTES_MIN = 1024
+const LITERAL_BYTES_MAX = 16
 
-/** Whether the `size` bytes at `start`, at least four, are all printable ASCII without quotes and backslashes. The last two words may overlap. */
+/**
+ * Sets the high bit of each byte that needs care. The first term finds control characters and quotes, because flipping bit 1 moves the quote below
+ * 0x21 and the space above it. The second finds backslashes. Every byte that is not ASCII keeps its high bit in one of them. A borrow only follows a
+ * byte that was found.
+ */
+const specialsOf = (word: number): number => ((word ^ 0x02020202) - 0x21212121) | ((word ^ 0x5c5c5c5c) - 0x01010101)
+
+/** Whether the `size` bytes at `start`, at least eight, are all printable ASCII without quotes and backslashes. The last words may overlap. */
 function isPlain (view: DataView, start: number, size: number): boolean {
-  const last = start + size - 4
-  let found = 0
-  for (let at = start; at < last + 4; at += 4) {
-    const word = view.getInt32(Math.min(at, last), true)
-    // A byte's high bit is set in these terms if it is not ASCII, below a space, a quote, or a backslash. A borrow only follows such a byte.
-    found |= word | (word - 0x20202020) | ((word ^ 0x22222222) - 0x01010101) | ((word ^ 0x5c5c5c5c) - 0x01010101)
-  }
+  const last = start + size - 8
+  let found = specialsOf(view.getInt32(last, true)) | specialsOf(view.getInt32(last + 4, true))
+  for (let at = start; at < last; at += 8) found |= specialsOf(view.getInt32(at, true)) | specialsOf(view.getInt32(at + 4, true))
   return (found & 0x80808080) === 0
+}
+
+/** ASCII text of up to 16 characters that `JsonWriter.literal` writes as four words. That is several times quicker than a loop over the characters. */
+export class Literal {
+  readonly length: number
+  readonly first: number
+  readonly second: number
+  readonly third: number
+  readonly fourth: number
+
+  constructor (text: string) {
+    const bytes = Buffer.alloc(LITERAL_BYTES_MAX)
+    this.length = bytes.write(text, 'latin1')
+    assert(this.length === text.length, 'a literal is too long')
+    this.first = bytes.readInt32LE(0)
+    this.second = bytes.readInt32LE(4)
+    this.third = bytes.readInt32LE(8)
+    this.fourth = bytes.readInt32LE(12)
+  }
 }
 
 /**
@@ -51,6 +75,19 @@ export class JsonWriter {
     const start = this.#size
     for (let at = 0; at < text.length; at++) buffer[start + at] = text.charCodeAt(at)
     this.#size = start + text.length
+    return this
+  }
+
+  /** Like `ascii`, for text that is repeated many times in a large answer. */
+  literal ({ length, first, second, third, fourth }: Literal): this {
+    this.#room(LITERAL_BYTES_MAX)
+    const view = this.#view ?? this.#newView()
+    const start = this.#size
+    view.setInt32(start, first, true)
+    view.setInt32(start + 4, second, true)
+    view.setInt32(start + 8, third, true)
+    view.setInt32(start + 12, fourth, true)
+    this.#size = start + length
     return this
   }
 
@@ -93,13 +130,30 @@ export class JsonWriter {
   /** Appends bytes as a string. If they are not UTF-8, the string has them in base64, and is followed by the field `encodingField`. */
   string (bytes: Uint8Array, encodingField: string): this {
     const { length } = bytes
-    let buffer = this.#room(length + 2)
+    const buffer = this.#room(length + 2)
+    const start = this.#size + 1
+    let needsCare = 0
+    if (length > LOOPED_BYTES_MAX && buffer.length >= VIEWED_BYTES_MIN) {
+      buffer.set(bytes, start)
+      needsCare = isPlain(this.#view ?? this.#newView(), start, length) ? 0 : 1
+    } else {
+      for (let at = 0; at < length; at++) needsCare |= escapes[buffer[start + at] = bytes[at] as number] as number
+    }
+    if (needsCare !== 0) return this.#escaped(bytes, encodingField)
+    buffer[start - 1] = QUOTE
+    buffer[start + length] = QUOTE
+    this.#size = start + length + 1
+    return this
+  }
+
+  /** `string` for bytes that are not all plain. There is room for them, and for the quotes. */
+  #escaped (bytes: Uint8Array, encodingField: string): this {
+    const { length } = bytes
+    let buffer = this.#buffer
     let size = this.#size
     let isText = false
     buffer[size++] = QUOTE
-    const copiedCount = length > LOOPED_BYTES_MAX && buffer.length >= VIEWED_BYTES_MIN && this.#copyIfPlain(bytes, size) ? length : 0
-    size += copiedCount
-    for (let at = copiedCount; at < length; at++) {
+    for (let at = 0; at < length; at++) {
       const byte = bytes[at] as number
       const escape = escapes[byte] as number
       if (escape === 0 || (escape === NOT_ASCII && (isText ||= isUtf8(bytes)))) buffer[size++] = byte
@@ -116,10 +170,9 @@ export class JsonWriter {
     return this
   }
 
-  #copyIfPlain (bytes: Uint8Array, start: number): boolean {
+  #newView (): DataView {
     const buffer = this.#buffer
-    buffer.set(bytes, start)
-    return isPlain(this.#view ??= new DataView(buffer.buffer, buffer.byteOffset, buffer.length), start, bytes.length)
+    return this.#view = new DataView(buffer.buffer, buffer.byteOffset, buffer.length)
   }
 
   #base64 (bytes: Uint8Array, encodingField: string): this {
@@ -128,7 +181,10 @@ export class JsonWriter {
 
   /** Returns the buffer, with room for `sizeBytes` after what is written. If it has to grow, it keeps all its contents. */
   #room (sizeBytes: number): Buffer {
-    if (this.#size + sizeBytes <= this.#buffer.length) return this.#buffer
+    return this.#size + sizeBytes <= this.#buffer.length ? this.#buffer : this.#grow(sizeBytes)
+  }
+
+  #grow (sizeBytes: number): Buffer {
     const grown = Buffer.allocUnsafe(Math.ceil((this.#size + sizeBytes) * 1.5))
     this.#buffer.copy(grown)
     this.#buffer = grown

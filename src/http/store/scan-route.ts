@@ -1,15 +1,15 @@
 import type { KvErrorDetail } from '../../base/index.js'
-import { KEY_BYTES_MAX, type KeyBound, SCAN_LIMIT_MAX, type ScanAnswer, type ScanRequest, type ScannedKey, type StoreOptions } from '../../ports/index.js'
+import { KEY_BYTES_MAX, type KeyBound, SCAN_LIMIT_MAX, type ScanAnswer, type ScanRequest, type StoreOptions } from '../../ports/index.js'
 import { parseQuery } from '../data-routes.js'
 import { errorObject } from '../error-status.js'
 import type { Exchange } from '../exchange.js'
 import { badValue, checkConsistency, checkDatabase, checkSwitch, checkTimeout, checkWhole } from '../fields.js'
 import { formFields } from '../form.js'
-import { JsonWriter } from '../json-writer.js'
 import { Refusal, badRequest, quote } from '../refusal.js'
 import { CommonHeaders, answersOverloaded, readJsonHeaders } from '../reply.js'
 import { MANY_KEYS } from '../request-order.js'
 import { AnswerStream, Piece, type StreamOwner } from './answer-stream.js'
+import { writeKeyList } from './key-list.js'
 
 /** The size of a page without `?limit=`, and of the pages that most streams are made of. */
 const LIMIT_DEFAULT = 1000
@@ -69,26 +69,10 @@ function boundOf (included: Buffer | undefined, excluded: Buffer | undefined): K
   return key === undefined || key.length === 0 ? undefined : { key, isIncluded: included !== undefined }
 }
 
-/** Writes a JSON object for each key, with `between` between them. */
-function writeKeys (start: string, keys: readonly ScannedKey[], between: string): JsonWriter {
-  let sizeBytes = 256
-  for (const { key, value } of keys) sizeBytes += key.length + (value?.length ?? 0) + 48
-  const json = new JsonWriter(sizeBytes).ascii(start)
-  let isFirst = true
-  for (const { key, revision, value, expiresAtMs } of keys) {
-    if (!isFirst) json.ascii(between)
-    isFirst = false
-    json.ascii('{').key(key).ascii(',"revision":').whole(revision)
-    if (value !== undefined) json.ascii(',').value(value)
-    json.expiresAt(expiresAtMs).ascii('}')
-  }
-  return json
-}
-
 function answerPage (exchange: Exchange, answer: ScanAnswer): void {
   if (answer.kind === 'failed') return exchange.fail(answer.detail)
-  const json = writeKeys('{"keys":[', answer.keys, ',')
-  exchange.succeed(json.text(answer.cursor === undefined ? ']}' : `],"cursor":${JSON.stringify(answer.cursor)}}`).bytes, readJsonHeaders)
+  const end = answer.cursor === undefined ? ']}' : `],"cursor":${JSON.stringify(answer.cursor)}}`
+  exchange.succeed(writeKeyList('{"keys":[', answer.keys, ',', end), readJsonHeaders)
 }
 
 /** A whole scan as one answer, with a line for each key. The next page is read only when the client has taken the one before. */
@@ -135,7 +119,7 @@ class ScanStream implements StreamOwner {
     if (exchange.settled) return
     if (answer.kind === 'failed') return exchange.fail(answer.detail)
     const stream = this.#stream ??= new AnswerStream(exchange, streamHeaders, this)
-    if (answer.keys.length > 0 && !stream.write(new Piece(writeKeys('', answer.keys, '\n').ascii('\n').bytes))) return exchange.fail(answersOverloaded)
+    if (answer.keys.length > 0 && !stream.write(new Piece(writeKeyList('', answer.keys, '\n', '\n')))) return exchange.fail(answersOverloaded)
     this.#cursor = answer.cursor
     this.#leftCount -= answer.keys.length
     if (answer.cursor === undefined) stream.end('complete')
