@@ -33,8 +33,8 @@ function clientOf (connection: GrpcConnection): StoreClient {
   return {
     setIf: (key, modRevision, value) => transact([{ target: TARGET_MOD_REVISION, key, modRevision }], [key], value),
     setAll: async (keys, value) => { await transact([], keys, value) },
-    async list (prefix) {
-      const answer = await connection.unary('/etcdserverpb.KV/Range', Range.encode(rangeOf(prefix)).finish())
+    async list (prefix, from = prefix) {
+      const answer = await connection.unary('/etcdserverpb.KV/Range', Range.encode({ ...rangeOf(prefix), key: from }).finish())
       return () => (RangeResponse.decode(answer) as unknown as { kvs: unknown[] }).kvs.length
     },
     watch: (prefix, onEvents) => new Promise((resolve, reject) => {

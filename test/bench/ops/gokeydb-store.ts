@@ -44,10 +44,10 @@ export class HttpConnection implements StoreClient {
     await this.ask('POST', '/v1/batch', JSON.stringify({ db: DATABASE, operations: keys.map((key) => ({ op: 'set', key, value })) }), 'Content-Type: application/json\r\n')
   }
 
-  async list (prefix: string): Promise<() => number> {
+  async list (prefix: string, from = ''): Promise<() => number> {
     const pages: Buffer[] = []
     for (let cursor: string | undefined = ''; cursor !== undefined;) {
-      const page = await this.ask('GET', `/v1/kv?db=${DATABASE}&prefix=${prefix}&limit=${PAGE_KEY_COUNT}&cursor=${cursor}`)
+      const page = await this.ask('GET', `/v1/kv?db=${DATABASE}&prefix=${prefix}&from=${from}&limit=${PAGE_KEY_COUNT}&cursor=${cursor}`)
       pages.push(page)
       cursor = /"cursor":"([^"]+)"/.exec(page.toString('latin1', page.lastIndexOf(']')))?.[1]
     }

@@ -15,7 +15,7 @@ import { memoryWithKeys } from './expiry-memory.js'
 import { startGoKeyDbStore } from './gokeydb-store.js'
 import { contenderOf } from './works.js'
 
-const PARTS = ['set-if', 'list', 'watch', 'memory']
+const PARTS = ['set-if', 'list', 'list-first', 'watch', 'memory']
 /** GoKeyDB's rate must be at least this multiple of etcd's. */
 const RATE_RATIO_MIN = 2
 /** Keys that expire may take at most this multiple of the memory of keys that do not. */
@@ -31,9 +31,11 @@ interface Verdict {
 /** `npm run bench -- ops`: conditional sets, listings and watches beside etcd, and the memory of keys that expire. Returns whether all targets were reached. */
 export async function measureOps (options: Options, say: Say): Promise<boolean> {
   const effort = effortOf(options, 5, 3, 10)
+  const listerCount = options.number('--listers', 1)
   const loads = [
     { workload: 'set-if', connections: options.number('--connections', 64, { max: CONNECTION_COUNT_MAX }) },
-    { workload: 'list', connections: options.number('--listers', 1) },
+    { workload: 'list', connections: listerCount },
+    { workload: 'list-first', connections: listerCount },
     { workload: 'watch', connections: options.number('--watchers', 1000) }
   ]
   const listedKeyCount = options.number('--list-keys', 10_000)
@@ -43,7 +45,7 @@ export async function measureOps (options: Options, say: Say): Promise<boolean> 
   if (unknown !== undefined) throw new UsageError(`ops has the parts ${PARTS.join(', ')}, not "${unknown}"`)
   const parts = named.length > 0 ? named : PARTS
   const measurements = await compareRates(loads.filter(({ workload }) => parts.includes(workload)), listedKeyCount, effort, say)
-  const verdicts = measurements.flatMap((own, index) => index % 2 === 0 ? [rateVerdict(own, measurements[index + 1])] : [])
+  const verdicts = measurements.flatMap((own, index) => index % 2 === 0 && own.workload !== 'list-first' ? [rateVerdict(own, measurements[index + 1])] : [])
   if (parts.includes('memory')) verdicts.push(await compareMemory(memory, say))
   say('')
   for (const { text, isReached } of verdicts) say(`${text}: ${isReached ? 'reached' : 'NOT REACHED'}`)
@@ -54,12 +56,14 @@ export async function measureOps (options: Options, say: Say): Promise<boolean> 
 async function compareRates (loads: readonly Load[], listedKeyCount: number, effort: Effort, say: Say): Promise<Measurement[]> {
   if (loads.length === 0) return []
   say(`three nodes each, fsync on, one database, values of ${VALUE_BYTES} bytes, asked at the master; etcd through gRPC; ${describeEffort(effort)}`)
-  say(`list counts listings of ${listedKeyCount} keys with values; watch counts events, of one writer, at watchers with a connection each`)
+  say(`list counts listings of ${listedKeyCount} keys with values, which GoKeyDB keeps in memory from the second time on`)
+  say('list-first, which has no target, asks for a new range each time, so GoKeyDB reads LevelDB')
+  say('watch counts events, of one writer, at watchers with a connection each')
   for (const line of LEGEND) say(line)
   const stores = [await startGoKeyDbStore(temporaryDirectory()), await startEtcdStore(join(temporaryDirectory(), 'etcd'))]
   return measureWith(stores.map((store) => contenderOf(store, listedKeyCount)), effort, say, async (measure) => {
     // Listings come first: etcd keeps every revision, so it would otherwise list from a larger database than GoKeyDB.
-    for (const load of loads.toSorted((a, b) => Number(b.workload === 'list') - Number(a.workload === 'list'))) await measure(load)
+    for (const load of loads.toSorted((a, b) => Number(b.workload.startsWith('list')) - Number(a.workload.startsWith('list')))) await measure(load)
   })
 }
 

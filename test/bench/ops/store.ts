@@ -4,8 +4,12 @@ export interface StoreClient {
   setIf (key: string, revision: number, value: string): Promise<number>
   /** Sets up to 128 keys in one transaction. */
   setAll (keys: readonly string[], value: string): Promise<void>
-  /** Reads all keys with a prefix and their values, linearizably. @returns a function that decodes the answer and counts its keys */
-  list (prefix: string): Promise<() => number>
+  /**
+   * Reads all keys with a prefix and their values, linearizably.
+   * @param from a lower bound with the prefix. A new one makes a new request of the same keys, which no cache of pages has seen
+   * @returns a function that decodes the answer and counts its keys
+   */
+  list (prefix: string, from?: string): Promise<() => number>
   /** Resolves when the watch has begun. `onEvents` is told how many more changes have come. The value of each must have one `EVENT_MARK`. */
   watch (prefix: string, onEvents: (count: number) => void): Promise<void>
 }

@@ -43,9 +43,10 @@ function setter (client: StoreClient, key: string): () => Promise<void> {
 }
 
 /** Each client lists all keys. While it is measured it only receives them; the last answer is decoded afterwards. */
-async function list (clients: readonly StoreClient[], keyCount: number, seconds: number): Promise<Result> {
+async function list (clients: readonly StoreClient[], keyCount: number, isRepeated: boolean, seconds: number): Promise<Result> {
+  const from = (): string | undefined => isRepeated ? undefined : `${LISTED_PREFIX}-${newPrefix()}` // a dash sorts before the digits
   let countLast = (): number => 0
-  const result = await repeat(clients.map((client) => async () => { countLast = await client.list(LISTED_PREFIX) }), seconds)
+  const result = await repeat(clients.map((client) => async () => { countLast = await client.list(LISTED_PREFIX, from()) }), seconds)
   if (countLast() !== keyCount) throw new Error(`a listing had ${countLast()} keys, not ${keyCount}`)
   return result
 }
@@ -81,7 +82,7 @@ async function watch ([writer, ...watchers]: readonly StoreClient[], seconds: nu
   return resultOf(eventCount, startMs, latenciesMs)
 }
 
-/** A store as a contender for the loads `set-if`, `list` and `watch`. For `watch`, `connections` is the number of watchers. */
+/** A store as a contender for the loads `set-if`, `list`, `list-first` and `watch`. For `watch`, `connections` is the number of watchers. */
 export function contenderOf (store: Store, listedKeyCount: number): Contender {
   async function using<Value> (count: number, sharing: 'may-share' | 'apart', use: (clients: readonly StoreClient[]) => Promise<Value>): Promise<Value> {
     const { clients, close } = store.connect(count, sharing)
@@ -103,7 +104,7 @@ export function contenderOf (store: Store, listedKeyCount: number): Contender {
     }),
     run ({ workload, connections }, seconds) {
       if (workload === 'watch') return using(connections + 1, 'apart', (clients) => watch(clients, seconds))
-      if (workload === 'list') return using(connections, 'apart', (clients) => list(clients, listedKeyCount, seconds))
+      if (workload.startsWith('list')) return using(connections, 'apart', (clients) => list(clients, listedKeyCount, workload === 'list', seconds))
       return using(connections, 'may-share', (clients) => repeat(clients.map((client) => setter(client, `${newPrefix()}key`)), seconds))
     }
   }
