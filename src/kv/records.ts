@@ -53,7 +53,7 @@ export class UnloadedValue implements StoredValue {
 export const valueBytesOf = (stored: StoredValue | undefined): number => stored === undefined ? 0 : stored instanceof UnloadedValue ? stored.sizeBytes : stored.value.length
 
 /** Whether a key is gone at this time, although its record may still be there. */
-export const hasEnded = ({ expiresAtMs }: StoredValue, timeMs: number): boolean => expiresAtMs !== undefined && expiresAtMs <= timeMs
+export const hasEnded = ({ expiresAtMs }: Pick<StoredValue, 'expiresAtMs'>, timeMs: number): boolean => expiresAtMs !== undefined && expiresAtMs <= timeMs
 
 /**
  * The records of a partition while one log entry is applied. Reads see the entry's earlier writes. Every write goes through this class, which keeps

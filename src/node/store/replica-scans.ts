@@ -1,6 +1,6 @@
 import { toBucket } from '../../base/index.js'
 import type { Bucket } from '../../base/index.js'
-import { valueRecordRange } from '../../kv/index.js'
+import { hasEnded, valueRecordRange } from '../../kv/index.js'
 import { foundKey } from '../../../protocols/kv/index.js'
 import type { FoundKey, ScanQuery, ScanResult } from '../../../protocols/kv/index.js'
 import type { Turn } from '../../ports/index.js'
@@ -192,8 +192,6 @@ function withoutEnded (keys: readonly FoundKey[], timeMs: number): readonly Foun
   for (const found of keys) if (hasEnded(found, timeMs)) return keys.filter((each) => !hasEnded(each, timeMs))
   return keys
 }
-
-const hasEnded = ({ expiresAtMs }: FoundKey, timeMs: number): boolean => expiresAtMs !== undefined && expiresAtMs <= timeMs
 
 /** Undefined if the disk has left the read out, to limit its memory. */
 function partOf ({ records, rest, last }: BucketResult, withValues: boolean): PagePart | undefined {
