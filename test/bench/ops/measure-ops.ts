@@ -13,13 +13,16 @@ import { median } from '../statistics.js'
 import { startEtcdStore } from './etcd-store.js'
 import { memoryWithKeys } from './expiry-memory.js'
 import { startGoKeyDbStore } from './gokeydb-store.js'
+import { measureMassExpiry } from './mass-expiry.js'
 import { contenderOf } from './works.js'
 
-const PARTS = ['set-if', 'list', 'list-first', 'watch', 'memory']
+const PARTS = ['set-if', 'list', 'list-first', 'watch', 'memory', 'mass-expiry']
 /** GoKeyDB's rate must be at least this multiple of etcd's. */
 const RATE_RATIO_MIN = 2
 /** Keys that expire may take at most this multiple of the memory of keys that do not. */
 const MEMORY_RATIO_MAX = 1.1
+/** While all keys end together, the 99th percentile of sets may be at most this multiple of the one before. */
+const P99_RATIO_MAX = 2
 /** More requests would not fit into the window that `GrpcConnection` relies on. */
 const CONNECTION_COUNT_MAX = 128
 
@@ -28,7 +31,7 @@ interface Verdict {
   readonly isReached: boolean
 }
 
-/** `npm run bench -- ops`: conditional sets, listings and watches beside etcd, and the memory of keys that expire. Returns whether all targets were reached. */
+/** `npm run bench -- ops`: conditional sets, listings and watches beside etcd, and what expiry costs. Returns whether all targets were reached. */
 export async function measureOps (options: Options, say: Say): Promise<boolean> {
   const effort = effortOf(options, 5, 3, 10)
   const listerCount = options.number('--listers', 1)
@@ -40,6 +43,7 @@ export async function measureOps (options: Options, say: Say): Promise<boolean> 
   ]
   const listedKeyCount = options.number('--list-keys', 10_000)
   const memory = { keyCount: options.number('--keys', 1_000_000), settleSeconds: options.number('--settle', 20), rounds: options.number('--memory-rounds', 3) }
+  const endAfterSeconds = options.number('--end-after', 240)
   const named = options.words()
   const unknown = named.find((word) => !PARTS.includes(word))
   if (unknown !== undefined) throw new UsageError(`ops has the parts ${PARTS.join(', ')}, not "${unknown}"`)
@@ -47,6 +51,7 @@ export async function measureOps (options: Options, say: Say): Promise<boolean> 
   const measurements = await compareRates(loads.filter(({ workload }) => parts.includes(workload)), listedKeyCount, effort, say)
   const verdicts = measurements.flatMap((own, index) => index % 2 === 0 && own.workload !== 'list-first' ? [rateVerdict(own, measurements[index + 1])] : [])
   if (parts.includes('memory')) verdicts.push(await compareMemory(memory, say))
+  if (parts.includes('mass-expiry')) verdicts.push(await compareLatency(memory.keyCount, endAfterSeconds, say))
   say('')
   for (const { text, isReached } of verdicts) say(`${text}: ${isReached ? 'reached' : 'NOT REACHED'}`)
   say(`written to ${writeResults('ops', { effort, listedKeyCount, verdicts, measurements })}`)
@@ -83,4 +88,14 @@ async function compareMemory ({ keyCount, settleSeconds, rounds }: Record<'keyCo
   const ratio = median(expiring) / median(lasting)
   const text = `memory with ${keyCount} keys that expire: ${median(expiring).toFixed(0)} MiB, ${ratio.toFixed(2)} × that without expiry, owed ≤ ${MEMORY_RATIO_MAX} ×`
   return { text, isReached: ratio <= MEMORY_RATIO_MAX }
+}
+
+async function compareLatency (keyCount: number, endAfterSeconds: number, say: Say): Promise<Verdict> {
+  const { before, after, beforeMib, afterMib, removedCount } = await measureMassExpiry(keyCount, endAfterSeconds)
+  for (const [when, { perSecond, p50Ms, p99Ms, failures }, mib] of [['before', before, beforeMib], ['after', after, afterMib]] as const) {
+    say(`${when} ${keyCount} keys end: ${perSecond.toFixed(0)} sets a second, p50 ${p50Ms.toFixed(1)} ms, p99 ${p99Ms.toFixed(1)} ms, ${failures} failed, ${mib.toFixed(0)} MiB`)
+  }
+  say(`${removedCount} ended keys were removed from the disks meanwhile`)
+  const ratio = after.p99Ms / before.p99Ms
+  return { text: `p99 of sets while ${keyCount} keys end: ${ratio.toFixed(2)} × that before, owed ≤ ${P99_RATIO_MAX} ×`, isReached: ratio <= P99_RATIO_MAX && after.failures === 0 }
 }
