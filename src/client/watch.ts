@@ -113,7 +113,8 @@ export class WatchProgress {
       return { kind: 'reset' }
     }
     const changes = name === 'message' ? objectsIn(body, 'changes').map(changeIn).filter((each) => this.#isNew(each, id)) : []
-    if (id !== undefined) this.#reach(id)
+    // `ended` may repeat the position of the last mark. The changes since that mark will then come again, and must stay remembered.
+    if (id !== undefined && id !== this.#position) this.#reach(id)
     const error = errorIn(body)
     if (error !== undefined) throw error
     if (changes.length > 0) return { kind: 'changes', changes, position: id }

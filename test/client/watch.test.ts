@@ -43,6 +43,11 @@ suite('a watch of the client', ({ test }) => {
     expect.equal(await watched(replies), ['mark a1 b1 | mark | c1 a2 mark |', '- P P Q'])
   })
 
+  test('drops them too if the node ends the watch with the position of its last mark', async () => {
+    const replies = [events(named('mark', 'P'), change('a', 1), ended('stopping', 'P')), events(named('mark', 'P'), change('a', 1), change('b', 2))]
+    expect.equal(await watched(replies), ['mark a1 | mark b2 |', '- P P'])
+  })
+
   test('begins a state again that was interrupted, and drops nothing of it', async () => {
     const replies = [events(named('mark', 'P'), change('a', 1)), events(named('reset', 'start'), change('a', 1)), events(named('reset', 'start'), change('a', 1), named('current', 'Q'))]
     expect.equal(await watched(replies), ['mark a1 | reset a1 | reset a1 current |', '- P start Q'])
