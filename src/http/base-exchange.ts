@@ -193,7 +193,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
     const sizeBytes = typeof body === 'string' ? Buffer.byteLength(body) : body.length
     let large: LargeAnswer | undefined
     if (sizeBytes >= LARGE_ANSWER_BYTES_MIN && this.method !== 'HEAD' && !connection.socket.destroyed) {
-      if (!shared.answers.reserve(sizeBytes)) return this.fail(answersOverloaded)
+      if (!shared.answers.reserveOrTakeAll(sizeBytes)) return this.fail(answersOverloaded)
       large = awaitLargeAnswer(connection, sizeBytes, shared)
     }
     this.#settle(status, sizeBytes, { status, common, headers: [...more, 'Content-Length', sizeBytes], body, large })

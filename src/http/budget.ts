@@ -14,6 +14,13 @@ export class ByteBudget {
     return true
   }
 
+  /** Like `reserve`, but more than the limit is granted while nothing else is held. Otherwise no retry could ever succeed. */
+  reserveOrTakeAll (sizeBytes: number): boolean {
+    if (this.#heldBytes > 0) return this.reserve(sizeBytes)
+    this.#heldBytes = sizeBytes
+    return true
+  }
+
   release (sizeBytes: number): void {
     this.#heldBytes -= sizeBytes
   }

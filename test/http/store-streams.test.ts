@@ -151,6 +151,17 @@ suite('watches over HTTP', ({ test }) => {
     for (const events of await Promise.all(asked)) expect.equal(events.map(({ name, id }) => `${name} ${id}`), ['mark 8', 'message 9', 'ended 9'])
   }))
 
+  test('an event or a page that alone exceeds the limit for answers is sent, or its client could never get past it', () => withFixture({ answersBytesMax: MIB }, async ({ url, node }) => {
+    const value = Buffer.alloc(MIB, 'v')
+    const asked = fetch(`${url}/v1/watch`)
+    const { reader } = await node.scripted.watch(mark)
+    reader.event({ kind: 'changes', changes: [change(value)], position: '9' })
+    reader.event({ kind: 'ended', detail: { code: 'stopping' }, position: '9' })
+    expect.equal((await new EventReader(await asked).until('ended')).map(({ name }) => name), ['mark', 'message', 'ended'])
+    node.scripted.onCall = (call) => { if (call.call === 'scan') call.answer(page(undefined, value, 'a')) }
+    expect.ok((await (await fetch(`${url}/v1/kv`)).text()).length > MIB)
+  }))
+
   test('a client that closes its connection ends its watch', () => withFixture({}, async ({ url, node }) => {
     const asked = fetch(`${url}/v1/watch`)
     await node.scripted.watch(mark)

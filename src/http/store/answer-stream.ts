@@ -92,7 +92,7 @@ export class AnswerStream {
     const { shared: { answers }, request: { socket } } = this.#exchange
     const onClose = this.#exchange.shared.connections.of(socket)?.onClose
     if (onClose === undefined) return true
-    if (piece.holderCount === 0 && !answers.reserve(content.length)) return false
+    if (piece.holderCount === 0 && !answers.reserveOrTakeAll(content.length)) return false
     piece.holderCount++
     const release = (): void => { if (onClose.delete(release) && --piece.holderCount === 0) answers.release(content.length) }
     onClose.add(release)
