@@ -8,7 +8,10 @@ import { Pull } from '../../src/node/watches/pulls.js'
 import type { Wanted } from '../../src/node/watches/pulls.js'
 import { rangeOf } from '../../src/node/watches/ranges.js'
 import { distinctTargets, TargetIndex } from '../../src/node/watches/targets.js'
+import { Watches } from '../../src/node/watches/watches.js'
 import { bucketOf } from '../../src/placement/index.js'
+import type { WatchReader, WatchTarget } from '../../src/ports/index.js'
+import type { Change } from '../../protocols/kv/index.js'
 import { expect, suite } from '../harness.js'
 import { grown, mapOn } from './scaling-world.js'
 import { oneKey, prefix } from './watch-client.js'
@@ -79,6 +82,41 @@ suite('the heads of a watch', ({ test }) => {
 })
 
 suite('the live feed', ({ test }) => {
+  test('a new watch has no gap if the feed has passed its head in some buckets of a partition', async () => {
+    const map = mapOn(await grown('uneven-feed', 'a', 1), 'a')
+    const pulls = new Set<Pull>()
+    const reads: Array<(answer: HeadAnswer) => void> = []
+    const watches = new Watches({
+      pulls: { start: (wanted, done) => [...pulls.add(new Pull(wanted, done))].at(-1) as Pull, cancel: (pull) => pulls.delete(pull) },
+      store: { scan: () => {}, transact: () => {} }, readHead: (_, done) => { reads.push(done) }, watching: () => {}, soon: () => {}
+    })
+    const log = ['b', 'a', 'b'].map((name, index): Change => {
+      const key = Buffer.from(name)
+      return { database: 0, bucket: bucketOf(key), lastBucket: bucketOf(key), key, kind: 'delete', revision: toRevision(index + 1), previous: undefined }
+    })
+    const answerPulls = (upTo: number): void => {
+      watches.step(map, 0)
+      for (const pull of [...pulls].filter(({ wanted }) => wanted.after < upTo)) {
+        const { after } = pull.wanted
+        if (pulls.delete(pull)) pull.done({ kind: 'span', span: { range: rangeOf(0, 1023), after, upTo: toRevision(upTo), changes: log.slice(after, upTo) } })
+      }
+    }
+    const got: number[] = []
+    const ask = (target: WatchTarget, event: WatchReader['event']): void => {
+      watches.start({ targets: [target], withPrevious: false, latestOnly: false }, { event }, 0)
+      watches.step(map, 0)
+    }
+    watches.follow(timeline)
+    ask(oneKey('a'), () => true)
+    ask(prefix(''), (event) => event.kind !== 'changes' || got.push(...event.changes.map(({ revision }) => revision)) > 0)
+    const head = { kind: 'head', range: rangeOf(0, 1023), revision: toRevision(0) } as const
+    reads[0]?.(head)
+    answerPulls(2)
+    reads[1]?.(head)
+    for (let round = 0; round < 3; round++) answerPulls(3)
+    expect.equal(got, [1, 2, 3])
+  })
+
   test('after a merge, what the other half has left comes first, and then one pull serves both', async () => {
     const map = mapOn(await grown('live-feed', 'a', 2), 'a')
     const pulls = new Set<Pull>()

@@ -37,7 +37,7 @@ interface CatchUp {
 
 export interface CatchUpsParts {
   readonly feed: LiveFeed
-  readonly pulls: Pulls
+  readonly pulls: Pick<Pulls, 'start' | 'cancel'>
   readonly heads: Heads
   readonly owner: WatchOwner & { readonly timeline: Timeline }
   /** Calls back within a turn. */

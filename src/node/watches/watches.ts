@@ -29,7 +29,7 @@ const QUEUE_BYTES_MAX = 4 * MIB
 const QUEUES_BYTES_MAX = 64 * MIB
 
 export interface WatchesParts {
-  readonly pulls: Pulls
+  readonly pulls: Pick<Pulls, 'start' | 'cancel'>
   readonly store: Pick<StoreApi, 'scan' | 'transact'>
   /** Reads the head of a bucket's partition, and calls back within a later turn. */
   readHead (bucket: Bucket, done: (answer: HeadAnswer) => void): void
@@ -109,8 +109,7 @@ export class Watches implements LiveFeedOwner, WatchOwner {
   /** `since` is decoded again here, since a position takes far more memory than its text, and thousands of watches may wait for a head. */
   #begin (watch: Watch, head: Position, since: string | undefined): void {
     const { scope } = watch
-    const live = this.#feed.position
-    const from = since === undefined ? new Position(scope, (bucket) => Math.max(head.at(bucket), live.at(bucket))) : decodePosition(since, scope, this.timeline)
+    const from = since === undefined ? beginning(head, this.#feed.position) : decodePosition(since, scope, this.timeline)
     if (!(from instanceof Position) || (since !== undefined && head.isBehind(from))) {
       this.#beginWithState(watch, head) // the position was never reached: the cluster was restored from a backup
       return
@@ -234,4 +233,18 @@ export class Watches implements LiveFeedOwner, WatchOwner {
       if (position !== undefined) watch.queue.push(watch.stage === 'live' ? shared ??= markAt(position) : markAt(position))
     }
   }
+}
+
+/**
+ * Where a watch without `since` begins. If the feed has passed the head, beginning there saves catching up. But that would leave a gap if the feed has
+ * passed it in only some buckets of a partition: the watch would get a change, and miss a later one of the same log.
+ */
+function beginning (head: Position, live: Position): Position {
+  const { scope } = head
+  const later = new Position(scope, (bucket) => Math.max(head.at(bucket), live.at(bucket)))
+  const isUneven = scope.buckets.some((bucket, index) => {
+    const before = scope.buckets[index - 1] ?? bucket
+    return head.at(bucket) === head.at(before) && later.at(bucket) !== later.at(before)
+  })
+  return isUneven ? head : later
 }
