@@ -34,6 +34,13 @@ suite('the positions of watches', ({ test }) => {
     }), { seed: 1, numRuns: 100 })
   })
 
+  test('a position begins with a letter, so that no command line takes it for a flag', () => {
+    for (let last = 0; last < 128; last++) {
+      const clusterId = toClusterId(`00112${last.toString(16).padStart(2, '0')}`.padEnd(32, '0'))
+      expect.ok(/^[A-Za-z]/.test(encodePosition(new Position(EVERY_BUCKET, () => 1), EVERY_BUCKET, { ...timeline, clusterId })), clusterId)
+    }
+  })
+
   test('the longest position is accepted, but not after a recovery', () => {
     const text = encodePosition(new Position(EVERY_BUCKET, (bucket) => Number.MAX_SAFE_INTEGER - bucket), EVERY_BUCKET, timeline)
     expect.instance(decodePosition(text, EVERY_BUCKET, timeline), Position)

@@ -105,6 +105,7 @@ const checkOf = (bytes: Uint8Array): number => crc32(bytes) & 0xffff
 /**
  * A position as text: base64url of varints. After the timeline and `gapsHash` come, for each range of buckets with one revision, its distance from
  * the range before, its size less one, and the revision. A range continues across the gaps of the scope. A checksum detects a typo or a cut.
+ * The count of recoveries comes first because it is small, so that the text begins with a letter, and not with a `-` as flags do.
  */
 export const encodePosition = (position: Position, scope: Scope, timeline: Timeline): string => toText(written(position, scope, timeline, Infinity))
 
@@ -117,7 +118,7 @@ export function encodeShortPosition (position: Position, scope: Scope, timeline:
 
 /** Stops as soon as it has written more than `bytesMax`. */
 function written (position: Position, scope: Scope, { clusterId, recoveryCount }: Timeline, bytesMax: number): Writer {
-  const writer = new Writer(64).varint(clusterTag(clusterId)).varint(recoveryCount).varint(scope.gapsHash)
+  const writer = new Writer(64).varint(recoveryCount).varint(clusterTag(clusterId)).varint(scope.gapsHash)
   const { buckets } = scope
   for (let index = 0, next = 0; index < buckets.length && writer.length <= bytesMax;) {
     const first = buckets[index] as Bucket
@@ -145,7 +146,7 @@ export function decodePosition (text: string, scope: Scope, timeline: Timeline):
   }
   try {
     const reader = checkedReader(text)
-    const [cluster, recoveryCount, gapsHash] = [reader.varint(), reader.varint(), reader.varint()]
+    const [recoveryCount, cluster, gapsHash] = [reader.varint(), reader.varint(), reader.varint()]
     if (cluster !== clusterTag(timeline.clusterId)) return refuse('is a position of another cluster')
     const position = readRanges(reader, scope)
     const isComplete = scope.buckets.every((bucket) => position.at(bucket) !== UNKNOWN)
