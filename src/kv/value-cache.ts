@@ -14,7 +14,7 @@ export interface CachedValue {
 }
 
 /** Entries that were added at about the same time. Their values share buffers, and all are dropped together, which avoids fragmentation. */
-class CacheGeneration {
+class CacheHalf {
   readonly entries = new Map<string, CachedValue>()
   sizeBytes = 0
   #slab = Buffer.alloc(0)
@@ -39,17 +39,17 @@ class CacheGeneration {
 
 /**
  * Caches the most recently used values, within a memory limit, because a LevelDB read takes 5 to 10 µs and every write needs the previous value.
- * Instead of a strict LRU order, there are two generations of entries. A hit in the old generation copies the entry to the young one. When the young
- * generation exceeds half of the limit, it replaces the old one, which is dropped.
+ * Instead of a strict LRU order, the entries are in two halves. A hit in the old half copies the entry to the young one. When the young one exceeds
+ * half of the limit, it replaces the old one, which is dropped.
  */
 export class ValueCache {
-  readonly #generationBytesMax: number
-  #young = new CacheGeneration()
-  #old = new CacheGeneration()
+  readonly #halfBytesMax: number
+  #young = new CacheHalf()
+  #old = new CacheHalf()
 
   /** @param sizeBytesMax the memory limit; 0 disables the cache */
   constructor (sizeBytesMax: number) {
-    this.#generationBytesMax = sizeBytesMax / 2
+    this.#halfBytesMax = sizeBytesMax / 2
   }
 
   get sizeBytes (): number {
@@ -72,15 +72,15 @@ export class ValueCache {
       this.#old.entries.delete(text)
       return
     }
-    if (this.#generationBytesMax === 0) return
+    if (this.#halfBytesMax === 0) return
     this.#young.put(text, value)
-    if (this.#young.sizeBytes <= this.#generationBytesMax) return
+    if (this.#young.sizeBytes <= this.#halfBytesMax) return
     this.#old = this.#young
-    this.#young = new CacheGeneration()
+    this.#young = new CacheHalf()
   }
 
   clear (): void {
-    this.#young = new CacheGeneration()
-    this.#old = new CacheGeneration()
+    this.#young = new CacheHalf()
+    this.#old = new CacheHalf()
   }
 }
