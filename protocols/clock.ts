@@ -15,10 +15,10 @@ export interface ClockReading {
 }
 
 export function writeClockReading (writer: Writer, field: number, { askedMs, clockMs, estimateMs }: ClockReading): void {
-  const mark = writer.begin(field)
+  const begun = writer.begin(field)
   writer.uint(1, askedMs).uint(2, clockMs)
   if (estimateMs !== undefined) writer.uint(3, estimateMs)
-  writer.end(mark)
+  writer.end(begun)
 }
 
 /** @throws {DecodeError} */

@@ -31,7 +31,7 @@ export const PLACEMENT_SIZE_GUESS = 96
 export function writePlacementReport (writer: Writer, { placements, diskHangsMs = 0 }: PlacementReport): void {
   assert(placements.length <= PLACEMENTS_PER_REPORT_MAX, 'a report with more placements than a receiver accepts')
   for (const { partition, term, index, voters, learners, slice, mapEpoch, full = [], silent = [], unavailable = [], unusable = [], incomplete = [] } of placements) {
-    const mark = writer.begin(1)
+    const begun = writer.begin(1)
     writer.uint(1, partition).uint(2, term).uint(3, index)
     writeMembers(writer, 4, voters)
     if (learners.length > 0) writeMembers(writer, 5, learners)
@@ -42,13 +42,13 @@ export function writePlacementReport (writer: Writer, { placements, diskHangsMs 
     if (unavailable.length > 0) writeMembers(writer, 10, unavailable)
     if (unusable.length > 0) writeMembers(writer, 11, unusable)
     if (incomplete.length > 0) writeMembers(writer, 12, incomplete)
-    writer.end(mark)
+    writer.end(begun)
   }
   if (diskHangsMs > 0) writer.uint(2, diskHangsMs)
 }
 
 function writeSliceReport (writer: Writer, field: number, { range, keyCount, sizeBytes, seal }: SliceReport): void {
-  const mark = writer.begin(field)
+  const begun = writer.begin(field)
   writer.uint(1, range.first).uint(2, range.last).uint(3, keyCount).uint(4, sizeBytes)
   if (seal !== undefined) {
     assert(seal.epoch > 0, 'a sealed partition without the epoch of its merge')
@@ -56,7 +56,7 @@ function writeSliceReport (writer: Writer, field: number, { range, keyCount, siz
     writeSealPosition(writer, 6, seal.at)
     if (seal.unconfirmed.length > 0) writeMembers(writer, 7, seal.unconfirmed)
   }
-  writer.end(mark)
+  writer.end(begun)
 }
 
 const SLICE_REQUIRED = fieldSet(1, 2, 3, 4)
@@ -159,9 +159,9 @@ function readPlacement (reader: Reader): GroupPlacement {
 
 export function writeChangeRequest (writer: Writer, { id, command }: ChangeRequest): void {
   writer.uint(1, id)
-  const mark = writer.begin(2)
+  const begun = writer.begin(2)
   writeMapCommand(writer, command)
-  writer.end(mark)
+  writer.end(begun)
 }
 
 export function readChangeRequest (reader: Reader): ChangeRequest {
@@ -190,9 +190,9 @@ const numberByOutcome = { 'done': 1, 'not-coordinator': 2, 'refused': 3 } as con
 export function writeChangeReply (writer: Writer, { id, outcome }: ChangeReply): void {
   writer.uint(1, id).uint(2, numberByOutcome[outcome.kind])
   if (outcome.kind !== 'refused') return
-  const mark = writer.begin(3)
+  const begun = writer.begin(3)
   writeRefuse(writer, { code: outcome.code, reason: outcome.reason, clusterId: undefined })
-  writer.end(mark)
+  writer.end(begun)
 }
 
 /** Returns undefined for an outcome or a refusal code that only a newer version knows. */
@@ -235,9 +235,9 @@ export function readPlanRequest (reader: Reader): ClusterMessage {
 
 export function writePlanReply (writer: Writer, { id, plan, underReplicatedCount, tolerance }: PlanReply): void {
   writer.uint(1, id)
-  const mark = writer.begin(2)
+  const begun = writer.begin(2)
   writePlanView(writer, plan)
-  writer.end(mark)
+  writer.end(begun)
   if (underReplicatedCount !== undefined) writer.uint(3, underReplicatedCount)
   if (tolerance !== undefined) writer.uint(4, tolerance)
 }

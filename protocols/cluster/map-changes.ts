@@ -39,9 +39,9 @@ export function writeMapChanges (writer: Writer, { after, commands }: MapChanges
   assert(commands.length <= MAP_CHANGE_COUNT_MAX, 'more changes of the map than a receiver accepts')
   writer.uint(1, after)
   for (const command of commands) {
-    const mark = writer.begin(2)
+    const begun = writer.begin(2)
     writeMapCommand(writer, command)
-    writer.end(mark)
+    writer.end(begun)
   }
 }
 

@@ -20,7 +20,7 @@ const fieldByCommand = {
 export function writeMapCommand (writer: Writer, command: MapCommand): void {
   const problem = mapCommandProblem(command)
   assert(problem === undefined, problem ?? '')
-  const mark = writer.begin(fieldByCommand[command.kind])
+  const begun = writer.begin(fieldByCommand[command.kind])
   switch (command.kind) {
     case 'bind':
     case 'admit':
@@ -64,7 +64,7 @@ export function writeMapCommand (writer: Writer, command: MapCommand): void {
     case 'raise': writer.uint(1, command.level).uint(2, command.epoch); break
     case 'recover': writeRecover(writer, command)
   }
-  writer.end(mark)
+  writer.end(begun)
 }
 
 /** Returns the payload of a `map` log entry with only a command. `encodeMapEntry` can also include requests to change settings. */
@@ -126,11 +126,11 @@ const readMembership = (kind: 'lose' | 'stay' | 'remove') => (reader: Reader): M
 }
 
 export function writePlacement (writer: Writer, field: number, { replicaCount, names, groups }: ConfiguredPlacement): void {
-  const mark = writer.begin(field)
+  const begun = writer.begin(field)
   writer.uint(1, replicaCount)
   for (const name of names) writer.string(2, name)
   for (const group of groups) writeGroup(writer, 3, group)
-  writer.end(mark)
+  writer.end(begun)
 }
 
 export function readPlacement (reader: Reader): ConfiguredPlacement {

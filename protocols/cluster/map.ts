@@ -28,16 +28,16 @@ export function writeMap (writer: Writer, map: ClusterMap): void {
   assert(problem === undefined, problem ?? '')
   writer.string(1, map.clusterId).string(2, map.clusterName).uint(3, map.epoch)
   for (const member of map.members) {
-    const mark = writer.begin(4)
+    const begun = writer.begin(4)
     writer.uint(1, member.id).string(2, member.name)
     if (member.peer !== undefined) writer.string(3, member.peer)
     if (member.leaving) writer.bool(4, true)
     if (member.leavingProcess !== undefined) writer.uint(5, member.leavingProcess)
-    writer.end(mark)
+    writer.end(begun)
   }
   writeMembers(writer, 5, map.systemVoters)
   for (const [place, partition] of map.partitions.entries()) {
-    const mark = writer.begin(6)
+    const begun = writer.begin(6)
     writeMembers(writer, 1, partition.replicas)
     writeMembers(writer, 2, partition.initialVoters)
     if (partition.id !== place) writer.uint(3, partition.id)
@@ -45,7 +45,7 @@ export function writeMap (writer: Writer, map: ClusterMap): void {
     if (bucketCount * map.partitions.length !== BUCKET_COUNT) writer.uint(4, bucketCount)
     if (partition.merge !== undefined) writeMerge(writer, 5, partition.merge)
     if (partition.recovery !== undefined) writeRecovery(writer, 6, partition.recovery)
-    writer.end(mark)
+    writer.end(begun)
   }
   writer.uint(7, map.replicaCount)
   writeMembers(writer, 8, map.systemInitialVoters)
@@ -53,26 +53,26 @@ export function writeMap (writer: Writer, map: ClusterMap): void {
   if (map.partitionIdMax !== map.partitions.length - 1) writer.uint(10, map.partitionIdMax)
   if (map.foundingPartitionCount !== map.partitions.length) writer.uint(11, map.foundingPartitionCount)
   if (map.plan !== undefined) {
-    const mark = writer.begin(12)
+    const begun = writer.begin(12)
     writeScalePlan(writer, map.plan)
-    writer.end(mark)
+    writer.end(begun)
   }
   writeSettingRequests(writer, 13, map.requests ?? [])
   if (map.level !== undefined) writer.uint(14, map.level)
 }
 
 function writeMerge (writer: Writer, field: number, { epoch, sealedAt }: PartitionMerge): void {
-  const mark = writer.begin(field)
+  const begun = writer.begin(field)
   writer.uint(1, epoch)
   if (sealedAt !== undefined) writeSealPosition(writer, 2, sealedAt)
-  writer.end(mark)
+  writer.end(begun)
 }
 
 export function writeSealPosition (writer: Writer, field: number, { index, term }: SealPosition): void {
   assert(index > 0 && term > 0, 'a seal position must have an index and a term of at least 1')
-  const mark = writer.begin(field)
+  const begun = writer.begin(field)
   writer.uint(1, index).uint(2, term)
-  writer.end(mark)
+  writer.end(begun)
 }
 
 export function readSealPosition (reader: Reader): SealPosition {

@@ -5,9 +5,9 @@ import { PARTITION_REPLICA_COUNT_MAX } from './limits.js'
 
 /** Writes a packed list of members. */
 export function writeMembers (writer: Writer, field: number, members: readonly MemberId[]): void {
-  const mark = writer.begin(field)
+  const begun = writer.begin(field)
   for (const member of members) writer.varint(member)
-  writer.end(mark)
+  writer.end(begun)
 }
 
 /** @throws {DecodeError} if there are more than `countMax` */
@@ -22,10 +22,10 @@ export function readMembers (reader: Reader, countMax: number): MemberId[] {
 
 /** Writes the nodes of one replica group. Each group gets its own message, because a reader could not separate packed lists in the same field. */
 export function writeGroup (writer: Writer, field: number, group: readonly number[]): void {
-  const mark = writer.begin(field)
+  const begun = writer.begin(field)
   const list = writer.begin(1)
   for (const node of group) writer.varint(node)
-  writer.end(list).end(mark)
+  writer.end(list).end(begun)
 }
 
 /** Reads the nodes of one replica group, as member ids or as indexes into a list of node names. @throws {DecodeError} */

@@ -28,10 +28,10 @@ export const isReasonOfOperator = (reason: string): boolean => REASONS_OF_OPERAT
 
 export function writeShape (writer: Writer, field: number, { partitionCount, replicaCount, groups }: ClusterShape): void {
   assert(groups.length <= MAP_GROUP_COUNT_MAX, 'more groups than a receiver accepts')
-  const mark = writer.begin(field)
+  const begun = writer.begin(field)
   writer.uint(1, partitionCount).uint(2, replicaCount)
   for (const group of groups) writeGroup(writer, 3, group)
-  writer.end(mark)
+  writer.end(begun)
 }
 
 const SHAPE_REQUIRED = fieldSet(1, 2)
@@ -113,18 +113,18 @@ export function writePlanView (writer: Writer, view: PlanView): void {
   writeTruncatedString(writer, 9, view.waitingFor, REASON_SIZE_BYTES_MAX)
   writeTruncatedString(writer, 10, view.reason, REASON_SIZE_BYTES_MAX)
   for (const { kind, state, deadlineMs, retries } of view.stages) {
-    const mark = writer.begin(11)
+    const begun = writer.begin(11)
     writer.uint(1, numberByKind[kind]).uint(2, numberByStage[state]).uint(3, retries)
     if (deadlineMs !== undefined) writer.uint(4, deadlineMs)
-    writer.end(mark)
+    writer.end(begun)
   }
   for (const { kind, partition, from, to, bytes } of view.left) {
     assert(from.length > 0 && to.length > 0, 'a plan step without source or target replicas')
-    const mark = writer.begin(12)
+    const begun = writer.begin(12)
     writer.uint(1, numberByKind[kind]).uint(2, partition).uint(3, bytes)
     writeMembers(writer, 4, from)
     writeMembers(writer, 5, to)
-    writer.end(mark)
+    writer.end(begun)
   }
 }
 

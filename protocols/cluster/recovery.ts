@@ -16,11 +16,11 @@ type RecoveredGroup = Recover['groups'][number]
 
 export function writeRecovery (writer: Writer, field: number, { member, term, isEmpty, lastBucket }: GroupRecovery): void {
   assert(term > 0, 'a recovered group must have a term of at least 1')
-  const mark = writer.begin(field)
+  const begun = writer.begin(field)
   writer.uint(1, member).uint(2, term)
   if (isEmpty) writer.bool(3, true)
   if (lastBucket !== undefined) writer.uint(4, lastBucket)
-  writer.end(mark)
+  writer.end(begun)
 }
 
 /** @throws {DecodeError} */
@@ -50,10 +50,10 @@ export function writeRecover (writer: Writer, { lost, groups }: Recover): void {
   assert(lost.length > 0, 'a recovery names the lost members')
   writeMembers(writer, 1, lost)
   for (const { partition, recovery } of groups) {
-    const mark = writer.begin(2)
+    const begun = writer.begin(2)
     writer.uint(1, partition)
     writeRecovery(writer, 2, recovery)
-    writer.end(mark)
+    writer.end(begun)
   }
 }
 
@@ -135,7 +135,7 @@ export function readCopiesReply (reader: Reader): CopiesReply {
 }
 
 function writeCopy (writer: Writer, field: number, { partition, term, lastTerm, lastIndex, hasState, isMaster, isBarred, voters, range, mapEpoch }: GroupCopy): void {
-  const mark = writer.begin(field)
+  const begun = writer.begin(field)
   writer.uint(1, partition).uint(2, term).uint(3, lastTerm).uint(4, lastIndex)
   if (hasState) writer.bool(5, true)
   if (voters.length > 0) writeMembers(writer, 6, voters)
@@ -143,7 +143,7 @@ function writeCopy (writer: Writer, field: number, { partition, term, lastTerm, 
   if (isMaster) writer.bool(9, true)
   if (isBarred) writer.bool(10, true)
   if (mapEpoch !== undefined) writer.uint(11, mapEpoch)
-  writer.end(mark)
+  writer.end(begun)
 }
 
 const COPY_REQUIRED = fieldSet(1, 2, 3, 4)

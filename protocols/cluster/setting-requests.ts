@@ -19,12 +19,12 @@ export function writeSettingRequests (writer: Writer, field: number, requests: r
   assert(requests.length <= SETTING_REQUEST_COUNT_MAX, 'more requests for settings than a receiver accepts')
   for (const { setting, value, source, node, state, epoch, leaving, missing } of requests) {
     assert(Math.max(leaving.length, missing.length) <= SETTING_NAME_COUNT_MAX, 'more names in a request than a receiver accepts')
-    const mark = writer.begin(field)
+    const begun = writer.begin(field)
     writer.uint(1, numberBySetting[setting]).string(2, value).uint(3, numberBySource[source]).uint(4, numberByState[state]).uint(5, epoch)
     if (node !== undefined) writer.string(6, node)
     for (const name of leaving) writer.string(7, name)
     for (const name of missing) writer.string(8, name)
-    writer.end(mark)
+    writer.end(begun)
   }
 }
 
@@ -67,10 +67,10 @@ export function readSettingRequest (reader: Reader, into: SettingRequest[]): voi
 export function writeSettingEdits (writer: Writer, field: number, edits: readonly SettingEdit[]): void {
   for (const { setting, before } of edits) {
     assert(before.length <= SETTING_NAME_COUNT_MAX, 'more earlier values in an edit than a receiver accepts')
-    const mark = writer.begin(field)
+    const begun = writer.begin(field)
     writer.uint(1, numberBySetting[setting])
     for (const value of before) writer.string(2, value)
-    writer.end(mark)
+    writer.end(begun)
   }
 }
 

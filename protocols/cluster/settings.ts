@@ -40,11 +40,11 @@ export function decodeMapEntry (payload: Uint8Array): MapEntry {
 export function writeSettingsRequest (writer: Writer, { id, file }: SettingsRequest): void {
   writer.uint(1, id)
   if (file === undefined) return
-  const mark = writer.begin(2)
+  const begun = writer.begin(2)
   writer.uint(1, file.partitionCount)
   writePlacement(writer, 2, file.placement)
   writeSettingEdits(writer, 3, file.edits)
-  writer.end(mark)
+  writer.end(begun)
 }
 
 export function readSettingsRequest (reader: Reader): SettingsRequest {

@@ -28,12 +28,12 @@ export function writeSurveyReply (writer: Writer, { id, condition, mastered, rep
   writeTruncatedString(writer, 2, condition.version, VERSION_SIZE_BYTES_MAX)
   writer.bool(3, condition.isReady).uint(4, condition.localHealth).uint(5, numberByRoom[condition.room]).uint(6, condition.freeBytes)
   for (const { partition, term, commitIndex, appliedIndex, revision, keyCount } of mastered) {
-    const mark = writer.begin(7)
-    writer.uint(1, partition).uint(2, term).uint(3, commitIndex).uint(4, appliedIndex).uint(5, revision).uint(6, keyCount).end(mark)
+    const begun = writer.begin(7)
+    writer.uint(1, partition).uint(2, term).uint(3, commitIndex).uint(4, appliedIndex).uint(5, revision).uint(6, keyCount).end(begun)
   }
   for (const { partition, term, master } of reported) {
-    const mark = writer.begin(8)
-    writer.uint(1, partition).uint(2, term).uint(3, master).end(mark)
+    const begun = writer.begin(8)
+    writer.uint(1, partition).uint(2, term).uint(3, master).end(begun)
   }
   if (condition.unreached.length > 0) writeMembers(writer, 9, condition.unreached)
 }

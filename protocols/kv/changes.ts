@@ -49,14 +49,14 @@ export function writeChangeSpan (writer: Writer, { range, after, upTo, changes }
   writer.uint(1, range.first).uint(2, range.last).uint(3, after).uint(4, upTo)
   for (const change of changes) {
     const { value, expiresAtMs, previous } = change
-    const mark = writer.begin(5, changeBytes(change) - CHANGE_OVERHEAD_BYTES)
+    const begun = writer.begin(5, changeBytes(change) - CHANGE_OVERHEAD_BYTES)
     writer.uint(1, change.bucket).uint(2, change.database).bytes(3, change.key).uint(4, numberByKind[change.kind]).uint(5, change.revision)
     if (value !== undefined) writer.bytes(6, value)
     if (expiresAtMs !== undefined) writer.uint(7, expiresAtMs)
     if (previous === 'omitted') writer.bool(9, true)
     else if (previous !== undefined) writer.bytes(8, previous)
     if (change.lastBucket !== change.bucket) writer.uint(10, change.lastBucket)
-    writer.end(mark)
+    writer.end(begun)
   }
 }
 

@@ -85,7 +85,7 @@ export function commandSizeGuess ({ write }: Command): number {
 export function writeCommand (writer: Writer, field: number, command: Command): void {
   const { write } = command
   const size = commandSizeGuess(command)
-  const mark = writer.begin(field, size)
+  const begun = writer.begin(field, size)
   writer.uint(1, command.sequence).uint(2, numberByOp[write.op])
   switch (write.op) {
     case 'set':
@@ -105,7 +105,7 @@ export function writeCommand (writer: Writer, field: number, command: Command): 
       break
     case 'time': writer.uint(6, write.bucket)
   }
-  writer.end(mark)
+  writer.end(begun)
 }
 
 const COMMAND_REQUIRED = fieldSet(1, 2)
@@ -176,10 +176,10 @@ export function encodeCommandEntry ({ origins, timeMs, aheadMs, removals = [] }:
   assert(count <= ENTRY_COMMAND_COUNT_MAX, 'a log entry must not have more commands than the decoder accepts')
   const writer = new Writer(size + 20)
   for (const origin of origins) {
-    const mark = writer.begin(1, origins.length === 1 ? size : originSizeGuess(origin))
+    const begun = writer.begin(1, origins.length === 1 ? size : originSizeGuess(origin))
     writer.string(1, origin.peer).uint(2, origin.generation).uint(3, origin.floor)
     for (const command of origin.commands) writeCommand(writer, 4, command)
-    writer.end(mark)
+    writer.end(begun)
   }
   if (timeMs !== undefined) writer.uint(2, timeMs)
   if (aheadMs !== undefined) writer.uint(3, aheadMs)

@@ -29,9 +29,9 @@ export function writeResponse (writer: Writer, response: KvResponseMessage): voi
       if (result.kind === 'set') writer.uint(2, result.revision)
       else if (result.kind === 'delete') writer.uint(2, result.revision).bool(3, result.deleted)
       else if (result.kind !== 'expired') {
-        const mark = writer.begin(2, resultSizeGuess(result))
+        const begun = writer.begin(2, resultSizeGuess(result))
         writeStoreResult(writer, result)
-        writer.end(mark)
+        writer.end(begun)
         writeTrace(writer, 3, response.trace)
       }
       return

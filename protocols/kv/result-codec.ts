@@ -43,7 +43,7 @@ export function writeStoreResult (writer: Writer, result: StoreResult): void {
 }
 
 function writeOperationResult (writer: Writer, result: OperationResult): void {
-  const mark = writer.begin(5, result.kind === 'value' ? result.value.length : 0)
+  const begun = writer.begin(5, result.kind === 'value' ? result.value.length : 0)
   writer.uint(1, numberByOperation[result.kind])
   switch (result.kind) {
     case 'value': writer.uint(2, result.revision); break
@@ -57,7 +57,7 @@ function writeOperationResult (writer: Writer, result: OperationResult): void {
   if ('expiresAtMs' in result) writer.uint(4, result.expiresAtMs)
   if (result.kind === 'value') writeValue(writer, 5, result.value)
   if (result.kind === 'add') writeInteger(writer, 6, result.sum)
-  writer.end(mark)
+  writer.end(begun)
 }
 
 /** Equal results give equal bytes. */

@@ -138,12 +138,12 @@ export function writeScanResult (writer: Writer, { keys, last, after }: ScanResu
   writer.uint(1, last)
   if (after !== undefined) writeKey(writer, 2, after)
   for (const found of keys) {
-    const mark = writer.begin(3, foundBytes(found) + 8)
+    const begun = writer.begin(3, foundBytes(found) + 8)
     writeKey(writer, 1, found.key)
     writer.uint(2, found.revision)
     if (found.value !== undefined) writeValue(writer, 3, found.value)
     if (found.expiresAtMs !== undefined) writer.uint(4, found.expiresAtMs)
-    writer.end(mark)
+    writer.end(begun)
   }
 }
 

@@ -31,7 +31,7 @@ export function encodeSliceCommand (command: SliceCommand): Buffer {
   const problem = sliceCommandProblem(command)
   assert(problem === undefined, problem ?? '')
   const writer = new Writer(64)
-  const mark = writer.begin(fieldByKind[command.kind])
+  const begun = writer.begin(fieldByKind[command.kind])
   writer.uint(1, command.mapEpoch)
   switch (command.kind) {
     case 'split': writer.uint(2, command.at).uint(3, command.right).uint(4, command.master); break
@@ -39,7 +39,7 @@ export function encodeSliceCommand (command: SliceCommand): Buffer {
     case 'unseal': writer.uint(2, command.seal); break
     case 'absorb': writer.uint(2, command.right).uint(3, command.seal).uint(4, command.last).uint(5, command.index).uint(6, command.term)
   }
-  return writer.end(mark).finish()
+  return writer.end(begun).finish()
 }
 
 /** @throws {DecodeError} if the payload is malformed or its kind is unknown (a replica must understand its whole log) */

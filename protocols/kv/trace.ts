@@ -15,8 +15,8 @@ export interface ReplicaTrace {
 
 export function writeTrace (writer: Writer, field: number, trace: ReplicaTrace | undefined): void {
   if (trace === undefined) return
-  const mark = writer.begin(field)
-  writer.uint(1, trace.micros).uint(2, trace.term).uint(3, trace.master ?? 0).uint(4, trace.acknowledgements).uint(5, trace.voters).end(mark)
+  const begun = writer.begin(field)
+  writer.uint(1, trace.micros).uint(2, trace.term).uint(3, trace.master ?? 0).uint(4, trace.acknowledgements).uint(5, trace.voters).end(begun)
 }
 
 /** @throws {DecodeError} */

@@ -37,7 +37,7 @@ export function encodeTransaction (transaction: Transaction): Buffer {
 }
 
 function writeCheck (writer: Writer, check: Check): void {
-  const mark = writer.begin(2, check.key.length + (check.kind === 'value' ? check.value.length : 0))
+  const begun = writer.begin(2, check.key.length + (check.kind === 'value' ? check.value.length : 0))
   writer.uint(1, numberByCheck[check.kind])
   writeKey(writer, 2, check.key)
   if (check.kind === 'value') writeValue(writer, 3, check.value)
@@ -46,11 +46,11 @@ function writeCheck (writer: Writer, check: Check): void {
     if (check.expiresAtMs === 'never') writer.bool(6, true)
     else if (check.expiresAtMs !== undefined) writer.uint(5, check.expiresAtMs)
   }
-  writer.end(mark)
+  writer.end(begun)
 }
 
 function writeOperation (writer: Writer, operation: Operation): void {
-  const mark = writer.begin(3, operation.key.length + (operation.op === 'set' ? operation.value.length : 0))
+  const begun = writer.begin(3, operation.key.length + (operation.op === 'set' ? operation.value.length : 0))
   writer.uint(1, numberByOperation[operation.op])
   writeKey(writer, 2, operation.key)
   if (operation.op === 'set') writeValue(writer, 3, operation.value)
@@ -58,7 +58,7 @@ function writeOperation (writer: Writer, operation: Operation): void {
   const expiry = 'expiry' in operation ? operation.expiry : undefined
   if (expiry === 'keep') writer.bool(7, true)
   else if (expiry !== undefined) writer.uint(expiry.kind === 'after' ? 5 : 6, expiry.ms)
-  writer.end(mark)
+  writer.end(begun)
 }
 
 /**

@@ -54,9 +54,9 @@ export function writeWatchMessage (writer: Writer, message: WatchMessage): void 
       writer.uint(6, message.range.first).uint(7, message.range.last)
       return
     case 'pulled': {
-      const mark = writer.uint(1, message.id).begin(2, spanBytes(message.span))
+      const begun = writer.uint(1, message.id).begin(2, spanBytes(message.span))
       writeChangeSpan(writer, message.span)
-      writer.end(mark)
+      writer.end(begun)
       return
     }
     case 'pull-refused': writer.uint(1, message.id).uint(2, numberByRefusal[message.reason]); return

@@ -27,7 +27,7 @@ export function recordsSizeGuess (records: readonly MemberRecord[]): number {
 }
 
 export function writeRecord (writer: Writer, field: number, record: MemberRecord): void {
-  const mark = writer.begin(field, recordSizeGuess(record))
+  const begun = writer.begin(field, recordSizeGuess(record))
   writer.string(1, record.peer).string(2, record.name).uint(3, record.generation).uint(4, record.incarnation)
   writer.uint(5, numberByHealth[record.health])
   writeMultiaddrs(writer, 6, record.multiaddrs)
@@ -35,7 +35,7 @@ export function writeRecord (writer: Writer, field: number, record: MemberRecord
   assert(record.signature.length === SIGNATURE_SIZE_BYTES, 'a member record must have a signature of the right size to be encoded')
   writer.bytes(8, record.signature)
   if (record.health === 'suspect' && record.accuser !== undefined) writer.string(9, record.accuser)
-  writer.end(mark)
+  writer.end(begun)
 }
 
 const RECORD_REQUIRED = fieldSet(1, 2, 3, 4, 5, 7, 8)
@@ -87,9 +87,9 @@ function readSignature (reader: Reader): Uint8Array {
 }
 
 export function writeVersion (writer: Writer, field: number, version: MemberVersion): void {
-  const mark = writer.begin(field, VERSION_SIZE_GUESS)
+  const begun = writer.begin(field, VERSION_SIZE_GUESS)
   writer.string(1, version.peer).uint(2, version.generation).uint(3, version.incarnation).uint(4, numberByHealth[version.health])
-  writer.end(mark)
+  writer.end(begun)
 }
 
 /** The estimated encoded size of a `MemberVersion` in bytes. */

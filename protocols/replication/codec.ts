@@ -146,9 +146,9 @@ function writeNodeHeartbeat (writer: Writer, { session, peerSession, round, echo
   assert(woken.length <= NODE_HEARTBEAT_WOKEN_COUNT_MAX, 'a node heartbeat that names more groups than there are')
   writer.uint(1, session).uint(2, peerSession).uint(3, round).uint(4, echo)
   for (const { partition, term } of woken) {
-    const mark = writer.begin(5)
+    const begun = writer.begin(5)
     writer.uint(1, partition).uint(2, term)
-    writer.end(mark)
+    writer.end(begun)
   }
 }
 

@@ -33,9 +33,9 @@ export function writeConfiguration (writer: Writer, configuration: Configuration
 }
 
 function writeMembers (writer: Writer, field: number, members: readonly MemberId[]): void {
-  const mark = writer.begin(field)
+  const begun = writer.begin(field)
   for (const member of [...members].sort((a, b) => a - b)) writer.varint(member)
-  writer.end(mark)
+  writer.end(begun)
 }
 
 /** @throws {DecodeError} */

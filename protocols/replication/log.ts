@@ -26,11 +26,11 @@ export function writeEntries (writer: Writer, field: number, entries: readonly L
     assert(entry.index === index, 'log entries must be consecutive')
     assert(entry.term >= term && entry.term > 0, 'terms never fall along a log')
     assert(payload.length <= LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX, 'a log entry with a larger payload than a receiver accepts')
-    const mark = writer.begin(field, payload.length + 6)
+    const begun = writer.begin(field, payload.length + 6)
     if (entry.term !== term) writer.uint(1, entry.term)
     writer.uint(2, numberByKind[entry.kind])
     if (payload.length > 0) writer.bytes(3, payload)
-    writer.end(mark)
+    writer.end(begun)
     term = entry.term
   }
 }

@@ -25,13 +25,13 @@ function sizeGuess (frame: SnapshotFrame): number {
 export function encodeSnapshotFrame (frame: SnapshotFrame): Buffer {
   const size = sizeGuess(frame)
   const writer = new Writer(size + 8)
-  const mark = writer.begin(fieldByKind[frame.kind], size)
+  const begun = writer.begin(fieldByKind[frame.kind], size)
   switch (frame.kind) {
     case 'header': writeHeader(writer, frame.header); break
     case 'records': writeRecords(writer, frame.records); break
     case 'end': writer.uint(1, frame.recordCount); break
   }
-  writer.end(mark)
+  writer.end(begun)
   assert(writer.length <= SNAPSHOT_FRAME_SIZE_BYTES_MAX, 'a snapshot chunk with more bytes than a frame may hold')
   return writer.finish()
 }
@@ -44,9 +44,9 @@ function writeHeader (writer: Writer, header: SnapshotHeader): void {
   const { slice } = header
   assert(hasExpectedSlice(header), 'a snapshot must have a bucket range, unless it is of the system partition, which must have none')
   if (slice === undefined) return
-  const mark = writer.begin(11)
+  const begun = writer.begin(11)
   writer.uint(1, slice.range.first).uint(2, slice.range.last).uint(3, slice.sizeBytes).uint(4, slice.sealed ?? 0).uint(5, slice.mapEpoch ?? 0)
-  writer.end(mark)
+  writer.end(begun)
   if (slice.catalog !== undefined) writeCatalog(writer, 12, slice.catalog)
 }
 
@@ -64,9 +64,9 @@ function writeRecords (writer: Writer, records: readonly SnapshotRecord[]): void
   for (const { key, value } of records) {
     assert(key.length >= 1 && key.length <= SNAPSHOT_KEY_SIZE_BYTES_MAX, 'a storage key must have 1 byte to 2 KiB')
     assert(value.length <= SNAPSHOT_VALUE_SIZE_BYTES_MAX, 'a storage record larger than a receiver accepts')
-    const mark = writer.begin(1, key.length + value.length + 4)
+    const begun = writer.begin(1, key.length + value.length + 4)
     writer.bytes(1, key).bytes(2, value)
-    writer.end(mark)
+    writer.end(begun)
   }
 }
 

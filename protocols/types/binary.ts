@@ -120,13 +120,13 @@ export class Writer {
 
   /** A length-delimited sub-message, written by `write`. */
   message (field: number, write: (writer: Writer) => void): this {
-    const mark = this.begin(field)
+    const begun = this.begin(field)
     write(this)
-    return this.end(mark)
+    return this.end(begun)
   }
 
   /**
-   * Begins a length-delimited sub-message without a closure: write its fields, then pass the returned mark to `end`. A message that begins inside
+   * Begins a length-delimited sub-message without a closure: write its fields, then pass the returned number to `end`. A message that begins inside
    * another message must end before the outer message.
    * @param sizeGuess the expected size of the message in bytes. It decides how many bytes are reserved for the message's length prefix, a varint.
    * If the actual size needs a longer or shorter prefix, `end` has to move the message
@@ -135,15 +135,15 @@ export class Writer {
     this.#tag(field, WIRE_BYTES)
     const lengthSize = varintSizeBytes(sizeGuess)
     this.#reserve(lengthSize)
-    const mark = this.#length * 8 + lengthSize - 1
+    const begun = this.#length * 8 + lengthSize - 1
     this.#length += lengthSize
-    return mark
+    return begun
   }
 
-  /** Ends the sub-message for which `begin` returned this mark. */
-  end (mark: number): this {
-    const lengthAt = Math.floor(mark / 8)
-    const start = lengthAt + (mark & 7) + 1
+  /** Ends the sub-message for which `begin` returned this number. */
+  end (begun: number): this {
+    const lengthAt = Math.floor(begun / 8)
+    const start = lengthAt + (begun & 7) + 1
     const size = this.#length - start
     assert(size >= 0, 'a sub-message must end after it began')
     const movedStart = lengthAt + varintSizeBytes(size)

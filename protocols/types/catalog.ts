@@ -36,13 +36,13 @@ export interface Catalog {
 
 /** Writes a catalog as a run of varints, because there may be 66,560 entries. */
 export function writeCatalog (writer: Writer, field: number, { timeMs, databases, buckets }: Catalog): void {
-  const mark = writer.begin(field)
+  const begun = writer.begin(field)
   writer.varint(timeMs).varint(databases.length)
   for (const each of databases) {
     writer.varint(each.bucket).varint(each.database).varint(each.generation).varint(each.keyCount).varint(each.sizeBytes).varint(each.clearedCount).varint(each.clearedBytes)
   }
   for (const each of buckets) writer.varint(each.bucket).varint(each.expiryBytes).varint(each.idempotencyBytes)
-  writer.end(mark)
+  writer.end(begun)
 }
 
 /** @throws {DecodeError} */

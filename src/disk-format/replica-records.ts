@@ -145,13 +145,13 @@ export function encodeReplicaState (partition: PartitionId, state: ReplicaStateR
     writer.uint(1, state.appliedIndex).uint(2, state.appliedTerm).uint(3, state.revision).uint(4, state.keyCount)
     if (slice === undefined) return
     writer.uint(5, slice.range.first).uint(6, slice.range.last).uint(7, slice.sizeBytes).uint(8, slice.sealed ?? 0).uint(10, slice.mapEpoch ?? 0)
-    const mark = writer.begin(9, slice.keyCounts.length)
+    const begun = writer.begin(9, slice.keyCounts.length)
     let keyCount = 0
     for (const count of slice.keyCounts) {
       writer.varint(count)
       keyCount += count
     }
-    writer.end(mark)
+    writer.end(begun)
     if (slice.catalog !== undefined) writeCatalog(writer, 11, slice.catalog)
     assert(slice.keyCounts.length === slice.range.last - slice.range.first + 1 && keyCount === state.keyCount, 'the key counts must match the buckets and their total')
   })

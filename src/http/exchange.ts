@@ -30,11 +30,11 @@ export class Exchange extends BaseExchange {
 
   constructor (request: IncomingMessage, response: ServerResponse, connection: Connection, shared: HttpShared) {
     const target = request.url ?? ''
-    const mark = target.indexOf('?')
-    const [path, parameter] = splitPath(withoutOrigin(mark < 0 ? target : target.slice(0, mark)))
+    const queryAt = target.indexOf('?')
+    const [path, parameter] = splitPath(withoutOrigin(queryAt < 0 ? target : target.slice(0, queryAt)))
     super(request.method ?? '', path, connection, shared, performance.now())
     this.pathParameter = parameter
-    this.query = mark < 0 ? '' : target.slice(mark + 1)
+    this.query = queryAt < 0 ? '' : target.slice(queryAt + 1)
     this.request = request
     this.response = response
     this.#number = ++connection.requestCount

@@ -180,8 +180,8 @@ suite('the protobuf wire format: messages', ({ test }) => {
       expect.is(Buffer.compare(closure, expected), 0, `message of ${size}`)
       for (const guess of SIZES) {
         const writer = new Writer(1)
-        const mark = writer.begin(1, guess)
-        writer.raw(content).end(mark).uint(2, 5)
+        const begun = writer.begin(1, guess)
+        writer.raw(content).end(begun).uint(2, 5)
         expect.is(Buffer.compare(writer.finish(), expected), 0, `message of ${size} guessed as ${guess}`)
       }
     }
@@ -213,10 +213,10 @@ suite('the protobuf wire format: messages', ({ test }) => {
   function nestWithMarks (writer: Writer, sizes: readonly number[], prng: Prng): void {
     const [size, ...rest] = sizes
     if (size === undefined) return
-    const mark = writer.begin(1, prng.below(40_000))
+    const begun = writer.begin(1, prng.below(40_000))
     writer.bytes(2, Buffer.alloc(size, 1))
     nestWithMarks(writer, rest, prng)
-    writer.uint(3, size).end(mark)
+    writer.uint(3, size).end(begun)
   }
 
   function sizesOf (reader: Reader): number[] {
@@ -242,11 +242,11 @@ suite('the protobuf wire format: messages', ({ test }) => {
     expect.throws(() => short.bytes(), isDecodeError)
   })
 
-  test('using a mark after the writer was truncated below it is a bug', () => {
+  test('ending a sub-message after the writer was truncated below its beginning is a bug', () => {
     const other = new Writer()
     other.raw(Buffer.alloc(100))
-    const mark = other.begin(1)
-    expect.throws(() => new Writer().end(mark), isAssertionError)
+    const begun = other.begin(1)
+    expect.throws(() => new Writer().end(begun), isAssertionError)
   })
 
   test('unknown fields of all four wire types are skipped, including 64-bit numbers', () => {

@@ -30,8 +30,8 @@ export interface FastRoute {
 
 function fastRoute (start: string, path: string): FastRoute {
   const method = start.slice(0, start.indexOf(' '))
-  const mark = start.indexOf('?')
-  return { method, path, hasBody: method === 'POST' || method === 'PUT', start: Buffer.from(start), pathEnd: mark < 0 ? start.length : mark }
+  const queryAt = start.indexOf('?')
+  return { method, path, hasBody: method === 'POST' || method === 'PUT', start: Buffer.from(start), pathEnd: queryAt < 0 ? start.length : queryAt }
 }
 
 /** The most frequent ones come first. */
