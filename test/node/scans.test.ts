@@ -238,6 +238,17 @@ suite('a scan', ({ test }) => {
     await check()
   })
 
+  test('leaves out a key that has ended while all nodes were down, from the first answer on', async () => {
+    const world = await grown('ended while down', 'abc', 1)
+    await fill(world, ['lasting'], { expiry: { kind: 'after', ms: 3_600_000 } })
+    await fill(world, ['brief'], { expiry: { kind: 'after', ms: 1000 } })
+    for (const name of 'abc') world.crash(name, 'nothing')
+    await world.run(60_000)
+    for (const name of 'abc') world.start(name)
+    await world.until(() => world.node('a').isOpen, 20_000)
+    expect.equal(await pages(world, {}), [['lasting']])
+  })
+
   test('is answered by another replica if a disk cannot be read', async () => {
     const world = await grown('unreadable', 'abc', 1)
     await fill(world, ['k'])

@@ -25,6 +25,11 @@ const READ_WAIT_MS_MAX = 1000
  * Also, once a read has given up after `READ_WAIT_MS_MAX`, all linearizable reads go to the master for this many ms.
  */
 const READ_AGE_MS_MAX = 5000
+/**
+ * A scan may show a key for this many ms after its end. A master logs the time every second where keys are due, so normally no scan has to wait.
+ * The contract allows 2 s, the rest of which is for the answer's way.
+ */
+const SCAN_OVERDUE_MS_MAX = 1500
 
 /** Reads that share one read index, which was requested at `askedMs`. */
 interface ReadBatch {
@@ -306,6 +311,17 @@ export class RequestQueue implements ReplicaListener {
   waitsForTime (work: PendingRead, expiresAtMs: number | undefined): boolean {
     if (expiresAtMs === undefined || work.isTimeLogged === true || expiresAtMs <= this.machine.counts.timeMs) return false
     if (this.#owner.services.time.isKnown && expiresAtMs > this.timeMs) return false
+    this.#late.add(work)
+    return true
+  }
+
+  /**
+   * `waitsForTime` for a page of a linearizable scan. A page has keys that are long overdue if the partition had no master for a while.
+   * @param firstEndMs the earliest expiry in the page, or Infinity. The log may have passed it while the disk was read
+   */
+  pageWaitsForTime (work: PendingRead, firstEndMs: number): boolean {
+    if (firstEndMs === Infinity || work.isTimeLogged === true) return false
+    if (this.#owner.services.time.isKnown && firstEndMs + SCAN_OVERDUE_MS_MAX > this.timeMs) return false
     this.#late.add(work)
     return true
   }

@@ -60,12 +60,18 @@ export class ReplicaScans {
     const { sliceVersion } = asked.queue.machine
     const isTaken = this.#slots.enter((leave) => {
       new ReplicaScan(this.#parts, asked, sliceVersion, (result) => {
-        asked.work.settle(result)
+        if (asked.moment.isLocal || !asked.queue.pageWaitsForTime(asked.work, firstEndMs(result))) asked.work.settle(result)
         leave()
       }).next()
     })
     if (!isTaken) asked.work.settle(failed('overloaded', `${SLOTS.waitingMax} scans are waiting for the disk`))
   }
+}
+
+/** The earliest expiry among the keys of an answer, or Infinity. */
+function firstEndMs (answer: RequestResult): number {
+  if (answer.kind !== 'query' || answer.result.kind !== 'scan') return Infinity
+  return answer.result.keys.reduce((least, { expiresAtMs = Infinity }) => Math.min(least, expiresAtMs), Infinity)
 }
 
 /** One query, from its first round of disk reads to its answer. Each round sees the replica's state at one moment. */
