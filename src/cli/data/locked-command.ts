@@ -9,8 +9,13 @@ import { VARIABLES } from './read-command.js'
 import type { LockAction } from './read-command.js'
 import type { Session } from './session.js'
 
-/** The signals that end the wait for the lock, and that are passed on once the command runs. */
-const PASSED_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const
+/**
+ * The signals that end the wait for the lock, and that are passed on once the command runs. Each of them would otherwise end this process, and leave
+ * the command running without the lock. Left out are the signals of a crash, such as SIGSEGV, and SIGPROF, which belongs to V8's profiler.
+ */
+const PASSED_SIGNALS = ([
+  'SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2', 'SIGALRM', 'SIGVTALRM', 'SIGABRT', 'SIGXCPU', 'SIGPWR', 'SIGIO'
+] as const).filter((name) => name in constants.signals)
 /** No event says that the last process of a group has ended. The pause between two checks doubles from the first to the second of these. */
 const GONE_CHECK_MS_MIN = 16
 const GONE_CHECK_MS_MAX = 512

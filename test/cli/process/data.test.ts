@@ -123,6 +123,15 @@ suite('the data commands with a real node', ({ test, before, after }) => {
     expect.equal([(await holder.exited).code, await codeOf('get forked')], [7, 3])
   })
 
+  test('pass on the signal of an alarm or a watchdog, instead of dying and leaving the command without its lock', async () => {
+    await Promise.all((['SIGALRM', 'SIGABRT'] as const).map(async (signal) => {
+      const holder = locked(signal, 'ulimit -c 0; trap "exit 42" ALRM ABRT; echo running; for second in $(seq 30); do sleep 1; done')
+      await eventually('the command runs', () => holder.out !== '')
+      holder.signal(signal)
+      expect.is((await holder.exited).code, 42)
+    }))
+  })
+
   test('kill a command and its children if the lock is lost, and leave the lock to its new holder', async () => {
     const holder = locked('stolen --ttl 2', 'trap "" TERM; echo running; sleep 1000; true')
     await eventually('the command runs', () => holder.out !== '')
