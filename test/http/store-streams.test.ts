@@ -21,6 +21,12 @@ function stalledClient (port: number, path: string): RawClient {
 }
 
 suite('scans and clears over HTTP', ({ test }) => {
+  test('a stream is refused over HTTP/1.0, where a client could not tell its end from a crash', () => withFixture({}, async ({ port }) => {
+    const { status, body } = await new RawClient(port).send('GET /v1/kv HTTP/1.0\r\nAccept: application/x-ndjson\r\n\r\n').answer()
+    expect.is(status, 400)
+    expect.match(errorOf(body).message, 'proxy_http_version 1.1')
+  }))
+
   test('a page has the shape of the contract', () => withFixture({}, async ({ url, node }) => {
     const asked = fetch(`${url}/v1/kv?db=2&prefix=%FF&after=a&through=b&reverse=1&values=true&limit=2&cursor=c1&order=any`)
     const { request, answer } = await node.scripted.next('scan')

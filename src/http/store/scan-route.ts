@@ -16,6 +16,9 @@ const LIMIT_DEFAULT = 1000
 const NDJSON = 'application/x-ndjson'
 const streamHeaders = new CommonHeaders('Content-Type', NDJSON, 'Cache-Control', 'no-store', 'X-Accel-Buffering', 'no')
 const scanFields = formFields('timeout', 'consistency', 'db', 'prefix', 'from', 'after', 'to', 'through', 'reverse', 'order', 'values', 'limit', 'cursor')
+/** HTTP/1.0 ends an answer of unknown length by closing the connection, which a crash does too. nginx speaks it to upstreams by default. */
+const streamNeedsChunks = badRequest('Accept', `${NDJSON} needs HTTP/1.1, because over HTTP/1.0 a broken scan would look complete; ` +
+  'ask for pages instead, or give nginx "proxy_http_version 1.1;"')
 
 /** `GET /v1/kv`: one page of keys, or with `Accept: application/x-ndjson` all of them. */
 export function scan (exchange: Exchange, query: string): void {
@@ -26,6 +29,7 @@ export function scan (exchange: Exchange, query: string): void {
   const consistency = checkConsistency(fields[1])
   if (consistency instanceof Refusal) return exchange.fail(consistency.detail)
   const isStream = exchange.method === 'GET' && exchange.header('accept')?.toLowerCase().includes(NDJSON) === true
+  if (isStream && exchange.request.httpVersion === '1.0') return exchange.fail(streamNeedsChunks.detail)
   const request = parseScan(fields.slice(2), isStream)
   if (request instanceof Refusal) return exchange.fail(request.detail)
   const options = { timeoutMs, consistency }
