@@ -30,7 +30,9 @@ const valueHeaders = {
   'X-Expires-At': { description: 'When the key ends, in ms since 1970. Absent if it does not.', schema: whole() }
 }
 const readHeaders = { ...valueHeaders, 'X-Max-Age-Ms': { description: 'With `consistency=local`: how old the answer may be.', schema: whole() } }
-const rawValue: Content = { 'text/plain': { schema: text() }, 'application/octet-stream': {} }
+/** Without a schema, generated clients give the whole answer the type "unknown", also its JSON form. */
+const bytes = { type: 'string', contentMediaType: 'application/octet-stream' }
+const rawValue: Content = { 'text/plain': { schema: text() }, 'application/octet-stream': { schema: bytes } }
 const found: Response = {
   description: 'The value: as text if it is UTF-8, else as bytes. JSON only for `Accept: application/json`.',
   headers: readHeaders,
@@ -46,7 +48,11 @@ const put = (operationId: string, named: typeof keyInPath): Operation => ({
   operationId,
   summary: 'Set a key',
   parameters: [named, db, inQuery('ttl', ttl, 60, 'Seconds until the key ends, or `keep`. Without it, the key does not end.'), timeout, ...writeTerms],
-  requestBody: { required: true, content: { 'application/octet-stream': { example: 'hello' } } },
+  requestBody: {
+    description: 'The value, byte for byte, whatever its `Content-Type`. A client that sends all bodies as JSON would store a text with quotes.',
+    required: true,
+    content: { 'application/octet-stream': { schema: bytes, example: 'hello' } }
+  },
   responses: { 200: written('The value was replaced.'), 201: written('The key is new.'), 412: conflict }
 })
 
@@ -64,17 +70,17 @@ const scanParameters = [
   inQuery('cursor', text(), undefined, 'From the page before, through any node. The other parameters must stay the same.')
 ]
 
+/** `key` is only in the description: as a parameter, it would make generated clients check each page for being a value instead. */
 const listKeys: Operation = {
   operationId: 'listKeys',
   summary: 'List keys',
-  description: 'A key that exists throughout a scan comes exactly once. With `key`, this is the same as `GET /v1/kv/{key}`, and takes its parameters.',
-  parameters: [...scanParameters, consistency, timeout, inQuery('key', text(), 'greeting', 'Get this key instead.')],
+  description: 'A key that exists throughout a scan comes exactly once. With `?key=`, this is `GET /v1/kv/{key}` instead, with its parameters and answers.',
+  parameters: [...scanParameters, consistency, timeout],
   responses: {
     200: {
-      description: 'One page; for `Accept: application/x-ndjson` the whole scan, with a line for each key. With `key`, the value.',
-      content: { 'application/json': { schema: anyOf(ref('Page'), ref('Entry')) }, 'application/x-ndjson': { 'x-itemSchema': ref('ScanLine') }, ...rawValue }
-    },
-    404: missing
+      description: 'One page; for `Accept: application/x-ndjson` the whole scan, with a line for each key.',
+      content: { 'application/json': { schema: ref('Page') }, 'application/x-ndjson': { schema: text(), 'x-itemSchema': ref('ScanLine') } }
+    }
   }
 }
 
@@ -129,7 +135,7 @@ const watch: Operation = {
   description: 'Server-sent events. One without a name has the changes of a transaction. `mark`: everything up to this position was sent. ' +
     '`reset`: forget everything; the present state follows, and then `current`. `ended`: the last event, with the reason. `id` is the position.',
   parameters: [...watchQuery, inHeader('Last-Event-ID', text(), 'start', 'Like `since`, and wins over it.')],
-  responses: { 200: { description: 'Events, until one side ends the watch.', content: { 'text/event-stream': { 'x-itemSchema': ref('EventData') } } } }
+  responses: { 200: { description: 'Events, until one side ends the watch.', content: { 'text/event-stream': { schema: text(), 'x-itemSchema': ref('EventData') } } } }
 }
 
 const watchByForm: Operation = {
