@@ -8,6 +8,8 @@ export interface CommandInfo {
   readonly details?: string
   /** The fixed words that may follow the command. */
   readonly words?: readonly string[]
+  /** What else shells complete: the name of a file as an argument, or another command line after `--`. */
+  readonly completes?: 'file' | 'command'
 }
 
 /** The shells for which `gokeydb completion` writes a script. */
@@ -65,6 +67,7 @@ know), the present state, and "current". With --json, lines have a "position", f
   batch: {
     usage: 'batch [FILE]',
     summary: 'runs checks and operations as one transaction, from JSON',
+    completes: 'file',
     details: `The JSON is that of POST /v1/batch, from FILE or stdin. Its keys need the same {tag}, or a database above 0:
   {"checks": [{"key": "{a}:owner", "absent": true}],
    "operations": [{"op": "set", "key": "{a}:owner", "value": "me", "ttl": 60}, {"op": "add", "key": "{a}:claims", "by": 1}]}`
@@ -72,6 +75,7 @@ know), the present state, and "current". With --json, lines have a "position", f
   lock: {
     usage: 'lock KEY -- COMMAND…',
     summary: 'runs a command while it has a lock',
+    completes: 'command',
     details: `It waits for the lock, renews it while COMMAND runs, and releases it. If the lock is lost or cannot be renewed in time, COMMAND
 and its children get SIGTERM, and a fifth of --ttl later SIGKILL. Signals are passed on. COMMAND cannot open /dev/tty.
 The lock is kept until the children of COMMAND have ended too, except for those that leave its process group, as daemons do.
@@ -122,7 +126,7 @@ The cluster continues with the remaining copies; the newest writes may be missin
     usage: `completion ${SHELLS.join('|')}`,
     summary: 'prints the script with which that shell completes commands and flags',
     details: `  source <(gokeydb completion bash)     in ~/.bashrc
-  source <(gokeydb completion zsh)      in ~/.zshrc, after compinit
+  source <(gokeydb completion zsh)      in ~/.zshrc
   gokeydb completion fish | source      in ~/.config/fish/config.fish`,
     words: SHELLS
   }

@@ -21,7 +21,13 @@ const CASES: ReadonlyArray<readonly [string, readonly string[]]> = [
   ['-log-level w', ['warn']],
   ['--config config.y', ['config.yaml']],
   ['--port sc', []],
-  ['--name scale --dr', ['--drain']]
+  ['--name scale --dr', ['--drain']],
+  ['get scale --dr', []],
+  ['batch config.y', ['config.yaml']],
+  ['batch --j', ['--json']],
+  ['set k -- --tt', []],
+  ['lock k -- unam', ['uname']],
+  ['lock k -- cat config.y', ['config.yaml']]
 ]
 /** Cases skipped in fish: its helper functions do not recognize long flags with one dash, and can mistake a flag's value for a command. */
 const NOT_IN_FISH = ['-log-level w', '--name scale --dr']
@@ -29,7 +35,8 @@ const NOT_IN_FISH = ['-log-level w', '--name scale --dr']
 /** Shell commands that print the completions of a line. Zsh completes only in a terminal, so its completion functions are stubbed. */
 const ASK: Readonly<Record<Shell, (line: string) => string>> = {
   bash: (line) => `COMP_WORDS=(gokeydb ${line}); COMP_CWORD=$((\${#COMP_WORDS[@]} - 1)); _gokeydb; printf '%s\\n' "\${COMPREPLY[@]}"`,
-  zsh: (line) => `words=(gokeydb ${line}); CURRENT=$#words; compset () { false }; compadd () { shift; print -l -- \${(M)@:#$words[-1]*} }; _files () { compadd -- * }; _gokeydb`,
+  zsh: (line) => `words=(gokeydb ${line}); CURRENT=$#words; compset () { false }; compadd () { shift; print -l -- \${(M)@:#$words[-1]*} }; _files () { compadd -- * }
+    _normal () { if ((CURRENT == 1)); then compadd -- uname; else _files; fi }; _gokeydb`,
   fish: (line) => `complete -C 'gokeydb ${line}' | cut -f 1`
 }
 
@@ -37,7 +44,7 @@ function offers (shell: Shell, line: string): string[] {
   const script = `${shell === 'zsh' ? 'compdef () {}\n' : ''}${completionScript(shell)}${ASK[shell](line)}`
   const { stdout, stderr } = spawnSync(shell, ['-c', script], { cwd: fileURLToPath(new URL('../../..', import.meta.url)), encoding: 'utf8' })
   expect.is(stderr, '')
-  return stdout.split('\n').filter((word) => word !== '')
+  return [...new Set(stdout.split('\n'))].filter((word) => word !== '')
 }
 
 suite('the completion', ({ test }) => {
@@ -47,7 +54,7 @@ suite('the completion', ({ test }) => {
       for (const [line, expected] of CASES) {
         if (shell === 'fish' && NOT_IN_FISH.includes(line)) continue
         // Fish also offers words that merely contain the typed letters.
-        expect.equal(offers(shell, line).filter((word) => shell !== 'fish' || word.startsWith(line.split(' ').at(-1) ?? '')), expected, line)
+        expect.equal(offers(shell, line).filter((word) => shell !== 'fish' || word.startsWith(line.split(' ').at(-1) ?? '')).sort(), expected.toSorted(), line)
       }
       if (shell === 'bash') expect.equal(offers(shell, '-config = config.y'), ['config.yaml'], 'bash splits a word at "="')
     })
