@@ -106,10 +106,27 @@ function mistakenFlag (command: DataCommandName, given: GivenFlags, words: reado
 /** Reports each flag that belongs only to other commands. */
 function foreignFlags (command: CommandName, given: GivenFlags): ConfigProblem[] {
   return [...flagTable].filter(([name, { commands }]) => given.has(name) && !commands.includes(command)).map(([name, { commands }]) =>
-    problem(`--${name}`, `belongs to ${listText(commands.map((owner) => `"${owner}"`))}, not to "${command}"; usage: gokeydb ${commandInfo(command).usage}`))
+    problem(`--${name}`, `belongs to ${listText(commands.map((owner) => `"${owner}"`))}, not to "${command}"; ${adviceFor(command, name)}`))
 }
 
+const adviceFor = (command: CommandName, foreignFlag: string): string =>
+  foreignFlag === 'port' && isDataCommand(command) ? 'name the node to ask with --url' : `usage: gokeydb ${commandInfo(command).usage}`
+
+/** What to use instead of commands that people know from redis-cli and etcdctl. The most similar name would mislead: `decr` is not `incr`. */
+const INSTEAD: ReadonlyMap<string, string> = new Map([
+  ['put', '"gokeydb set KEY VALUE"'],
+  ['delete', '"gokeydb del KEY"'],
+  ['decr', '"gokeydb incr KEY -1"'],
+  ['exists', '"gokeydb get KEY", which exits with 3 if there is no such key'],
+  ['ttl', '"gokeydb get KEY --json", which shows when the key ends'],
+  ['keys', '"gokeydb scan PREFIX --keys-only"'],
+  ...['expire', 'persist', 'mget', 'mset'].map((name) => [name, '"gokeydb batch", with the operations get, set, expire and persist'] as const),
+  ...['ping', 'status'].map((name) => [name, '"gokeydb members"'] as const)
+])
+
 function unknownCommand (word: string): ConfigProblem {
+  const instead = INSTEAD.get(word.toLowerCase())
+  if (instead !== undefined) return problem(word, `unknown command; use ${instead}`)
   const names = COMMAND_NAMES.map((name) => name === COMMAND_DEFAULT ? `${name} (the default)` : name)
   return problem(word, `unknown command; the commands are ${listText(names)}${didYouMean(word, COMMAND_NAMES)}`)
 }

@@ -55,7 +55,7 @@ export const FLAGS = {
   db: { commands: DATA_COMMANDS, value: 'NUMBER', help: 'the database, from 0 to 65535 (0)' },
   file: { commands: ['set'], value: 'FILE', help: 'takes the value from this file' },
   ttl: {
-    commands: ['set', 'incr', 'lock'], value: 'TIME', help: 'the key ends after this time, such as 30 (seconds), 500ms, 5m, 2h or 7d (never)',
+    commands: ['set', 'incr', 'lock'], value: 'TIME', help: 'the key ends after this time, such as 30 (seconds), 500ms, 5m or 7d, or as before with "keep" (never)',
     helpFor: { incr: 'if the key is new, it ends after this time, such as 30 (seconds), 5m or 2h (never)', lock: 'the lock ends this long after its last renewal, if this process dies (15s)' }
   },
   wait: { commands: ['lock'], value: 'TIME', help: 'gives up if another still has the lock after this time; 0 does not wait (for ever)' },
@@ -65,8 +65,8 @@ export const FLAGS = {
   'if-value': { commands: KEY_WRITES, value: 'VALUE', mayBeEmpty: true, help: 'only if the key has this value' },
   fenced: { commands: [...KEY_WRITES, 'batch'], help: 'only if the "gokeydb lock" around this command still has its lock, in the same {tag} or database' },
   prefix: {
-    commands: ['del', 'watch'], value: 'PREFIX', repeatable: true, help: 'watches all keys that begin with this; repeatable',
-    helpFor: { del: 'instead of KEY, deletes all keys that begin with this, page by page' }
+    commands: ['del', 'scan', 'watch'], value: 'PREFIX', repeatable: true, help: 'watches all keys that begin with this; repeatable',
+    helpFor: { del: 'instead of KEY, deletes all keys that begin with this, page by page', scan: 'the same as the argument PREFIX' }
   },
   from: { commands: ['scan'], value: 'KEY', help: 'only this key and greater ones' },
   to: { commands: ['scan'], value: 'KEY', help: 'only keys that are smaller than this' },

@@ -17,10 +17,10 @@ export interface Entry {
 
 export type Check = { readonly key: Bytes } & ({ readonly absent: true } | { readonly present: true } | { readonly revision: number } | { readonly value: Bytes })
 
-/** `ttl` is in seconds, and may have a fraction. */
+/** `ttl` is in seconds, and may have a fraction. With `keep`, the key ends when it was going to. */
 export type Operation =
   | { readonly op: 'get' | 'delete' | 'persist', readonly key: Bytes }
-  | { readonly op: 'set', readonly key: Bytes, readonly value: Bytes, readonly ttl?: number | undefined }
+  | { readonly op: 'set', readonly key: Bytes, readonly value: Bytes, readonly ttl?: number | 'keep' | undefined }
   | { readonly op: 'add', readonly key: Bytes, readonly by: bigint, readonly ttl?: number | undefined }
   | { readonly op: 'expire', readonly key: Bytes, readonly ttl: number }
 

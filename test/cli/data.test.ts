@@ -40,6 +40,9 @@ const WRONG: ReadonlyArray<readonly [line: string, problem: string]> = [
   ['del --prefix p --if-value v', '--if-value: does not work with --prefix, whose keys are not deleted in one step'],
   ['incr k 1.5', '1.5: is not a whole number of 64 bits'],
   ['incr k 9223372036854775808', '9223372036854775808: is not a whole number of 64 bits'],
+  ['DECR k', 'DECR: unknown command; use "gokeydb incr KEY -1"'],
+  ['get k --port 8081', '--port: belongs to "start", not to "get"; name the node to ask with --url'],
+  ['scan a --prefix b', '--prefix: "scan" takes one prefix'],
   ['scan --unordered --reverse', '--reverse: needs an order, so it does not work with --unordered'],
   ...['lock k', 'lock k ls', 'lock -- ls', 'lock a b -- ls'].map((line) => [line, 'lock: needs one key, then --, then a command; usage: gokeydb lock KEY -- COMMAND…'] as const)
 ]
@@ -56,6 +59,21 @@ suite('the arguments of the data commands', ({ test }) => {
     expect.equal(commandOf('incr k -15').action, { name: 'incr', key: Buffer.from('k'), by: -15n, ttl: undefined, conditions: [] })
     expect.equal(commandOf('set --ttl 1.5m -- -key --help').action, { name: 'set', key: Buffer.from('-key'), value: Buffer.from('--help'), ttl: 90, conditions: [] })
     expect.equal(commandOf('lock k --wait 0 -- ls -la -- -5').action, { name: 'lock', key: 'k', ttlMs: 15_000, waitMs: 0, command: ['ls', '-la', '--', '-5'] })
+  })
+
+  test('give a scan its prefix in the same way as "del" and "watch", and an empty scan says that * is no pattern', async () => {
+    expect.equal(commandOf('scan --prefix a').action, commandOf('scan a').action)
+    await withFakeNodes(1, [reply(200, { keys: [] })], async ([url = '']) => {
+      const { code, err } = await runInProcess(['scan', 'user:*', '--url', url])
+      expect.equal([code, err], [0, 'no key begins with this prefix; a prefix is no pattern, so * stands for itself\n'])
+    })
+  })
+
+  test('let a set keep the expiry of its key, which --json prints', async () => {
+    expect.equal(commandOf('set k v --ttl keep').action, { name: 'set', key: Buffer.from('k'), value: Buffer.from('v'), ttl: 'keep', conditions: [] })
+    await withFakeNodes(1, [reply(200, { revision: 3, results: [{ revision: 3, expiresAt: 99 }] })], async ([url = '']) => {
+      expect.is((await runInProcess(['set', 'k', 'v', '--ttl=keep', '--json', '--url', url])).out, '{"key":"k","revision":3,"expiresAt":99}\n')
+    })
   })
 
   test('take nodes from --url, else from GOKEYDB_URL, else from a config.yaml, else the default one', () => {

@@ -17,9 +17,12 @@ export async function scan ({ client, database, json, streams }: Session, { requ
     if (!request.withValues) return page.map(({ key }) => `${escapedText(key)}\n`).join('')
     return table.text(page.map(({ key, revision, expiresAtMs, value }) => [escapedText(key), String(revision), timeCell(expiresAtMs), valueCell(value)]))
   }
+  let isEmpty = true
   for await (const page of client.scan({ ...request, database })) {
+    isEmpty &&= page.length === 0
     if (!await streams.print(textOf(page))) break
   }
+  if (isEmpty && request.prefix?.toString().includes('*') === true) streams.tell('no key begins with this prefix; a prefix is no pattern, so * stands for itself')
   return EXIT.done
 }
 

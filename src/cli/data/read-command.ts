@@ -26,7 +26,7 @@ export interface LockAction {
 
 export type DataAction =
   | { readonly name: 'get', readonly key: Buffer }
-  | { readonly name: 'set', readonly key: Buffer, readonly value: Buffer | Source, readonly ttl: number | undefined, readonly conditions: readonly Condition[] }
+  | { readonly name: 'set', readonly key: Buffer, readonly value: Buffer | Source, readonly ttl: number | 'keep' | undefined, readonly conditions: readonly Condition[] }
   | { readonly name: 'del', readonly key: Buffer, readonly conditions: readonly Condition[] }
   | { readonly name: 'clear', readonly prefix: Buffer }
   | { readonly name: 'incr', readonly key: Buffer, readonly by: bigint, readonly ttl: number | undefined, readonly conditions: readonly Condition[] }
@@ -132,7 +132,8 @@ function readSet (args: Arguments, [word, text]: readonly string[]): DataAction 
   const key = keyOf(args, 'set', word)
   const [file = '-'] = args.texts('file')
   if (text !== undefined && args.has('file')) args.refuse('--file', 'the value is given twice; keep one')
-  return { name: 'set', key, value: text === undefined ? { file } : args.bytes('VALUE', text), ttl: ttlOf(args), conditions: conditionsOf(args, key) }
+  const ttl = args.texts('ttl')[0] === 'keep' ? 'keep' : ttlOf(args)
+  return { name: 'set', key, value: text === undefined ? { file } : args.bytes('VALUE', text), ttl, conditions: conditionsOf(args, key) }
 }
 
 function readDel (args: Arguments, [word]: readonly string[]): DataAction {
@@ -151,7 +152,9 @@ function readIncr (args: Arguments, [word, text = '1']: readonly string[]): Data
   return { name: 'incr', key, by: by ?? 0n, ttl: ttlOf(args), conditions: conditionsOf(args, key) }
 }
 
-function readScan (args: Arguments, [prefix = '']: readonly string[]): DataAction {
+function readScan (args: Arguments, words: readonly string[]): DataAction {
+  const [prefix = '', ...others] = [...words.slice(0, 1), ...args.texts('prefix')]
+  if (others.length > 0) args.refuse('--prefix', '"scan" takes one prefix')
   const [from] = args.allBytes('from')
   const [to] = args.allBytes('to')
   if (args.has('unordered') && args.has('reverse')) args.refuse('--reverse', 'needs an order, so it does not work with --unordered')

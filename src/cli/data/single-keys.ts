@@ -26,7 +26,8 @@ export async function get (session: Session, { key }: Action<'get'>): Promise<nu
 
 export async function set (session: Session, { key, value: given, ttl, conditions }: Action<'set'>): Promise<number> {
   const value = 'file' in given ? await session.streams.read(given, 'the value', VALUE_SIZE_BYTES_MAX) : given
-  return write(session, conditions, { op: 'set', key, value, ttl }, (revision) => done(session, `revision ${revision}`, { ...bytesJson('key', key), revision }))
+  return write(session, conditions, { op: 'set', key, value, ttl }, (revision, { expiresAt }) =>
+    done(session, `revision ${revision}`, { ...bytesJson('key', key), revision, expiresAt }))
 }
 
 export function del (session: Session, { key, conditions }: Action<'del'>): Promise<number> {
@@ -40,8 +41,8 @@ export async function clear (session: Session, { prefix }: Action<'clear'>): Pro
 }
 
 export function incr (session: Session, { key, by, ttl, conditions }: Action<'incr'>): Promise<number> {
-  return write(session, conditions, { op: 'add', key, by, ttl }, async (revision, { value }) => {
-    if (typeof value === 'string') return done(session, harmlessText(value), { ...bytesJson('key', key), value, revision })
+  return write(session, conditions, { op: 'add', key, by, ttl }, async (revision, { value, expiresAt }) => {
+    if (typeof value === 'string') return done(session, harmlessText(value), { ...bytesJson('key', key), value, revision, expiresAt })
     return refusal(session, EXIT.done, `${by} was added once, but the answer with the sum was lost`, { ...bytesJson('key', key), revision })
   })
 }
