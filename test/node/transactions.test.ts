@@ -33,6 +33,23 @@ suite('transactions in a cluster', ({ test }) => {
     expect.equal(apart, { kind: 'failed', detail: { code: 'keys_apart', keys: ['"{x}1"', '"{y}3"'] } })
   })
 
+  for (const [what, checks, operations] of [['return', [], [{ op: 'get', key: bytes('large') }]], ['check', [{ kind: 'present', key: bytes('large') }], []]] as const) {
+    test(`that are short, but ${what} a large value, are applied a few at a time`, async () => {
+      const world = await grown('short', 'a', 1)
+      await transact(world, 'a', [set('large', 'v'.repeat(1024 * 1024))], { database: 1 })
+      const countByTime = new Map<number, number>()
+      const kinds: string[] = []
+      for (let count = 0; count < 40; count++) {
+        world.node('a').driver?.store.transact({ database: 1, checks, operations: [...operations, add('n')], onFailure: 'abort' }, { timeoutMs: 1000 }, ({ kind }) => {
+          kinds.push(kind)
+          countByTime.set(world.nowMs, (countByTime.get(world.nowMs) ?? 0) + 1)
+        })
+      }
+      expect.ok(await world.until(() => kinds.length === 40, 1000))
+      expect.equal([[...new Set(kinds)], [...countByTime.values()]], [['committed'], [16, 16, 8]])
+    })
+  }
+
   test('with an idempotency key count once, through other nodes, after all have restarted, and after a split and a merge', async () => {
     const world = await grown('idempotent', 'abc', 2)
     const again = (at: string): ReturnType<typeof transact> => transact(world, at, [add('n')], { idempotencyKey: bytes('first') })

@@ -200,9 +200,9 @@ export class RequestQueue implements ReplicaListener {
     return Math.min(Number.MAX_SAFE_INTEGER, Math.max(0, Math.ceil(nowMs - asOfMs)))
   }
 
-  /** Whether writes are held back here while slaves (followers) catch up. */
+  /** Whether writes are held back here (`WriteProposer.holdsWrites`). */
   holdsWrites (nowMs: number): boolean {
-    return this.#writes.waitingCount > 0 && this.replica.holdsWrites(nowMs)
+    return this.#writes.waitingCount > 0 && this.#writes.holdsWrites(nowMs)
   }
 
   /** Proposes the gathered writes to the group, in as few log entries as possible. */

@@ -1,5 +1,6 @@
 import type { Bucket, Generation, PeerId } from '../../base/index.js'
 import { DecodeError } from '../../base/index.js'
+import { placeOf, valueBytesOf } from '../../kv/index.js'
 import type { AppliedCommand } from '../../kv/index.js'
 import { commandSizeGuess, encodeCommandEntry, writeValueBytes } from '../../../protocols/kv/index.js'
 import type { Command, CommandEntry, Transaction } from '../../../protocols/kv/index.js'
@@ -20,6 +21,19 @@ const ENTRY_COMMANDS_MAX = 1024
  * are sent one by one.
  */
 const ENTRY_BYTES_MAX = 256 * 1024
+/**
+ * Writes wait while the transactions that are in the log, and not applied yet, touch this many bytes of stored values. A short transaction can name 256
+ * values of 1 MiB. Each replica reads them all without a pause, and the results hold those that are returned.
+ */
+const UNAPPLIED_READ_BYTES_MAX = 16 * 1024 * 1024
+
+/** The bytes of the stored values that a transaction touches, and of those among them that it returns or writes again. */
+interface StoredBytes {
+  readonly readBytes: number
+  readonly keptBytes: number
+}
+
+const NO_STORED_BYTES: StoredBytes = { readBytes: 0, keptBytes: 0 }
 
 /** The replica that proposes the writes, and its state machine. `RequestQueue` implements this interface. */
 interface ProposingQueue {
@@ -44,6 +58,8 @@ export class WriteProposer {
   readonly #proposed = new AwaitedResults()
   /** The index of the newest entry with a write that needs the time. */
   #timedIndex = 0
+  /** The bytes of stored values that the transactions up to this index touch, counted since all earlier ones were last applied. */
+  #reading = { index: 0, bytes: 0 }
 
   constructor (queue: ProposingQueue, limits: WriteLimits) {
     this.#queue = queue
@@ -58,6 +74,15 @@ export class WriteProposer {
   /** The number of writes that are in the log and have no result yet. */
   get proposedCount (): number {
     return this.#proposed.count
+  }
+
+  /** Whether new writes have to wait: until slaves have caught up, or until transactions that touch many large values are applied. */
+  holdsWrites (nowMs: number): boolean {
+    return this.#unappliedReadBytes >= UNAPPLIED_READ_BYTES_MAX || this.#queue.replica.holdsWrites(nowMs)
+  }
+
+  get #unappliedReadBytes (): number {
+    return this.#queue.replica.group.appliedIndex < this.#reading.index ? this.#reading.bytes : 0
   }
 
   add (work: PendingWrite): void {
@@ -79,7 +104,7 @@ export class WriteProposer {
       for (const work of this.takeWaiting()) work.settle(failed('not_master', 'this replica is not the master', replica.master))
       return
     }
-    while (this.#writes.length > 0 && !replica.holdsWrites(nowMs)) {
+    while (this.#writes.length > 0 && !this.holdsWrites(nowMs)) {
       const accepted = this.#proposeSome(nowMs)
       if (!accepted) return
     }
@@ -92,18 +117,20 @@ export class WriteProposer {
     const origins = new Map<PeerId, { peer: PeerId, generation: Generation, floor: number, commands: Command[] }>()
     const { hasRoom, needsFullLog } = replica.group
     let bytes = 0
+    const readBytesBefore = this.#unappliedReadBytes
+    let readBytes = readBytesBefore
     let used = 0
     let stamp: Stamp | undefined
     for (const work of this.#writes) {
-      if (taken.length === ENTRY_COMMANDS_MAX || bytes >= ENTRY_BYTES_MAX) break
+      if (taken.length === ENTRY_COMMANDS_MAX || bytes >= ENTRY_BYTES_MAX || readBytes >= UNAPPLIED_READ_BYTES_MAX) break
       const known = origins.get(work.peer)
       if (known !== undefined && known.generation !== work.generation) break
       used++
       if (this.#settledEarly(work, hasRoom, needsFullLog)) continue
       const command = { sequence: work.sequence, write: work.operation }
       const { write } = command
-      const storedBytes = write.op === 'transaction' ? this.#storedBytesOf(write.transaction, work.bucket) : 0
-      if (!this.#limits.largeWrites.admits(writeValueBytes(write) + storedBytes, nowMs)) {
+      const stored = write.op === 'transaction' ? this.#storedBytesOf(write.transaction, work.bucket) : NO_STORED_BYTES
+      if (!this.#limits.largeWrites.admits(writeValueBytes(write) + stored.keptBytes, nowMs)) {
         work.settle(failed('overloaded', 'the master is short of memory, and takes only a few large values'))
         continue
       }
@@ -114,7 +141,8 @@ export class WriteProposer {
           continue
         }
       }
-      bytes += write.op === 'set' ? write.key.length + write.value.length : write.op === 'delete' ? write.key.length : commandSizeGuess(command) + storedBytes
+      bytes += write.op === 'set' ? write.key.length + write.value.length : write.op === 'delete' ? write.key.length : commandSizeGuess(command) + stored.keptBytes
+      readBytes += stored.readBytes
       taken.push(work)
       if (known === undefined) origins.set(work.peer, { peer: work.peer, generation: work.generation, floor: work.floor, commands: [command] })
       else {
@@ -137,6 +165,7 @@ export class WriteProposer {
         return true
       }
       for (const work of taken) this.#proposed.add(work)
+      if (readBytes > readBytesBefore) this.#reading = { index: proposal.index, bytes: readBytes }
     }
     this.#writes.splice(0, used)
     return true
@@ -158,17 +187,26 @@ export class WriteProposer {
   }
 
   /**
-   * The bytes of the stored values that a transaction returns or writes again. They count towards the size of its entry, so that applying one entry
-   * takes little time and memory even if its operations are short.
+   * Reads the values that a transaction touches, up to the limit at which it is the last one to be proposed anyway. Small and missing values are then
+   * in the cache when the entry is applied. Values that unapplied entries write are not seen.
    */
-  #storedBytesOf ({ database, operations }: Transaction, bucket: Bucket): number {
-    let bytes = 0
+  #storedBytesOf ({ database, checks, operations }: Transaction, bucket: Bucket): StoredBytes {
+    const { machine } = this.#queue
+    const stored = { readBytes: 0, keptBytes: 0 }
+    const read = (key: Uint8Array, isKept: boolean): void => {
+      if (stored.readBytes >= UNAPPLIED_READ_BYTES_MAX) return
+      const { record, text } = placeOf(machine.counts, bucket, database, key)
+      const bytes = valueBytesOf(machine.readRecord(bucket, record, text))
+      stored.readBytes += bytes
+      if (isKept) stored.keptBytes += bytes
+    }
     try {
-      for (const { op, key } of operations) if (op === 'get' || op === 'expire' || op === 'persist') bytes += this.#queue.machine.read(bucket, key, database)?.value.length ?? 0
+      for (const { op, key } of operations) read(key, op === 'get' || op === 'expire' || op === 'persist')
+      for (const { key } of checks) read(key, false)
     } catch (error) {
       if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error // these two are dealt with when the entry is applied
     }
-    return bytes
+    return stored
   }
 
   /**
@@ -255,7 +293,7 @@ export class WriteProposer {
     if (this.#writes.length === 0) return
     this.#writes = this.#writes.filter((work) => {
       if (work.deadlineMs > nowMs) return true
-      work.settle(failed('not_master', 'the mastership was being handed over, or the log was kept for a slave that catches up', this.#queue.replica.master))
+      work.settle(failed('not_master', 'the mastership was being handed over, or writes waited for a slave that catches up or for large values', this.#queue.replica.master))
       return false
     })
   }
@@ -265,8 +303,9 @@ export class WriteProposer {
     this.#proposed.expire(nowMs)
   }
 
-  /** Gives this answer to all writes that are in the log and have no result yet. */
+  /** Called when the mastership has ended. Gives this answer to all writes that are in the log and have no result yet. */
   settleProposed (answer: RequestResult): void {
+    this.#reading = { index: 0, bytes: 0 } // the next master may remove those entries
     this.#proposed.settleAll(answer)
   }
 }
