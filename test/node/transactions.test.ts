@@ -122,6 +122,22 @@ suite('expiry in a cluster', ({ test }) => {
     expect.is(await valueAt(world, 'a', 'lock'), 'mine')
   })
 
+  test('a write does not see a key that has ended during a failover, although the new master had not applied that key yet', async () => {
+    const world = await grown('inherited', 'abc', 1)
+    expect.ok(await world.until(() => world.node('a').driver?.status().failureTolerance === 1, 30_000))
+    const master = masterOf(world)
+    await transact(world, master, [set('lock', 'mine', 100)])
+    world.crash(master, 'nothing')
+    expect.ok(await world.until(() => masterOf(world) !== '', 10_000))
+    const successor = masterOf(world)
+    expect.is(queueOf(world, successor).machine.keyCount, 0)
+    const disks = world.running().flatMap(({ name, disk }) => name === successor ? [] : disk)
+    for (const disk of disks) disk.stall(true)
+    world.events.after(100_000, () => { for (const disk of disks) disk.stall(false) })
+    const answer = await transact(world, successor, [{ op: 'persist', key: bytes('lock') }])
+    expect.equal(answer.kind === 'committed' && answer.results, [{ kind: 'missing' }])
+  })
+
   test('cleared keys leave the disk although other keys end all the time', async () => {
     const world = await grown('starved', 'a', 1)
     for (let round = 0; round < 3; round++) await transact(world, 'a', Array.from({ length: 100 }, (_, at) => set(`${round} ${at}`, 'x')), { database: 1 })

@@ -58,6 +58,8 @@ export class WriteProposer {
   readonly #proposed = new AwaitedResults()
   /** The index of the newest entry with a write that needs the time. */
   #timedIndex = 0
+  /** Where the log ended when this master first proposed writes. Undefined until then. */
+  #inheritedIndex: number | undefined
   /** The bytes of stored values that the transactions up to this index touch, counted since all earlier ones were last applied. */
   #reading = { index: 0, bytes: 0 }
 
@@ -172,13 +174,16 @@ export class WriteProposer {
   }
 
   /**
-   * An entry carries the time only if one of its writes needs it, or if something in the partition is going to end.
+   * An entry carries the time only if one of its writes needs it, or if something in the partition is going to end. A new master cannot rule that
+   * out until it has applied its predecessors' entries, so its transactions carry the time. Plain writes do not: older versions may have to apply them.
    * @param needed the time with which such a write was accepted. It is not read again, because it may have become unknown since
    */
   #encode (origins: CommandEntry['origins'], needed: Stamp | undefined, nowMs: number): Buffer {
     const { replica: { group }, machine } = this.#queue
     if (needed !== undefined) this.#timedIndex = group.lastIndex + 1
-    const isStamped = machine.counts.expiryBytes > 0 || group.appliedIndex < this.#timedIndex
+    this.#inheritedIndex ??= group.lastIndex
+    const isStamped = machine.counts.expiryBytes > 0 || group.appliedIndex < this.#timedIndex ||
+      (group.appliedIndex < this.#inheritedIndex && origins.some(({ commands }) => commands.some(({ write }) => write.op === 'transaction')))
     return encodeCommandEntry(isStamped ? { origins, ...needed ?? this.#stamp(nowMs) } : { origins })
   }
 
@@ -306,6 +311,7 @@ export class WriteProposer {
   /** Called when the mastership has ended. Gives this answer to all writes that are in the log and have no result yet. */
   settleProposed (answer: RequestResult): void {
     this.#reading = { index: 0, bytes: 0 } // the next master may remove those entries
+    this.#inheritedIndex = undefined
     this.#proposed.settleAll(answer)
   }
 }
