@@ -6,7 +6,7 @@ import { deepStrictEqual, match, ok, strictEqual } from 'node:assert/strict'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { StatusReport } from '../../src/ports/index.js'
-import { ask, eventually, freePorts, getKey, json, MAIN, NodeProcess, setKey, temporaryDirectory } from '../process/processes.js'
+import { ask, each, eventually, freePorts, getKey, json, MAIN, NodeProcess, setKey, Stop, temporaryDirectory } from '../process/processes.js'
 import type { HttpAnswer } from '../process/processes.js'
 import { oldMain } from './old-build.js'
 
@@ -25,14 +25,31 @@ const directory = temporaryDirectory()
 const firstPort = await freePorts(2 * NAMES.length)
 const nodes = new Map<Name, NodeProcess>()
 
+/** The step that is under way, and when it began. */
+let current = { name: 'the start', sinceMs: performance.now() }
+const stepSeconds = (): number => Math.round((performance.now() - current.sinceMs) / 1000)
+
+let ending = 'failed'
+for (const signal of ['SIGINT', 'SIGTERM'] as const) process.prependListener(signal, () => { ending = `was ended from outside, by ${signal},` })
 process.on('exit', (code) => {
-  if (code !== 0) for (const [name, { err }] of nodes) console.error(`the log of ${name} ends with:\n${err.slice(-4000)}`)
+  if (code === 0) return
+  for (const [name, { err }] of nodes) console.error(`the log of ${name} ends with:\n${err.slice(-4000)}`)
+  console.error(`FAIL the test ${ending} after ${stepSeconds()} s of the step "${current.name}"`)
 })
 
 const at = (name: Name): string => `http://127.0.0.1:${firstPort + NAMES.indexOf(name)}`
 const addressOf = (name: Name): string => `/ip4/127.0.0.1/tcp/${firstPort + NAMES.length + NAMES.indexOf(name)}`
 const statusOf = async (name: Name): Promise<StatusReport> => await json(at(name), '/status') as StatusReport
 const newOperation = (name: Name): Promise<HttpAnswer> => ask(at(name), 'POST', '/set', 'key=expires&value=soon&ttl=600')
+
+/** Reads a key through one node. On a busy machine a node may find no master in time, so that is tried again. A wrong answer is not. */
+async function readThrough (name: Name, key: string): Promise<HttpAnswer> {
+  for (let attemptsLeft = 5; ; attemptsLeft--) {
+    const answer = await getKey(at(name), key)
+    if (attemptsLeft === 0 || (answer.status !== 503 && answer.status !== 504)) return answer
+    await delay(1000)
+  }
+}
 
 function start (name: Name, main: string): NodeProcess {
   const flags = ['--name', name, '--data', join(directory, name), '--port', new URL(at(name)).port, '--listen', addressOf(name)]
@@ -100,15 +117,22 @@ function checkValue ({ status, body }: HttpAnswer, key: string, value: string | 
   deepStrictEqual({ key, value: status === 404 ? undefined : body }, { key, value })
 }
 
-/** Checks that the upgraded nodes refuse a new operation, and name the nodes that are not upgraded. */
+/**
+ * Checks that the upgraded nodes refuse a new operation, and name the nodes that are not upgraded. On a busy machine a node may be disconnected for a
+ * moment, and is then named for that reason instead. So the wording is waited for, but every answer must be a refusal.
+ */
 async function isRefused (upgraded: readonly Name[], old: string): Promise<void> {
   await delay(WATCH_MS)
+  const advice = `${old} runs? an older version`
   for (const name of upgraded) {
-    const { status, body } = await newOperation(name)
-    strictEqual(status, 501, body)
-    match(body, new RegExp(`${old} runs? an older version`))
-    strictEqual((await getKey(at(name), 'expires')).status, 404)
-    match(await command('members', at(name)), new RegExp(`at level 1.*${old} runs? an older version`))
+    await eventually(`${name} names ${old}`, async () => {
+      const { status, body } = await newOperation(name)
+      if (status !== 501) throw new Stop(`${name} answered ${status}: ${body}`)
+      match(body, new RegExp(advice))
+      match(await command('members', at(name)), new RegExp(`at level 1.*${advice}`))
+      return true
+    }, 60_000, 500)
+    strictEqual((await readThrough(name, 'expires')).status, 404)
   }
 }
 
@@ -166,14 +190,16 @@ const steps: Readonly<Record<string, () => Promise<void>>> = {
     for (const client of clients) client.isStopped = true
     await Promise.all(running)
     const names = [...MEMBERS, 'late'] as const
-    for (const name of names) for (const [key, value] of clients.flatMap(({ values }) => [...values])) checkValue(await getKey(at(name), key), key, value)
-    for (const name of names) await stop(name)
+    const changes = clients.flatMap(({ values }) => [...values])
+    for (const name of names) await each(changes, 8, async ([key, value]) => { checkValue(await readThrough(name, key), key, value) })
+    await Promise.all(names.map(stop))
   }
 }
 
 for (const [name, step] of Object.entries(steps)) {
+  current = { name, sinceMs: performance.now() }
   await step()
-  console.log(`ok   ${name} (${clients.reduce((sum, { answerCount }) => sum + answerCount, 0)} answers so far)`)
+  console.log(`ok   ${name} (${stepSeconds()} s; ${clients.reduce((sum, { answerCount }) => sum + answerCount, 0)} answers so far)`)
 }
 console.log(`${Object.keys(steps).length} passed, 0 failed`)
 process.exit(0)
