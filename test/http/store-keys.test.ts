@@ -37,8 +37,7 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
 
   test('each form of a condition becomes its check, on every route that writes one key', async () => {
     const key = bytes('..')
-    const table = [['if-match', '*', { kind: 'present' }], ['if-match', '"0"', { kind: 'absent' }], ['if-match', 'W/"7"', { kind: 'revision', revision: 7 }], ['if-none-match', '*', { kind: 'absent' }],
-      ['if-match', '"8-gzip"', { kind: 'revision', revision: Number.MAX_SAFE_INTEGER }]] as const
+    const table = [['if-match', '*', { kind: 'present' }], ['if-match', '"0"', { kind: 'absent' }], ['if-match', 'W/"7"', { kind: 'revision', revision: 7 }], ['if-none-match', '*', { kind: 'absent' }]] as const
     for (const [method, path, body] of [['PUT', '/v1/kv?key=..', ''], ['DELETE', '/v1/kv?db=0&key=..', ''], ['POST', '/set', 'key=..&value='], ['POST', '/delete', 'key=..']] as const) {
       for (const [name, value, check] of table) {
         const init = { method, headers: { [name]: value }, body: body === '' ? null : new URLSearchParams(body) }
@@ -69,7 +68,7 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
 
   test('a GET or HEAD is 304 or 412 as its conditions say', async () => {
     const table = [[{}, 200], [{ 'if-none-match': '"3", "4"' }, 304], [{ 'if-none-match': '*' }, 304], [{ 'if-none-match': '"3"' }, 200], [{ 'if-match': '"3"' }, 412], [{ 'if-match': '4' }, 200],
-      [{ 'if-none-match': '"4-gzip"' }, 200], [{ 'if-none-match': 'W/"a,b", "4"' }, 304], [{ 'if-none-match': '"a,4,b"' }, 200], [{ 'if-match': '"4-gzip"' }, 412]] as const
+      [{ 'if-none-match': '"4-gzip"' }, 200], [{ 'if-none-match': 'W/"a,b", "4"' }, 304], [{ 'if-none-match': '"a,4,b"' }, 200]] as const
     for (const method of ['GET', 'HEAD']) {
       for (const [headers, status] of table) {
         const { response, text } = await ask('/v1/kv/a?db=1', { method, headers }, valueAt(4))

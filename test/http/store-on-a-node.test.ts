@@ -53,7 +53,8 @@ suite('the store\'s routes on a real node', ({ test, before, after }) => {
       [await batch({ operations: [{ op: 'get', key: 'a' }, { op: 'delete', key: 'b' }] }), 400, /"a" and "b".*\{tag\}.*database/],
       [await batch({ operations: [{ op: 'add', key: 'text' }] }), 409, /not a signed 64-bit integer/],
       [await ask('PUT', 'kv/text', 'other', { 'idempotency-key': 'k' }), 422, /another request/],
-      [await ask('PUT', 'kv/text', 'other', { 'if-match': '"1-gzip"' }), 412, /"text"/],
+      [await ask('PUT', 'kv/text', 'other', { 'if-match': '"1-gzip"' }), 400, /^If-Match: .* found '"1-gzip"'/],
+      [await ask('PUT', 'kv/text', 'other', { 'if-match': '"999"' }), 412, /"text"/],
       [await ask('GET', 'kv?cursor=nonsense'), 400, /^cursor: .*nonsense/],
       [await ask('GET', 'watch?since=nonsense'), 400, /^since: .*nonsense/],
       [await ask('GET', `kv?prefix=${'p'.repeat(1025)}`), 400, /^prefix: .*1024/]

@@ -11,12 +11,10 @@ export type Revisions = '*' | readonly number[]
 
 /** An entity tag in a list. Proxies that compress an answer mark its tag as weak (`W/`), and shells remove quotes. Neither changes the revision. */
 const TAG = /[ \t]*(?:(?:W\/)?"([!#-~\x80-\xff]*)"|([0-9]{1,16}))[ \t]*(?:,|$)/y
-/** A revision that no key reaches. A check for it fails, and so reports the key's present revision. */
-const REVISION_NEVER = Number.MAX_SAFE_INTEGER
 
 /**
- * Parses a conditional header. Returns undefined if the request does not have it. A well-formed tag that is no revision, such as a proxy's
- * `"2-gzip"`, matches nothing and is left out, so the list may be empty.
+ * Parses a conditional header. Returns undefined if the request does not have it. A well-formed tag may be no revision, such as a proxy's `"2-gzip"`.
+ * `If-None-Match` leaves it out, so that a cache gets the value. `If-Match` refuses it, because a client would answer a 412 by trying again for ever.
  */
 export function revisionsIn (exchange: BaseExchange, name: 'If-Match' | 'If-None-Match'): Revisions | undefined | Refusal {
   const text = exchange.header(name === 'If-Match' ? 'if-match' : 'if-none-match')
@@ -26,10 +24,10 @@ export function revisionsIn (exchange: BaseExchange, name: 'If-Match' | 'If-None
   do {
     TAG.lastIndex = end
     const found = TAG.exec(text)
-    if (found === null) return badValue(name, '* or a revision in quotes, such as "7"', text)
-    end = TAG.lastIndex
-    const tag = found[1] ?? found[2] ?? ''
+    const tag = found?.[1] ?? found?.[2] ?? ''
     if (/^[0-9]+$/.test(tag) && Number.isSafeInteger(Number(tag))) revisions.push(Number(tag))
+    else if (found === null || name === 'If-Match') return badValue(name, '* or a revision in quotes, such as "7"', text)
+    end = TAG.lastIndex
   } while (end < text.length)
   return revisions
 }
@@ -46,7 +44,7 @@ export function checksOf (exchange: BaseExchange, key: Uint8Array): Check[] | Re
   const match = revisionsIn(exchange, 'If-Match')
   if (match instanceof Refusal) return match
   if (match === '*') checks.push({ kind: 'present', key })
-  else if (match !== undefined && match.length <= 1) checks.push(revisionCheck(key, match[0] ?? REVISION_NEVER))
+  else if (match !== undefined && match.length === 1) checks.push(revisionCheck(key, match[0] as number))
   else if (match !== undefined) return badValue('If-Match', 'one revision in a write', exchange.header('if-match'))
   const noneMatch = exchange.header('if-none-match')
   if (noneMatch === '*') checks.push({ kind: 'absent', key })
