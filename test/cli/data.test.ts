@@ -69,6 +69,13 @@ suite('the arguments of the data commands', ({ test }) => {
     })
   })
 
+  test('get a remark if a watched key looks like a prefix, or a file is missing', async () => {
+    await withFakeNodes(1, [reply(400, { error: { code: 'bad_request', message: 'no', outcome: 'unchanged' } })], async ([url = '']) => {
+      expect.match((await runInProcess(['watch', 'shop/', '--url', url])).err, 'watching the one key "shop/"; --prefix')
+      expect.match((await runInProcess(['set', 'k', '--file', 'nowhere', '--url', url])).err, 'cannot read the value from the file "nowhere": ENOENT')
+    })
+  })
+
   test('let a set keep the expiry of its key, which --json prints', async () => {
     expect.equal(commandOf('set k v --ttl keep').action, { name: 'set', key: Buffer.from('k'), value: Buffer.from('v'), ttl: 'keep', conditions: [] })
     await withFakeNodes(1, [reply(200, { revision: 3, results: [{ revision: 3, expiresAt: 99 }] })], async ([url = '']) => {

@@ -29,6 +29,8 @@ export async function scan ({ client, database, json, streams }: Session, { requ
 export async function watch ({ client, database, json, streams }: Session, { request, limit }: Extract<DataAction, { name: 'watch' }>): Promise<number> {
   const table = new Table(['REVISION', 'KIND', 'KEY', 'VALUE', ...request.withPrevious === true ? ['PREVIOUS'] : []], [0, 'expired'.length, 16])
   const rowOf = ({ revision, kind, key, value, previous }: Change): string[] => [String(revision), kind, escapedText(key), valueCell(value), valueCell(previous)]
+  const folder = request.keys?.map((key) => escapedText(Buffer.from(key))).find((key) => /[/:*]$/.test(key))
+  if (folder !== undefined) streams.tell(`watching the one key "${folder}"; --prefix watches all keys that begin with a text`)
   let left = limit
   for await (const event of client.watch({ ...request, database })) {
     if (event.kind === 'interrupted') {

@@ -47,11 +47,16 @@ export class Streams {
     if (file === '-' && stdin.isTTY === true) this.tell(`reading ${what} from the terminal; Ctrl-D ends it`)
     const chunks: Buffer[] = []
     let sizeBytes = 0
-    for await (const chunk of (file === '-' ? stdin : createReadStream(file)) as AsyncIterable<Buffer>) {
-      sizeBytes += chunk.length
-      if (sizeBytes > sizeBytesMax) throw new Error(`${what} has more than the ${sizeBytesMax} bytes that are allowed`)
-      chunks.push(chunk)
+    try {
+      for await (const chunk of (file === '-' ? stdin : createReadStream(file)) as AsyncIterable<Buffer>) {
+        sizeBytes += chunk.length
+        if (sizeBytes > sizeBytesMax) break
+        chunks.push(chunk)
+      }
+    } catch (cause) {
+      throw new Error(`cannot read ${what} from ${file === '-' ? 'stdin' : `the file "${file}"`}: ${(cause as Error).message}`, { cause })
     }
+    if (sizeBytes > sizeBytesMax) throw new Error(`${what} has more than the ${sizeBytesMax} bytes that are allowed`)
     return Buffer.concat(chunks)
   }
 }
