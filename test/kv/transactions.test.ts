@@ -131,6 +131,24 @@ suite('a transaction', ({ test }) => {
     expect.is(store.records.size, 0)
   })
 
+  test('that is logged again gets its first answer from the other half of a split, and after a merge', () => {
+    const [left, right] = [new Store(), new Store()]
+    const count = (store: Store, sequence: number): string => store.run([add('x', 1n)], { sequence })
+    expect.is(count(left, 0), 'r1: add 1')
+    right.state = new KvState({ ...left.state.split(toBucket(1)), bucketOf })
+    for (const [text, record] of left.records) right.records.set(text, record)
+    expect.equal([count(right, 0), count(right, 1)], ['r1: add 1', 'r2: add 2'])
+    right.state.seal(toEpoch(1))
+    left.state.absorb(right.state)
+    expect.equal([count(left, 0), count(left, 1)], ['r1: add 1', 'r2: add 2'])
+  })
+
+  test('does not share its idempotency key with another database of its bucket', () => {
+    const store = new Store()
+    const run = (database: number): string => store.run([add('n', 1n)], { database, idempotencyKey: key('once') })
+    expect.equal([0, 2, 4, 2].map(run), ['r1: add 1', 'r2: add 1', 'r3: add 1', 'r2: add 1'])
+  })
+
   test('whose answer has given way to 64 KiB of newer ones is still told that it was committed', () => {
     const store = new Store()
     store.run([set('a', 'x'.repeat(20_000))])
@@ -164,6 +182,24 @@ suite('expiry', ({ test }) => {
     expect.is(store.state.keyCount, 2)
   })
 
+  test('to every check and operation, a key that has ended and is still on the disk is like one that was removed', () => {
+    const a = key('a')
+    const checks: Check[] = [{ kind: 'absent', key: a }, { kind: 'present', key: a }, { kind: 'revision', key: a, revision: toRevision(1) }, { kind: 'value', key: a, value: key('5') }]
+    const operations: Operation[] = [
+      set('a', '1'), set('a', '1', 'keep'), add('a', 1n), { op: 'add', key: a, by: 1n, expiry: after(9) },
+      { op: 'delete', key: a }, { op: 'expire', key: a, expiry: after(9) }, { op: 'persist', key: a }
+    ]
+    const answers = (isRemoved: boolean): string[] => [...checks, ...operations].map((step) => {
+      const store = new Store()
+      store.run([set('a', '5', after(50))], { timeMs: 1000 })
+      store.apply({ timeMs: 1050 })
+      if (isRemoved) store.removeAll()
+      const answer = 'op' in step ? store.run([step, get('a')]) : store.run([get('a')], { checks: [step] })
+      return answer.replace(/^r\d: /, '').replace(/(value \d) \d/, '$1') // without the revisions, of which the removal has used one
+    })
+    expect.equal(answers(false), answers(true))
+  })
+
   test('is removed by a set, kept on request and by add, and changed without a new revision', () => {
     const store = new Store()
     store.run([set('a', '1', after(50)), set('b', '1', after(50))], { timeMs: 1000 })
@@ -186,15 +222,18 @@ suite('expiry', ({ test }) => {
   })
 
   test('both halves of a split begin with the logged time, it stands still while sealed, and a merge takes the greater one', () => {
-    const store = new Store()
-    store.apply({ timeMs: 1000 })
-    const right = new KvState({ ...store.state.split(toBucket(1)), bucketOf })
-    expect.is(right.counts.timeMs, 1000)
-    right.apply({ origins: [], timeMs: 2000 }, store.read)
-    right.seal(toEpoch(1))
-    right.apply({ origins: [], timeMs: 3000 }, store.read)
-    store.state.absorb(right)
-    expect.is(store.state.counts.timeMs, 2000)
+    for (const [leftMs, mergedMs] of [[1500, 2000], [2500, 2500]] as const) {
+      const store = new Store()
+      store.apply({ timeMs: 1000 })
+      const right = new KvState({ ...store.state.split(toBucket(1)), bucketOf })
+      expect.equal([store.state.counts.timeMs, right.counts.timeMs], [1000, 1000])
+      store.apply({ timeMs: leftMs })
+      right.apply({ origins: [], timeMs: 2000 }, store.read)
+      right.seal(toEpoch(1))
+      right.apply({ origins: [], timeMs: 3000 }, store.read)
+      store.state.absorb(right)
+      expect.is(store.state.counts.timeMs, mergedMs)
+    }
   })
 })
 
