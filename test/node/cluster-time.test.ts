@@ -1,10 +1,12 @@
 import { silentLogger } from '../../src/base/index.js'
 import type { Logger } from '../../src/base/index.js'
-import { trustedMedian } from '../../src/node/cluster/cluster-time.js'
+import { ClusterTime, trustedMedian } from '../../src/node/cluster/cluster-time.js'
+import { defaultTuning } from '../../src/ports/index.js'
 import type { TimeReport } from '../../src/ports/index.js'
 import { TRUE_TIME_START_MS } from '../../sim/world/node-clock.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
+import { peerId } from '../kv/harness.js'
 import { grown, isReady } from './scaling-world.js'
 
 const HOUR_MS = 3_600_000
@@ -108,6 +110,15 @@ suite('the estimate of the time', ({ test }) => {
     world.node('b').clockChanged()
     await staysRight(world, 8000)
     expect.ok(allKnow(world))
+  })
+
+  test('ignores an answer that took more than two seconds, or is to a question from the future', () => {
+    const counts = [7999, 8000, 10_001].map((askedMs) => {
+      const time = new ClusterTime({ offsetMs: () => 0 }, silentLogger, { peer: peerId(0), tuning: defaultTuning })
+      time.heard(peerId(1), { askedMs, clockMs: HOUR_MS }, 10_000)
+      return time.readingCount
+    })
+    expect.equal(counts, [0, 1, 0])
   })
 
   test('does not count peers that are not members', async () => {

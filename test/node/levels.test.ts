@@ -130,6 +130,18 @@ suite('the level in an upgrade', ({ test }) => {
     expect.ok(await world.until(() => hasRisen(world), 10_000))
   })
 
+  test('does not rise while the promise of a running member is not on its disk', async () => {
+    const world = await oldCluster('stalled')
+    for (const name of 'abc') await restart(world, name, undefined)
+    expect.ok(await world.until(() => ['a', 'b', 'c'].some((name) => hasPromised(world, name)), 10_000))
+    const { disk } = world.node(['a', 'b', 'c'].find((name) => !hasPromised(world, name)) ?? '')
+    disk.stall(true)
+    await world.run(1500)
+    expect.equal(['a', 'b', 'c'].map((name) => levelAt(world, name)?.cluster), [1, 1, 1])
+    disk.stall(false)
+    expect.ok(await world.until(() => hasRisen(world), 10_000))
+  })
+
   test('never has a member with the older version, whenever that one asks to join', async () => {
     const outcomes = new Set<string>()
     for (const delayMs of [0, 150, 400, 700, 1500]) {

@@ -1,8 +1,12 @@
-import { describeKvError, Prng } from '../../src/base/index.js'
+import { describeKvError, Prng, toBucket, toRevision } from '../../src/base/index.js'
+import type { Bucket } from '../../src/base/index.js'
+import { Clearing } from '../../src/node/store/clear.js'
+import type { Scans } from '../../src/node/store/scans.js'
+import type { StoreParts } from '../../src/node/store/store-parts.js'
 import { bucketOf } from '../../src/placement/index.js'
 import { DiskError } from '../../src/ports/index.js'
 import type { ClearAnswer, ClearRequest, CountAnswer, ScanAnswer, ScanRequest, StoreOptions } from '../../src/ports/index.js'
-import type { Expiry, Operation } from '../../protocols/kv/index.js'
+import type { Expiry, LoggedWrite, Operation, StoreResult } from '../../protocols/kv/index.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { ask, ends, grown, isReady, mapOn } from './scaling-world.js'
@@ -322,6 +326,19 @@ suite('a clear', ({ test }) => {
         await isReady(world, victim)
       }
     }
+  })
+
+  test('goes on where a partition ends that is smaller than the map says', async () => {
+    const cleared: number[] = []
+    const command = (_bucket: Bucket, { buckets }: LoggedWrite & { op: 'clear' }, _options: StoreOptions, done: (answer: { result: StoreResult }) => void): void => {
+      const last = toBucket(Math.min(buckets.last, buckets.first + 99))
+      for (let bucket: number = buckets.first; bucket <= last; bucket++) cleared.push(bucket)
+      queueMicrotask(() => { done({ result: { kind: 'cleared', revision: toRevision(1), keyCount: 1, last } }) })
+    }
+    const parts = { cluster: { map: mapOn(await filledWorld(), 'a'), level: 2 }, gateway: { command }, turn: { nowMs: 0 } } as unknown as StoreParts
+    const answer = await new Promise((resolve) => { new Clearing(parts, {} as Scans, { timeoutMs: 1000 }, resolve).begin({ database: 0 }) })
+    expect.equal(answer, { kind: 'cleared', keyCount: 12 })
+    expect.equal(cleared.sort((one, other) => one - other), Array.from({ length: 1024 }, (_, bucket) => bucket))
   })
 
   test('that has reached only some partitions does not claim that nothing was changed', async () => {

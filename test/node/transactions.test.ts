@@ -1,11 +1,11 @@
-import type { Operation } from '../../protocols/kv/index.js'
-import type { World } from '../../sim/world/world.js'
+import type { Operation, Transaction } from '../../protocols/kv/index.js'
+import { World } from '../../sim/world/world.js'
 import { dataRange, ALL_BUCKETS } from '../../src/disk-format/index.js'
 import type { NodeParts } from '../../src/node/assembly.js'
 import { PartitionClock } from '../../src/node/replicas/partition-clock.js'
 import type { RequestQueue } from '../../src/node/replicas/request-queue.js'
 import { expect, suite } from '../harness.js'
-import { ask, ends, grown } from './scaling-world.js'
+import { ask, ends, grown, isReady } from './scaling-world.js'
 import { called, transact, valueAt } from './store-world.js'
 
 const bytes = (text: string): Buffer => Buffer.from(text)
@@ -68,6 +68,23 @@ suite('transactions in a cluster', ({ test }) => {
     expect.is(await valueAt(world, 'a', 'n'), '1')
   })
 
+  test('are refused below level 2, unless a plain command says all that they say', async () => {
+    const world = new World({ seed: 'old level' })
+    world.add('a', { kind: 'lone', partitions: 1, replicas: 3 }).commandLevel = 1
+    world.start('a')
+    await isReady(world, 'a')
+    const [key, write] = [bytes('k'), set('k', 'new')]
+    expect.is((await transact(world, 'a', [set('k', 'old')])).kind, 'committed')
+    const others: Array<Partial<Transaction>> = [
+      { checks: [{ kind: 'absent', key }] }, { database: 1 }, { idempotencyKey: key }, { operations: [write, write] }, { operations: [add('k')] },
+      { operations: [set('k', 'new', 1000)] }, { operations: [{ op: 'persist', key }] }, { operations: [{ op: 'delete', key: Buffer.of(0xff) }] }
+    ]
+    for (const [at, { operations = [write], ...rest }] of others.entries()) expect.match(JSON.stringify(await transact(world, 'a', operations, rest)), 'upgrade_pending', `case ${at}`)
+    expect.is(await valueAt(world, 'a', 'k'), 'old')
+    await transact(world, 'a', [{ op: 'delete', key }])
+    expect.is(await valueAt(world, 'a', 'k'), 'missing')
+  })
+
   test('with an idempotency key can delete on a full disk, and get their first answer there', async () => {
     const world = await grown('full', 'a', 1)
     const run = (name: string, operation: Operation): ReturnType<typeof transact> => transact(world, 'a', [operation], { idempotencyKey: bytes(name) })
@@ -108,6 +125,22 @@ suite('expiry in a cluster', ({ test }) => {
     const before = commitIndexes(world)
     await world.run(5000)
     expect.is(commitIndexes(world), before)
+  })
+
+  test('a key leaves the disk in time although keys of its bucket that end later were written before and after it', async () => {
+    const world = await grown('overtaken', 'a', 1)
+    for (const [key, ttlMs] of [['before', 3_600_000], ['short', 4000], ['after', 3_600_000]] as const) {
+      await transact(world, 'a', [set(key, 'x', ttlMs)], { database: 1 })
+      await world.run(1500) // the master looks once a second
+    }
+    expect.ok(await world.until(() => keyCounts(world).join() === '2', 4000))
+  })
+
+  test('cleared keys leave the disk of a partition in which no key ends', async () => {
+    const world = await grown('only cleared', 'a', 1)
+    await transact(world, 'a', [set('k', 'x')], { database: 1 })
+    await called(world, 'a', (store, answer) => { store.clear({ database: 1 }, { timeoutMs: 5000 }, answer) })
+    expect.ok(await world.until(() => keyCounts(world).join() === '0', 3000))
   })
 
   test('a time to live counts from the time at which its write was accepted, even if the clock jumps before the entry is complete', async () => {
@@ -181,6 +214,16 @@ suite('expiry while the log is an hour ahead of the clocks', ({ test }) => {
       await world.run(2000)
       for (const at of others) expect.equal([await valueAt(world, at, 'lock', { consistency: 'local' }), await valueAt(world, at, 'lock')], ['mine', 'mine'], at)
     }
+  })
+
+  test('a master that is replaced stops its half-speed clock, which would be ahead of its successor\'s if it were elected again', async () => {
+    const world = await ahead('deposed')
+    const master = masterOf(world)
+    const { clock, replica } = queueOf(world, master)
+    expect.ok(clock.isSlow)
+    world.pause(master, 4_000_000)
+    expect.ok(await world.until(() => !replica.isMaster, 10_000))
+    expect.is(clock.isSlow, false)
   })
 
   test('a key ends although each master is replaced before its time is over', async () => {

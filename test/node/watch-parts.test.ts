@@ -7,14 +7,15 @@ import { decodePosition, encodePosition, encodeShortPosition, EVERY_BUCKET, Posi
 import { Pull } from '../../src/node/watches/pulls.js'
 import type { Wanted } from '../../src/node/watches/pulls.js'
 import { rangeOf } from '../../src/node/watches/ranges.js'
+import { Parcel, ReaderQueue } from '../../src/node/watches/reader-queue.js'
 import { distinctTargets, TargetIndex } from '../../src/node/watches/targets.js'
 import { Watches } from '../../src/node/watches/watches.js'
 import { bucketOf } from '../../src/placement/index.js'
-import type { WatchReader, WatchTarget } from '../../src/ports/index.js'
+import type { KeyChange, WatchEvent, WatchReader, WatchTarget } from '../../src/ports/index.js'
 import type { Change } from '../../protocols/kv/index.js'
 import { expect, suite } from '../harness.js'
 import { grown, mapOn } from './scaling-world.js'
-import { oneKey, prefix } from './watch-client.js'
+import { oneKey, prefix, text as textOf } from './watch-client.js'
 import { watchLife } from './watch-life.js'
 
 const timeline = { clusterId: toClusterId('00112233445566778899aabbccddeeff'), recoveryCount: 2 }
@@ -67,8 +68,56 @@ suite('the targets of watches', ({ test }) => {
     }), { seed: 1, numRuns: 2000 })
   })
 
+  test('the index keeps databases apart, and finds the remaining watches whichever have ended', () => {
+    const short = fc.string({ unit: fc.constantFrom('a', 'b'), maxLength: 2 })
+    const target = fc.tuple(fc.constantFrom(prefix, oneKey), short, fc.nat(1)).map(([make, key, database]) => make(key, database))
+    const watch = fc.record({ given: fc.array(target, { minLength: 1, maxLength: 3 }), hasEnded: fc.boolean() })
+    fc.assert(fc.property(fc.array(watch, { maxLength: 5 }), short, fc.nat(1), (watches, key, database) => {
+      const items = watches.map((each, id) => ({ ...each, id, targets: distinctTargets(each.given) }))
+      const index = new TargetIndex<typeof items[number]>()
+      for (const item of items) index.add(item)
+      for (const item of items) if (item.hasEnded) index.delete(item)
+      const expected = items.filter(({ given, hasEnded }) => !hasEnded &&
+        given.some((each) => each.database === database && (each.kind === 'key' ? key === textOf(each.key) : key.startsWith(textOf(each.key) ?? ''))))
+      const found = index.matching(database, Buffer.from(key)).flatMap((set) => [...set])
+      expect.equal(found.map(({ id }) => id).sort((one, other) => one - other), expected.map(({ id }) => id))
+    }), { seed: 1, numRuns: 300 })
+  })
+
   test('a prefix has a bucket exactly if it has a tag', () => {
     expect.equal(['{{}', '{}a}', '{a'].map((each) => distinctTargets([prefix(each)])[0]?.bucket), [bucketOf(Buffer.from('{{}')), undefined, undefined])
+  })
+})
+
+suite('a reader that wants only the latest changes', ({ test }) => {
+  const changed = (revision: number, kind: KeyChange['kind'], key: string, database = 0): WatchEvent =>
+    ({ kind: 'changes', changes: [{ kind, database, key: Buffer.from(key), revision: toRevision(revision) }], position: undefined })
+
+  /** What is left of events that have waited: the revisions of changes, and the kinds of other events. */
+  function latestOf (...events: WatchEvent[]): string {
+    const got: Array<number | string> = []
+    const queue = new ReaderQueue({
+      event: (event) => {
+        got.push(...event.kind === 'changes' ? event.changes.map(({ revision }) => revision) : [event.kind])
+        return event.kind !== 'reset'
+      }
+    }, { total: 0, readers: new Set() })
+    for (const event of [{ kind: 'reset' } as const, ...events]) queue.push(new Parcel(event))
+    queue.keepLatest()
+    queue.resume()
+    return got.slice(1).join(' ')
+  }
+
+  test('gets the newest change of a key in each database', () => {
+    expect.is(latestOf(changed(1, 'set', 'a'), changed(2, 'set', 'a', 1), changed(3, 'delete', 'a')), '2 3')
+  })
+
+  test('gets every clear, because each may be about other buckets', () => {
+    expect.is(latestOf(changed(1, 'cleared', ''), changed(2, 'cleared', '')), '1 2')
+  })
+
+  test('has the whole state at current', () => {
+    expect.is(latestOf(changed(1, 'set', 'a'), { kind: 'current', position: '1' }, changed(2, 'set', 'a')), '1 current 2')
   })
 })
 
