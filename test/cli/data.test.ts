@@ -117,6 +117,33 @@ suite('what a terminal is shown', ({ test }) => {
   })
 })
 
+suite('a data command', ({ test }) => {
+  test('that writes sends its fence, its conditions and its ttl', async () => {
+    const [fence, absent] = [{ key: 'l', revision: 7 }, { key: 'k', absent: true }]
+    const stdin = JSON.stringify({ checks: [absent], operations: [{ op: 'persist', key: 'k' }] })
+    const table = [
+      ['set k v --ttl 2 --if-absent', [fence, absent], { op: 'set', key: 'k', value: 'v', ttl: 2 }],
+      ['incr k 5 --ttl 2 --if-absent', [fence, absent], { op: 'add', key: 'k', by: '5', ttl: 2 }],
+      ['del k --if-value v', [fence, { key: 'k', value: 'v' }], { op: 'delete', key: 'k' }],
+      ['batch', [absent, fence], { op: 'persist', key: 'k' }]
+    ] as const
+    await withFakeNodes(1, [reply(200, { revision: 8, results: [{}] })], async ([url = ''], received) => {
+      for (const [line, checks, operation] of table) {
+        await runInProcess([...line.split(' '), '--fenced', '--url', url], { stdin, env: IN_LOCK })
+        expect.equal(JSON.parse(received.at(-1)?.body ?? ''), { db: 3, checks, operations: [operation] }, line)
+      }
+    })
+  })
+
+  test('that watches prints the position only with the last change of a transaction, so that going on from it skips none', async () => {
+    const changes = ['a', 'b'].map((key) => ({ key, kind: 'delete', revision: 9 }))
+    await withFakeNodes(1, [reply(200, `id: 9\ndata: ${JSON.stringify({ changes })}\n\n`)], async ([url = '']) => {
+      const { out } = await runInProcess(['watch', '--json', '--limit=1', '--url', url])
+      expect.is(out, jsonLine(changes[0]) + jsonLine({ ...changes[1], position: '9' }))
+    })
+  })
+})
+
 suite('the exit code of a data command', ({ test }) => {
   test('is 5 if a write may have been made, but 1 if it was a read or nothing listens', async () => {
     await withFakeNodes(1, [hangUp], async ([url = '']) => {

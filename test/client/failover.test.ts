@@ -31,6 +31,13 @@ suite('a write of the client', ({ test }) => {
     })
   })
 
+  test('that clears is not sent again once it may have been made, because that would delete what others have written since', async () => {
+    await withFakeNodes(2, [hangUp, reply(200, { deleted: 1 })], async (urls, received) => {
+      const outcome = await new Client({ urls }).clear(1, '').catch((error: unknown) => (error as ClientError).outcome)
+      expect.equal([outcome, received.length], ['unknown', 1])
+    })
+  })
+
   test('stays unknown after one attempt was, whatever later ones say', async () => {
     for (const [later, code] of [[refuse(503, 'no_quorum'), 'no_quorum'], [refuse(507, 'disk_full'), 'disk_full'], [refuse(501, 'upgrade_pending'), 'upgrade_pending']] as const) {
       await withFakeNodes(2, [hangUp, later], async (urls, received) => {
@@ -66,6 +73,16 @@ suite('the client in a cluster that is being upgraded', ({ test }) => {
       })
     })
   }
+
+  test('never drops a check or an operation to get a write through, nor reads another database', async () => {
+    await withFakeNodes(1, [refuse(501, 'upgrade_pending')], async (urls, received) => {
+      const client = new Client({ urls })
+      await Promise.allSettled([
+        client.transact({ database: 0, checks: [{ key: 'k', absent: true }], operations: [SET] }), client.transact({ database: 0, operations: [SET, SET] }), client.get(1, 'k')
+      ])
+      expect.equal(received.map(({ path }) => path).sort(), ['/v1/batch', '/v1/batch', '/v1/kv'])
+    })
+  })
 
   test('never drops a ttl or a database to get a write through', async () => {
     await withFakeNodes(1, [refuse(501, 'upgrade_pending')], async (urls, received) => {

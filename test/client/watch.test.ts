@@ -48,6 +48,11 @@ suite('a watch of the client', ({ test }) => {
     expect.equal(await watched(replies), ['mark a1 | mark b2 |', '- P P'])
   })
 
+  test('expects no repetition after a reset, because a recovered cluster uses revisions again', async () => {
+    const replies = [events(named('mark', 'P'), change('a', 1)), events(named('reset', 'start'), named('current', 'Q'), change('a', 1))]
+    expect.equal(await watched(replies), ['mark a1 | reset current a1 |', '- P Q'])
+  })
+
   test('begins a state again that was interrupted, and drops nothing of it', async () => {
     const replies = [events(named('mark', 'P'), change('a', 1)), events(named('reset', 'start'), change('a', 1)), events(named('reset', 'start'), change('a', 1), named('current', 'Q'))]
     expect.equal(await watched(replies), ['mark a1 | reset a1 | reset a1 current |', '- P start Q'])

@@ -152,6 +152,12 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
     expect.equal([invalid.response.status, errorOf(invalid.text).code, invalid.text.endsWith(',"operation":1}')], [409, 'operation_invalid', true])
   })
 
+  test('absent and present in a batch mean their opposites if they are false', async () => {
+    const checks = [{ absent: true }, { absent: false }, { present: true }, { present: false }, { revision: 0 }].map((check) => ({ key: 'a', ...check }))
+    const { transaction } = await ask('/v1/batch', batchOf({ checks }), committed())
+    expect.equal(transaction.checks.map(({ kind }) => kind), ['absent', 'present', 'present', 'absent', 'absent'])
+  })
+
   test('a batch that is not atomic has a transaction for each key, and is 207 if some fail', async () => {
     const asked = fetch(`${fixture.url}/v1/batch`, batchOf({ atomic: false, operations: ['a', 'b', 'a'].map((key) => ({ op: 'add', key })) }))
     const [first, second] = [await fixture.node.scripted.next('transact'), await fixture.node.scripted.next('transact')]
