@@ -152,6 +152,12 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
     expect.equal([invalid.response.status, errorOf(invalid.text).code, invalid.text.endsWith(',"operation":1}')], [409, 'operation_invalid', true])
   })
 
+  test('a batch passes on its idempotency key, and a renewed key is answered with its own revision, which is a fencing token', async () => {
+    const init = batchOf({ operations: [{ op: 'expire', key: 'lock', ttl: 1 }] }, { 'idempotency-key': 'once' })
+    const { transaction, text } = await ask('/v1/batch', init, committed({ kind: 'expiry', revision: toRevision(4), hadExpiry: true, expiresAtMs: 1234 }))
+    expect.equal([transaction.idempotencyKey, text], [bytes('once'), '{"revision":9,"results":[{"revision":4,"expiresAt":1234}]}'])
+  })
+
   test('absent and present in a batch mean their opposites if they are false', async () => {
     const checks = [{ absent: true }, { absent: false }, { present: true }, { present: false }, { revision: 0 }].map((check) => ({ key: 'a', ...check }))
     const { transaction } = await ask('/v1/batch', batchOf({ checks }), committed())
@@ -264,6 +270,14 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
     await fixture.node.scripted.next('transact')
     await fixture.server.stop(0)
     expect.equal([errorOf((await client.answer()).body).code, errorOf((await client.answer()).body).code, fixture.node.calls], ['write_unknown', 'stopping', []])
+  })
+
+  test('a pipelined write waits for a batch before it that only checks its key', async () => {
+    const body = JSON.stringify({ checks: [{ key: 'b', absent: true }], operations: [{ op: 'add', key: 'a' }] })
+    const client = new RawClient(fixture.port).send(`POST /v1/batch HTTP/1.1\r\nHost: x\r\nContent-Length: ${body.length}\r\n\r\n${body}DELETE /v1/kv/b?db=1 HTTP/1.1\r\nHost: x\r\n\r\n`)
+    await fixture.node.scripted.next('transact')
+    await fixture.server.stop(0)
+    expect.equal([errorOf((await client.answer()).body).code, errorOf((await client.answer()).body).code, fixture.node.scripted.calls], ['write_unknown', 'stopping', []])
   })
 
   test('Server-Timing comes only on request, with what the node has traced', async () => {

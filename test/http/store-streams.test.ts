@@ -1,4 +1,4 @@
-import { toRevision } from '../../src/base/index.js'
+import { toBucket, toRevision } from '../../src/base/index.js'
 import { changesData } from '../../src/http/store/event-data.js'
 import type { KeyChange, ScanAnswer, WatchEvent } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
@@ -166,6 +166,18 @@ suite('watches over HTTP', ({ test }) => {
     expect.equal((await new EventReader(await asked).until('ended')).map(({ name }) => name), ['mark', 'message', 'ended'])
     node.scripted.onCall = (call) => { if (call.call === 'scan') call.answer(page(undefined, value, 'a')) }
     expect.ok((await (await fetch(`${url}/v1/kv`)).text()).length > MIB)
+  }))
+
+  test('readers with different parts of one transaction do not share its encoding', () => {
+    const [first, second, third] = [change(one), change(one), change(one)]
+    expect.is(new Set([[first, second], [first, third], [first]].map(changesData)).size, 3)
+  })
+
+  test('a clear of database 0 names its buckets, because the keys of the others stay', () => withFixture({}, async ({ url, node }) => {
+    const asked = fetch(`${url}/v1/watch`)
+    const cleared: KeyChange = { database: 0, key: Buffer.alloc(0), kind: 'cleared', revision: toRevision(9), buckets: { first: toBucket(0), last: toBucket(511) } }
+    await node.scripted.watch(mark, { kind: 'changes', changes: [cleared], position: '9' }, { kind: 'ended', detail: { code: 'stopping' }, position: '9' })
+    expect.match(await (await asked).text(), '{"key":"","kind":"cleared","revision":9,"buckets":{"first":0,"last":511}}')
   }))
 
   test('a client that closes its connection ends its watch', () => withFixture({}, async ({ url, node }) => {
