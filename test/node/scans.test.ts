@@ -1,12 +1,13 @@
 import { describeKvError, Prng, toBucket, toRevision } from '../../src/base/index.js'
 import type { Bucket } from '../../src/base/index.js'
 import { Clearing } from '../../src/node/store/clear.js'
+import { count as countKeys } from '../../src/node/store/count.js'
 import type { Scans } from '../../src/node/store/scans.js'
 import type { StoreParts } from '../../src/node/store/store-parts.js'
 import { bucketOf } from '../../src/placement/index.js'
 import { DiskError } from '../../src/ports/index.js'
 import type { ClearAnswer, ClearRequest, CountAnswer, ScanAnswer, ScanRequest, StoreOptions } from '../../src/ports/index.js'
-import type { Expiry, LoggedWrite, Operation, StoreResult } from '../../protocols/kv/index.js'
+import type { CountQuery, Expiry, LoggedWrite, Operation, QueryResult, StoreResult } from '../../protocols/kv/index.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { ask, ends, grown, isReady, mapOn } from './scaling-world.js'
@@ -171,6 +172,26 @@ suite('a scan', ({ test }) => {
         expect.is(counted.kind === 'count' && counted.keyCount, keys.length)
       }
     }
+  })
+
+  test('does not read on in buckets that its partition has given away between two rounds', async () => {
+    const world = await grown('split between rounds', 'a', 1)
+    const tag = numbered('{', 20).map((each) => `${each}}`).find((each) => bucketOf(bytes(each)) >= 512) ?? ''
+    const keys = [...numbered(tag, 40), ...numbered('~', 40)]
+    await fill(world, [tag])
+    await clear(world, 'a', { database: 0 }) // only the partition with the tag's bucket knows its generation
+    await fill(world, keys)
+    await world.run(3000)
+    const { disk } = world.node('a')
+    const read = disk.readRanges.bind(disk)
+    disk.readRanges = (reads, done) => { read(reads, (found) => { world.events.after(300_000, () => { done(found) }) }) }
+    const answers: ScanAnswer[] = []
+    world.node('a').driver?.store.scan({ database: 0, reverse: false, order: 'bytes', withValues: false, limit: 40 }, { timeoutMs: 20_000 }, (page) => { answers.push(page) })
+    await world.run(10)
+    expect.is(await ask(world, 'a', 2), undefined)
+    await world.until(() => answers.length > 0, 20_000)
+    const [page] = answers
+    expect.equal(page?.kind === 'page' && page.keys.map(({ key }) => textOf(key)), keys.slice(0, 40))
   })
 
   test('hides keys that have ended, passes over many in few reads, and ends a page early rather than fail', async () => {
@@ -349,5 +370,16 @@ suite('a clear', ({ test }) => {
     expect.match(told(await clear(world, 'a', { database: 0 }, 2000)), /^write_unknown: .*at least \d+ keys were cleared, but others may be left/)
     expect.match(told(await scan(world, 'a', {}, { timeoutMs: 2000 })), /^(no_quorum|read_timeout)/)
     expect.match(told(await count(world, 'a', 0)), /^(no_quorum|read_timeout)/)
+  })
+})
+
+suite('a count', ({ test }) => {
+  test('goes on where a partition ends that is smaller than the map says', async () => {
+    const query = (_bucket: Bucket, { buckets }: CountQuery, _options: StoreOptions, done: (answer: { result: QueryResult }) => void): void => {
+      const last = toBucket(Math.min(buckets.last, buckets.first + 99))
+      queueMicrotask(() => { done({ result: { kind: 'count', keyCount: last - buckets.first + 1, sizeBytes: 0, last } }) })
+    }
+    const parts = { cluster: { map: mapOn(await filledWorld(), 'a'), level: 2 }, gateway: { query }, turn: { nowMs: 0 } } as unknown as StoreParts
+    expect.equal(await new Promise((resolve) => { countKeys(parts, 0, { timeoutMs: 1000 }, resolve) }), { kind: 'count', keyCount: 1024, sizeBytes: 0 })
   })
 })

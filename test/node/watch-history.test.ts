@@ -1,0 +1,41 @@
+import { silentLogger, toBucket, toPartitionId, toRevision } from '../../src/base/index.js'
+import { HistoryBoot } from '../../src/node/persistence/history-boot.js'
+import { History } from '../../src/node/watches/history.js'
+import { rangeOf } from '../../src/node/watches/ranges.js'
+import { expect, suite } from '../harness.js'
+
+const BUCKET = toBucket(0)
+
+/** A history whose chunks stay in memory. */
+function emptyHistory (): History {
+  const commit = { put () {}, delete () {}, afterNextFlush () {}, room: 'ample' } as const
+  return new History({ commit, disk: { get: () => undefined }, log: silentLogger }, new HistoryBoot(), 1 << 20)
+}
+
+/** The replica applies the change with this revision. */
+function apply (history: History, at: number): void {
+  const revision = toRevision(at)
+  const change = { bucket: BUCKET, lastBucket: BUCKET, database: 0, key: Buffer.from('k'), kind: 'delete', revision, previous: undefined } as const
+  history.add(toPartitionId(0), { range: rangeOf(0, 1023), after: toRevision(at - 1), upTo: revision, changes: [change] })
+}
+
+const reachFrom = (history: History, after: number): number | undefined => history.read(BUCKET, toRevision(after))?.upTo
+
+suite('the history for watches', ({ test }) => {
+  test('never claims the revisions that its replica has skipped with a snapshot', () => {
+    const history = emptyHistory()
+    for (const revision of [1, 2, 8, 9]) apply(history, revision)
+    expect.equal([0, 2, 6, 7].map((after) => reachFrom(history, after)), [2, undefined, undefined, 9])
+    history.closeAll()
+    expect.equal([0, 2, 6, 7].map((after) => reachFrom(history, after)), [2, undefined, undefined, 9])
+  })
+
+  test('forgets everything at a recovery, after which revisions are used again', () => {
+    const history = emptyHistory()
+    apply(history, 1)
+    history.closeAll()
+    apply(history, 2)
+    history.follow(1)
+    expect.equal([reachFrom(history, 0), reachFrom(history, 1)], [undefined, undefined])
+  })
+})
