@@ -39,6 +39,11 @@ export class Cluster {
     return cluster
   }
 
+  /** The process ids of the nodes. */
+  get pids (): number[] {
+    return this.#nodes.map(({ child }) => child.pid as number)
+  }
+
   /** All addresses, beginning with that of one node. */
   urlsFrom (index: number): string[] {
     return this.urls.map((_, offset) => this.urls[(index + offset) % this.urls.length] as string)
