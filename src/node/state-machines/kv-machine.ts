@@ -342,6 +342,7 @@ export class KvMachine implements Machine {
     this.endAt(last)
     this.#state.seal(undefined)
     for (const peer of this.#state.extend(pieces, last)) this.#changedSessions.add(peer)
+    this.#parts.overlay.forget() // as in the constructor: an earlier replica on this node may have had the added buckets
     this.#resliced()
   }
 
