@@ -61,7 +61,7 @@ export async function measureOps (options: Options, say: Say): Promise<boolean> 
 async function compareRates (loads: readonly Load[], listedKeyCount: number, effort: Effort, say: Say): Promise<Measurement[]> {
   if (loads.length === 0) return []
   say(`three nodes each, fsync on, one database, values of ${VALUE_BYTES} bytes, asked at the master; etcd through gRPC; ${describeEffort(effort)}`)
-  say(`list counts listings of ${listedKeyCount} keys with values, which GoKeyDB keeps in memory from the second time on`)
+  say(`list counts listings of ${listedKeyCount} keys with values, up to 50 of which change each second; GoKeyDB keeps such a page in memory`)
   say('list-first, which has no target, asks for a new range each time, so GoKeyDB reads LevelDB')
   say('watch counts events, of one writer, at watchers with a connection each')
   for (const line of LEGEND) say(line)

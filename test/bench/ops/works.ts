@@ -1,5 +1,6 @@
-import { randomUUID } from 'node:crypto'
+import { randomInt, randomUUID } from 'node:crypto'
 import { eventually } from '../../process/processes.js'
+import { pause } from '../../waiting.js'
 import type { Contender } from '../contender.js'
 import { VALUE_BYTES } from '../load.js'
 import type { Result } from '../load.js'
@@ -9,10 +10,14 @@ import type { Store, StoreClient } from './store.js'
 
 const VALUE = EVENT_MARK.padEnd(VALUE_BYTES, 'v')
 const LISTED_PREFIX = 'list-'
+/** Listed keys keep changing, as they do in use. Otherwise a store could just repeat its last answer. */
+const LISTED_CHANGE_EVERY_MS = 20
 const BATCH_KEY_COUNT = 100
 /** The writer waits while the watchers are this many writes behind on average. Otherwise it would take the processors from them, and pile up a backlog. */
 const WRITES_AHEAD_MAX = 100
 const CONNECT_WIDTH = 50
+
+const listedKey = (index: number): string => `${LISTED_PREFIX}${String(index).padStart(8, '0')}`
 
 /** Keys that no earlier round has used. */
 const newPrefix = (): string => `${randomUUID().slice(0, 8)}-`
@@ -42,11 +47,14 @@ function setter (client: StoreClient, key: string): () => Promise<void> {
   return async () => { revision = await client.setIf(key, revision, VALUE) }
 }
 
-/** Each client lists all keys. While it is measured it only receives them; the last answer is decoded afterwards. */
-async function list (clients: readonly StoreClient[], keyCount: number, isRepeated: boolean, seconds: number): Promise<Result> {
+/** Each lister lists all keys, while a writer changes some. A lister only receives them while it is measured; the last answer is decoded afterwards. */
+async function list ([writer, ...clients]: readonly StoreClient[], keyCount: number, isRepeated: boolean, seconds: number): Promise<Result> {
   const from = (): string | undefined => isRepeated ? undefined : `${LISTED_PREFIX}-${newPrefix()}` // a dash sorts before the digits
   let countLast = (): number => 0
-  const result = await repeat(clients.map((client) => async () => { countLast = await client.list(LISTED_PREFIX, from()) }), seconds)
+  const [result] = await Promise.all([
+    repeat(clients.map((client) => async () => { countLast = await client.list(LISTED_PREFIX, from()) }), seconds),
+    repeat([() => Promise.all([writer?.setAll([listedKey(randomInt(keyCount))], VALUE), pause(LISTED_CHANGE_EVERY_MS)])], seconds)
+  ])
   if (countLast() !== keyCount) throw new Error(`a listing had ${countLast()} keys, not ${keyCount}`)
   return result
 }
@@ -99,12 +107,12 @@ export function contenderOf (store: Store, listedKeyCount: number): Contender {
     refusal: () => undefined,
     preload: () => using(1, 'apart', async ([client]) => {
       await eventually('the cluster takes transactions', async () => await client?.setAll(['probe'], VALUE) === undefined)
-      const keys = Array.from({ length: listedKeyCount }, (_, index) => `${LISTED_PREFIX}${String(index).padStart(8, '0')}`)
+      const keys = Array.from({ length: listedKeyCount }, (_, index) => listedKey(index))
       for (let at = 0; at < keys.length; at += BATCH_KEY_COUNT) await client?.setAll(keys.slice(at, at + BATCH_KEY_COUNT), VALUE)
     }),
     run ({ workload, connections }, seconds) {
       if (workload === 'watch') return using(connections + 1, 'apart', (clients) => watch(clients, seconds))
-      if (workload.startsWith('list')) return using(connections, 'apart', (clients) => list(clients, listedKeyCount, workload === 'list', seconds))
+      if (workload.startsWith('list')) return using(connections + 1, 'apart', (clients) => list(clients, listedKeyCount, workload === 'list', seconds))
       return using(connections, 'may-share', (clients) => repeat(clients.map((client) => setter(client, `${newPrefix()}key`)), seconds))
     }
   }
