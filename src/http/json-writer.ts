@@ -69,6 +69,24 @@ export class JsonWriter {
     return this.#buffer.subarray(0, this.#size)
   }
 
+  /** How many bytes were written. */
+  get size (): number {
+    return this.#size
+  }
+
+  /** Takes back the last bytes. */
+  back (sizeBytes: number): this {
+    this.#size -= sizeBytes
+    return this
+  }
+
+  /** Appends JSON that was written earlier. */
+  copy (bytes: Uint8Array): this {
+    this.#room(bytes.length).set(bytes, this.#size)
+    this.#size += bytes.length
+    return this
+  }
+
   /** Appends short ASCII text as it is. */
   ascii (text: string): this {
     const buffer = this.#room(text.length)

@@ -24,6 +24,7 @@ export interface HttpOptions {
    * Total bytes of the large answers (16 KiB or more) that clients have not read yet. Above the limit, requests get 429. Default 64 MiB. A higher
    * value allows more slow readers of large values; a lower one needs less memory. An answer that alone exceeds the limit is sent when no
    * other is held: with JSON's escapes, an event of a watch may have 42 MiB.
+   * A quarter as much again may be used for the JSON of repeated listings.
    */
   readonly answersBytesMax: number
   /**

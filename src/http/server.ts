@@ -15,6 +15,7 @@ import { answerSocketError, endWithError } from './socket-errors.js'
 import { type Middleware, MiddlewareChain } from './middleware/hooks.js'
 import { RequestCounts } from './middleware/request-counts.js'
 import { WebPages } from './middleware/web-pages.js'
+import { PageWriter } from './store/key-list.js'
 
 /** Where an HTTP server listens, with its actual port. */
 export interface HttpAddress {
@@ -86,6 +87,7 @@ export class HttpServer {
       bodies: new ByteBudget(options.bodiesBytesMax),
       bodyQueue: options.queuedBodiesBytesMax === undefined ? undefined : new BodyQueue(options.queuedBodiesBytesMax),
       answers: new ByteBudget(options.answersBytesMax),
+      pages: new PageWriter(options.answersBytesMax / 4),
       connections: new Connections(),
       lasting: new LastingRequests(options.connectionsMax),
       middleware: new MiddlewareChain([...middleware, counts]),

@@ -7,6 +7,7 @@ import type { LastingRequests } from './lasting-requests.js'
 import type { HttpOptions } from './options.js'
 import type { MiddlewareChain } from './middleware/hooks.js'
 import type { RequestCounts } from './middleware/request-counts.js'
+import type { PageWriter } from './store/key-list.js'
 
 /** What all requests of one server share. */
 export interface HttpShared {
@@ -19,6 +20,7 @@ export interface HttpShared {
   readonly bodyQueue: BodyQueue | undefined
   /** Limits the total bytes of large answers that are held at once. */
   readonly answers: ByteBudget
+  readonly pages: PageWriter
   readonly connections: Connections
   readonly lasting: LastingRequests
   readonly middleware: MiddlewareChain

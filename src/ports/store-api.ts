@@ -74,6 +74,7 @@ export interface ScanRequest {
   readonly hasNumericCursor?: boolean | undefined
 }
 
+/** Never changes, nor do its bytes. A later page may have the same object again, if the key is as it was. */
 export interface ScannedKey {
   readonly key: Uint8Array
   readonly revision: Revision

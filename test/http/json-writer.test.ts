@@ -1,8 +1,6 @@
 import { isUtf8 } from 'node:buffer'
 import fc from 'fast-check'
-import type { Revision } from '../../src/base/index.js'
 import { JsonWriter } from '../../src/http/json-writer.js'
-import { writeKeyList } from '../../src/http/store/key-list.js'
 import { expect, suite } from '../harness.js'
 
 const SEED = 20261226
@@ -31,19 +29,6 @@ suite('the JSON writer', ({ test }) => {
         expect.is(written.value, value.toString(byte < 0x80 ? 'utf8' : 'base64'))
       }
     }
-  })
-
-  test('writes a list of keys as it writes each key, as an array or as lines', () => {
-    const scanned = fc.record({ key: anyBytes, revision: fc.maxSafeNat().map((number) => number as Revision), value: anyBytes, expiresAtMs: fc.maxSafeNat() }, { requiredKeys: ['key', 'revision'] })
-    fc.assert(fc.property(fc.array(scanned), (keys) => {
-      const objects = keys.map(({ key, revision, value, expiresAtMs }) => {
-        const json = new JsonWriter().ascii('{').key(key).ascii(',"revision":').whole(revision)
-        if (value !== undefined) json.ascii(',').value(value)
-        return json.expiresAt(expiresAtMs).ascii('}').bytes.toString()
-      })
-      expect.is(writeKeyList('[', keys, ',', ']').toString(), `[${objects.join()}]`)
-      expect.is(writeKeyList('', keys, '\n', '').toString(), objects.join('\n'))
-    }), { seed: SEED, numRuns: 200 })
   })
 
   test('writes numbers at the borders of their lengths', () => {

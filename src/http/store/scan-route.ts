@@ -9,7 +9,7 @@ import { Refusal, badRequest, quote } from '../refusal.js'
 import { CommonHeaders, answersOverloaded, readJsonHeaders } from '../reply.js'
 import { MANY_KEYS } from '../request-order.js'
 import { AnswerStream, Piece, type StreamOwner } from './answer-stream.js'
-import { writeKeyList } from './key-list.js'
+import { keyLines } from './key-list.js'
 
 /** The size of a page without `?limit=`, and of the pages that most streams are made of. */
 const LIMIT_DEFAULT = 1000
@@ -75,8 +75,7 @@ function boundOf (included: Buffer | undefined, excluded: Buffer | undefined): K
 
 function answerPage (exchange: Exchange, answer: ScanAnswer): void {
   if (answer.kind === 'failed') return exchange.fail(answer.detail)
-  const end = answer.cursor === undefined ? ']}' : `],"cursor":${JSON.stringify(answer.cursor)}}`
-  exchange.succeed(writeKeyList('{"keys":[', answer.keys, ',', end), readJsonHeaders)
+  exchange.succeed(exchange.shared.pages.write(answer.keys, answer.cursor), readJsonHeaders)
 }
 
 /** A whole scan as one answer, with a line for each key. The next page is read only when the client has taken the one before. */
@@ -123,7 +122,7 @@ class ScanStream implements StreamOwner {
     if (exchange.settled) return
     if (answer.kind === 'failed') return exchange.fail(answer.detail)
     const stream = this.#stream ??= new AnswerStream(exchange, streamHeaders, this)
-    if (answer.keys.length > 0 && !stream.write(new Piece(writeKeyList('', answer.keys, '\n', '\n')))) return exchange.fail(answersOverloaded)
+    if (answer.keys.length > 0 && !stream.write(new Piece(keyLines(answer.keys)))) return exchange.fail(answersOverloaded)
     this.#cursor = answer.cursor
     this.#leftCount -= answer.keys.length
     if (answer.cursor === undefined) stream.end('complete')
