@@ -71,6 +71,7 @@ export function readBody (exchange: BodyOwner, sizeBytesMax: number, done: (body
     ended = true
     if (exchange.settled) return
     exchange.run(() => { done(body === undefined ? Buffer.alloc(0) : body.subarray(0, length)) })
+    body = undefined // these listeners live as long as the request, and a watch may last for days
   })
   request.on('close', () => { if (!ended) exchange.abandon() })
 }

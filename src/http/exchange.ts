@@ -97,6 +97,11 @@ export class Exchange extends BaseExchange {
     return this.#leaveBodyQueue !== undefined || this.settled
   }
 
+  override releaseBody (): void {
+    super.releaseBody()
+    this.#leaveBodyQueue?.()
+  }
+
   /** Answers that the body is too large, and closes the connection instead of reading the rest. */
   refuseBody (sizeBytesMax: number): void {
     this.#isBodyRefused = true
@@ -123,7 +128,6 @@ export class Exchange extends BaseExchange {
 
   protected override send (answer: Answer | undefined): void {
     const { connection, response, request, shared } = this
-    this.#leaveBodyQueue?.()
     if (answer === undefined || request.socket.destroyed) return
     const { status, common, headers, body, large } = answer
     const hasUnread = status >= 400 && this.#hasUnread()

@@ -8,6 +8,7 @@ import { EventReader } from './server-events.js'
 
 const MIB = 1024 * 1024
 const NDJSON = { headers: { accept: 'application/x-ndjson' } }
+const FORM = { 'content-type': 'application/x-www-form-urlencoded' }
 const page = (cursor: string | undefined, value: Buffer, ...keys: string[]): ScanAnswer => ({ kind: 'page', cursor, keys: keys.map((key) => ({ key: Buffer.from(key), revision: toRevision(9), value })) })
 const one = Buffer.from('1')
 const change = (value: Buffer): KeyChange => ({ database: 0, key: Buffer.from('a'), kind: 'set', revision: toRevision(9), value })
@@ -112,6 +113,24 @@ suite('watches over HTTP', ({ test }) => {
     const { request } = await node.scripted.watch(mark)
     expect.equal([request.targets.length, request.targets[999]?.database, (await asked).status], [1000, 3, 200])
     expect.match(errorOf(await (await fetch(`${url}/v1/watch`, form(1001))).text()).message, 'at most 1000')
+  }))
+
+  test('a form has room for a thousand of the longest keys and the longest position', () => withFixture({ bodiesBytesMax: 4 * MIB }, async ({ url, node }) => {
+    const body = `${`key=${'%FF'.repeat(1024)}&`.repeat(1000)}since=${'A'.repeat(14_000)}`
+    for (let count = 0; count < 2; count++) {
+      const asked = fetch(`${url}/v1/watch`, { method: 'POST', headers: FORM, body })
+      const { request: { targets, since } } = await node.scripted.watch(mark)
+      expect.equal([targets.length, targets[999]?.key.length, since?.length, (await asked).status], [1000, 1024, 14_000, 200])
+    }
+  }))
+
+  test('a small form cannot take much memory, by many short fields or by a long prefix in many databases', () => withFixture({}, async ({ url, node }) => {
+    const post = (body: string): Promise<Response> => fetch(`${url}/v1/watch`, { method: 'POST', headers: FORM, body })
+    expect.match(errorOf(await (await post(`${'key=a&'.repeat(2000)}unread`)).text()).message, 'at most 1000')
+    const asked = post(`${'db=1&'.repeat(1000)}prefix=${'p'.repeat(100_000)}`)
+    const { request } = await node.scripted.watch({ kind: 'ended', detail: { code: 'key_too_large', sizeBytes: 100_000, sizeBytesMax: 1024 }, position: undefined })
+    expect.is(new Set(request.targets.map(({ key }) => key.buffer)).size, 1)
+    await asked
   }))
 
   test('a watch that is refused is an ordinary error', () => withFixture({}, async ({ url, node }) => {

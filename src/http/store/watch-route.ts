@@ -1,5 +1,5 @@
 import type { KvErrorDetail } from '../../base/index.js'
-import { WATCH_TARGET_COUNT_MAX, type WatchEvent, type WatchHandle, type WatchReader, type WatchRequest, type WatchTarget } from '../../ports/index.js'
+import { KEY_BYTES_MAX, WATCH_TARGET_COUNT_MAX, type WatchEvent, type WatchHandle, type WatchReader, type WatchRequest, type WatchTarget } from '../../ports/index.js'
 import { queryBytes } from '../data-routes.js'
 import { errorObject } from '../error-status.js'
 import type { Exchange } from '../exchange.js'
@@ -15,8 +15,8 @@ import { changesData } from './event-data.js'
 /** `X-Accel-Buffering` keeps nginx from collecting events. */
 const eventHeaders = new CommonHeaders('Content-Type', 'text/event-stream', 'Cache-Control', 'no-store', 'X-Accel-Buffering', 'no')
 const watchFields = formFields('since', 'previous', 'latest', 'key', 'prefix', 'db')
-/** Enough for the most keys that a watch can have, at 128 bytes each. */
-const FORM_BYTES_MAX = 128 * 1024
+/** About 3 MiB: the most targets of the greatest length with every byte escaped, and 64 KiB for the longest position and the other fields. */
+const FORM_BYTES_MAX = WATCH_TARGET_COUNT_MAX * ('&prefix='.length + 3 * KEY_BYTES_MAX) + 64 * 1024
 /** The position that asks for `reset` and the present state. */
 const START = 'start'
 
@@ -29,23 +29,27 @@ export function watch (exchange: Exchange, query: string): void {
 export function watchByForm (exchange: Exchange, query: string): void {
   const problem = onlyFormatProblem('form', exchange.header('content-type'), exchange.header('content-encoding'))
   if (problem !== undefined) return exchange.fail(problem.detail)
-  exchange.withBody(FORM_BYTES_MAX, (body) => {
-    exchange.releaseBody()
-    begin(exchange, Buffer.concat([queryBytes(`${query}&`), body]))
-  })
+  exchange.withBody(FORM_BYTES_MAX, (body) => { begin(exchange, Buffer.concat([queryBytes(`${query}&`), body])) })
 }
 
 function begin (exchange: Exchange, form: Buffer): void {
   const lastEventId = exchange.request.headers['last-event-id']
   const request = parseWatch(form, typeof lastEventId === 'string' ? lastEventId : '')
   if (request instanceof Refusal) return exchange.fail(request.detail)
-  exchange.runInOrder(MANY_KEYS, () => { new EventStream(exchange, request).start() })
+  exchange.runInOrder(MANY_KEYS, () => {
+    exchange.releaseBody() // the node copies the keys, and counts them against a limit of its own
+    new EventStream(exchange).start(request)
+  })
 }
+
+const tooManyTargets = (found: number | 'more'): Refusal => badRequest('key', `a watch has at most ${WATCH_TARGET_COUNT_MAX} keys, prefixes and databases, found ${found}`)
 
 /** @param lastEventId wins over `since`, because an `EventSource` connects again with the URL that it began with */
 function parseWatch (query: Buffer, lastEventId: string): WatchRequest | Refusal {
   const repeated: Record<string, Buffer[]> = { key: [], prefix: [], db: [] }
-  const fields = parseForm(query, watchFields, (name, value) => repeated[name]?.push(value) !== undefined)
+  // Beyond the limit a field is no longer repeatable, which stops the parser. A form has room for half a million short ones.
+  const fields = parseForm(query, watchFields, (name, value) => (repeated[name]?.push(value) ?? Infinity) <= WATCH_TARGET_COUNT_MAX)
+  if (Object.values(repeated).some(({ length }) => length > WATCH_TARGET_COUNT_MAX)) return tooManyTargets('more')
   if (fields instanceof Refusal) return fields
   const withPrevious = checkSwitch('previous', fields[1], false)
   if (withPrevious instanceof Refusal) return withPrevious
@@ -58,11 +62,11 @@ function parseWatch (query: Buffer, lastEventId: string): WatchRequest | Refusal
   return { targets, since: since === '' ? undefined : since, withPrevious, latestOnly }
 }
 
-/** Each key and prefix is watched in each database. Without any, the whole databases are. */
+/** Each key and prefix is watched in each database. Without any, the whole databases are. The keys are views of the form. */
 function targetsOf ({ key: keys = [], prefix: prefixes = [], db: dbs = [] }: Record<string, Buffer[]>): WatchTarget[] | Refusal {
   if (keys.length + prefixes.length === 0) prefixes = [Buffer.alloc(0)]
   const count = (keys.length + prefixes.length) * Math.max(1, dbs.length)
-  if (count > WATCH_TARGET_COUNT_MAX) return badRequest('key', `a watch has at most ${WATCH_TARGET_COUNT_MAX} keys, prefixes and databases, found ${count}`)
+  if (count > WATCH_TARGET_COUNT_MAX) return tooManyTargets(count)
   const targets: WatchTarget[] = []
   for (const db of dbs.length === 0 ? [undefined] : dbs) {
     const database = checkDatabase(db)
@@ -70,35 +74,33 @@ function targetsOf ({ key: keys = [], prefix: prefixes = [], db: dbs = [] }: Rec
     for (const given of keys) {
       const key = checkKey(given)
       if (key instanceof Refusal) return key
-      targets.push({ database, kind: 'key', key: Buffer.from(key) })
+      targets.push({ database, kind: 'key', key })
     }
-    for (const key of prefixes) targets.push({ database, kind: 'prefix', key: Buffer.from(key) })
+    for (const key of prefixes) targets.push({ database, kind: 'prefix', key })
   }
   return targets
 }
 
-/** One watch, from its request to its end. */
+/** One watch, from its request to its end. It does not keep the request, which would keep the whole form in memory. */
 class EventStream implements WatchReader, StreamOwner {
   readonly #exchange: Exchange
-  readonly #request: WatchRequest
   /** Undefined until the first event. Until then, an error is an ordinary answer. */
   #stream: AnswerStream | undefined
   #watch: WatchHandle | undefined
   /** The position from which the client can continue. */
   #position: string | undefined
 
-  constructor (exchange: Exchange, request: WatchRequest) {
+  constructor (exchange: Exchange) {
     this.#exchange = exchange
-    this.#request = request
-    this.#position = request.since
   }
 
-  start (): void {
+  start (request: WatchRequest): void {
     const exchange = this.#exchange
+    this.#position = request.since
     if (!exchange.shared.lasting.enter(exchange, () => { exchange.fail({ code: 'stopping' }) })) return
     // A client that closes its connection in an orderly way looks as if it had only closed its sending side.
     exchange.whenDisconnected(() => {}, () => { exchange.request.socket.destroy() })
-    const watch = exchange.shared.api.store.watch(this.#request, this)
+    const watch = exchange.shared.api.store.watch(request, this)
     this.#watch = watch
     exchange.whenSettled(() => { watch.cancel() })
   }
