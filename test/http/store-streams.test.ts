@@ -133,6 +133,19 @@ suite('watches over HTTP', ({ test }) => {
     await asked
   }))
 
+  test('a silent reset has signs of life, until current', () => withFixture({ checkIntervalMs: 5 }, async ({ port, node }) => {
+    const client = stalledClient(port, '/v1/watch?since=start')
+    client.socket.resume()
+    const { reader } = await node.scripted.watch({ kind: 'reset' })
+    await until('two comments', () => client.rest.toString().split(': resetting\n').length > 2)
+    reader.event({ kind: 'current', position: '12' })
+    await pause(25)
+    reader.event({ kind: 'ended', detail: { code: 'stopping' }, position: '12' })
+    await until('the end', () => client.rest.includes('event: ended'))
+    expect.is(client.rest.indexOf(': resetting', client.rest.indexOf('event: current')), -1)
+    client.close()
+  }))
+
   test('a watch that is refused is an ordinary error', () => withFixture({}, async ({ url, node }) => {
     const asked = fetch(`${url}/v1/watch`)
     await node.scripted.watch({ kind: 'ended', detail: { code: 'upgrade_pending', feature: 'watch', reason: '' }, position: undefined })

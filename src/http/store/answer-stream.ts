@@ -79,6 +79,11 @@ export class AnswerStream {
     this.#text += latin1
   }
 
+  /** Writes text whose only use is to break a silence. Not while earlier bytes wait: they would pile up, and hide that the client reads nothing. */
+  writeIfIdle (latin1: string): void {
+    if (this.#text === '' && this.#exchange.response.writableLength === 0) this.writeText(latin1)
+  }
+
   /**
    * @param before Latin-1 text that precedes the piece
    * @returns false, and writes nothing, if the server holds too many bytes of answers

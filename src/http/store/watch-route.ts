@@ -19,6 +19,8 @@ const watchFields = formFields('since', 'previous', 'latest', 'key', 'prefix', '
 const FORM_BYTES_MAX = WATCH_TARGET_COUNT_MAX * ('&prefix='.length + 3 * KEY_BYTES_MAX) + 64 * 1024
 /** The position that asks for `reset` and the present state. */
 const START = 'start'
+/** A comment, which clients ignore. Between `reset` and `current` no mark can come, and clients and proxies give up on a silent connection. */
+const SIGN_OF_LIFE = ': resetting\n'
 
 /** `GET /v1/watch`: changes as server-sent events (WHATWG HTML, section 9.2). */
 export function watch (exchange: Exchange, query: string): void {
@@ -89,6 +91,8 @@ class EventStream implements WatchReader, StreamOwner {
   #watch: WatchHandle | undefined
   /** The position from which the client can continue. */
   #position: string | undefined
+  /** Runs only between `reset` and `current`, so that an idle watch has no timer. */
+  #signsOfLife: NodeJS.Timeout | undefined
 
   constructor (exchange: Exchange) {
     this.#exchange = exchange
@@ -102,7 +106,10 @@ class EventStream implements WatchReader, StreamOwner {
     exchange.whenDisconnected(() => {}, () => { exchange.request.socket.destroy() })
     const watch = exchange.shared.api.store.watch(request, this)
     this.#watch = watch
-    exchange.whenSettled(() => { watch.cancel() })
+    exchange.whenSettled(() => {
+      clearInterval(this.#signsOfLife)
+      watch.cancel()
+    })
   }
 
   event (event: WatchEvent): boolean {
@@ -120,6 +127,8 @@ class EventStream implements WatchReader, StreamOwner {
       if (stream.write(changesData(event.changes), position === undefined ? '' : `id: ${position}\n`)) this.#position = position ?? this.#position
       else exchange.fail(answersOverloaded)
     } else {
+      clearInterval(this.#signsOfLife)
+      if (event.kind === 'reset') this.#signsOfLife = setInterval(() => { stream.writeIfIdle(SIGN_OF_LIFE) }, exchange.shared.options.checkIntervalMs)
       this.#position = event.kind === 'reset' ? START : event.position
       stream.writeText(`event: ${event.kind}\nid: ${this.#position}\ndata: {"position":"${this.#position}"}\n\n`)
     }
