@@ -63,6 +63,9 @@ export const tuningFields: Fields<NodeTuning> = {
   unroutedBytesMax: required('unrouted-bytes-max', count(1, 2 ** 30)),
   snapshotInstallsMax: required('snapshot-installs-max', count(1, COUNT_MAX)),
   historyBytes: required('history', bytes),
+  historyMemoryBytesMax: required('history-memory-max', bytes),
+  watchQueuesBytesMax: required('watch-queues-max', bytes),
+  watchesBytesMax: required('watches-max', bytes),
   turnReadBytesMax: required('turn-read-bytes-max', count(1, 2 ** 30))
 }
 

@@ -28,6 +28,10 @@ export const MEMORY_BUDGETS = {
   inflightBytesMax: { least: MIB, most: 8 * MIB },
   unroutedBytesMax: { least: 4 * MIB, most: 40 * MIB },
   snapshotInstallsMax: { least: 2, most: 8 },
+  /** Half of the `least` value has room for the largest event of a watch (7 MiB). */
+  watchQueuesBytesMax: { least: 16 * MIB, most: 64 * MIB },
+  watchesBytesMax: { least: 6 * MIB, most: 96 * MIB },
+  historyMemoryBytesMax: { least: 2 * MIB, most: 8 * MIB },
   requestsMax: { least: 2000, most: 10_000 },
   /** Applies only with a memory limit. Without one, each turn (pass of the node's main loop) answers all reads that are ready. */
   turnReadBytesMax: { least: 2 * MIB, most: 32 * MIB },

@@ -174,7 +174,13 @@ const MEMORY_TUNING = {
   /** Snapshots that a node installs at once. Further streams wait for a free slot, or until their senders give up (`snapshotLimits.stallMs`). */
   snapshotInstallsMax: 8,
   /** Bytes of values that reads may return in one turn of the main loop. Further reads wait for the next turn, after these answers have been sent. */
-  turnReadBytesMax: Infinity
+  turnReadBytesMax: Infinity,
+  /** If events of more than this many bytes wait for all readers of watches together, the readers with the most are cut off. */
+  watchQueuesBytesMax: 64 * 1024 * 1024,
+  /** Bytes that watches may take without their waiting events; further watches are refused. Enough for some 60,000 of one short key each. */
+  watchesBytesMax: 96 * 1024 * 1024,
+  /** Bytes of the newest changes for watches that may be in memory only. Also the size of the whole history while the disk is short of room. */
+  historyMemoryBytesMax: 8 * 1024 * 1024
 }
 
 /** Every number that a node runs with. */
@@ -197,8 +203,12 @@ export function nodeTuningOf ({ electionTimeoutMs, timeoutMsDefault, ...tuning }
   const all = { ...FIXED_TUNING, ...MEMORY_TUNING, ...tuning, planStallMsMax, electionTimeoutMsMin: electionTimeoutMs, electionTimeoutMsMax: 2 * electionTimeoutMs }
   if (budgets === undefined) return all
   const { valueCacheBytes, logRetainBytes, logBytesMin, logBytesMax, uncommittedBytesMax, inflightBytesMax, unroutedBytesMax, snapshotInstallsMax, turnReadBytesMax } = budgets
+  const { watchQueuesBytesMax, watchesBytesMax, historyMemoryBytesMax } = budgets
   const requestsMax = tuning.requestsMax === TUNING.requestsMax.default ? budgets.requestsMax : tuning.requestsMax // an operator's own number is kept
-  return { ...all, valueCacheBytes, logRetainBytes, logBytesMin, logBytesMax, uncommittedBytesMax, inflightBytesMax, unroutedBytesMax, snapshotInstallsMax, turnReadBytesMax, requestsMax }
+  return {
+    ...all, valueCacheBytes, logRetainBytes, logBytesMin, logBytesMax, uncommittedBytesMax, inflightBytesMax, unroutedBytesMax, snapshotInstallsMax, turnReadBytesMax,
+    watchQueuesBytesMax, watchesBytesMax, historyMemoryBytesMax, requestsMax
+  }
 }
 
 export const defaultTuning = nodeTuningOf(mapTuning((row) => row.default))

@@ -4,10 +4,11 @@ import type { NumberedPlacesParts } from '../../src/node/store/numbered-places.j
 import { ALL_BUCKETS } from '../../src/disk-format/index.js'
 import { HistoryServer } from '../../src/node/watches/history-server.js'
 import type { HistoryServerParts } from '../../src/node/watches/history-server.js'
+import { mapTuning, MEMORY_BYTES_MIN, memoryBudgetsOf, nodeTuningOf } from '../../src/ports/index.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { grown, mapOn } from './scaling-world.js'
-import { prefix, setOf, transact, WatchClient } from './watch-client.js'
+import { oneKey, prefix, setOf, transact, WatchClient } from './watch-client.js'
 
 const MIB = 1024 * 1024
 
@@ -84,6 +85,23 @@ suite('watches that get in each other\'s way', ({ test }) => {
     await world.run(10)
     client.resume()
     await client.gets(3)
+  })
+
+  test('with little memory, slow readers are cut off sooner, and fewer watches are accepted', async () => {
+    const { watchQueuesBytesMax, watchesBytesMax } = nodeTuningOf(mapTuning((row) => row.default), memoryBudgetsOf(MEMORY_BYTES_MIN))
+    const world = await grown('crowd-memory', 'a', 1, { tuning: { watchQueuesBytesMax, watchesBytesMax } })
+    const slow = Array.from({ length: 7 }, (_, i) => new WatchClient(world, [prefix('', i + 1)]))
+    for (const [i, client] of slow.entries()) {
+      client.room = 1
+      await client.open('a')
+      await transact(world, 'a', i + 1, [0, 1, 2].map((key) => setOf(`${key}`, 'x'.repeat(MIB))))
+    }
+    await world.run(10)
+    expect.equal(slow.flatMap(({ ended }) => ended?.code ?? []), ['reader_too_slow', 'reader_too_slow'], 'five events of 3 MiB fit')
+    const targets = Array.from({ length: 1000 }, (_, i) => oneKey(`${i}`.padEnd(1024)))
+    const firsts = []
+    for (let i = 0; i < 5; i++) firsts.push((await new WatchClient(world, targets).open('a')).ended?.code ?? 'begun')
+    expect.equal(firsts, ['begun', 'begun', 'begun', 'begun', 'overloaded'])
   })
 
   test('many pulls of large changes are not all answered in one turn', async () => {

@@ -7,9 +7,9 @@ import { expect, suite } from '../harness.js'
 const BUCKET = toBucket(0)
 
 /** A history whose chunks stay in memory. */
-function emptyHistory (): History {
-  const commit = { put () {}, delete () {}, afterNextFlush () {}, room: 'ample' } as const
-  return new History({ commit, disk: { get: () => undefined }, log: silentLogger }, new HistoryBoot(), 1 << 20)
+function emptyHistory (room: 'ample' | 'short' = 'ample', historyMemoryBytesMax = 1 << 20): History {
+  const commit = { put () {}, delete () {}, afterNextFlush () {}, room }
+  return new History({ commit, disk: { get: () => undefined }, log: silentLogger }, new HistoryBoot(), { historyBytes: 1 << 20, historyMemoryBytesMax })
 }
 
 /** The replica applies the change with this revision. */
@@ -28,6 +28,13 @@ suite('the history for watches', ({ test }) => {
     expect.equal([0, 2, 6, 7].map((after) => reachFrom(history, after)), [2, undefined, undefined, 9])
     history.closeAll()
     expect.equal([0, 2, 6, 7].map((after) => reachFrom(history, after)), [2, undefined, undefined, 9])
+  })
+
+  test('keeps no more in memory than its budget while the disk is short of room', () => {
+    const history = emptyHistory('short', 16 * 1024)
+    for (let revision = 1; revision <= 2000; revision++) apply(history, revision)
+    history.trim()
+    expect.equal([reachFrom(history, 0), reachFrom(history, 1999)], [undefined, 2000])
   })
 
   test('forgets everything at a recovery, after which revisions are used again', () => {

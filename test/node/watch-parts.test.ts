@@ -11,6 +11,7 @@ import { Parcel, ReaderQueue } from '../../src/node/watches/reader-queue.js'
 import { distinctTargets, TargetIndex } from '../../src/node/watches/targets.js'
 import { Watches } from '../../src/node/watches/watches.js'
 import { bucketOf } from '../../src/placement/index.js'
+import { defaultTuning } from '../../src/ports/index.js'
 import type { KeyChange, WatchEvent, WatchReader, WatchTarget } from '../../src/ports/index.js'
 import type { Change } from '../../protocols/kv/index.js'
 import { expect, suite } from '../harness.js'
@@ -145,7 +146,7 @@ suite('the live feed', ({ test }) => {
     const watches = new Watches({
       pulls: { start: (wanted, done) => [...pulls.add(new Pull(wanted, done))].at(-1) as Pull, cancel: (pull) => pulls.delete(pull) },
       store: { scan: () => {}, transact: () => {} }, readHead: (_, done) => { reads.push(done) }, watching: () => {}, soon: () => {}
-    })
+    }, defaultTuning)
     const log = ['b', 'a', 'b'].map((name, index): Change => {
       const key = Buffer.from(name)
       return { database: 0, bucket: bucketOf(key), lastBucket: bucketOf(key), key, kind: 'delete', revision: toRevision(index + 1), previous: undefined }

@@ -12,14 +12,12 @@ import { rangeOf } from './ranges.js'
 import { TargetIndex } from './targets.js'
 import type { Watch, WatchOwner } from './watch.js'
 
-/** At most this many pulls and pages are under way for watches that catch up. The others take turns, so that the answers cannot fill the memory. */
-const READS_MAX = 16
+/** For every so many bytes that the readers' queues may take, one pull or page may be under way. The other watches take turns. */
+const READ_BYTES = 4 * 1024 * 1024
 /** So many more may be pulls that have asked all nodes in vain. These wait up to five seconds for a silent node, and seldom get any changes. */
 const DOUBTFUL_PULLS_MAX = 240
 /** A watch with `latestOnly` reads ahead of its reader until this many bytes wait, to find changes to leave out. Others do not read ahead. */
 const READ_AHEAD_BYTES = 1024 * 1024
-/** While more bytes than this wait for the node's readers, the rest of a span is not queued, but pulled again. At twice as many, readers are cut off. */
-const CROWDED_BYTES = 32 * 1024 * 1024
 
 /** A watch with a position of its own. */
 interface CatchUp {
@@ -50,6 +48,9 @@ export interface CatchUpsParts {
  */
 export class CatchUps {
   readonly #parts: CatchUpsParts
+  readonly #readsMax: number
+  /** While more bytes than this wait for the node's readers, the rest of a span is not queued, but pulled again. At twice as many, readers are cut off. */
+  readonly #crowdedBytes: number
   readonly #all = new Map<Watch, CatchUp>()
   /** Those that may be able to take a step, and those that only wait for their turn to read. */
   readonly #due = new Set<CatchUp>()
@@ -57,8 +58,11 @@ export class CatchUps {
   /** Those with a pull or a page under way, also if the watch has left since it asked for the page. */
   readonly #reading = new Set<CatchUp>()
 
-  constructor (parts: CatchUpsParts) {
+  /** @param queuesBytesMax `NodeTuning.watchQueuesBytesMax` */
+  constructor (parts: CatchUpsParts, queuesBytesMax: number) {
     this.#parts = parts
+    this.#readsMax = Math.max(1, Math.floor(queuesBytesMax / READ_BYTES))
+    this.#crowdedBytes = queuesBytesMax / 2
   }
 
   /** The watch continues from `position`, of which it makes a copy. @param state what it has to get first, after a reset */
@@ -107,7 +111,7 @@ export class CatchUps {
     const { position, watch } = catchUp
     const lowest = position.lowest(span.range)
     if (lowest !== undefined && position.at(lowest) < span.after) return lowest
-    deliver(span, catchUp, this.#parts.owner.timeline, () => isCrowdedOut(watch))
+    deliver(span, catchUp, this.#parts.owner.timeline, () => this.#isCrowdedOut(watch))
     if (watch.latestOnly) watch.queue.keepLatest()
     return undefined
   }
@@ -119,14 +123,23 @@ export class CatchUps {
       if (!this.#settles(catchUp) && !this.#reading.has(catchUp)) this.#queued.add(catchUp)
     }
     if (this.#queued.size === 0) return
-    const readsMax = READS_MAX + Math.min(DOUBTFUL_PULLS_MAX, [...this.#reading].filter(({ pull }) => pull?.wasForgotten === true).length)
+    const readsMax = this.#readsMax + Math.min(DOUBTFUL_PULLS_MAX, [...this.#reading].filter(({ pull }) => pull?.wasForgotten === true).length)
     for (const catchUp of this.#queued) {
       if (this.#reading.size >= readsMax) return
       this.#queued.delete(catchUp)
-      if (!wantsMore(catchUp)) continue
+      if (!this.#wantsMore(catchUp)) continue
       if (catchUp.state === undefined) this.#pull(catchUp)
       else this.#readPage(catchUp, catchUp.state)
     }
+  }
+
+  /** What is read for a reader that pauses has to wait, and counts against the node's limit. That only pays if changes may then be left out. */
+  #wantsMore ({ watch, state }: CatchUp): boolean {
+    return watch.latestOnly && state === undefined ? hasRoom(watch) && !this.#isCrowdedOut(watch) : !watch.queue.isBlocked
+  }
+
+  #isCrowdedOut ({ queue }: Watch): boolean {
+    return queue.isBlocked && queue.totalBytes > this.#crowdedBytes
   }
 
   /** Sends `current` if that is due. @returns whether the watch has joined the live feed */
@@ -205,8 +218,3 @@ export class CatchUps {
 }
 
 const hasRoom = ({ latestOnly, queue }: Watch): boolean => queue.bytes <= (latestOnly ? READ_AHEAD_BYTES : 0)
-
-const isCrowdedOut = ({ queue }: Watch): boolean => queue.isBlocked && queue.totalBytes > CROWDED_BYTES
-
-/** What is read for a reader that pauses has to wait, and counts against the node's limit. That only pays if changes may then be left out. */
-const wantsMore = ({ watch, state }: CatchUp): boolean => watch.latestOnly && state === undefined ? hasRoom(watch) && !isCrowdedOut(watch) : !watch.queue.isBlocked

@@ -5,7 +5,7 @@ import type { HistoryLabel } from '../../disk-format/index.js'
 import { changeBytes, spanBytes } from '../../../protocols/kv/index.js'
 import type { Change, ChangeSpan } from '../../../protocols/kv/index.js'
 import { DiskError } from '../../ports/index.js'
-import type { DiskReader, DiskUse } from '../../ports/index.js'
+import type { DiskReader, DiskUse, NodeTuning } from '../../ports/index.js'
 import type { HistoryBoot } from '../persistence/history-boot.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import { hasBucket, isSameRange } from './ranges.js'
@@ -15,8 +15,6 @@ const KIB = 1024
 const CHUNK_BYTES = 256 * KIB
 /** A chunk counts as at least this many bytes. That bounds the number of labels, which are all in memory: 65,536 with the default `historyBytes`. */
 const CHUNK_BYTES_MIN = 4 * KIB
-/** The most bytes in open chunks. Also the size of the whole history while the disk is short of room, since nothing is written then. */
-const MEMORY_BYTES_MAX = 8 * KIB * KIB
 /** With this limit, the changes of one revision fit in a frame: a transaction has up to 4 MiB itself, but could replace 128 MiB. */
 const PREVIOUS_BYTES_MAX = 3 * KIB * KIB
 /** At most this many chunks are deleted in one turn, which takes a few ms. */
@@ -49,6 +47,8 @@ export interface HistoryParts {
 export class History {
   readonly #parts: HistoryParts
   readonly #bytesMax: number
+  /** The most bytes in open chunks. Also the size of the whole history while the disk is short of room, since nothing is written then. */
+  readonly #memoryBytesMax: number
   readonly #open = new Map<PartitionId, OpenChunk>()
   #openBytes = 0
   /** Oldest first. */
@@ -59,10 +59,11 @@ export class History {
   /** Numbers of chunks that are still to be deleted from the disk. */
   readonly #obsolete: number[]
 
-  constructor (parts: HistoryParts, boot: HistoryBoot, historyBytes: number) {
+  constructor (parts: HistoryParts, boot: HistoryBoot, tuning: Pick<NodeTuning, 'historyBytes' | 'historyMemoryBytesMax'>) {
     const [labels, damaged] = [boot.labels.splice(0), boot.damaged.splice(0)]
     this.#parts = parts
-    this.#bytesMax = historyBytes
+    this.#bytesMax = tuning.historyBytes
+    this.#memoryBytesMax = tuning.historyMemoryBytesMax
     this.#chunks = labels
     this.#obsolete = damaged
     this.#bytes = labels.reduce((bytes, label) => bytes + chargedBytes(label), 0)
@@ -105,7 +106,7 @@ export class History {
       this.#openBytes += bytes
     }
     open.upTo = upTo
-    if (this.#openBytes > MEMORY_BYTES_MAX) this.closeAll()
+    if (this.#openBytes > this.#memoryBytesMax) this.closeAll()
   }
 
   #begin (partition: PartitionId, range: BucketRange, after: Revision): OpenChunk {
@@ -157,7 +158,7 @@ export class History {
   trim (): void {
     const { commit } = this.#parts
     if (this.#chunks.length > 1) {
-      const bytesMax = this.#bytes > MEMORY_BYTES_MAX && commit.room !== 'ample' ? Math.min(MEMORY_BYTES_MAX, this.#bytesMax) : this.#bytesMax
+      const bytesMax = this.#bytes > this.#memoryBytesMax && commit.room !== 'ample' ? Math.min(this.#memoryBytesMax, this.#bytesMax) : this.#bytesMax
       while (this.#bytes > bytesMax && this.#chunks.length > 1) this.#drop(this.#chunks.shift() as Chunk)
     }
     if (this.#obsolete.length === 0) return

@@ -7,8 +7,6 @@ import { distinctTargets, targetsProblem } from './targets.js'
 import type { Target } from './targets.js'
 import { Watch } from './watch.js'
 
-/** The most memory that the watches of a node may take without their waiting events, in bytes. Enough for some 60,000 watches of one key each. */
-const BYTES_MAX = 96 * 1024 * 1024
 /** About the bytes of memory that a watch takes, and those that each of its targets adds beside its key. */
 const WATCH_BYTES = 1024
 const TARGET_BYTES = 512
@@ -25,7 +23,13 @@ export class WatchList {
   readonly queued: QueuedBytes = { total: 0, readers: new Set() }
   readonly #byReader = new Map<WatchReader, Watch>()
   readonly #groups = new Map<string, WatchGroup>()
+  readonly #bytesMax: number
   #bytes = 0
+
+  /** @param bytesMax `NodeTuning.watchesBytesMax` */
+  constructor (bytesMax: number) {
+    this.#bytesMax = bytesMax
+  }
 
   get size (): number {
     return this.#byReader.size
@@ -53,7 +57,7 @@ export class WatchList {
     const problem = targetsProblem(request.targets)
     if (problem !== undefined) return problem
     const targets = distinctTargets(request.targets)
-    if (this.#bytes + bytesOf(targets) > BYTES_MAX) return { code: 'overloaded', reason: `it has ${this.size} watches`, retryAfterSeconds: 1 }
+    if (this.#bytes + bytesOf(targets) > this.#bytesMax) return { code: 'overloaded', reason: `it has ${this.size} watches`, retryAfterSeconds: 1 }
     this.#bytes += bytesOf(targets)
     const own = scopeOf(targets)
     const group = this.#groups.get(nameOf(own)) ?? { scope: own, watches: new Set(), markAtMs }

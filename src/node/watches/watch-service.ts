@@ -56,7 +56,7 @@ export class WatchService implements ChangeListener {
     const send = (to: PeerId, message: WatchMessage): void => { if (to === self) this.step(self, message); else parts.outbox.kv(to, message) }
     this.#parts = parts
     this.#watched = new WatchedBuckets(parts, boot.watched, turn.nowMs)
-    this.#history = new History(parts, boot, options.tuning.historyBytes)
+    this.#history = new History(parts, boot, options.tuning)
     this.#history.keepOnly(({ range }) => this.#watched.has(range))
     this.#server = new HistoryServer({ cluster, replicas, history: this.#history, watched: this.#watched, send }, options.tuning.electionTimeoutMsMin)
     this.#pulls = new Pulls({ self, cluster, locations, gateway, transport, send })
@@ -66,7 +66,7 @@ export class WatchService implements ChangeListener {
       readHead: (bucket, done) => { this.#readHead(bucket, done) },
       watching: (range) => { this.#watching(range) },
       soon: (work) => { this.#soon(work) }
-    })
+    }, options.tuning)
   }
 
   get underWay (): Readonly<Record<string, number>> {

@@ -2,7 +2,7 @@ import { assert } from '../../base/index.js'
 import type { Bucket, BucketRange, KvErrorDetail } from '../../base/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import type { ChangeSpan } from '../../../protocols/kv/index.js'
-import type { StoreApi, WatchReader, WatchRequest } from '../../ports/index.js'
+import type { NodeTuning, StoreApi, WatchReader, WatchRequest } from '../../ports/index.js'
 import { CatchUps } from './catch-ups.js'
 import { deliver } from './delivery.js'
 import { Heads } from './heads.js'
@@ -25,8 +25,6 @@ const MARK_EVERY_MS = 8000
 const CHECK_EVERY_MS = 1000
 /** A live watch is cut off if more than this many bytes wait behind its reader's next event when further changes arrive. */
 const QUEUE_BYTES_MAX = 4 * MIB
-/** If more than this many bytes wait for all readers of the node together, those with the most are cut off. */
-const QUEUES_BYTES_MAX = 64 * MIB
 
 export interface WatchesParts {
   readonly pulls: Pick<Pulls, 'start' | 'cancel'>
@@ -42,18 +40,21 @@ export interface WatchesParts {
 /** The watches of this node's clients, from their start to their end. `DESIGN.md` has their stages. */
 export class Watches implements LiveFeedOwner, WatchOwner {
   readonly #parts: WatchesParts
-  readonly #list = new WatchList()
+  readonly #queuesBytesMax: number
+  readonly #list: WatchList
   readonly #heads: Heads
   readonly #feed: LiveFeed
   readonly #catchUps: CatchUps
   #timeline: Timeline | undefined
   #checkAtMs = Infinity
 
-  constructor (parts: WatchesParts) {
+  constructor (parts: WatchesParts, { watchQueuesBytesMax, watchesBytesMax }: Pick<NodeTuning, 'watchQueuesBytesMax' | 'watchesBytesMax'>) {
     this.#parts = parts
+    this.#queuesBytesMax = watchQueuesBytesMax
+    this.#list = new WatchList(watchesBytesMax)
     this.#heads = new Heads((bucket, done) => { parts.readHead(bucket, done) })
     this.#feed = new LiveFeed(parts.pulls, this)
-    this.#catchUps = new CatchUps({ feed: this.#feed, pulls: parts.pulls, heads: this.#heads, owner: this, soon: (work) => { parts.soon(work) } })
+    this.#catchUps = new CatchUps({ feed: this.#feed, pulls: parts.pulls, heads: this.#heads, owner: this, soon: (work) => { parts.soon(work) } }, watchQueuesBytesMax)
   }
 
   get count (): number {
@@ -188,12 +189,12 @@ export class Watches implements LiveFeedOwner, WatchOwner {
   /** Keeps the queues of slow readers within their limits. A watch with `latestOnly` leaves the live feed instead, and catches up later. */
   #relieve (): void {
     const { queued } = this.#list
-    const isOver = queued.total > QUEUES_BYTES_MAX
+    const isOver = queued.total > this.#queuesBytesMax
     const slow = this.#list.withQueues().filter(({ queue, stage }) => isOver || (stage === 'live' && queue.backlogBytes > QUEUE_BYTES_MAX))
     for (const watch of slow.toSorted((one, other) => other.queue.bytes - one.queue.bytes)) {
       if (watch.latestOnly) watch.queue.keepLatest()
       const isTooLong = watch.stage === 'live' && watch.queue.backlogBytes > QUEUE_BYTES_MAX
-      if (queued.total > QUEUES_BYTES_MAX || (isTooLong && !watch.latestOnly)) this.end(watch, { code: 'reader_too_slow' })
+      if (queued.total > this.#queuesBytesMax || (isTooLong && !watch.latestOnly)) this.end(watch, { code: 'reader_too_slow' })
       else if (isTooLong) {
         this.#feed.index.delete(watch)
         this.#catchUps.add(watch, this.#feed.position)
@@ -211,7 +212,7 @@ export class Watches implements LiveFeedOwner, WatchOwner {
 
   /** To be called in every turn, after the other methods. */
   step (map: ClusterMap, nowMs: number): void {
-    if (this.#list.queued.total > QUEUES_BYTES_MAX) this.#relieve()
+    if (this.#list.queued.total > this.#queuesBytesMax) this.#relieve()
     this.#catchUps.step()
     this.#feed.plan(map)
     this.#heads.send(map)
