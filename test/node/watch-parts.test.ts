@@ -12,7 +12,7 @@ import { distinctTargets, TargetIndex } from '../../src/node/watches/targets.js'
 import { Watches } from '../../src/node/watches/watches.js'
 import { bucketOf } from '../../src/placement/index.js'
 import { defaultTuning } from '../../src/ports/index.js'
-import type { KeyChange, WatchEvent, WatchReader, WatchTarget } from '../../src/ports/index.js'
+import type { KeyChange, WatchEvent, WatchReader } from '../../src/ports/index.js'
 import type { Change } from '../../protocols/kv/index.js'
 import { expect, suite } from '../harness.js'
 import { grown, mapOn } from './scaling-world.js'
@@ -138,40 +138,62 @@ suite('the heads of a watch', ({ test }) => {
   })
 })
 
-suite('the live feed', ({ test }) => {
-  test('a new watch has no gap if the feed has passed its head in some buckets of a partition', async () => {
-    const map = mapOn(await grown('uneven-feed', 'a', 1), 'a')
-    const pulls = new Set<Pull>()
-    const reads: Array<(answer: HeadAnswer) => void> = []
-    const watches = new Watches({
-      pulls: { start: (wanted, done) => [...pulls.add(new Pull(wanted, done))].at(-1) as Pull, cancel: (pull) => pulls.delete(pull) },
-      store: { scan: () => {}, transact: () => {} }, readHead: (_, done) => { reads.push(done) }, watching: () => {}, soon: () => {}
-    }, defaultTuning)
-    const log = ['b', 'a', 'b'].map((name, index): Change => {
-      const key = Buffer.from(name)
-      return { database: 0, bucket: bucketOf(key), lastBucket: bucketOf(key), key, kind: 'delete', revision: toRevision(index + 1), previous: undefined }
-    })
-    const answerPulls = (upTo: number): void => {
+/** Two keys of the lower half of the buckets, and one of the upper half. */
+const LETTERS = [...'abcdefghijklmnop']
+const [LOW = '', OTHER_LOW = ''] = LETTERS.filter((key) => bucketOf(Buffer.from(key)) < 512)
+const HIGH = LETTERS.find((key) => bucketOf(Buffer.from(key)) >= 512) ?? ''
+
+/**
+ * The halves have the heads `lowHead` and 1. They then merge, and their log changes `other`, `LOW` and `other` again, with the revisions 2 to 4.
+ * A watch of `LOW` has got revision 3 by the time that a new watch of both keys hears the heads. @returns the revisions that the new one gets
+ */
+async function revisionsOfNewWatch (other: string, lowHead: number): Promise<number[]> {
+  const map = mapOn(await grown('uneven-feed', 'a', 2), 'a')
+  const pulls = new Set<Pull>()
+  const reads: Array<() => void> = []
+  const watches = new Watches({
+    pulls: { start: (wanted, done) => [...pulls.add(new Pull(wanted, done))].at(-1) as Pull, cancel: (pull) => pulls.delete(pull) },
+    readHead: (bucket, done) => {
+      reads.push(() => { done({ kind: 'head', range: bucket < 512 ? rangeOf(0, 511) : rangeOf(512, 1023), revision: toRevision(bucket < 512 ? lowHead : 1) }) })
+    },
+    store: { scan: () => {}, transact: () => {} }, watching: () => {}, soon: () => {}
+  }, defaultTuning)
+  const log = [other, LOW, other].map((name, index): Change => {
+    const key = Buffer.from(name)
+    return { database: 0, bucket: bucketOf(key), lastBucket: bucketOf(key), key, kind: 'delete', revision: toRevision(index + 2), previous: undefined }
+  })
+  const answerPulls = (upTo: number): void => {
+    for (let round = 0; round < 4; round++) {
       watches.step(map, 0)
       for (const pull of [...pulls].filter(({ wanted }) => wanted.after < upTo)) {
         const { after } = pull.wanted
-        if (pulls.delete(pull)) pull.done({ kind: 'span', span: { range: rangeOf(0, 1023), after, upTo: toRevision(upTo), changes: log.slice(after, upTo) } })
+        const span = after === 0 ? { range: rangeOf(0, 511), upTo: toRevision(1), changes: [] } : { range: rangeOf(0, 1023), upTo: toRevision(upTo), changes: log.slice(after - 1, upTo - 1) }
+        if (pulls.delete(pull)) pull.done({ kind: 'span', span: { ...span, after } })
       }
     }
-    const got: number[] = []
-    const ask = (target: WatchTarget, event: WatchReader['event']): void => {
-      watches.start({ targets: [target], withPrevious: false, latestOnly: false }, { event }, 0)
-      watches.step(map, 0)
-    }
-    watches.follow(timeline)
-    ask(oneKey('a'), () => true)
-    ask(prefix(''), (event) => event.kind !== 'changes' || got.push(...event.changes.map(({ revision }) => revision)) > 0)
-    const head = { kind: 'head', range: rangeOf(0, 1023), revision: toRevision(0) } as const
-    reads[0]?.(head)
-    answerPulls(2)
-    reads[1]?.(head)
-    for (let round = 0; round < 3; round++) answerPulls(3)
-    expect.equal(got, [1, 2, 3])
+  }
+  const got: number[] = []
+  const ask = (keys: readonly string[], event: WatchReader['event']): void => {
+    watches.start({ targets: keys.map((key) => oneKey(key)), withPrevious: false, latestOnly: false }, { event }, 0)
+    watches.step(map, 0)
+  }
+  watches.follow(timeline)
+  ask([LOW], () => true)
+  ask([LOW, other], (event) => event.kind !== 'changes' || got.push(...event.changes.map(({ revision }) => revision)) > 0)
+  reads.shift()?.()
+  answerPulls(3)
+  for (const read of reads) read()
+  answerPulls(4)
+  return got
+}
+
+suite('the live feed', ({ test }) => {
+  test('a new watch has no gap if the feed has passed its head in some buckets of a partition', async () => {
+    expect.equal(await revisionsOfNewWatch(OTHER_LOW, 1), [2, 3, 4])
+  })
+
+  test('a new watch has no gap if its partitions have merged since their heads were read', async () => {
+    expect.equal(await revisionsOfNewWatch(HIGH, 0), [2, 3, 4])
   })
 
   test('after a merge, what the other half has left comes first, and then one pull serves both', async () => {

@@ -48,6 +48,12 @@ export class WatchList {
     return [...this.queued.readers].flatMap((reader) => this.get(reader) ?? [])
   }
 
+  /** The oldest watch with these buckets. */
+  oldestWith (scope: Scope): Watch | undefined {
+    const [oldest] = this.#groups.get(nameOf(scope))?.watches ?? []
+    return oldest
+  }
+
   groups (): Iterable<WatchGroup> {
     return this.#groups.values()
   }

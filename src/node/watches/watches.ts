@@ -10,7 +10,7 @@ import type { HeadAnswer } from './heads.js'
 import { LiveFeed } from './live-feed.js'
 import type { LiveFeedOwner } from './live-feed.js'
 import { decodePosition, encodePosition, Position } from './position.js'
-import type { Timeline } from './position.js'
+import type { Scope, Timeline } from './position.js'
 import { PresentState } from './present-state.js'
 import type { Pulls } from './pulls.js'
 import { Parcel } from './reader-queue.js'
@@ -110,13 +110,23 @@ export class Watches implements LiveFeedOwner, WatchOwner {
   /** `since` is decoded again here, since a position takes far more memory than its text, and thousands of watches may wait for a head. */
   #begin (watch: Watch, head: Position, since: string | undefined): void {
     const { scope } = watch
-    const from = since === undefined ? beginning(head, this.#feed.position) : decodePosition(since, scope, this.timeline)
+    const from = since === undefined ? this.#beginning(scope, head) : decodePosition(since, scope, this.timeline)
     if (!(from instanceof Position) || (since !== undefined && head.isBehind(from))) {
       this.#beginWithState(watch, head) // the position was never reached: the cluster was restored from a backup
       return
     }
     watch.tell({ kind: 'mark', position: encodePosition(from, scope, this.timeline) })
     this.#catchUps.add(watch, from)
+  }
+
+  /**
+   * Where a watch without `since` begins. If the feed has passed the head, beginning there saves catching up. But the feed may have passed it in only
+   * some buckets of a partition, and the watch would then get a change, and miss a later one of the same log. That cannot be if there is only one
+   * bucket, or if a watch of the same buckets is at the feed's position. Partitions cannot be told from revisions: two may have merged since the read.
+   */
+  #beginning (scope: Scope, head: Position): Position {
+    const isEven = scope.buckets.length === 1 || this.#list.oldestWith(scope)?.stage === 'live'
+    return isEven ? new Position(scope, (bucket) => Math.max(head.at(bucket), this.#feed.position.at(bucket))) : head
   }
 
   #beginWithState (watch: Watch, head: Position): void {
@@ -234,18 +244,4 @@ export class Watches implements LiveFeedOwner, WatchOwner {
       if (position !== undefined) watch.queue.push(watch.stage === 'live' ? shared ??= markAt(position) : markAt(position))
     }
   }
-}
-
-/**
- * Where a watch without `since` begins. If the feed has passed the head, beginning there saves catching up. But that would leave a gap if the feed has
- * passed it in only some buckets of a partition: the watch would get a change, and miss a later one of the same log.
- */
-function beginning (head: Position, live: Position): Position {
-  const { scope } = head
-  const later = new Position(scope, (bucket) => Math.max(head.at(bucket), live.at(bucket)))
-  const isUneven = scope.buckets.some((bucket, index) => {
-    const before = scope.buckets[index - 1] ?? bucket
-    return head.at(bucket) === head.at(before) && later.at(bucket) !== later.at(before)
-  })
-  return isUneven ? head : later
 }
