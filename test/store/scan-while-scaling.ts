@@ -1,22 +1,26 @@
 import type { Client } from '../../src/client/index.js'
 import { expect } from '../harness.js'
-import { each, eventually, json, NodeProcess, setKey } from '../process/processes.js'
+import { each, eventually, json, NodeProcess } from '../process/processes.js'
 import { pause } from '../waiting.js'
 import { withCluster } from './cluster.js'
 import type { Cluster } from './cluster.js'
 
 const PARTITIONS_BEFORE = 2
 const PARTITIONS_AFTER = 8
-const WRITER_COUNT = 64
+const WRITER_COUNT = 8
+const BATCH_KEY_COUNT = 125
 const DIGITS = 9
 
 const keyOf = (index: number): string => `key:${String(index).padStart(DIGITS, '0')}`
 
 /** Sets keys that are spread over all partitions. To set one again does no harm. */
-async function fill ({ urls }: Cluster, keyCount: number): Promise<void> {
-  await each(Array.from({ length: keyCount }, (_, index) => index), WRITER_COUNT, async (index) => {
-    await eventually(`${keyOf(index)} is set`, async () => (await setKey(urls[index % urls.length] as string, keyOf(index), String(index))).status === 200)
+async function fill (cluster: Cluster, keyCount: number): Promise<void> {
+  const client = cluster.client()
+  await each(Array.from({ length: Math.ceil(keyCount / BATCH_KEY_COUNT) }, (_, batch) => batch * BATCH_KEY_COUNT), WRITER_COUNT, async (first) => {
+    const operations = Array.from({ length: Math.min(BATCH_KEY_COUNT, keyCount - first) }, (_, at) => ({ op: 'set', key: keyOf(first + at), value: String(first + at) }))
+    await eventually(`the keys from ${keyOf(first)} on are set`, async () => (await client.batch(JSON.stringify({ atomic: false, operations }), 'repeatable')).status === 200)
   })
+  client.close()
 }
 
 function startScaling (url: string): NodeProcess {
