@@ -1,8 +1,9 @@
-import { withExpiry } from '../../protocols/kv/index.js'
 import type { StoredValue } from './types.js'
 
 /** The memory that an entry needs besides its key and value: its JavaScript objects and its slot in the `Map`. */
 const ENTRY_OVERHEAD_BYTES = 200
+/** The field of an expiry, and its number, which V8 keeps on the heap. */
+const EXPIRY_BYTES = 24
 /** Longer values are not cached: copying them costs more time than reading them from the database. */
 const CACHED_VALUE_BYTES_MAX = 4096
 /** Values are copied into buffers of this size. */
@@ -21,8 +22,13 @@ class CacheHalf {
   #used = 0
 
   put (text: string, stored: StoredValue | undefined): void {
-    this.entries.set(text, { value: stored === undefined ? undefined : withExpiry({ value: this.#copy(stored.value), revision: stored.revision }, stored.expiresAtMs) })
-    this.sizeBytes += ENTRY_OVERHEAD_BYTES + text.length + (stored?.value.length ?? 0)
+    this.entries.set(text, { value: stored && this.#copyOf(stored) })
+    this.sizeBytes += ENTRY_OVERHEAD_BYTES + text.length + (stored?.value.length ?? 0) + (stored?.expiresAtMs === undefined ? 0 : EXPIRY_BYTES)
+  }
+
+  /** Does not use `withExpiry`, because V8 keeps a field that is added later in an array of its own, of 40 bytes. */
+  #copyOf ({ value, revision, expiresAtMs }: StoredValue): StoredValue {
+    return expiresAtMs === undefined ? { value: this.#copy(value), revision } : { value: this.#copy(value), revision, expiresAtMs }
   }
 
   #copy (value: Uint8Array): Buffer {
