@@ -11,6 +11,9 @@ const BATCH_KEY_COUNT = 125
 const WRITER_COUNT = 8
 const STEADY = { workload: 'set', connections: 64, perSecond: 1000 }
 const STEADY_SECONDS = 20
+/** So many keys end beforehand, so that the code that removes keys is compiled, like the code that sets them. */
+const WARM_UP_KEY_COUNT = 10_000
+const WARM_UP_MS = 5000
 
 export interface MassExpiry {
   readonly before: Result
@@ -23,7 +26,7 @@ export interface MassExpiry {
 }
 
 /** Sets keys in all buckets. Those of one batch share a tag. */
-async function fill (base: string, keyCount: number, expiresAt: number): Promise<void> {
+async function fill (base: string, name: string, keyCount: number, expiresAt: number): Promise<void> {
   const value = 'v'.repeat(VALUE_BYTES)
   let next = 0
   await Promise.all(Array.from({ length: WRITER_COUNT }, async () => {
@@ -31,7 +34,7 @@ async function fill (base: string, keyCount: number, expiresAt: number): Promise
     while (next < keyCount) {
       const first = next
       next += BATCH_KEY_COUNT
-      const operations = Array.from({ length: Math.min(BATCH_KEY_COUNT, keyCount - first) }, (_, at) => ({ op: 'set', key: `{${first}}${at}`, value, expiresAt }))
+      const operations = Array.from({ length: Math.min(BATCH_KEY_COUNT, keyCount - first) }, (_, at) => ({ op: 'set', key: `{${first}}${name}${at}`, value, expiresAt }))
       await eventually('a batch is written', async () => (await connection.ask('POST', '/v1/batch', JSON.stringify({ operations }), 'Content-Type: application/json\r\n')).length > 0)
     }
     connection.socket.destroy()
@@ -51,7 +54,9 @@ export async function measureMassExpiry (keyCount: number, endAfterSeconds: numb
   try {
     await contender.preload()
     const endMs = Date.now() + endAfterSeconds * 1000
-    await fill(system.set.base, keyCount, endMs)
+    await fill(system.set.base, 'early', WARM_UP_KEY_COUNT, Date.now() + WARM_UP_MS)
+    await contender.run(STEADY, 2 * WARM_UP_MS / 1000)
+    await fill(system.set.base, 'key', keyCount, endMs)
     const spareSeconds = (endMs - Date.now()) / 1000 - STEADY_SECONDS - 1
     if (spareSeconds < 5) throw new Error(`the keys would end too early: add ${Math.ceil(10 - spareSeconds)} to --end-after`)
     await contender.run(STEADY, spareSeconds)

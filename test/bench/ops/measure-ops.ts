@@ -43,7 +43,7 @@ export async function measureOps (options: Options, say: Say): Promise<boolean> 
   ]
   const listedKeyCount = options.number('--list-keys', 10_000)
   const memory = { keyCount: options.number('--keys', 1_000_000), settleSeconds: options.number('--settle', 20), rounds: options.number('--memory-rounds', 3) }
-  const endAfterSeconds = options.number('--end-after', 240)
+  const endAfterSeconds = options.number('--end-after', 280)
   const named = options.words()
   const unknown = named.find((word) => !PARTS.includes(word))
   if (unknown !== undefined) throw new UsageError(`ops has the parts ${PARTS.join(', ')}, not "${unknown}"`)
