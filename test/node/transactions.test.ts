@@ -136,6 +136,18 @@ suite('expiry in a cluster', ({ test }) => {
     expect.ok(await world.until(() => keyCounts(world).join() === '2', 4000))
   })
 
+  for (const [what, newTtlMs, leftMin, leftMax] of [['slowly while clients write', undefined, 2000, 5000], ['as quickly as clients write more of them', 1, 0, 16_000]] as const) {
+    test(`many ended keys leave the disk ${what}`, async () => {
+      const world = await grown('paced', 'a', 1)
+      let count = 0
+      const write = (): unknown => transact(world, 'a', Array.from({ length: 100 }, () => set(`{tag}${count++}`, '', newTtlMs ?? 1000)))
+      while (count < 7000) await write()
+      for (const endMs = world.nowMs + (newTtlMs === undefined ? 3000 : 4000); world.nowMs < endMs; await world.run(15)) await (newTtlMs === undefined ? world.set('a', 'lasting', '') : write())
+      const [left = NaN] = keyCounts(world)
+      expect.ok(left >= leftMin && left <= leftMax, `${left} of ${count} keys are left`)
+    })
+  }
+
   test('cleared keys leave the disk of a partition in which no key ends', async () => {
     const world = await grown('only cleared', 'a', 1)
     await transact(world, 'a', [set('k', 'x')], { database: 1 })

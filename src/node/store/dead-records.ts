@@ -15,6 +15,8 @@ interface ExpiryCursor {
   from: Uint8Array
   /** Nothing from there on ends before this time. */
   dueMs: number
+  /** Whether the last read found more that has ended than it could take. */
+  hasBacklog: boolean
 }
 
 /** Reads that find dead records, and the function that turns their results into removals. */
@@ -56,7 +58,7 @@ export class DeadRecords {
   #cursor (bucket: Bucket): ExpiryCursor {
     let cursor = this.#expiries.get(bucket)
     if (cursor === undefined) {
-      cursor = { from: expiryRecordKey(0), dueMs: 0 }
+      cursor = { from: expiryRecordKey(0), dueMs: 0, hasBacklog: false }
       this.#expiries.set(bucket, cursor)
     }
     return cursor
@@ -70,8 +72,10 @@ export class DeadRecords {
 
   #endedRound (countMax: number): Round | undefined {
     const { timeMs } = this.#machine.counts
-    const buckets = this.dueBuckets(timeMs).slice(0, Math.min(ROUND_BUCKETS_MAX, countMax))
-    if (buckets.length === 0) return undefined
+    const due = this.dueBuckets(timeMs)
+    if (due[0] === undefined) return undefined
+    // Each bucket costs a seek, which takes as long as many removals. So a bucket that is known to have much gets a round of its own.
+    const buckets = due.slice(0, this.#cursor(due[0]).hasBacklog ? 1 : Math.min(ROUND_BUCKETS_MAX, countMax))
     // One record more than the bucket's share tells when the bucket is due again.
     const share = Math.floor(countMax / buckets.length) + 1
     const reads = buckets.map((bucket) => ({ bucket, from: this.#cursor(bucket).from, to: EXPIRY_ORDER_END, reverse: false, countMax: share, bytesMax: ROUND_BYTES_MAX / buckets.length }))
@@ -93,6 +97,7 @@ export class DeadRecords {
             removals.push({ bucket, record: parsed.record })
             return false
           })
+          cursor.hasBacklog = cursor.dueMs <= timeMs && (isStopped || rest !== undefined)
           if (isStopped) continue
           cursor.from = rest?.from ?? EXPIRY_ORDER_END
           if (rest === undefined) cursor.dueMs = Infinity

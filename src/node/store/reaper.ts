@@ -19,9 +19,15 @@ const STEP_EVERY_MS = 10
 const ROUNDS_MAX = 8
 /** How many records all rounds under way may remove while clients write. Each replica has to apply them before the writes that follow. */
 const BUSY_REMOVALS_MAX = 128
+/**
+ * While clients write, a partition rests after a round for this many times as long as the round took, but at most for `REST_MS_MAX`. So removals
+ * take a small share of the processors however slow those are. It does not rest while it grows, so that it keeps up with clients that write expiring keys.
+ */
+const REST_FACTOR = 4
+const REST_MS_MAX = 250
 /** Clients count as writing for this many ms after their last write. */
 const QUIET_AFTER_MS = 1000
-/** If a partition has not caught up for this many ms, clients create dead records faster than they are removed. Removals then stop giving way. */
+/** If a partition has been behind and larger than before for this many ms, clients create dead records too fast. Removals then stop giving way. */
 const PATIENCE_MS = 5 * 60_000
 
 /** A partition with this node as its master, in which something is going to end or was cleared. */
@@ -33,9 +39,20 @@ interface Job {
   isReading: boolean
   /** The index of the job's newest entry. The next round begins once it is applied. */
   lastIndex: number
-  /** When the job was last found to have something to remove, after a time without. */
-  activeSinceMs: number
+  /** When its newest round began. Undefined once that round is over. */
+  beganMs: number | undefined
+  restsUntilMs: number
+  /** The last look at which the job had just become active or had not grown, and the partition's records then. */
+  progress: Progress
 }
+
+interface Progress {
+  readonly atMs: number
+  readonly expiryBytes: number
+  readonly clearedCount: number
+}
+
+const progressOf = ({ machine: { counts: { expiryBytes, clearedCount } } }: RequestQueue, atMs: number): Progress => ({ atMs, expiryBytes, clearedCount })
 
 export interface ReaperParts {
   readonly queues: Pick<RequestQueues, 'all' | 'lastWriteMs'>
@@ -78,14 +95,12 @@ export class Reaper {
       const { machine, replica } = queue
       if ((machine.counts.expiryBytes === 0 && machine.counts.clearedCount === 0) || !mayRemove(queue)) continue
       const known = before.get(queue)
-      const job = known !== undefined && isCurrent(known)
-        ? known
-        : { queue, term: replica.group.term, sliceVersion: machine.sliceVersion, dead: new DeadRecords(machine), isReading: false, lastIndex: 0, activeSinceMs: nowMs }
+      const job = known !== undefined && isCurrent(known) ? known : newJob(queue, nowMs)
       this.#jobs.set(queue, job)
       const { timeMs, clock } = queue
       const isDue = job.isReading || job.dead.dueBuckets(timeMs).length > 0 || (clock.isSlow && timeMs >= machine.counts.timeMs + SLOW_UNLOGGED_MS_MAX)
       if (!isDue && machine.counts.clearedCount === 0) continue
-      if (!this.#active.has(job)) job.activeSinceMs = nowMs
+      if (!this.#active.has(job) || !hasGrown(job)) job.progress = progressOf(queue, nowMs)
       this.#active.add(job)
       // A master without a quorum gets no new entry every second.
       if (isDue && replica.group.appliedIndex >= job.lastIndex) this.#propose(job, [], nowMs)
@@ -100,9 +115,11 @@ export class Reaper {
     const isQuiet = nowMs >= this.#parts.queues.lastWriteMs + QUIET_AFTER_MS
     let reading = [...this.#active].filter(({ isReading }) => isReading).length
     for (const job of ready) {
-      if (reading++ >= ROUNDS_MAX) return
-      const total = isQuiet || nowMs >= job.activeSinceMs + PATIENCE_MS ? ENTRY_REMOVAL_COUNT_MAX : BUSY_REMOVALS_MAX
-      this.#begin(job, Math.floor(total / rounds))
+      if (job.beganMs !== undefined) job.restsUntilMs = nowMs + Math.min(REST_MS_MAX, REST_FACTOR * (nowMs - job.beganMs))
+      job.beganMs = undefined
+      const givesWay = !isQuiet && nowMs < job.progress.atMs + PATIENCE_MS
+      if ((givesWay && nowMs < job.restsUntilMs && !hasGrown(job)) || reading++ >= ROUNDS_MAX) continue
+      this.#begin(job, Math.floor((givesWay ? BUSY_REMOVALS_MAX : ENTRY_REMOVAL_COUNT_MAX) / rounds))
     }
   }
 
@@ -112,6 +129,7 @@ export class Reaper {
     if (round === undefined) return
     this.#active.add(job) // behind the others
     job.isReading = true
+    job.beganMs = this.#parts.turn.nowMs
     this.#parts.ranges.read(() => isCurrent(job) ? round.reads : [], (outcome) => {
       job.isReading = false
       if (this.#jobs.get(job.queue) === job && isCurrent(job)) this.#found(job, round, outcome)
@@ -153,6 +171,15 @@ export class Reaper {
     if (this.#jobs.get(job.queue) === job) this.#jobs.delete(job.queue)
   }
 }
+
+function newJob (queue: RequestQueue, nowMs: number): Job {
+  const { replica: { group: { term } }, machine } = queue
+  const idle = { isReading: false, lastIndex: 0, beganMs: undefined, restsUntilMs: 0 }
+  return { queue, term, sliceVersion: machine.sliceVersion, dead: new DeadRecords(machine), progress: progressOf(queue, nowMs), ...idle }
+}
+
+/** Whether a partition has more records that are going to end, or that were cleared, than when it last made progress. */
+const hasGrown = ({ queue: { machine: { counts } }, progress }: Job): boolean => counts.expiryBytes > progress.expiryBytes || counts.clearedCount > progress.clearedCount
 
 const mayRemove = ({ replica, machine }: RequestQueue): boolean => replica.isMaster && replica.serves && machine.sealed === undefined
 
