@@ -230,6 +230,18 @@ suite('a scan', ({ test }) => {
     expect.equal(await pages(world, {}), [keys])
   })
 
+  test('does not stop with one key just when it has read the first large value of every bucket', async () => {
+    const world = await grown('first pass', 'a', 1)
+    const keys = ['a', 'b'].flatMap((first) => numbered(`${first}{`, 32).map((key) => `${key}}`))
+    for (const some of inPagesOf(6, keys)) await fill(world, some, { value: Buffer.alloc(1024 * 1024) })
+    const { disk } = world.node('a')
+    const read = disk.readRanges.bind(disk)
+    disk.readRanges = (reads, done) => { read(reads, (found) => { world.events.after(60_000, () => { done(found) }) }) }
+    const reads = watchReads(world)
+    expect.equal((await pages(world, {})).flat(), keys)
+    expect.ok(reads.calls <= 16, `${reads.calls} reads of up to 8 MiB for 64 MiB`)
+  })
+
   test('that is repeated comes from memory, and shows every write, expiry and clear since', async () => {
     const world = await grown('listings', 'abc', 1, { tuning: { valueCacheBytes: 1024 * 1024 } })
     const keys = numbered('k', 40)

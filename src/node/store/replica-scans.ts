@@ -22,7 +22,8 @@ import { Slots } from './slots.js'
 const SLOTS = { runningMax: 8, waitingMax: 4096 }
 /**
  * After this many ms, or a quarter of its time if that is less, a scan answers with what it has. So a long row of ended keys neither keeps other scans
- * waiting nor makes the asking node believe that its request was lost.
+ * waiting nor makes the asking node believe that its request was lost. The ms count from when every bucket has been read once. With large values that
+ * takes many rounds, after which only one key is certain, and the next query would have to read them all again.
  */
 const BUSY_MS_MAX = 200
 /** Without ended keys, this many rounds are made however long they take. On a busy node, stopping earlier would only throw reads away. */
@@ -82,7 +83,8 @@ class ReplicaScan {
   readonly #done: (result: RequestResult) => void
   readonly #last: Bucket
   readonly #page: PageMerge<Bucket> | BucketWalk
-  readonly #pauseAtMs: number
+  #pauseAtMs: number
+  #hasResult = false
   readonly #endedCounts = new Map<Bucket, number>()
   #roundCount = 0
 
@@ -98,7 +100,7 @@ class ReplicaScan {
     this.#page = query.order === 'any'
       ? new BucketWalk(query, buckets, (bucket) => counts.keyCountIn(bucket))
       : new PageMerge(query, buckets.filter((bucket) => counts.keyCountIn(bucket) > 0))
-    this.#pauseAtMs = parts.turn.nowMs + Math.min(BUSY_MS_MAX, (work.deadlineMs - parts.turn.nowMs) / 4)
+    this.#pauseAtMs = parts.turn.nowMs + (work.deadlineMs - parts.turn.nowMs) / 4
   }
 
   /** Whether the replica still has the buckets, and a state that continues the one for which the query was admitted. */
@@ -116,11 +118,18 @@ class ReplicaScan {
       return
     }
     const reads = this.#page.nextReads()
-    const result = reads.length === 0 || (nowMs > this.#pauseAtMs && (this.#endedCounts.size > 0 || this.#roundCount >= USUAL_ROUNDS_MAX)) ? this.#result() : undefined
+    const result = reads.length === 0 || this.#shouldPause(nowMs) ? this.#result() : undefined
     if (result !== undefined) this.#done({ kind: 'query', result, ageMsMax })
     else if (nowMs >= work.deadlineMs) this.#done(failed('read_timeout', 'the disk was not read in time'))
     else if (this.#tookCached(reads)) this.next()
     else this.#read(reads)
+  }
+
+  /** Called once in each round. */
+  #shouldPause (nowMs: number): boolean {
+    this.#hasResult ||= this.#result() !== undefined
+    if (this.#hasResult) this.#pauseAtMs = Math.min(this.#pauseAtMs, nowMs + BUSY_MS_MAX)
+    return nowMs > this.#pauseAtMs && (this.#endedCounts.size > 0 || this.#roundCount >= USUAL_ROUNDS_MAX)
   }
 
   /** Only the first round of a query for one bucket uses the cache. The 1,024 reads of a page in database 0 would not fit in. */
