@@ -275,6 +275,26 @@ suite('a scan', ({ test }) => {
     await check()
   })
 
+  test('that comes from memory keeps to the bytes that one turn may answer, also after waiting for other scans', async () => {
+    const world = await grown('many listings', 'a', 1, { tuning: { valueCacheBytes: 1024 * 1024, turnReadBytesMax: 25_000 } })
+    await fill(world, ['k'], { database: 1, value: Buffer.alloc(10_000) })
+    const { driver } = world.node('a')
+    expect.ok(driver)
+    const turn = driver.turn.bind(driver)
+    let turnCount = 0
+    driver.turn = (nowMs) => { turnCount++; turn(nowMs) }
+    // At first the page is not in memory, and up to 8 reads of the disk may end in one turn.
+    for (const countMax of [3 + 8, 3]) {
+      const turns: number[] = []
+      for (let at = 0; at < 60; at++) {
+        driver.store.scan({ database: 1, reverse: false, order: 'bytes', withValues: true, limit: 100 }, { timeoutMs: 5000 }, ({ kind }) => { if (kind === 'page') turns.push(turnCount) })
+      }
+      expect.ok(await world.until(() => turns.length === 60, 5000))
+      const most = Math.max(...turns.map((each) => turns.filter((other) => other === each).length))
+      expect.ok(most <= countMax, `${most} pages in one turn`)
+    }
+  })
+
   test('leaves out a key that has ended while all nodes were down, from the first answer on', async () => {
     const world = await grown('ended while down', 'abc', 1)
     await fill(world, ['lasting'], { expiry: { kind: 'after', ms: 3_600_000 } })

@@ -326,6 +326,11 @@ export class RequestQueue implements ReplicaListener {
     return true
   }
 
+  /** Whether something is left of this turn's byte budget for reads. */
+  get hasReadRoom (): boolean {
+    return this.#owner.readRoomBytes > 0
+  }
+
   /** Charges the values of an answer to this turn's byte budget for reads. */
   countRead (bytes: number): void {
     this.#owner.readRoomBytes -= bytes

@@ -1,7 +1,7 @@
 import { toBucket } from '../../base/index.js'
 import type { Bucket } from '../../base/index.js'
 import { hasEnded, valueRecordRange } from '../../kv/index.js'
-import { foundKey } from '../../../protocols/kv/index.js'
+import { foundBytes, foundKey } from '../../../protocols/kv/index.js'
 import type { FoundKey, ScanQuery, ScanResult } from '../../../protocols/kv/index.js'
 import type { Turn } from '../../ports/index.js'
 import type { BucketRead, BucketResult, RangeReader } from '../persistence/range-reader.js'
@@ -137,10 +137,13 @@ class ReplicaScan {
     return this.#roundCount === 0 && this.#asked.query.buckets.first === this.#asked.query.buckets.last
   }
 
+  /** A page from memory frees its slot at once, so it counts against the turn's byte budget. Once that is used up, waiting scans read the disk. */
   #tookCached ([read]: ReadonlyArray<RunRead<Bucket>>): boolean {
-    if (read === undefined || !this.#mayCache) return false
-    const part = this.#parts.listings.get(this.#bucketRead(read, 0), this.#asked.query.withValues)
+    const { queue, query } = this.#asked
+    if (read === undefined || !this.#mayCache || !queue.hasReadRoom) return false
+    const part = this.#parts.listings.get(this.#bucketRead(read, 0), query.withValues)
     if (part === undefined) return false
+    queue.countRead(part.keys.reduce((sum, found) => sum + foundBytes(found), 0))
     this.#roundCount++
     this.#add(read.run, part, this.#timeMs)
     return true
