@@ -183,6 +183,23 @@ suite('expiry in a cluster', ({ test }) => {
     expect.equal(answer.kind === 'committed' && answer.results, [{ kind: 'missing' }])
   })
 
+  test('a write does not see a key that has ended long ago while the master does not know the time, and other keys are written meanwhile', async () => {
+    const world = await grown('no time', 'abc', 1)
+    await transact(world, 'a', [set('lock', 'mine', 10_000)])
+    await world.run(1000)
+    for (const name of 'abc') world.crash(name, 'nothing')
+    await world.run(60_000)
+    world.node('a').clock.wallErrorMs = 3_600_000
+    for (const name of 'ab') world.start(name)
+    expect.ok(await world.until(() => masterOf(world) !== '', 20_000))
+    const persist = [{ op: 'persist', key: bytes('lock') }] as const
+    expect.is((await transact(world, 'b', persist, { timeoutMs: 2000 })).kind, 'failed')
+    expect.is((await transact(world, 'b', [set('other', 'x')], { database: 1 })).kind, 'committed')
+    world.start('c')
+    const answer = await transact(world, 'b', persist)
+    expect.equal(answer.kind === 'committed' && answer.results, [{ kind: 'missing' }])
+  })
+
   test('cleared keys leave the disk although other keys end all the time', async () => {
     const world = await grown('starved', 'a', 1)
     for (let round = 0; round < 3; round++) await transact(world, 'a', Array.from({ length: 100 }, (_, at) => set(`${round} ${at}`, 'x')), { database: 1 })

@@ -27,13 +27,16 @@ const ENTRY_BYTES_MAX = 256 * 1024
  */
 const UNAPPLIED_READ_BYTES_MAX = 16 * 1024 * 1024
 
-/** The bytes of the stored values that a transaction touches, and of those among them that it returns or writes again. */
-interface StoredBytes {
+/** The stored values that a transaction touches. */
+interface Touched {
   readonly readBytes: number
+  /** The bytes of those among them that it returns or writes again. */
   readonly keptBytes: number
+  /** Whether the outcome may depend on the time, because one of them may have ended since the time was last logged. */
+  readonly mayHaveEnded: boolean
 }
 
-const NO_STORED_BYTES: StoredBytes = { readBytes: 0, keptBytes: 0 }
+const NOTHING_TOUCHED: Touched = { readBytes: 0, keptBytes: 0, mayHaveEnded: false }
 
 /** The replica that proposes the writes, and its state machine. `RequestQueue` implements this interface. */
 interface ProposingQueue {
@@ -106,6 +109,7 @@ export class WriteProposer {
       for (const work of this.takeWaiting()) work.settle(failed('not_master', 'this replica is not the master', replica.master))
       return
     }
+    this.#inheritedIndex ??= replica.group.lastIndex
     while (this.#writes.length > 0 && !this.holdsWrites(nowMs)) {
       const accepted = this.#proposeSome(nowMs)
       if (!accepted) return
@@ -131,12 +135,12 @@ export class WriteProposer {
       if (this.#settledEarly(work, hasRoom, needsFullLog)) continue
       const command = { sequence: work.sequence, write: work.operation }
       const { write } = command
-      const stored = write.op === 'transaction' ? this.#storedBytesOf(write.transaction, work.bucket) : NO_STORED_BYTES
+      const stored = write.op === 'transaction' ? this.#touchedBy(write.transaction, work.bucket) : NOTHING_TOUCHED
       if (!this.#limits.largeWrites.admits(writeValueBytes(write) + stored.keptBytes, nowMs)) {
         work.settle(failed('overloaded', 'the master is short of memory, and takes only a few large values'))
         continue
       }
-      if (needsTime(write)) {
+      if (stored.mayHaveEnded || needsTime(write)) {
         stamp ??= this.#stamp(nowMs)
         if (stamp === undefined) {
           work.settle(failed('misrouted', 'the master does not know the time yet: it has heard too few members\' clocks'))
@@ -174,16 +178,13 @@ export class WriteProposer {
   }
 
   /**
-   * An entry carries the time only if one of its writes needs it, or if something in the partition is going to end. A new master cannot rule that
-   * out until it has applied its predecessors' entries, so its transactions carry the time. Plain writes do not: older versions may have to apply them.
+   * An entry carries the time only if one of its writes needs it, or if something in the partition is going to end.
    * @param needed the time with which such a write was accepted. It is not read again, because it may have become unknown since
    */
   #encode (origins: CommandEntry['origins'], needed: Stamp | undefined, nowMs: number): Buffer {
     const { replica: { group }, machine } = this.#queue
     if (needed !== undefined) this.#timedIndex = group.lastIndex + 1
-    this.#inheritedIndex ??= group.lastIndex
-    const isStamped = machine.counts.expiryBytes > 0 || group.appliedIndex < this.#timedIndex ||
-      (group.appliedIndex < this.#inheritedIndex && origins.some(({ commands }) => commands.some(({ write }) => write.op === 'transaction')))
+    const isStamped = machine.counts.expiryBytes > 0 || group.appliedIndex < this.#timedIndex
     return encodeCommandEntry(isStamped ? { origins, ...needed ?? this.#stamp(nowMs) } : { origins })
   }
 
@@ -193,15 +194,18 @@ export class WriteProposer {
 
   /**
    * Reads the values that a transaction touches, up to the limit at which it is the last one to be proposed anyway. Small and missing values are then
-   * in the cache when the entry is applied. Values that unapplied entries write are not seen.
+   * in the cache when the entry is applied. Values that unapplied entries write are not seen. So until a new master has applied its predecessors'
+   * entries, any key may have ended. Plain writes never need the time: older versions may have to apply them.
    */
-  #storedBytesOf ({ database, checks, operations }: Transaction, bucket: Bucket): StoredBytes {
-    const { machine } = this.#queue
-    const stored = { readBytes: 0, keptBytes: 0 }
+  #touchedBy ({ database, checks, operations }: Transaction, bucket: Bucket): Touched {
+    const { machine, replica } = this.#queue
+    const stored = { readBytes: 0, keptBytes: 0, mayHaveEnded: replica.group.appliedIndex < (this.#inheritedIndex ?? 0) }
     const read = (key: Uint8Array, isKept: boolean): void => {
       if (stored.readBytes >= UNAPPLIED_READ_BYTES_MAX) return
       const { record, text } = placeOf(machine.counts, bucket, database, key)
-      const bytes = valueBytesOf(machine.readRecord(bucket, record, text))
+      const found = machine.readRecord(bucket, record, text)
+      const bytes = valueBytesOf(found)
+      if ((found?.expiresAtMs ?? 0) > machine.counts.timeMs) stored.mayHaveEnded = true
       stored.readBytes += bytes
       if (isKept) stored.keptBytes += bytes
     }
