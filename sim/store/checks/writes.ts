@@ -95,11 +95,12 @@ function firstWithKey (call: TransactionCall, commands: readonly AppliedTransact
   })
 }
 
-/** Whether a command deletes only keys with a prefix that its node was asked to clear before. */
-const isPartOfClear = ({ peer, loggedUs, transaction: { database, operations } }: AppliedTransaction, clears: readonly ClearCall[]): boolean =>
+/** Whether a command deletes only keys with a prefix that its node was asked to clear before. A clear that says "unchanged" may have found them gone. */
+const isPartOfClear = ({ peer, loggedUs, result, transaction: { database, operations } }: AppliedTransaction, clears: readonly ClearCall[]): boolean =>
   clears.some((call) => {
     const { request } = call
-    if (call.peer !== peer || call.calledUs > loggedUs || outcomeOf(call) === 'unchanged' || request.database !== database || request.prefix === undefined) return false
+    if (call.peer !== peer || call.calledUs > loggedUs || request.database !== database || request.prefix === undefined) return false
+    if (outcomeOf(call) === 'unchanged' && !(result.kind === 'committed' && result.results?.every((each) => each.kind === 'delete' && !each.deleted) === true)) return false
     const prefix = textOf(request.prefix)
     return operations.every(({ op, key }) => op === 'delete' && textOf(key).startsWith(prefix))
   })
