@@ -6,7 +6,8 @@ import { median } from '../statistics.js'
 import { startGoKeyDb } from '../systems.js'
 import { HttpConnection } from './gokeydb-store.js'
 
-const WRITER_COUNT = 64
+const WRITER_COUNT = 4
+const BATCH_KEY_COUNT = 100
 /** Each key has a time of its own, between one and two days ahead, so none ends during the measurement. */
 const TTL_SECONDS_MIN = 86_400
 
@@ -18,12 +19,14 @@ export async function memoryWithKeys (keyCount: number, expire: boolean, settleS
   const { pids, set: { base }, stop } = await startGoKeyDb(temporaryDirectory())
   try {
     const value = 'v'.repeat(VALUE_BYTES)
+    const setOf = (index: number): object => ({ op: 'set', key: `memory-${index}`, value, ttl: expire ? TTL_SECONDS_MIN + index % TTL_SECONDS_MIN : undefined })
     let next = 0
     await Promise.all(Array.from({ length: WRITER_COUNT }, async () => {
       const connection = new HttpConnection(base)
-      for (let index = next++; index < keyCount; index = next++) {
-        const path = `/v1/kv/memory-${index}${expire ? `?ttl=${TTL_SECONDS_MIN + index % TTL_SECONDS_MIN}` : ''}`
-        await eventually(`PUT ${path}`, async () => (await connection.ask('PUT', path, value)).length > 0)
+      while (next < keyCount) {
+        const operations = Array.from({ length: Math.min(BATCH_KEY_COUNT, keyCount - next) }, () => setOf(next++))
+        const body = JSON.stringify({ atomic: false, operations })
+        await eventually('a batch is written', async () => !(await connection.ask('POST', '/v1/batch', body, 'Content-Type: application/json\r\n')).includes('"error"'))
       }
       connection.socket.destroy()
     }))
