@@ -51,6 +51,14 @@ suite('a lock', ({ test }) => {
     expect.match(await Promise.race([lock?.lost, over]) ?? '', 'could not be renewed in time')
   })
 
+  test('counts a renewed ttl from the request too, however late the answer comes', async () => {
+    let renewalSent = (): void => {}
+    const over = new Promise<void>((resolve) => { renewalSent = resolve }).then(() => pause(1500)).then(() => 'the ttl is over')
+    const slowRenewal: Step = () => { renewalSent(); return committed(7, 400)() }
+    const lock = await acquire({ ...REQUEST, ttlMs: 1500 }, [committed(7), slowRenewal, never])
+    expect.match(await Promise.race([lock?.lost, over]) ?? '', 'could not be renewed in time')
+  })
+
   test('is not used if its answer came so late that it has ended', async () => {
     const asked: string[] = []
     expect.is(await acquire({ ...REQUEST, waitMs: 0 }, [committed(7, 150), conflict(9)], asked), undefined)

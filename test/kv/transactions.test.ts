@@ -1,8 +1,8 @@
 import fc from 'fast-check'
 import type { Check, CommandEntry, LoggedWrite, Operation, Transaction } from '../../protocols/kv/index.js'
-import { emptySlice, toBucket, toEpoch, toRevision } from '../../src/base/index.js'
+import { BUCKET_COUNT, emptySlice, toBucket, toEpoch, toRevision } from '../../src/base/index.js'
 import type { Bucket } from '../../src/base/index.js'
-import { decodeSession, encodeSession, generationRange, isValueRecord, KvState, parseRecordKey, valueRecordKey } from '../../src/kv/index.js'
+import { decodeSession, encodeSession, generationRange, idempotencyRecordKey, isValueRecord, KvState, parseRecordKey, recordText, valueRecordKey } from '../../src/kv/index.js'
 import type { AppliedResult, KvChange, KvWrite, ValueReader } from '../../src/kv/index.js'
 import { expect, suite } from '../harness.js'
 import { from, key, peerId } from './harness.js'
@@ -147,6 +147,11 @@ suite('a transaction', ({ test }) => {
     const store = new Store()
     const run = (database: number): string => store.run([add('n', 1n)], { database, idempotencyKey: key('once') })
     expect.equal([0, 2, 4, 2].map(run), ['r1: add 1', 'r2: add 1', 'r3: add 1', 'r2: add 1'])
+  })
+
+  test('does not share its idempotency key with another bucket in the caches of a node', () => {
+    const record = idempotencyRecordKey(0, key('once'))
+    expect.is(new Set(Array.from({ length: BUCKET_COUNT }, (_, bucket) => recordText(toBucket(bucket), record))).size, BUCKET_COUNT)
   })
 
   test('whose answer has given way to 64 KiB of newer ones is still told that it was committed', () => {

@@ -394,6 +394,14 @@ suite('a clear', ({ test }) => {
     expect.equal(cleared.sort((one, other) => one - other), Array.from({ length: 1024 }, (_, bucket) => bucket))
   })
 
+  test('never looks for the keys of a prefix with a local read, which could miss some', () => {
+    const asked: string[] = []
+    const page: Scans['page'] = (_request, { options }) => { asked.push(options?.consistency ?? 'linearizable') }
+    const parts = { cluster: { map: {}, level: 2 }, turn: { nowMs: 0 } } as unknown as StoreParts
+    new Clearing(parts, { page } as Scans, { timeoutMs: 1000, consistency: 'local' }, () => {}).begin({ database: 0, prefix: bytes('k') })
+    expect.equal(asked, ['linearizable'])
+  })
+
   test('that has reached only some partitions does not claim that nothing was changed', async () => {
     const world = await grown('half cleared', 'ab', 2, { replicas: 1 })
     await fill(world, numbered('k', 40))

@@ -228,6 +228,34 @@ suite('the live feed', ({ test }) => {
   })
 })
 
+suite('a watch after a reset', ({ test }) => {
+  test('is not told current before it has a key that the state left out for being newer', async () => {
+    const map = mapOn(await grown('late-current', 'a', 1), 'a')
+    const key = Buffer.from('a')
+    const [range, revision] = [rangeOf(0, 1023), toRevision(1)]
+    const pulls = new Set<Pull>()
+    const reads: Array<(answer: HeadAnswer) => void> = []
+    const watches = new Watches({
+      pulls: { start: (wanted, done) => [...pulls.add(new Pull(wanted, done))].at(-1) as Pull, cancel: (pull) => pulls.delete(pull) },
+      store: { scan: (_request, _options, answer) => { answer({ kind: 'page', keys: [{ key, value: key, revision }], cursor: undefined }) }, transact: () => {} },
+      readHead: (_, done) => { reads.push(done) }, watching: () => {}, soon: (work) => { work() }
+    })
+    const got: string[] = []
+    const step = (): void => { for (let turn = 0; turn < 3; turn++) watches.step(map, 0) }
+    watches.follow(timeline)
+    watches.start({ targets: [prefix('')], since: 'start', withPrevious: false, latestOnly: false }, { event: ({ kind }) => got.push(kind) > 0 }, 0)
+    for (const head of [0, 1]) { // before and after the state is read
+      step()
+      reads[head]?.({ kind: 'head', range, revision: toRevision(head) })
+    }
+    step()
+    const change: Change = { database: 0, bucket: bucketOf(key), lastBucket: bucketOf(key), key, kind: 'set', value: key, revision, previous: undefined }
+    for (const pull of [...pulls]) pull.done({ kind: 'span', span: { range, after: toRevision(0), upTo: revision, changes: [change] } })
+    step()
+    expect.equal(got, ['reset', 'changes', 'current'])
+  })
+})
+
 suite('watches during crashes, cuts and scaling', ({ test }) => {
   test('no change is missed, doubled or out of order', async () => { expect.ok((await watchLife(2, 300)).changeCount > 100) })
 })
