@@ -75,6 +75,18 @@ export const storeMutants: readonly Mutant[] = [
     seedsMax: 20
   },
   {
+    id: 'watch-begins-at-uneven-feed',
+    area: 'store',
+    about: 'A new watch begins at the live feed even if that has passed the head in only some buckets of a partition.',
+    breaks: 'watch: no change is missed',
+    file: 'src/node/watches/watches.ts',
+    find: 'const isEven = scope.buckets.length === 1 ||',
+    replace: 'const isEven = scope.buckets.length >= 1 ||',
+    scenario: 'watches-begin-slowly',
+    scenarioKind: 'store=watches',
+    seedsMax: 20
+  },
+  {
     id: 'cursor-skips-a-key',
     area: 'store',
     about: 'The cursor of a full page names the one key that was gathered beyond the limit.',

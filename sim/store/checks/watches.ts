@@ -182,8 +182,23 @@ class Follower {
       const next = lane.changes[this.#progress.places.get(lane)?.[0] ?? 0]
       if (next?.step === step) return `it lacks ${show(next)}, which is of the same transaction`
       // After a split, each half delivers its part of the common past on its own. So lanes are in order with each other only without splits.
-      if (this.#model.reslicedUs.length === 0 && step < (this.#lastSteps.get(partition) ?? 0)) return `it follows a later change of partition ${partition}`
+      if (this.#model.reslicedUs.length > 0) continue
+      if (step < (this.#lastSteps.get(partition) ?? 0)) return `it follows a later change of partition ${partition}`
       this.#lastSteps.set(partition, step)
+      const missed = this.#passed(partition, step)
+      if (missed !== undefined) return `${show(missed)}, which is earlier in the same log, was missed`
+    }
+    return undefined
+  }
+
+  /** A change of a partition was delivered, so none of its lanes can have begun after that. @returns an earlier change that should have come first */
+  #passed (partition: number, step: number): Change | undefined {
+    for (const [lane, all] of this.#progress.places) {
+      if (lane.changes[0]?.partition !== partition) continue
+      const places = all.length === 1 ? all : all.filter((place, at) => at === 0 || (lane.changes[place - 1] as Change).step <= step)
+      this.#progress.places.set(lane, places)
+      const next = lane.changes[places.at(-1) ?? 0]
+      if (next !== undefined && next.step < step) return next
     }
     return undefined
   }

@@ -5,7 +5,7 @@ import { NEVER_DESERVED } from '../clients.js'
 import { bytesOf, show } from '../text.js'
 import { Actor } from './actor.js'
 import type { Stage } from './actor.js'
-import { LOOSE_KEYS, LOOSE_PREFIX, SPACES } from './spaces.js'
+import { DATABASES, LOOSE_KEYS, LOOSE_PREFIX, SPACES } from './spaces.js'
 
 /** What a watcher has done or received. */
 export type WatchRecord = { readonly atUs: number, readonly through: string } & (
@@ -33,6 +33,8 @@ const WATCHER_COUNT = 3
 export class StoreWatcher extends Actor implements WatchStory {
   readonly request: WatchRequest
   readonly records: WatchRecord[] = []
+  /** The mean times for which it stays connected and away, and whether each connection begins from now on. */
+  protected habits = { staysUs: [200_000, 1_000_000, 4_000_000], pausesUs: [5000, 50_000, 500_000], isForgetful: false }
   /** The positions that it has received, each with the index of its record. */
   readonly #positions: Array<{ readonly position: string, readonly at: number | 'start' }> = []
   readonly #broken: (text: string) => void
@@ -53,6 +55,11 @@ export class StoreWatcher extends Actor implements WatchStory {
     return this.#positions.some(({ at }) => at !== 'start')
   }
 
+  /** Undefined while it is not connected. */
+  get node (): VirtualNode | undefined {
+    return this.#connection?.node
+  }
+
   #target (): WatchTarget {
     const { database, prefix, keys } = this.pick(SPACES)
     switch (this.random.below(6)) {
@@ -67,22 +74,30 @@ export class StoreWatcher extends Actor implements WatchStory {
     this.withNode((node) => {
       if (this.#isStopped) return
       const { world, totals } = this.stage
+      if (this.habits.isForgetful) this.#positions.length = 0
       // Now and then it has lost its newest positions, as a client does that restarts from a saved one.
       if (!this.stage.isClosing && this.random.chance(1, 6)) this.#positions.splice(Math.max(1, this.#positions.length - this.random.below(20)))
       const last = this.#positions.at(-1)
+      const since = this.habits.isForgetful ? undefined : this.request.since
       const connection: Connection = { node, handle: undefined, isPaused: false }
       this.#connection = connection
-      this.records.push({ kind: 'opened', after: last?.at ?? (this.request.since === undefined ? 'now' : 'start'), atUs: world.events.nowUs, through: node.name })
+      this.records.push({ kind: 'opened', after: last?.at ?? (since === undefined ? 'now' : 'start'), atUs: world.events.nowUs, through: node.name })
       if (last !== undefined) totals.add('watches: resumes')
-      connection.handle = node.clientStore?.watch({ ...this.request, since: last?.position ?? this.request.since }, { event: (event) => this.#event(connection, event) })
-      this.after(this.pick([200_000, 1_000_000, 4_000_000]), () => { if (!this.stage.isClosing) this.#disconnect(connection) })
+      connection.handle = node.clientStore?.watch({ ...this.request, since: last?.position ?? since }, { event: (event) => this.#event(connection, event) })
+      if (!this.habits.isForgetful) this.#leaveLater(connection)
     }, avoided)
+  }
+
+  #leaveLater (connection: Connection): void {
+    this.after(this.pick(this.habits.staysUs), () => { if (!this.stage.isClosing) this.#disconnect(connection) })
   }
 
   #event (connection: Connection, event: WatchEvent): boolean {
     const { world, totals } = this.stage
     const isUnwanted = connection !== this.#connection || (event.kind === 'ended' ? NEVER_DESERVED.has(event.detail.code) : connection.isPaused)
     if (isUnwanted) this.#broken(`${this.name} got ${show(event)} through ${connection.node.name}${connection.isPaused ? ' while it could take nothing' : ''}`)
+    // The beginnings that take long are those at which most can go wrong, so it waits for them.
+    if (this.habits.isForgetful && this.#positions.length === 0) this.#leaveLater(connection)
     if (event.kind === 'reset') totals.add('watches: resets for lost history', this.hasPosition ? 1 : 0)
     if (event.kind === 'reset') this.#positions.splice(0, Infinity, { position: 'start', at: 'start' })
     if ('position' in event && event.position !== undefined && event.position !== 'start') this.#positions.push({ position: event.position, at: this.records.length })
@@ -109,7 +124,7 @@ export class StoreWatcher extends Actor implements WatchStory {
 
   #lost ({ node }: Connection): void {
     this.#connection = undefined
-    this.after(this.pick([5000, 50_000, 500_000]), () => { this.connect(node.name) })
+    this.after(this.pick(this.habits.pausesUs), () => { this.connect(node.name) })
   }
 
   nodeEnded (node: VirtualNode): void {
@@ -122,10 +137,27 @@ export class StoreWatcher extends Actor implements WatchStory {
   }
 }
 
+/** Watches everything, briefly and always from now on, at the node of its host, which already follows some of the buckets. */
+class Visitor extends StoreWatcher {
+  readonly #host: StoreWatcher
+
+  constructor (stage: Stage, broken: (text: string) => void, host: StoreWatcher) {
+    super(stage, 'visitor', broken, DATABASES.map((database) => ({ database, kind: 'prefix', key: bytesOf('') })))
+    this.#host = host
+    this.habits = { staysUs: [150_000], pausesUs: [5000], isForgetful: true }
+  }
+
+  override withNode (use: (node: VirtualNode) => void): void {
+    const { node } = this.#host
+    if (node?.isOpen === true) use(node)
+    else super.withNode(use)
+  }
+}
+
 export function runWatches (stage: Stage, broken: (text: string) => void): StoreWatcher[] {
-  return Array.from({ length: WATCHER_COUNT }, (_, i) => {
-    const watcher = new StoreWatcher(stage, `watcher${i + 1}`, broken)
-    watcher.after(500_000, () => { watcher.connect() })
-    return watcher
-  })
+  const others = Array.from({ length: WATCHER_COUNT }, (_, i) => new StoreWatcher(stage, `watcher${i + 1}`, broken))
+  const host = new StoreWatcher(stage, 'host', broken, SPACES.slice(0, 4).map(({ database, prefix }) => ({ database, kind: 'prefix', key: bytesOf(prefix) })))
+  const watchers = [...others, host, new Visitor(stage, broken, host)]
+  for (const watcher of watchers) watcher.after(500_000, () => { watcher.connect() })
+  return watchers
 }
