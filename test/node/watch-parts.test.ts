@@ -239,7 +239,7 @@ suite('a watch after a reset', ({ test }) => {
       pulls: { start: (wanted, done) => [...pulls.add(new Pull(wanted, done))].at(-1) as Pull, cancel: (pull) => pulls.delete(pull) },
       store: { scan: (_request, _options, answer) => { answer({ kind: 'page', keys: [{ key, value: key, revision }], cursor: undefined }) }, transact: () => {} },
       readHead: (_, done) => { reads.push(done) }, watching: () => {}, soon: (work) => { work() }
-    })
+    }, defaultTuning)
     const got: string[] = []
     const step = (): void => { for (let turn = 0; turn < 3; turn++) watches.step(map, 0) }
     watches.follow(timeline)
