@@ -136,7 +136,7 @@ suite('expiry in a cluster', ({ test }) => {
     expect.ok(await world.until(() => keyCounts(world).join() === '2', 4000))
   })
 
-  for (const [what, newTtlMs, leftMin, leftMax] of [['slowly while clients write', undefined, 2000, 5000], ['as quickly as clients write more of them', 1, 0, 16_000]] as const) {
+  for (const [what, newTtlMs, leftMin, leftMax] of [['slowly while clients write', undefined, 4000, 6500], ['as quickly as clients write more of them', 1, 0, 16_000]] as const) {
     test(`many ended keys leave the disk ${what}`, async () => {
       const world = await grown('paced', 'a', 1)
       let count = 0

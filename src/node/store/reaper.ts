@@ -23,8 +23,8 @@ const BUSY_REMOVALS_MAX = 128
  * While clients write, a partition rests after a round for this many times as long as the round took, but at most for `REST_MS_MAX`. So removals
  * take a small share of the processors however slow those are. It does not rest while it grows, so that it keeps up with clients that write expiring keys.
  */
-const REST_FACTOR = 4
-const REST_MS_MAX = 250
+const REST_FACTOR = 10
+const REST_MS_MAX = 400
 /** Clients count as writing for this many ms after their last write. */
 const QUIET_AFTER_MS = 1000
 /** If a partition has been behind and larger than before for this many ms, clients create dead records too fast. Removals then stop giving way. */
