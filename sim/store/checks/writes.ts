@@ -105,12 +105,12 @@ const isPartOfClear = ({ peer, loggedUs, result, transaction: { database, operat
     return operations.every(({ op, key }) => op === 'delete' && textOf(key).startsWith(prefix))
   })
 
-/** A clear of whole databases empties each bucket at most once, and exactly once if it was answered. */
+/** A clear of whole databases empties each bucket at most once, and exactly once if it was answered. One that says "unchanged" may have found nothing. */
 function checkClears ({ model, report, totals }: Evidence, calls: readonly ClearCall[], placed: Placed): void {
   const parts = new Map<ClearCall, AppliedClear[]>(calls.filter(({ request }) => !('prefix' in request)).map((call) => [call, []]))
   for (const clear of model.clears) {
     const owner = [...parts].findLast(([call, others]) =>
-      call.peer === clear.peer && call.request.database === clear.database && call.calledUs <= clear.loggedUs && outcomeOf(call) !== 'unchanged' &&
+      call.peer === clear.peer && call.request.database === clear.database && call.calledUs <= clear.loggedUs && (outcomeOf(call) !== 'unchanged' || clear.emptied.length === 0) &&
       (outcomeOf(call) === 'unknown' || call.returnedUs >= clear.loggedUs) && others.every(({ first, last }) => last < clear.first || first > clear.last))
     if (owner === undefined) report('store-answers', clear.loggedUs, `${show(clear)} was applied, which no call allows`)
     else owner[1].push(clear)
