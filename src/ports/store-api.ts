@@ -74,6 +74,9 @@ export interface ScanRequest {
   readonly hasNumericCursor?: boolean | undefined
 }
 
+/** About how much memory the objects of a `ScannedKey` take, besides the bytes of its key and value. */
+export const SCANNED_KEY_OVERHEAD_BYTES = 300
+
 /** Never changes, nor do its bytes. A later page may have the same object again, if the key is as it was. */
 export interface ScannedKey {
   readonly key: Uint8Array

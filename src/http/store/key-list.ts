@@ -1,4 +1,5 @@
 /** The keys of a scan as JSON. A page has up to 10,000, so writing them is most of what a listing costs once its keys are in memory. */
+import { SCANNED_KEY_OVERHEAD_BYTES } from '../../ports/index.js'
 import type { ScannedKey } from '../../ports/index.js'
 import { JsonWriter, Literal } from '../json-writer.js'
 
@@ -16,8 +17,6 @@ const EXPIRY_BYTES = 26
 /** Shorter pages are written quickly enough. */
 const KEPT_KEY_COUNT_MIN = 100
 const KEPT_PAGE_COUNT_MAX = 16
-/** The memory of a key's objects, besides its bytes and those of its value. */
-const KEY_OVERHEAD_BYTES = 300
 /** After a change, a key is looked for among this many of the earlier page. Behind a larger gap, the keys are written anew. */
 const GAP_KEY_COUNT_MAX = 128
 
@@ -49,7 +48,7 @@ interface WrittenPage {
 }
 
 /** The keys hold about as many bytes again as their JSON has. */
-const memoryOf = ({ keys, bytes }: WrittenPage): number => KEY_OVERHEAD_BYTES * keys.length + 2 * bytes.buffer.byteLength
+const memoryOf = ({ keys, bytes }: WrittenPage): number => SCANNED_KEY_OVERHEAD_BYTES * keys.length + 2 * bytes.buffer.byteLength
 
 /**
  * Writes the pages of `GET /v1/kv`. For a listing that it keeps in memory, the node returns the same object for a key until that key changes. So the

@@ -4,6 +4,7 @@ import { keyText, parseRecordKey } from '../../kv/index.js'
 import type { KvWrite, OverlayObserver } from '../../kv/index.js'
 import { foundBytes, foundKey } from '../../../protocols/kv/index.js'
 import type { FoundKey } from '../../../protocols/kv/index.js'
+import { SCANNED_KEY_OVERHEAD_BYTES } from '../../ports/index.js'
 import type { BucketRead } from '../persistence/range-reader.js'
 import { compareKeys } from './key-spans.js'
 import type { PagePart } from './page-merge.js'
@@ -12,8 +13,6 @@ import type { PagePart } from './page-merge.js'
 const LISTING_COUNT_MAX = 32
 /** The number of reads that are remembered, to recognise one that is repeated. */
 const SEEN_COUNT_MAX = 256
-/** The memory of a key's objects, besides its bytes and those of its value. */
-const KEY_OVERHEAD_BYTES = 300
 /** A listing is dropped once the writes that it has taken are this much larger than the listing was. Replaced keys are not freed before that. */
 const CHANGED_BYTES_MIN = 256 * 1024
 
@@ -53,7 +52,7 @@ export class Listing {
     const given = foundKey(clientKeyOf(record), stored?.revision ?? toRevision(0), this.#withValues ? stored?.value : undefined, stored?.expiresAtMs)
     if (this.#after !== undefined && this.#compare(given.key, this.#after) > 0) return
     const [copy] = copyOf([given]) as [FoundKey]
-    this.changedBytes += 2 * KEY_OVERHEAD_BYTES + foundBytes(copy) // it has a buffer of its own
+    this.changedBytes += 2 * SCANNED_KEY_OVERHEAD_BYTES + foundBytes(copy) // it has a buffer of its own
     const found = stored === undefined ? undefined : copy
     if (this.#early === undefined) this.#change(copy.key, found)
     else this.#early.push({ key: copy.key, found })
@@ -156,7 +155,7 @@ export class ListingCache implements OverlayObserver {
 
 const idOf = ({ bucket, from, to, reverse, countMax }: BucketRead, withValues: boolean): string => [bucket, reverse, countMax, withValues, from.length, keyText(from), keyText(to)].join()
 
-const memoryOf = (keys: readonly FoundKey[]): number => keys.reduce((sum, found) => sum + KEY_OVERHEAD_BYTES + foundBytes(found), 0)
+const memoryOf = (keys: readonly FoundKey[]): number => keys.reduce((sum, found) => sum + SCANNED_KEY_OVERHEAD_BYTES + foundBytes(found), 0)
 
 /** Copies keys and values into one buffer, so that they keep no other buffer alive. */
 function copyOf (keys: readonly FoundKey[]): FoundKey[] {
