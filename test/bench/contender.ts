@@ -1,6 +1,6 @@
 import { each, ask } from '../process/processes.js'
 import { closedLoop } from './load.js'
-import type { ClosedLoop, Result } from './load.js'
+import type { ClosedLoop, ClosedLoopOptions, Result } from './load.js'
 import { openLoop } from './open-loop.js'
 import { keyCountOf, requestOf, requestsOf } from './requests.js'
 import type { Requests, Work } from './requests.js'
@@ -8,7 +8,7 @@ import { stepsOf } from './workloads.js'
 import type { Kind } from './workloads.js'
 
 /** One load, which every measured system gets in the same way. */
-export interface Load {
+export interface Load extends Pick<ClosedLoopOptions, 'onStart'> {
   /** A name in `workloads`. */
   readonly workload: string
   readonly connections: number
@@ -65,10 +65,10 @@ export function httpContender (system: System, valueBytes: number, directory: st
         if (answer.status >= 300) throw new Error(`${system.name} did not take ${path}: ${answer.status} ${answer.body}`)
       })
     },
-    run ({ workload, connections, perSecond }, seconds) {
+    run ({ workload, connections, perSecond, onStart }, seconds) {
       const { requests, closed } = prepare(workload)
       const { base } = system.set
-      return perSecond === undefined ? closed.run({ base, connections, seconds }) : openLoop({ base, requests, perSecond, connections, seconds })
+      return perSecond === undefined ? closed.run({ base, connections, seconds, onStart }) : openLoop({ base, requests, perSecond, connections, seconds })
     },
     stop: () => system.stop()
   }

@@ -1,5 +1,6 @@
 import autocannon from 'autocannon'
 import { spawn, spawnSync } from 'node:child_process'
+import type { ChildProcess } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { bytesOf } from './requests.js'
@@ -23,6 +24,8 @@ export interface ClosedLoopOptions {
   readonly base: string
   readonly connections: number
   readonly seconds: number
+  /** Gets wrk's process when it starts. */
+  readonly onStart?: ((generator: ChildProcess) => void) | undefined
 }
 
 export const hasWrk = (): boolean => spawnSync('wrk', ['--version']).error === undefined
@@ -77,9 +80,10 @@ function writeForWrk (file: string, { distinct, order }: Requests, base: string)
   writeFileSync(file, Buffer.concat([...parts, Buffer.from(`\n${order.join('\n')}\n`)]))
 }
 
-function wrkRun (script: string, file: string, { base, connections, seconds }: ClosedLoopOptions): Promise<Result> {
+function wrkRun (script: string, file: string, { base, connections, seconds, onStart }: ClosedLoopOptions): Promise<Result> {
   return new Promise((resolve, reject) => {
     const child = spawn('wrk', ['-t1', `-c${connections}`, `-d${seconds}s`, '--timeout', '10s', '-s', script, base, '--', file], { stdio: ['ignore', 'pipe', 'inherit'] })
+    onStart?.(child)
     let out = ''
     child.stdout.setEncoding('utf8').on('data', (text: string) => { out += text })
     child.on('error', reject)

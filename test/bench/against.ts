@@ -1,0 +1,84 @@
+/**
+ * Compares this build's plain sets and gets with another build's, precisely enough to see a few per cent. Two things are in the way of that. The
+ * speed of a shared machine changes from second to second, so the two loads alternate several times a second. And two clusters of the same build
+ * differ, so many pairs of clusters are started, and each pair counts as one measurement.
+ */
+import type { ChildProcess } from 'node:child_process'
+import { setTimeout as delay } from 'node:timers/promises'
+import { MAIN, temporaryDirectory } from '../process/processes.js'
+import { oldMain } from '../upgrade/old-build.js'
+import { httpContender } from './contender.js'
+import type { Contender } from './contender.js'
+import { hasWrk, VALUE_BYTES } from './load.js'
+import { UsageError } from './options.js'
+import type { Options } from './options.js'
+import { LAYOUT_DEFAULT, startGoKeyDb } from './systems.js'
+
+/** How long one load runs before it is suspended for the other one, in ms. */
+const SLICE_MS = 200
+const CONNECTIONS = 64
+/** Seconds of warm-up for two clusters together. */
+const WARM_UP_SECONDS = { set: 10, get: 4 } as const
+
+export async function measureAgainst (options: Options, say: (line: string) => void): Promise<void> {
+  const pairCount = options.number('--clusters', 12, { min: 2 })
+  const seconds = options.number('--seconds', 10)
+  const mains = [MAIN, oldMain(options.words()[0])]
+  if (!hasWrk()) throw new UsageError('this measurement needs wrk')
+  const ratios = { set: [] as number[], get: [] as number[] }
+  for (let pair = 0; pair < pairCount; pair++) {
+    const isSwapped = pair % 2 === 1
+    const clusters: Contender[] = []
+    for (const main of isSwapped ? mains.toReversed() : mains) clusters.push(await start(main))
+    for (const workload of ['set', 'get'] as const) {
+      await alternate(clusters, workload, WARM_UP_SECONDS[workload])
+      const rates = await alternate(clusters, workload, seconds)
+      const [own = NaN, other = NaN] = isSwapped ? rates.toReversed() : rates
+      ratios[workload].push(own / other)
+      say(`pair ${pair + 1}, ${workload}: ${Math.round(own)} a second against ${Math.round(other)}`)
+    }
+    for (const cluster of clusters) await cluster.stop()
+  }
+  for (const [workload, found] of Object.entries(ratios)) say(`${workload}: ${describe(found)}`)
+}
+
+async function start (main: string): Promise<Contender> {
+  const directory = temporaryDirectory()
+  const contender = httpContender(await startGoKeyDb(directory, { ...LAYOUT_DEFAULT, main }), VALUE_BYTES, directory)
+  await contender.preload()
+  return contender
+}
+
+/** Runs one load generator for each cluster, and suspends all but one at any time. @returns each one's requests per second in which it ran */
+async function alternate (clusters: readonly Contender[], workload: string, seconds: number): Promise<number[]> {
+  const loads = clusters.map((cluster) => {
+    const load = { generator: undefined as ChildProcess | undefined, ranMs: 0, isDone: false }
+    const onStart = (generator: ChildProcess): void => {
+      load.generator = generator
+      generator.kill('SIGSTOP')
+    }
+    return Object.assign(load, { result: cluster.run({ workload, connections: CONNECTIONS, onStart }, seconds).finally(() => { load.isDone = true }) })
+  })
+  while (loads.some(({ isDone }) => !isDone)) {
+    for (const load of loads) {
+      const fromMs = performance.now()
+      load.generator?.kill('SIGCONT')
+      await Promise.race([delay(SLICE_MS), load.result])
+      load.generator?.kill('SIGSTOP')
+      load.ranMs += performance.now() - fromMs
+    }
+  }
+  return Promise.all(loads.map(async ({ result, ranMs }) => {
+    const { requests, failures } = await result
+    if (failures > 0) throw new Error(`${failures} of ${requests} requests failed`)
+    return 1000 * requests / ranMs
+  }))
+}
+
+/** The geometric mean of the ratios, with two standard errors. */
+function describe (ratios: readonly number[]): string {
+  const logs = ratios.map(Math.log)
+  const mean = logs.reduce((sum, each) => sum + each) / logs.length
+  const error = Math.sqrt(logs.reduce((sum, each) => sum + (each - mean) ** 2, 0) / (logs.length - 1) / logs.length)
+  return `${Math.exp(mean).toFixed(3)} × the other build (± ${(2 * error).toFixed(3)}, ${logs.length} pairs of clusters)`
+}
