@@ -47,7 +47,7 @@ export interface RunningNode {
  * Opens a node's disk, identity and ports, and starts the node.
  * @param fatal called once if the node cannot continue after it has started
  * @param departed called once if the node has permanently left its cluster and no longer holds any data. The caller should then stop it
- * @throws {DiskError | TransportError | HttpListenError} with a message for the operator; nothing is left open
+ * @throws {DiskError | TransportError | ListenError} with a message for the operator; nothing is left open
  */
 export async function startNode (settings: NodeSettings, log: Logger, fatal: (reason: string) => void, departed: () => void = () => {}): Promise<RunningNode> {
   const undo: Array<() => Promise<void>> = []

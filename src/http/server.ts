@@ -2,6 +2,7 @@ import { type IncomingMessage, type Server, type ServerResponse, createServer } 
 import type { Socket } from 'node:net'
 import type { Logger } from '../base/index.js'
 import type { NodeApi } from '../ports/index.js'
+import { type ListenAddress, listen } from '../sockets/index.js'
 import { BodyQueue } from './body-queue.js'
 import { ByteBudget } from './budget.js'
 import { Connections } from './connections.js'
@@ -17,41 +18,8 @@ import { RequestCounts } from './middleware/request-counts.js'
 import { WebPages } from './middleware/web-pages.js'
 import { PageWriter } from './store/key-list.js'
 
-/** Where an HTTP server listens, with its actual port. */
-export interface HttpAddress {
-  readonly host: string
-  readonly port: number
-}
-
-/** The HTTP server cannot listen: the address is in use, does not belong to this machine, or is not permitted. */
-export class HttpListenError extends Error {
-  override readonly name = 'HttpListenError'
-  readonly host: string
-  readonly port: number
-  /** The system's code, such as `EADDRINUSE`, or empty if there is none. */
-  readonly code: string
-
-  constructor ({ host, port }: HttpAddress, cause: Error & { readonly code?: unknown }) {
-    const at = host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
-    const code = typeof cause.code === 'string' ? cause.code : ''
-    super(`cannot listen for HTTP on ${at}: ${reasonByCode.get(code) ?? cause.message}`, { cause })
-    this.host = host
-    this.port = port
-    this.code = code
-  }
-}
-
-const reasonByCode: ReadonlyMap<string, string> = new Map([
-  ['EADDRINUSE', 'another process listens there (EADDRINUSE)'],
-  ['EADDRNOTAVAIL', 'this machine does not have that address (EADDRNOTAVAIL)'],
-  ['EACCES', 'this user may not listen there (EACCES)'],
-  ['ENOTFOUND', 'that host name is not known (ENOTFOUND)']
-])
-
 /** How many connections are accepted beyond `connectionsMax` if there is no idle connection that could be closed to make room. */
 const SPARE_CONNECTIONS = 16
-/** Size of the kernel's accept queue, which fills while this process is busy. If it is full, clients wait seconds for the next TCP retry. */
-const BACKLOG = 4096
 /** Milliseconds between two log lines about closed connections. */
 const DROP_LOG_INTERVAL_MS = 10_000
 /**
@@ -147,19 +115,9 @@ export class HttpServer {
     })
   }
 
-  /** Resolves when the server accepts connections. @throws {HttpListenError} */
-  listen (host: string, port: number): Promise<HttpAddress> {
-    const server = this.#server
-    return new Promise((resolve, reject) => {
-      const fail = (error: Error): void => { reject(new HttpListenError({ host, port }, error)) }
-      server.once('error', fail)
-      server.listen({ host, port, backlog: BACKLOG }, () => {
-        server.off('error', fail)
-        server.on('error', (error) => { this.#shared.log.error('the http server failed to accept', { error: error.message }) })
-        const address = server.address()
-        resolve(address === null || typeof address === 'string' ? { host, port } : { host: address.address, port: address.port })
-      })
-    })
+  /** Resolves when the server accepts connections. @throws {ListenError} */
+  listen (host: string, port: number): Promise<ListenAddress> {
+    return listen(this.#server, 'HTTP', { host, port }, this.#shared.log)
   }
 
   /**

@@ -23,7 +23,7 @@ const POLYFILL = 'src/runtime/polyfill.ts'
 
 const core: RoomRules = { rooms: ['base', 'protocols'], packages: PURE_MODULES, pure: true }
 const adapter: RoomRules = { rooms: ['base', 'protocols', 'ports'], packages: ['node:'], pure: false }
-const ROOMS = ['base', 'protocols', 'ports', ...CORES, 'node', 'storage', 'transport', 'runtime', 'http', 'config', 'client', 'cli']
+const ROOMS = ['base', 'protocols', 'ports', ...CORES, 'node', 'storage', 'transport', 'runtime', 'sockets', 'http', 'config', 'client', 'cli']
 
 /** Imports go only downward (`README.md`, "The rooms"). Most npm packages may be used in only one room. */
 export const RULES: Readonly<Record<string, RoomRules>> = {
@@ -35,7 +35,8 @@ export const RULES: Readonly<Record<string, RoomRules>> = {
   runtime: adapter,
   storage: { ...adapter, packages: ['node:', 'level', 'classic-level'] },
   transport: { ...adapter, packages: ['node:', ...LIBP2P], files: [POLYFILL] },
-  http: { ...adapter, packages: ['node:', '@remix-run/multipart-parser'] },
+  sockets: adapter,
+  http: { ...adapter, rooms: [...adapter.rooms, 'sockets'], packages: ['node:', '@remix-run/multipart-parser'] },
   config: { rooms: ['base', 'protocols', 'ports'], packages: ['node:', 'yaml', 'valibot', '@multiformats/multiaddr'], pure: false },
   // a client speaks only HTTP, and knows nothing of a node's inside
   client: { rooms: ['base'], packages: ['node:'], pure: false },

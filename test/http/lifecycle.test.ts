@@ -2,7 +2,8 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { Worker } from 'node:worker_threads'
 import { AssertionError, silentLogger } from '../../src/base/index.js'
-import { HttpListenError, createHttpServer, httpOptionsDefault } from '../../src/http/index.js'
+import { createHttpServer, httpOptionsDefault } from '../../src/http/index.js'
+import { ListenError } from '../../src/sockets/index.js'
 import { expect, skipped, suite } from '../harness.js'
 import { FakeNode } from './fake-node.js'
 import { RawClient, errorOf, post, startFixture, withFixture } from './fixture.js'
@@ -21,13 +22,13 @@ const get = (key: string): string => `GET /get?key=${key} HTTP/1.1\r\nHost: x\r\
 /** A request that the server's own parser (the fast path) leaves to node:http, which then handles all later requests of the connection. */
 const livez = 'GET /livez HTTP/1.1\r\nHost: x\r\n\r\n'
 
-async function listenError (host: string, port: number): Promise<HttpListenError> {
+async function listenError (host: string, port: number): Promise<ListenError> {
   const server = createHttpServer(new FakeNode(), httpOptionsDefault, silentLogger)
   try {
     await server.listen(host, port)
   } catch (error) {
     await server.stop(0)
-    if (error instanceof HttpListenError) return error
+    if (error instanceof ListenError) return error
     throw error
   }
   await server.stop(0)

@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import type { Server, Socket } from 'node:net'
 import { PassThrough } from 'node:stream'
-import { Incoming } from '../../src/http/fast/incoming.js'
+import { Incoming } from '../../src/sockets/index.js'
 import { expect, suite } from '../harness.js'
 import { eventually } from '../process/processes.js'
 

@@ -1,0 +1,3 @@
+/** What the front ends for HTTP and Redis have in common: they listen, and read and write with less work than Node.js's streams need. */
+export { Incoming } from './incoming.js'
+export { type ListenAddress, ListenError, listen } from './listen.js'
