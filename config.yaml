@@ -49,12 +49,19 @@ network:
   port: 8080
   # The HTTP port of the first node; the second has port + 1, and so on. 0 lets the system choose. Default 8080.
   bind_ip: 127.0.0.1
-  # The address that HTTP and libp2p listen at: 127.0.0.1 can be reached from this machine only, 0.0.0.0 stands for all
+  # The address that all ports listen at: 127.0.0.1 can be reached from this machine only, 0.0.0.0 stands for all
   # addresses of the machine. Default 127.0.0.1, or 0.0.0.0 if `hosts` is given. Set cluster.secret before opening the
   # peer port to a network.
 
   # p2p_port: 9080
   #   The libp2p port of the first node, counted up like `port`. Default 9080, or the first port of `listen`.
+  # redis_port: 6379
+  #   A port that speaks only the Redis protocol, such as 6379, for the first node; counted up like `port`. 0 lets the
+  #   system choose. Default: none; the HTTP port answers Redis clients in any case.
+  # redis_database: 0
+  #   The database in which a Redis connection begins: 0 to 65535, default 0. Database 0 is spread over all partitions,
+  #   so the keys of a transaction need a common hash tag. Each other database lies in one partition and needs no tags.
+  #   Give all nodes the same number.
   # hosts: {node1: 10.0.0.1, node2: 10.0.0.2, node3: db3.example.org, node4: /ip4/10.0.0.4/tcp/9999}
   #   Places nodes on different machines: an IP address, a host name or a multiaddr for each node, for all nodes or
   #   none. On each machine, ports are counted up from `port` and `p2p_port`; a multiaddr with a port sets the libp2p

@@ -29,9 +29,9 @@ export const COMMANDS = {
                                               starts a node without a file; without --join it founds a cluster
 
 A flag overrides the environment, which overrides the file, which overrides the default.
-With --config, the flags --port, --listen and --announce set this node's own ports and addresses. Environment variables work
-differently: they override the file's keys, so a port in a variable is the first node's, and the others are counted up from it.
-Lists in variables are separated by commas.`
+With --config, the flags --port, --redis-port, --listen and --announce set this node's own ports and addresses. Environment
+variables work differently: they override the file's keys, so a port in a variable is the first node's, and the others are
+counted up from it. Lists in variables are separated by commas.`
   },
   local: { usage: 'local --config FILE', summary: 'runs every node of the file on this machine' },
   get: {

@@ -40,9 +40,9 @@ export function resolveLocal (options: Options, readFile: ReadFile, containerByt
     report(originOf(options.leave.source), 'applies to a single node, but "local" stops all of them together: no node would be left to take over their data')
     return { ok: false, problems: problems() }
   }
-  const clash = firstClash(all)
+  const clash = sharedPort('HTTP', all.map(({ httpPort }) => httpPort)) ?? sharedPort('Redis', all.map(({ redisPort }) => redisPort))
   if (clash !== undefined) {
-    report(originOf(file), `network.hosts places the nodes on different machines, and gives HTTP port ${clash} to several of them, but "local" runs all nodes on this machine, where they cannot share a port; start each node on its machine with -node, or leave network.hosts out`)
+    report(originOf(file), `network.hosts places the nodes on different machines, and gives ${clash} to several of them, but "local" runs all nodes on this machine, where they cannot share a port; start each node on its machine with -node, or leave network.hosts out`)
     return { ok: false, problems: problems() }
   }
   const forwardedOptions = options.flags.flatMap(({ source, texts }) => texts.map((each) => `${source}=${each}`))
@@ -57,12 +57,8 @@ export function resolveLocal (options: Options, readFile: ReadFile, containerByt
   }
 }
 
-/** Finds an HTTP port that two nodes have in common. A valid config file can do that if it places the two nodes on different machines. */
-function firstClash (all: readonly StartSettings[]): number | undefined {
-  const seen = new Set<number>()
-  for (const { httpPort } of all) {
-    if (httpPort !== 0 && seen.has(httpPort)) return httpPort
-    seen.add(httpPort)
-  }
-  return undefined
+/** Names a port that two nodes have in common, such as "HTTP port 8080". A valid config file can do that if it places them on different machines. */
+function sharedPort (kind: 'HTTP' | 'Redis', ports: ReadonlyArray<number | undefined>): string | undefined {
+  const shared = ports.find((port, index) => port !== undefined && port !== 0 && ports.indexOf(port) < index)
+  return shared === undefined ? undefined : `${kind} port ${shared}`
 }

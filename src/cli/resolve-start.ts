@@ -33,7 +33,7 @@ const NAMES_SHOWN_MAX = 20
  * With a configuration file, flags for these keys apply only to this node, exactly as given. Unlike other flags, they are not merged into the file's
  * values, because a port in the file is a base port: the first node gets it, and each further node gets the next port.
  */
-const SINGLE_NODE_KEYS: readonly string[] = ['network.port', 'network.listen', 'network.announce']
+const SINGLE_NODE_KEYS: readonly string[] = ['network.port', 'network.redis_port', 'network.listen', 'network.announce']
 
 /**
  * Merges flags, environment, file and defaults into the settings of one node. Reports all problems together. Creates no files or directories.
@@ -81,7 +81,9 @@ function withoutFile ({ node, name, environment, flags }: Options, report: Repor
 
 function withFile ({ node, name, environment, flags }: Options, file: string, readFile: ReadFile, report: Report): NodeSettings | undefined {
   const own = (key: string): readonly string[] => flags.find((flag) => flag.key === key)?.texts ?? []
-  const overrides = readNodeOverrides({ port: own('network.port')[0], listen: own('network.listen'), announce: own('network.announce') }, report)
+  const overrides = readNodeOverrides({
+    port: own('network.port')[0], redisPort: own('network.redis_port')[0], listen: own('network.listen'), announce: own('network.announce')
+  }, report)
   const text = readConfigFile(file, readFile, report)
   if (text === undefined) return undefined
   const parsed = parseConfig(text, file, [...environment, ...flags.filter(({ key }) => !SINGLE_NODE_KEYS.includes(key))])

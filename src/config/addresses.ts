@@ -13,6 +13,8 @@ export interface NodeAddress {
   readonly bindIp: string
   /** 0 lets the operating system choose a port. */
   readonly httpPort: number
+  /** The port that only speaks the Redis protocol, at `bindIp` too. Undefined if there is none; 0 lets the operating system choose. */
+  readonly redisPort: number | undefined
   readonly p2pPort: number
   /** The address that the other nodes dial, with a `/p2p/ID` suffix only if the configuration file gives one. */
   readonly multiaddr: Multiaddr
@@ -47,6 +49,7 @@ function placeNode (name: NodeName, keys: ConfigKeys, { entry, machine, offset }
   const bindIp = effectiveBindIp(keys)
   const base = baseP2pPort(keys)
   const count = (port: number): number => port === 0 ? 0 : port + offset
+  const redisBase = keys['network.redis_port']?.value
   const p2pPort = entry?.port ?? count(base)
   const move = (address: TcpAddress): TcpAddress => ({ ...address, port: address.port === base ? p2pPort : count(address.port ?? base) })
   const listenParts = baseListen(keys).map(move)
@@ -57,6 +60,7 @@ function placeNode (name: NodeName, keys: ConfigKeys, { entry, machine, offset }
     host: entry?.host ?? dialableIp(bindIp),
     bindIp,
     httpPort: count(httpPortOf(keys)),
+    redisPort: redisBase === undefined ? undefined : count(redisBase),
     p2pPort,
     multiaddr,
     listen: listenParts.map(withValidPort),

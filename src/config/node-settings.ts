@@ -24,6 +24,8 @@ export interface NodeSettings extends CommonSettings {
   readonly httpHost: string
   /** 0 lets the system choose. */
   readonly httpPort: number
+  /** A port at `httpHost` that only speaks the Redis protocol. Undefined if there is none; 0 lets the system choose. */
+  readonly redisPort: number | undefined
   /** The host at which other nodes reach this node's HTTP port: never a wildcard. */
   readonly advertisedHost: string
   readonly listen: readonly Multiaddr[]
@@ -43,25 +45,34 @@ export interface NodeSettings extends CommonSettings {
  */
 export interface NodeOverrides {
   readonly httpPort?: number
+  readonly redisPort?: number
   readonly listen?: readonly Multiaddr[]
   readonly announce?: readonly Multiaddr[]
 }
 
-/** Checks a node's own `--port`, `--listen` and `--announce`. */
-export function readNodeOverrides (
-  flags: { readonly port: string | undefined, readonly listen: readonly string[], readonly announce: readonly string[] },
-  report: Report
-): NodeOverrides {
-  const port = flags.port === undefined
+/** The values of the flags for `NodeOverrides`, as they were typed. */
+interface NodeFlags {
+  readonly port: string | undefined
+  readonly redisPort: string | undefined
+  readonly listen: readonly string[]
+  readonly announce: readonly string[]
+}
+
+/** Checks a node's own `--port`, `--redis-port`, `--listen` and `--announce`. */
+export function readNodeOverrides (flags: NodeFlags, report: Report): NodeOverrides {
+  const readPort = (name: string, text: string | undefined): number | undefined => text === undefined
     ? undefined
-    : checkValue({ name: '--port', at: originOf('--port'), rank: 2, value: /^\d{1,9}$/.test(flags.port) ? Number(flags.port) : flags.port }, portSchema, report)
+    : checkValue({ name, at: originOf(name), rank: 2, value: /^\d{1,9}$/.test(text) ? Number(text) : text }, portSchema, report)?.value
+  const httpPort = readPort('--port', flags.port)
+  const redisPort = readPort('--redis-port', flags.redisPort)
   const addresses = (name: 'listen' | 'announce'): readonly Multiaddr[] => flags[name].flatMap((value, index) => {
     if (index === LIST_ITEMS_MAX) report(originOf(`--${name}`), `is given more than ${LIST_ITEMS_MAX} times`)
     const checked = checkValue({ name: `--${name}`, at: originOf(`--${name}`), rank: 2, value }, multiaddrSchema(name), report)
     return checked === undefined ? [] : [formatTcpAddress(checked.value)]
   })
   return {
-    ...port === undefined ? {} : { httpPort: port.value },
+    ...httpPort === undefined ? {} : { httpPort },
+    ...redisPort === undefined ? {} : { redisPort },
     ...flags.listen.length === 0 ? {} : { listen: addresses('listen') },
     ...flags.announce.length === 0 ? {} : { announce: addresses('announce') }
   }
@@ -79,6 +90,7 @@ export function nodeSettings (config: ClusterConfig, name: NodeName, overrides: 
     dataDirectory: resolve(joinPath(storagePath, name)),
     httpHost: node.bindIp,
     httpPort: overrides.httpPort ?? node.httpPort,
+    redisPort: overrides.redisPort ?? node.redisPort,
     advertisedHost: node.host,
     listen: overrides.listen ?? node.listen,
     announce: overrides.announce ?? (node.announce.length > 0 ? node.announce : hosted),
@@ -101,6 +113,7 @@ export function standaloneSettings (
     dataDirectory: resolve(storagePathOf(keys)),
     httpHost: bindIp,
     httpPort: httpPortOf(keys),
+    redisPort: keys['network.redis_port']?.value,
     advertisedHost: dialableIp(bindIp),
     listen: baseListen(keys).map(formatTcpAddress),
     announce: keys['network.announce']?.value.map(({ value }) => formatTcpAddress(value)) ?? [],
@@ -112,13 +125,17 @@ export function standaloneSettings (
   return { ok: true, settings }
 }
 
-/** Reports a problem if a libp2p address in `listen` uses the HTTP port, or is listed twice. */
-export function checkOwnPorts ({ httpPort, listen }: NodeSettings, report: Report): void {
+/** Reports a problem if two of the node's HTTP, Redis and libp2p ports are the same, or if an address in `listen` is listed twice. */
+export function checkOwnPorts ({ httpPort, redisPort, listen }: NodeSettings, report: Report): void {
+  if (redisPort === httpPort && redisPort !== 0) {
+    report(originOf(`Redis port ${redisPort}`), "is this node's HTTP port too, which already answers Redis clients; leave the Redis port out, or change it")
+  }
   const seen = new Set<string>()
   for (const text of listen) {
     const parsed = parseTcpAddress(text)
     if (!parsed.ok || parsed.address.port === 0) continue
     if (parsed.address.port === httpPort) report(originOf(text), `this node's HTTP port is ${httpPort} too; change one of the two ports`)
+    if (parsed.address.port === redisPort) report(originOf(text), `this node's Redis port is ${redisPort} too; change one of the two ports`)
     if (seen.has(text)) report(originOf(text), 'this node would listen at this address twice; list it only once')
     seen.add(text)
   }

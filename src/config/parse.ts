@@ -33,6 +33,8 @@ export interface CommonSettings {
   readonly drainMs: number | undefined
   /** Web pages that may use the node from a browser, such as `https://shop.example`. `*` allows all pages. */
   readonly origins: readonly string[]
+  /** The database in which a Redis connection begins, 0–65,535. */
+  readonly redisDatabase: number
   /** The bytes of memory that the node may use, Infinity for no limit, or undefined if not given. */
   readonly memoryBytes: number | undefined
   readonly tuning: Tuning
@@ -99,6 +101,7 @@ export function commonSettings (keys: ConfigKeys): CommonSettings {
     join: keys['network.join']?.value.map(({ value }) => formatTcpAddress(value)) ?? [],
     drainMs: keys['network.drain']?.value,
     origins: keys['network.origins']?.value.map(({ value }) => value) ?? [],
+    redisDatabase: keys['network.redis_database']?.value ?? SETTINGS['network.redis_database'].default,
     memoryBytes: keys['storage.memory']?.value,
     tuning: keys.tuning
   }

@@ -31,6 +31,10 @@ function checkRange (nodes: readonly PlacedNode[], keys: ConfigKeys, report: Rep
   if (http !== undefined) {
     report(keys['network.port']?.at ?? keys.at.network, `counting up from network.port, "${http.name}" gets HTTP port ${http.httpPort}; ports end at ${PORT_MAX}, so lower network.port`)
   }
+  const redis = nodes.find(({ redisPort = 0 }) => redisPort > PORT_MAX)
+  if (redis !== undefined) {
+    report(redisOrigin(keys), `counting up from network.redis_port, "${redis.name}" gets Redis port ${redis.redisPort}; ports end at ${PORT_MAX}, so lower network.redis_port`)
+  }
   const p2p = nodes.find(({ p2pPort, listenParts }) => p2pPort > PORT_MAX || listenParts.some(({ port }) => (port ?? 0) > PORT_MAX))
   if (p2p !== undefined) {
     const port = Math.max(p2p.p2pPort, ...p2p.listenParts.map((part) => part.port ?? 0))
@@ -38,21 +42,39 @@ function checkRange (nodes: readonly PlacedNode[], keys: ConfigKeys, report: Rep
   }
 }
 
+/** One port that a node opens, and the key from which it is counted up. */
+interface PortUse {
+  readonly port: number
+  readonly use: string
+  readonly key: 'network.port' | 'network.p2p_port' | 'network.redis_port'
+}
+
+function portUses ({ name, httpPort, p2pPort, listenParts, redisPort }: PlacedNode): readonly PortUse[] {
+  const p2pPorts = new Set([p2pPort, ...listenParts.map(({ port }) => port ?? 0)])
+  return [
+    { port: httpPort, use: `the HTTP port of "${name}"`, key: 'network.port' },
+    ...[...p2pPorts].map((port): PortUse => ({ port, use: `the libp2p port of "${name}"`, key: 'network.p2p_port' })),
+    ...redisPort === undefined ? [] : [{ port: redisPort, use: `the Redis port of "${name}"`, key: 'network.redis_port' } as const]
+  ]
+}
+
 /** No port may be used twice on one machine. Reports only the first collision, since the others follow the same pattern. */
 function checkCollisions (nodes: readonly PlacedNode[], keys: ConfigKeys, report: Report): void {
-  const users = new Map<string, string>()
+  const users = new Map<string, PortUse>()
   for (const node of nodes) {
-    const p2pPorts = new Set([node.p2pPort, ...node.listenParts.map(({ port }) => port ?? 0)])
-    const uses = [{ port: node.httpPort, use: `the HTTP port of "${node.name}"` }, ...[...p2pPorts].map((port) => ({ port, use: `the libp2p port of "${node.name}"` }))]
-    for (const { port, use } of uses) {
-      if (port === 0) continue
-      const key = `${node.machine} ${port}`
-      const other = users.get(key)
+    for (const user of portUses(node)) {
+      if (user.port === 0) continue
+      const place = `${node.machine} ${user.port}`
+      const other = users.get(place)
       if (other === undefined) {
-        users.set(key, use)
+        users.set(place, user)
         continue
       }
-      report(p2pOrigin(keys), `port ${port} would be both ${other} and ${use}; keep network.port and network.p2p_port at least ${nodes.length} apart`)
+      const both = [other.key, user.key]
+      const [at, apart] = both.includes('network.redis_port')
+        ? [redisOrigin(keys), `network.redis_port and ${both.includes('network.port') ? 'network.port' : 'network.p2p_port'}`]
+        : [p2pOrigin(keys), 'network.port and network.p2p_port']
+      report(at, `port ${user.port} would be both ${other.use} and ${user.use}; keep ${apart} at least ${nodes.length} apart`)
       return
     }
   }
@@ -64,6 +86,8 @@ function checkReach (nodes: readonly PlacedNode[], keys: ConfigKeys, report: Rep
   if (hidden === undefined || keys.hosts === undefined) return
   report((keys['network.listen'] ?? keys['network.bind_ip'] ?? keys.hosts).at, `the other nodes dial "${hidden.name}" at ${hidden.host}, but it listens at ${effectiveBindIp(keys)}, which only its own machine can reach; use bind_ip: 0.0.0.0`)
 }
+
+const redisOrigin = (keys: ConfigKeys): Origin => keys['network.redis_port']?.at ?? keys.at.network
 
 /** The position of the value that determines the libp2p ports. */
 function p2pOrigin (keys: ConfigKeys): Origin {

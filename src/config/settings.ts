@@ -1,5 +1,6 @@
 import { PARTITION_COUNT_MAX } from '../base/index.js'
 import { TUNING } from '../ports/index.js'
+import { DATABASE_MAX } from '../../protocols/index.js'
 import type { Located } from './document.js'
 import type { Field, MappingReader } from './reader.js'
 import {
@@ -118,6 +119,17 @@ export const SETTINGS = {
     default: 9080,
     comment: 'The libp2p port of the first node, counted up like `port`. Default {default}, or the first port of `listen`.'
   },
+  'network.redis_port': {
+    usedIn: 'src/start-node.ts', usedAs: 'redisPort',
+    ...number(portSchema),
+    comment: 'A port that speaks only the Redis protocol, such as 6379, for the first node; counted up like `port`. 0 lets the system choose. Default: none; the HTTP port answers Redis clients in any case.'
+  },
+  'network.redis_database': {
+    usedIn: 'src/start-node.ts', usedAs: 'redisDatabase',
+    ...number(wholeNumber(0, DATABASE_MAX)),
+    default: 0,
+    comment: `The database in which a Redis connection begins: 0 to ${DATABASE_MAX}, default {default}. Database 0 is spread over all partitions, so the keys of a transaction need a common hash tag. Each other database lies in one partition and needs no tags. Give all nodes the same number.`
+  },
   'network.bind_ip': {
     usedIn: 'src/start-node.ts', usedAs: 'httpHost',
     ...text(bindIpSchema),
@@ -125,7 +137,7 @@ export const SETTINGS = {
     default: '127.0.0.1',
     /** With `hosts`, nodes must be reachable from other machines. */
     defaultWithHosts: '0.0.0.0',
-    comment: 'The address that HTTP and libp2p listen at: 127.0.0.1 can be reached from this machine only, 0.0.0.0 stands for all addresses of the machine. Default {default}, or {defaultWithHosts} if `hosts` is given. Set cluster.secret before opening the peer port to a network.'
+    comment: 'The address that all ports listen at: 127.0.0.1 can be reached from this machine only, 0.0.0.0 stands for all addresses of the machine. Default {default}, or {defaultWithHosts} if `hosts` is given. Set cluster.secret before opening the peer port to a network.'
   },
   'network.listen': {
     usedIn: 'src/transport/libp2p-node.ts', usedAs: 'listen',

@@ -14,6 +14,8 @@ const CASES: ReadonlyArray<readonly [string, readonly string[]]> = [
   ['scale 8 --d', ['--dry-run']],
   ['scale c', ['cancel']],
   ['local --p', ['--partitions']],
+  ['--red', ['--redis-port', '--redis-database']],
+  ['local --red', ['--redis-database']],
   ['recover --l', ['--lost']],
   ['members --d', []],
   ['completion z', ['zsh']],

@@ -130,5 +130,6 @@ suite('local', ({ test }) => {
   test('refuses a file for several machines if nodes would share a port on this one', () => {
     const text = `cluster: {nodes: 2}\nnetwork:\n  hosts: {a: 10.0.0.1, b: 10.0.0.2}\n`
     expect.match(problems(resolve(text)).join(), /gives HTTP port 8080 to several of them/)
+    expect.match(problems(resolve(`${text}  port: 0\n  redis_port: 6379\n`)).join(), /gives Redis port 6379 to several of them/)
   })
 })

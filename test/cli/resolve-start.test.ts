@@ -44,6 +44,8 @@ const NAMES = 'node1, node2, node3, node4, node5, node6'
 const PRECEDENCE: ReadonlyArray<{ key: string, variable: string, env: string, flag: string, read: (settings: StartSettings) => unknown, fromFlag: unknown, fromEnv: unknown, fromFile: unknown, byDefault: unknown }> = [
   { key: 'storage.path', variable: 'GOKEYDB_STORAGE_PATH', env: 'E', flag: '--data=F', read: (settings) => settings.dataDirectory, fromFlag: [resolve('F/node2'), resolve('F')], fromEnv: [resolve('E/node2'), resolve('E')], fromFile: '/data/gokeydb/node2', byDefault: resolve('data') },
   { key: 'network.port', variable: 'GOKEYDB_NETWORK_PORT', env: '7000', flag: '--port=6000', read: (settings) => settings.httpPort, fromFlag: [6000, 6000], fromEnv: [7001, 7000], fromFile: 8081, byDefault: 8080 },
+  { key: 'network.redis_port', variable: 'GOKEYDB_NETWORK_REDIS_PORT', env: '6379', flag: '--redis-port=6000', read: (settings) => settings.redisPort, fromFlag: [6000, 6000], fromEnv: [6380, 6379], fromFile: undefined, byDefault: undefined },
+  { key: 'network.redis_database', variable: 'GOKEYDB_NETWORK_REDIS_DATABASE', env: '65535', flag: '--redis-database=1', read: (settings) => settings.redisDatabase, fromFlag: [1, 1], fromEnv: [65_535, 65_535], fromFile: 0, byDefault: 0 },
   { key: 'network.bind_ip', variable: 'GOKEYDB_NETWORK_BIND_IP', env: '127.0.0.2', flag: '--bind=127.0.0.3', read: (settings) => settings.httpHost, fromFlag: ['127.0.0.3', '127.0.0.3'], fromEnv: ['127.0.0.2', '127.0.0.2'], fromFile: '0.0.0.0', byDefault: '127.0.0.1' },
   { key: 'network.listen', variable: 'GOKEYDB_NETWORK_LISTEN', env: '/ip4/127.0.0.1/tcp/7100', flag: '--listen=/ip4/127.0.0.1/tcp/6100', read: (settings) => settings.listen.join(' '), fromFlag: ['/ip4/127.0.0.1/tcp/6100', '/ip4/127.0.0.1/tcp/6100'], fromEnv: ['/ip4/127.0.0.1/tcp/7101', '/ip4/127.0.0.1/tcp/7100'], fromFile: '/ip4/0.0.0.0/tcp/9081', byDefault: '/ip4/127.0.0.1/tcp/9080' },
   { key: 'network.join', variable: 'GOKEYDB_NETWORK_JOIN', env: '/ip4/1.1.1.1/tcp/1', flag: '--join=/ip4/2.2.2.2/tcp/2', read: (settings) => settings.join.join(' '), fromFlag: ['/ip4/2.2.2.2/tcp/2', '/ip4/2.2.2.2/tcp/2'], fromEnv: ['/ip4/1.1.1.1/tcp/1', '/ip4/1.1.1.1/tcp/1'], fromFile: '', byDefault: '' },
@@ -116,6 +118,7 @@ suite('the node to start', ({ test }) => {
   test('may use port 0 for both HTTP and peer connections', () => {
     const settings = right('--port 0 --listen /ip4/127.0.0.1/tcp/0 -config=c.yaml -node=node1')
     expect.equal([settings.httpPort, settings.listen], [0, ['/ip4/127.0.0.1/tcp/0']])
+    expect.is(right('--port 0 --redis-port 0').redisPort, 0)
   })
 
   test('falls back to no secret only if that is asked for', () => {
@@ -146,6 +149,10 @@ const WRONG: ReadonlyArray<{ line: string, env?: Environment, problems: string[]
   { line: '--port=65536 --bind=localhost', problems: ['--bind: must be an IP address of this machine, or 0.0.0.0 for all of them, found "localhost"', '--port: must be a whole number from 0 to 65535, found 65536'] },
   { line: '--listen=/ip4/1.2.3.4/tcp/99999 --join=1.2.3.4:9080', problems: ['--join: must be a multiaddr such as /ip4/10.0.0.4/tcp/9080 or /ip4/10.0.0.4/tcp/9080/p2p/ID; it is malformed (String multiaddr must start with "/"), found "1.2.3.4:9080"', '--listen: must be a multiaddr such as /ip4/0.0.0.0/tcp/9080; it is malformed (Value must be smaller than or equal to 65535), found "/ip4/1.2.3.4/tcp/99999"'] },
   { line: '-config=c.yaml -node=node1 --listen=/ip4/1.2.3.4/udp/1', problems: ['--listen: must be a multiaddr such as /ip4/0.0.0.0/tcp/9080; it has /udp after the host where only /tcp is supported, found "/ip4/1.2.3.4/udp/1"'] },
+  { line: '-config=c.yaml -node=node1 --redis-port=x', problems: ['--redis-port: must be a whole number from 0 to 65535, found "x"'] },
+  { line: '-config=c.yaml -node=node2 --redis-port=8081', problems: ["Redis port 8081: is this node's HTTP port too, which already answers Redis clients; leave the Redis port out, or change it"] },
+  { line: '--redis-port=9080', problems: ["/ip4/127.0.0.1/tcp/9080: this node's Redis port is 9080 too; change one of the two ports"] },
+  { line: '--redis-database=65536', problems: ['--redis-database: must be a whole number from 0 to 65535, found 65536'] },
   { line: '--port=9080', problems: ["/ip4/127.0.0.1/tcp/9080: this node's HTTP port is 9080 too; change one of the two ports"] },
   { line: '--listen=/ip4/127.0.0.1/tcp/1 --listen=/ip4/127.0.0.1/tcp/1', problems: ['/ip4/127.0.0.1/tcp/1: this node would listen at this address twice; list it only once'] },
   { line: '', env: { GOKEYDB_NETWORK_PORT: '-1', GOKEYDB_TUNING_REQUESTS_MAX: 'many' }, problems: ['GOKEYDB_NETWORK_PORT: must be a whole number from 0 to 65535, found -1', 'GOKEYDB_TUNING_REQUESTS_MAX: must be a whole number from 1 to 65536, found "many"'] },

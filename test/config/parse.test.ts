@@ -45,11 +45,19 @@ suite('a configuration file', ({ test }) => {
       .replace('bind_ip: 127.0.0.1', 'bind_ip: 0.0.0.0')
     const config = parseRight(text)
     expect.equal(config.tuning, parseRight(SAMPLE).tuning, 'the tuning shown is the default')
-    const shown = { 'cluster.replicas': config.replicas, 'cluster.name': config.clusterName, 'network.drain': config.drainMs, 'storage.path': config.storagePath, 'network.port': config.nodes[0]?.httpPort, 'network.p2p_port': config.nodes[0]?.p2pPort } as const
+    const shown = { 'cluster.replicas': config.replicas, 'cluster.name': config.clusterName, 'network.drain': config.drainMs, 'storage.path': config.storagePath, 'network.port': config.nodes[0]?.httpPort, 'network.p2p_port': config.nodes[0]?.p2pPort, 'network.redis_database': config.redisDatabase } as const
     for (const [key, value] of Object.entries(shown)) expect.is(value, SETTINGS[key as keyof typeof shown].default, `${key} shows its default`)
     expect.is(config.secret?.value.kind, 'text')
     expect.equal(config.join, ['/ip4/10.0.0.9/tcp/9080'])
     expect.is(config.nodes[3]?.multiaddr, '/ip4/10.0.0.4/tcp/9999')
+  })
+
+  test('counts Redis ports up on each machine, and has none unless it names one', () => {
+    const redisPorts = (lines: string): unknown[] => parseRight(network(lines)).nodes.map(({ redisPort }) => redisPort)
+    expect.equal(redisPorts('  redis_port: 6379'), [6379, 6380, 6381])
+    expect.equal(redisPorts('  redis_port: 6379\n  hosts: {a: 10.0.0.1, b: 10.0.0.2, c: 10.0.0.1}'), [6379, 6379, 6380])
+    expect.equal(redisPorts('  redis_port: 0'), [0, 0, 0])
+    expect.equal(redisPorts('  port: 8000'), [undefined, undefined, undefined])
   })
 
   test('defaults to loopback, one machine and 8080/9080', () => {
