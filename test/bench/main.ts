@@ -7,6 +7,7 @@ import { reportMoves } from './moves.js'
 import { measureOps } from './ops/measure-ops.js'
 import { Options, UsageError } from './options.js'
 import { measureOwed } from './owed.js'
+import { measureRedis } from './redis/measure-redis.js'
 import { reportScaling } from './scale.js'
 import { measureThroughput } from './throughput.js'
 
@@ -20,6 +21,8 @@ const USAGE = `npm run bench -- [WORKLOAD…] [options]    a cluster under load;
 npm run bench -- owed [--rounds 5] [--seconds 3] [--json FILE]    what is owed against the peers, and whether it is reached
 npm run bench -- ops [set-if] [list] [list-first] [watch] [memory] [mass-expiry]    conditional sets, listings and watches against etcd; what expiry costs
   --connections 64  --listers 1  --list-keys 10000  --watchers 1000  --rounds 5  --seconds 3  --warm-up 10  --keys 1000000  --settle 20  --memory-rounds 3  --end-after 280
+npm run bench -- redis [cluster] [http] [set] [get]    the Redis protocol: pipelined beside Redis Cluster, and one command at a time beside HTTP
+  --rounds 5  --seconds 3  --warm-up 10  --keys 100000  --partitions 4  --via master|other
 npm run bench -- against [CHECKOUT] [--clusters 12] [--seconds 10]    plain sets and gets beside another built checkout; default: the last build without transactions
 npm run bench -- memory [--limits 192,256,0] [--nodes 1,3] [--value-bytes 1000,100000,1048576] [--connections 64] [--partitions 16] [--seconds 5] [--flag]
                                               README's table: limits in MiB (0: none), set by cgroups if possible, or with --flag by --memory
@@ -38,6 +41,7 @@ const options = new Options(args)
 const commands: Readonly<Record<string, () => Promise<boolean | void>>> = {
   owed: () => measureOwed(options, say),
   ops: () => measureOps(options, say),
+  redis: () => measureRedis(options, say),
   against: () => measureAgainst(options, say),
   memory: () => measureMemory(options, say),
   failover: () => reportFailover(options, say),

@@ -22,13 +22,16 @@ export function rowsOf (measurements: readonly Measurement[]): string[] {
   return measurements.map((measurement) => {
     const { workload, connections, perSecond, system, rate, p50Ms, p99Ms, failures, used, residentMib } = measurement
     return row([
-      perSecond === undefined ? workload : `${workload} ${perSecond}/s`, String(connections), system, rate.median.toFixed(0), `${(rate.spread * 100).toFixed(0)} %`, p50Ms.toFixed(2), p99Ms.toFixed(2), String(failures),
+      perSecond === undefined ? workload : `${workload} ${perSecond}/s`, String(connections), system, rate.median.toFixed(0), `${(rate.spread * 100).toFixed(0)} %`, msText(p50Ms), msText(p99Ms), String(failures),
       (used.cpuSeconds * 1e6).toFixed(0), used.writtenBytes.toFixed(0), used.diskBytes.toFixed(0),
       own === undefined || own === measurement || perSecond !== undefined ? '' : `${(own.rate.median / rate.median).toFixed(2)} ×`,
       `  ${residentMib.map((mib) => mib.toFixed(0)).join(' ')}`
     ])
   })
 }
+
+/** A dash stands for a time that the load generator does not report. */
+const msText = (ms: number): string => Number.isNaN(ms) ? '–' : ms.toFixed(2)
 
 function row (cells: readonly string[]): string {
   return cells.map((cell, at) => at < TEXT_COLUMNS ? cell.padEnd(COLUMNS[at]?.[1] ?? 0) : cell.padStart(COLUMNS[at]?.[1] ?? 0)).join('').trimEnd()
