@@ -1,5 +1,6 @@
 /** What a partition's log says about data: transactions, and their results. `src/kv/DESIGN.md`, "Transactions", says how they are evaluated. */
 import type { Bucket, Revision } from '../types/index.js'
+import { INTEGER_MAX, INTEGER_MIN } from './limits.js'
 
 /** When a key ends: `ms` after the logged time of the transaction's entry, or at a time in ms since 1970. Both are whole numbers. */
 export type Expiry =
@@ -79,4 +80,15 @@ export function transactionBytes ({ checks, operations }: Transaction): number {
   for (const check of checks) bytes += check.key.length + (check.kind === 'value' ? check.value.length : 0)
   for (const operation of operations) bytes += operation.key.length + (operation.op === 'set' ? operation.value.length : 0)
   return bytes
+}
+
+/** An integer as Redis accepts it: no plus sign, no spaces, no leading zeros, no "-0". */
+const INTEGER = /^(?:0|-?[1-9]\d{0,18})$/
+const INTEGER_BYTES_MAX = 20
+
+/** The number to which `add` adds, or undefined if the value is not a signed 64-bit integer in decimal. */
+export function integerOf (value: Uint8Array): bigint | undefined {
+  const text = value.length > INTEGER_BYTES_MAX ? '' : String.fromCharCode(...value)
+  const integer = INTEGER.test(text) ? BigInt(text) : undefined
+  return integer === undefined || integer < INTEGER_MIN || integer > INTEGER_MAX ? undefined : integer
 }

@@ -1,6 +1,6 @@
 import { toRevision } from '../base/index.js'
 import type { Bucket, Revision } from '../base/index.js'
-import { INTEGER_MAX, INTEGER_MIN, TIME_MS_MAX, TRANSACTION_SIZE_BYTES_MAX, withExpiry } from '../../protocols/kv/index.js'
+import { INTEGER_MAX, INTEGER_MIN, integerOf, TIME_MS_MAX, TRANSACTION_SIZE_BYTES_MAX, withExpiry } from '../../protocols/kv/index.js'
 import type { Check, Expiry, InvalidReason, Operation, OperationResult, Transaction, TransactionResult } from '../../protocols/kv/index.js'
 import type { Counts } from './counts.js'
 import { hasEnded, placeOf, UnloadedValue, valueBytesOf } from './records.js'
@@ -32,9 +32,6 @@ export interface TouchedKey {
 }
 
 const MISSING: OperationResult = { kind: 'missing' }
-/** An integer as Redis accepts it: no plus sign, no spaces, no leading zeros, no "-0". */
-const INTEGER = /^(?:0|-?[1-9]\d{0,18})$/
-const INTEGER_BYTES_MAX = 20
 
 /** Evaluates one transaction without changing anything. The caller writes `keys` if the transaction is committed. */
 export class Evaluation {
@@ -168,10 +165,4 @@ function holds (check: Check, found: StoredValue | undefined): boolean {
     case 'revision': return found.revision === check.revision && (check.expiresAtMs === undefined || check.expiresAtMs === (found.expiresAtMs ?? 'never'))
     case 'value': return Buffer.compare(found.value, check.value) === 0
   }
-}
-
-function integerOf (value: Uint8Array): bigint | undefined {
-  const text = value.length > INTEGER_BYTES_MAX ? '' : String.fromCharCode(...value)
-  const integer = INTEGER.test(text) ? BigInt(text) : undefined
-  return integer === undefined || integer < INTEGER_MIN || integer > INTEGER_MAX ? undefined : integer
 }

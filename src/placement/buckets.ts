@@ -22,11 +22,17 @@ export function bucketOf (key: Uint8Array, database = 0): Bucket {
 
 /** The bucket of a key's tag, or undefined if it has none. All keys of database 0 that begin with `key` have the same tag. */
 export function tagBucket (key: Uint8Array): Bucket | undefined {
+  const tag = tagOf(key)
+  return tag === undefined ? undefined : topBits(murmur3_32(tag))
+}
+
+/** A key's tag without its braces, or undefined if it has none. */
+export function tagOf (key: Uint8Array): Uint8Array | undefined {
   let open = indexOf(key, OPEN, 0)
   while (open !== -1) {
     const close = indexOf(key, CLOSE, open + 1)
     if (close === -1) break
-    if (close > open + 1) return topBits(murmur3_32(key, 0, open + 1, close))
+    if (close > open + 1) return key.subarray(open + 1, close)
     open = indexOf(key, OPEN, close + 1)
   }
   return undefined

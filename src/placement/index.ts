@@ -1,6 +1,6 @@
 /** Pure functions that place keys: key → bucket (one of 1,024) → partition → replica set. All nodes and versions get the same results. */
 export { balance, type BalanceInput } from './balance.js'
-export { bucketOf, bucketRange, databaseBucket, partitionOf, tagBucket } from './buckets.js'
+export { bucketOf, bucketRange, databaseBucket, partitionOf, tagBucket, tagOf } from './buckets.js'
 export { placeGroups, type PlacementGroup } from './groups.js'
 export { MoveBudget, type MoveLimits } from './move-budget.js'
 export { nextMoves, type Move, type MovesInput } from './moves.js'
