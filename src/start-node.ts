@@ -9,6 +9,8 @@ import { EffectRunner, refuseCall, storeApiOf, memoryBudgetsOf, nodeTuningOf } f
 import { NodeDriver, Shutdown, SHUTDOWN_CHECK_MS } from './node/index.js'
 import type { MemoryBudgets, MemoryGauge, NodeApi, NodeInput, NodeOptions, NodeOrigin } from './ports/index.js'
 import type { NodePorts } from './node/index.js'
+import { RedisServer, redisOptionsDefault } from './redis/index.js'
+import type { RedisOptions } from './redis/index.js'
 import { createScheduler, descriptorsMax, nowMs, randomSeed, shareDescriptors, wallClock } from './runtime/index.js'
 import { createSignatures, createTransport, transportLimits } from './transport/index.js'
 import { VERSION } from './version.js'
@@ -77,10 +79,9 @@ async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 
   }
   const api = lateApi(() => driver)
   const connections = connectionLimits(budgets, log)
-  const httpServer = createHttpServer(api, httpOptionsOf(settings, connections.clients, budgets), log, middlewareOf(settings, log))
-  const listening = await httpServer.listen(settings.httpHost, settings.httpPort)
-  undo.push(() => httpServer.stop(0))
-  const http = `http://${formatHost(settings.advertisedHost)}:${listening.port}`
+  const redis = new RedisServer({ ...api, timeMs: () => driver?.timeMs(nowMs()) ?? Math.round(nowMs() + wallClock.offsetMs()) }, redisOptionsOf(settings, connections.clients, budgets), log)
+  const httpServer = createHttpServer(api, httpOptionsOf(settings, connections.clients, budgets), log, middlewareOf(settings, log), redis)
+  const http = await listen(settings, httpServer, redis, undo)
   const transport = await createTransport({
     privateKey: identity.privateKey,
     listen: settings.listen,
@@ -123,10 +124,18 @@ async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 
       httpServer.drainFor(CLOSE_CONNECTIONS_MS)
     },
     stop: () => {
-      stopping ??= stopNode(started, httpServer, isDraining, undo, log)
+      stopping ??= stopNode(started, httpServer, redis, isDraining, undo, log)
       return stopping
     }
   }
+}
+
+/** Opens the ports for clients. @returns the node's HTTP address */
+async function listen (settings: StartSettings, http: HttpServer, redis: RedisServer, undo: Array<() => Promise<void>>): Promise<string> {
+  const { port } = await http.listen(settings.httpHost, settings.httpPort)
+  undo.push(() => http.stop(0), () => redis.stop(0))
+  if (settings.redisPort !== undefined) await redis.listen(settings.httpHost, settings.redisPort)
+  return `http://${formatHost(settings.advertisedHost)}:${port}`
 }
 
 /** Warns if the cluster is not private, or if a change of its secret is not finished. */
@@ -161,6 +170,13 @@ function httpOptionsOf ({ tuning }: StartSettings, connectionsMax: number, budge
   return { ...options, bodiesBytesMax, queuedBodiesBytesMax, answersBytesMax }
 }
 
+/** Redis clients keep their connections, so an eighth of the node's is reserved for HTTP. */
+function redisOptionsOf ({ tuning, redisDatabase }: StartSettings, connectionsMax: number, budgets: MemoryBudgets | undefined): RedisOptions {
+  const options = { ...redisOptionsDefault, database: redisDatabase, connectionsMax: Math.floor(connectionsMax * 7 / 8), timeoutMs: tuning.timeoutMsDefault }
+  if (budgets === undefined) return options
+  return { ...options, commandsMax: budgets.requestsMax >> 1, commandsBytesMax: budgets.bodiesBytesMax, repliesBytesMax: budgets.answersBytesMax }
+}
+
 const nodeOptionsOf = (settings: StartSettings, own: Pick<NodeOptions, 'peer' | 'name' | 'http' | 'tuning' | 'origin'>): NodeOptions => ({
   ...own,
   clusterName: own.origin.kind === 'joiner' ? '' : settings.clusterName,
@@ -172,13 +188,13 @@ const nodeOptionsOf = (settings: StartSettings, own: Pick<NodeOptions, 'peer' | 
 })
 
 /** Stops the node gracefully (`Shutdown`), and then closes its ports and its disk. */
-async function stopNode (driver: NodeDriver, http: HttpServer, isDraining: boolean, undo: Array<() => Promise<void>>, log: Logger): Promise<void> {
+async function stopNode (driver: NodeDriver, http: HttpServer, redis: RedisServer, isDraining: boolean, undo: Array<() => Promise<void>>, log: Logger): Promise<void> {
   const logStep = (name: string): void => { log.info(`stopping: ${name}`) }
   if (!isDraining) http.drain()
-  let stopped: Promise<void> | undefined
+  let stopped: Promise<unknown> | undefined
   let isStopped = false
   const shutdown = new Shutdown(driver, () => {
-    stopped = http.stop(LAST_REQUESTS_MS_MAX, isDraining ? LAST_ANSWER_MS : undefined).finally(() => { isStopped = true })
+    stopped = Promise.all([redis.stop(LAST_REQUESTS_MS_MAX), http.stop(LAST_REQUESTS_MS_MAX, isDraining ? LAST_ANSWER_MS : undefined)]).finally(() => { isStopped = true })
     return () => isStopped
   }, nowMs(), logStep)
   while (!shutdown.proceed(nowMs())) await delay(SHUTDOWN_CHECK_MS)

@@ -99,11 +99,16 @@ export class Connections {
     socket.on('error', () => {})
     socket.on('end', () => { for (const listener of connection.onEnd) listener() })
     socket.on('close', () => {
-      this.#bySocket.delete(socket)
-      this.#ending.delete(connection)
+      this.forget(connection)
       for (const listener of connection.onClose) listener()
     })
     return connection
+  }
+
+  /** The connection is closed, or belongs to another protocol from now on. */
+  forget (connection: Connection): void {
+    this.#bySocket.delete(connection.socket)
+    this.#ending.delete(connection)
   }
 
   get count (): number {

@@ -2,7 +2,7 @@ import { type IncomingMessage, type Server, type ServerResponse, createServer } 
 import type { Socket } from 'node:net'
 import type { Logger } from '../base/index.js'
 import type { NodeApi } from '../ports/index.js'
-import { type ListenAddress, listen } from '../sockets/index.js'
+import { type ListenAddress, type OtherProtocol, listen } from '../sockets/index.js'
 import { BodyQueue } from './body-queue.js'
 import { ByteBudget } from './budget.js'
 import { Connections } from './connections.js'
@@ -45,7 +45,7 @@ export class HttpServer {
   #closedCount = 0
   #closedLoggedAtMs = -Infinity
 
-  constructor (api: NodeApi, options: HttpOptions, log: Logger, middleware: readonly Middleware[]) {
+  constructor (api: NodeApi, options: HttpOptions, log: Logger, middleware: readonly Middleware[], other: OtherProtocol | undefined) {
     assertHttpOptions(options)
     const counts = new RequestCounts(paths())
     const shared: HttpShared = {
@@ -87,13 +87,14 @@ export class HttpServer {
     // `FastFront` answers simple reads and writes of keys without node:http, which sees a connection only when `FastFront` hands it over.
     const listeners = server.listeners('connection')
     server.removeAllListeners('connection')
-    this.#front = new FastFront(shared, (socket) => {
+    this.#front = new FastFront(shared, other, (socket) => {
       for (const listener of listeners) Reflect.apply(listener, server, [socket])
     })
     server.on('connection', (socket) => {
-      const closed = shared.connections.makeRoom(options.connectionsMax)
+      const countMax = options.connectionsMax - (other?.connectionCount ?? 0)
+      const closed = shared.connections.makeRoom(countMax)
       if (closed > 0) this.#logClosedConnections('many http connections; idle ones are closed for new ones', closed)
-      if (shared.connections.count < options.connectionsMax + SPARE_CONNECTIONS) this.#front.open(shared.connections.open(socket))
+      if (shared.connections.count < countMax + SPARE_CONNECTIONS) this.#front.open(shared.connections.open(socket))
       else {
         socket.destroy()
         this.#logClosedConnections('too many busy http connections; new ones are closed', 1)
@@ -184,7 +185,8 @@ export class HttpServer {
 /**
  * An HTTP server for one node; it does not listen yet.
  * @param middleware for every request, in this order
+ * @param other a second protocol on the same port. Its connections have to be closed before `stop` resolves
  */
-export function createHttpServer (api: NodeApi, options: HttpOptions, log: Logger, middleware: readonly Middleware[] = [new WebPages([], [])]): HttpServer {
-  return new HttpServer(api, options, log, middleware)
+export function createHttpServer (api: NodeApi, options: HttpOptions, log: Logger, middleware: readonly Middleware[] = [new WebPages([], [])], other?: OtherProtocol): HttpServer {
+  return new HttpServer(api, options, log, middleware, other)
 }

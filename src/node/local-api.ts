@@ -115,6 +115,11 @@ export abstract class LocalApi implements NodeApi, SurveySource {
     }
   }
 
+  /** This node's estimate of the cluster's time at the monotonic time `nowMs`, in ms since 1970. */
+  timeMs (nowMs: number): number {
+    return this.parts.time.timeMs(nowMs)
+  }
+
   status (): StatusReport {
     return statusReport(this.view())
   }

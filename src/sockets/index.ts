@@ -2,3 +2,4 @@
 export { Incoming } from './incoming.js'
 export { type ListenAddress, ListenError, listen } from './listen.js'
 export { writeText } from './write-text.js'
+export type { OtherProtocol } from './other-protocol.js'

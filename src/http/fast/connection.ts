@@ -4,6 +4,7 @@ import type { Connection } from '../connections.js'
 import type { Answer } from '../base-exchange.js'
 import { FastExchange } from './exchange.js'
 import { Incoming, writeText } from '../../sockets/index.js'
+import type { OtherProtocol } from '../../sockets/index.js'
 import { asLatin1 } from './answer-text.js'
 import type { HeadWriter } from './answer-text.js'
 import type { HeadReader } from './head.js'
@@ -26,6 +27,7 @@ export interface FastConnections {
   readonly shared: HttpShared
   readonly headReader: HeadReader
   readonly headWriter: HeadWriter
+  readonly other: OtherProtocol | undefined
   forget (connection: FastConnection): void
   /** Hands a connection over to node:http, with the input that was not processed. */
   handOver (connection: FastConnection, unread: Buffer): void
@@ -58,11 +60,16 @@ export class FastConnection {
   #isCloseRequested = false
   /** The client has closed its sending side, and may still read. */
   #isHalfClosed = false
+  /** The port's other protocol, until it is certain that the connection speaks HTTP. */
+  #other: OtherProtocol | undefined
+  /** When its first bytes came, if they do not tell yet which protocol it is. */
+  #undecidedSinceMs = Infinity
 
   constructor (record: Connection, front: FastConnections) {
     this.record = record
     this.#socket = record.socket
     this.#front = front
+    this.#other = front.other
     record.isIdle = () => this.#isIdle
     this.#incoming = new Incoming(this.#socket, this.#onData)
     this.#socket.on('end', this.#onEnd).on('drain', this.#onDrain).on('close', this.#onClose)
@@ -83,6 +90,7 @@ export class FastConnection {
     keepOpen(this.record)
     const { options } = this.#front.shared
     const quietMs = performance.now() - this.record.activeAtMs
+    if (performance.now() - this.#undecidedSinceMs > options.checkIntervalMs) this.#other = undefined
     if (this.#unread !== undefined && !this.#paused) {
       if (quietMs > options.checkIntervalMs) this.#read(this.#unread)
     } else if (quietMs > options.keepAliveTimeoutMs && this.#isIdle && this.record.onClose.size === 0) {
@@ -128,6 +136,7 @@ export class FastConnection {
       this.#socket.destroySoon()
       return
     }
+    if (this.#other !== undefined && !this.#isHttp(this.#other, bytes.subarray(afterLineEnds(bytes, 0)))) return
     let next = 0
     for (let at = afterLineEnds(bytes, 0); at < bytes.length && this.open && !this.record.closing; at = next) {
       if (this.#exchanges.length === PIPELINED_REQUESTS_MAX || this.#socket.writableNeedDrain) return this.#pause(bytes.subarray(at))
@@ -145,6 +154,27 @@ export class FastConnection {
       this.#begin(bytes)
       if (this.#isCloseRequested) return
     }
+  }
+
+  /** Looks at the connection's first bytes. If it returns false, they are kept until more come, or the other protocol has taken the connection. */
+  #isHttp (other: OtherProtocol, bytes: Buffer): boolean {
+    if (bytes.length === 0) return false
+    const isOther = this.#front.headReader.read(bytes, 0) !== 'plain' && other.claims(bytes)
+    if (isOther === undefined) {
+      this.#unread = bytes
+      this.#undecidedSinceMs = Math.min(this.#undecidedSinceMs, this.record.activeAtMs)
+    } else if (isOther) {
+      this.#leave()
+      this.#front.forget(this)
+      this.#front.shared.connections.forget(this.record)
+      other.open(this.#socket, bytes)
+    } else this.#other = undefined
+    return isOther === false
+  }
+
+  #leave (): void {
+    this.#incoming.release()
+    this.#socket.off('end', this.#onEnd).off('drain', this.#onDrain).off('close', this.#onClose)
   }
 
   #begin (bytes: Buffer): void {
@@ -195,8 +225,7 @@ export class FastConnection {
   #handOver (unread: Buffer): void {
     if (this.#exchanges.length > 0) return this.#pause(unread)
     if (this.#isHalfClosed) return endWithError(this.#socket, cutShort, this.#front.shared)
-    this.#incoming.release()
-    this.#socket.off('end', this.#onEnd).off('drain', this.#onDrain).off('close', this.#onClose)
+    this.#leave()
     this.#front.handOver(this, unread)
   }
 

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net'
+import type { OtherProtocol } from '../../sockets/index.js'
 import { PIPELINED_REQUESTS_MAX, keepOpen } from '../connections.js'
 import type { Connection } from '../connections.js'
 import type { HttpShared } from '../shared.js'
@@ -21,13 +22,15 @@ export class FastFront implements FastConnections {
   readonly shared: HttpShared
   readonly headReader: HeadReader
   readonly headWriter: HeadWriter
+  readonly other: OtherProtocol | undefined
   readonly #connections = new Set<FastConnection>()
   readonly #toNodeHttp: (socket: Socket) => void
   #checkTimer: NodeJS.Timeout | undefined
 
   /** @param toNodeHttp gives node:http a socket as if it had just been accepted */
-  constructor (shared: HttpShared, toNodeHttp: (socket: Socket) => void) {
+  constructor (shared: HttpShared, other: OtherProtocol | undefined, toNodeHttp: (socket: Socket) => void) {
     this.shared = shared
+    this.other = other
     this.#toNodeHttp = toNodeHttp
     this.headReader = new HeadReader(shared.options.headersBytesMax)
     this.headWriter = new HeadWriter(shared.options.keepAliveTimeoutMs)

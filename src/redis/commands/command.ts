@@ -1,0 +1,78 @@
+/** How a command is declared. `table.ts` has them all. */
+import type { Action } from '../execution/action.js'
+import type { PatientStore } from '../execution/patient-store.js'
+import type { Reply } from '../resp/reply.js'
+import type { ServerState } from '../server-state.js'
+import type { Session } from '../session.js'
+
+/** The arguments, without the command's name. Their number fits the command's arity. */
+export type Args = readonly Buffer[]
+
+export interface Context {
+  readonly session: Session
+  readonly server: ServerState
+  /** Whether the command is part of a transaction, which has just been committed. The connection may have gone on since. */
+  readonly isQueued?: true
+}
+
+/** A command that is carried out alone: after all earlier ones of its connection, and before all later ones. */
+export interface Exclusive extends Context {
+  readonly store: PatientStore
+  /** Counts bytes of a reply that is being gathered. @returns false if there is no room for them */
+  reserve (bytes: number): boolean
+  done (reply: Reply): void
+}
+
+interface Description {
+  /** In lower case. */
+  readonly name: string
+  /** As Redis counts: with the name, and negative for "at least". */
+  readonly arity: number
+  /** The arguments, as `redis-cli` shows them while one types. */
+  readonly syntax: string
+  readonly summary: string
+  /** The positions of the first and the last key, and the step between keys. -1 is the last argument. Default: none, and the first for `keyed`. */
+  readonly keys?: readonly [first: number, last: number, step: number]
+}
+
+/** Each function may throw a `CommandError`. */
+export type Command = Description & (
+  | { readonly kind: 'keyed', readonly isWrite: boolean, action (args: Args, database: number): Action }
+  /** Needs nothing from the store. One that changes the meaning of later commands cannot be part of a transaction. */
+  | { readonly kind: 'local', readonly changesConnection?: true, reply (args: Args, context: Context): Reply }
+  | { readonly kind: 'exclusive', readonly isWrite: boolean, run (args: Args, exclusive: Exclusive): void }
+  /** Is carried out at once, also between `MULTI` and `EXEC`. */
+  | { readonly kind: 'control', reply (args: Args, context: Context): Reply }
+  | { readonly kind: 'exec' }
+)
+
+type Keyed = Command & { readonly kind: 'keyed' }
+
+/** @param usage the name, and the syntax after it */
+function described (usage: string, arity: number, summary: string): Description {
+  const [name = '', ...syntax] = usage.split(' ')
+  return { name: name.toLowerCase(), arity, syntax: syntax.join(' '), summary }
+}
+
+/** A command on the key that is its first argument. */
+function onKey (isWrite: boolean) {
+  return (usage: string, arity: number, summary: string, plan: (key: Buffer, args: Args) => Action['plan']): Command => ({
+    ...described(usage, arity, summary), kind: 'keyed', isWrite,
+    action: (args) => ({ keys: [args[0] as Buffer], isWrite, plan: plan(args[0] as Buffer, args) })
+  })
+}
+
+export const reading = onKey(false)
+export const writing = onKey(true)
+
+export const keyed = (usage: string, arity: number, summary: string, rest: Pick<Keyed, 'isWrite' | 'action'> & Required<Pick<Keyed, 'keys'>>): Command =>
+  ({ ...described(usage, arity, summary), kind: 'keyed', ...rest })
+
+export const local = (usage: string, arity: number, summary: string, reply: (args: Args, context: Context) => Reply): Command & { readonly kind: 'local' } =>
+  ({ ...described(usage, arity, summary), kind: 'local', reply })
+
+export const control = (usage: string, arity: number, summary: string, reply: (args: Args, context: Context) => Reply): Command =>
+  ({ ...described(usage, arity, summary), kind: 'control', reply })
+
+export const exclusive = (usage: string, arity: number, summary: string, isWrite: boolean, run: (args: Args, exclusive: Exclusive) => void): Command =>
+  ({ ...described(usage, arity, summary), kind: 'exclusive', isWrite, run })

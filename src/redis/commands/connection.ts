@@ -1,0 +1,97 @@
+/** The commands about the connection itself. */
+import { CommandError, SYNTAX, wrongArity } from '../errors.js'
+import { MapReply, OK, Status, TextReply } from '../resp/reply.js'
+import type { Reply } from '../resp/reply.js'
+import { REDIS_VERSION } from '../server-state.js'
+import type { Session } from '../session.js'
+import { integerOf } from '../../../protocols/kv/index.js'
+import { databaseNumber, required, shown, subcommands, word } from './arguments.js'
+import { control, local } from './command.js'
+import type { Args, Command, Context } from './command.js'
+
+const PONG = new Status('PONG')
+const LABEL_BYTES_MAX = 256
+
+/** There are no passwords, so this is what Redis does without one: the user `default` gets in with any, and there is no other. */
+function checkUser (user: Buffer | undefined): void {
+  if (shown(user) !== 'default') throw new CommandError('WRONGPASS invalid username-password pair or user is disabled.')
+}
+
+function label (arg: Buffer | undefined, what: string): string {
+  const text = required(arg).toString('latin1')
+  if (text.length > LABEL_BYTES_MAX) throw new CommandError(`ERR ${what} cannot be longer than ${LABEL_BYTES_MAX} bytes.`)
+  if (/[^!-~]/.test(text)) throw new CommandError(`ERR ${what} cannot contain spaces, newlines or special characters.`)
+  return text
+}
+
+function hello ([version, ...options]: Args, { session }: Context): Reply {
+  const protocol = version === undefined ? session.protocol : Number(integerOf(version))
+  if (Number.isNaN(protocol)) throw new CommandError('ERR Protocol version is not an integer or out of range')
+  if (protocol !== 2 && protocol !== 3) throw new CommandError('NOPROTO unsupported protocol version')
+  let { name } = session
+  for (let at = 0; at < options.length; at += 2) {
+    const option = word(options[at])
+    if (option === 'auth' && at + 2 < options.length) checkUser(options[++at])
+    else if (option === 'setname' && at + 1 < options.length) name = label(options[at + 1], 'Client names')
+    else throw new CommandError(`ERR Syntax error in HELLO option '${shown(options[at])}'`)
+  }
+  session.protocol = protocol
+  session.name = name
+  return new MapReply({ server: 'redis', version: REDIS_VERSION, proto: protocol, id: session.id, mode: 'standalone', role: 'master', modules: [] })
+}
+
+function auth (args: Args): Reply {
+  if (args.length > 2) throw new CommandError(SYNTAX)
+  if (args.length === 1) throw new CommandError('ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?')
+  checkUser(args[0])
+  return OK
+}
+
+function describe ({ id, address, name, sinceMs, database, queued, protocol, library }: Session): string {
+  const age = Math.floor((performance.now() - sinceMs) / 1000)
+  return `id=${id} addr=${address} name=${name} age=${age} flags=${queued === undefined ? 'N' : 'x'} db=${database} multi=${queued?.entries.length ?? -1} ` +
+    `user=default resp=${protocol} lib-name=${library.name} lib-ver=${library.version}\n`
+}
+
+const client = subcommands('client', {
+  id: [0, 0, (_args, { session }) => session.id],
+  getname: [0, 0, (_args, { session }) => session.name === '' ? null : session.name],
+  setname: [1, 1, ([name], { session }) => {
+    session.name = label(name, 'Client names')
+    return OK
+  }],
+  setinfo: [2, 2, ([what, text], { session }) => {
+    const attribute = word(what)
+    if (attribute !== 'lib-name' && attribute !== 'lib-ver') throw new CommandError(`ERR Unrecognized option '${shown(what)}'`)
+    session.library[attribute === 'lib-name' ? 'name' : 'version'] = label(text, attribute)
+    return OK
+  }],
+  info: [0, 0, (_args, { session }) => new TextReply(describe(session))],
+  list: [0, 0, (_args, { server }) => new TextReply([...server.sessions].map(describe).join(''))]
+})
+
+export const CONNECTION_COMMANDS: readonly Command[] = [
+  { ...local('HELLO [2|3 [AUTH username password] [SETNAME name]]', -1, 'Chooses the version of the protocol', hello), changesConnection: true },
+  local('AUTH [username] password', -2, 'Answers as Redis does without a password', auth),
+  local('PING [message]', -1, 'Answers PONG, or the message', (args) => {
+    if (args.length > 1) throw new CommandError(wrongArity('ping'))
+    return args[0] ?? PONG
+  }),
+  local('ECHO message', 2, 'Answers the message', ([message]) => required(message)),
+  control('QUIT', -1, 'Closes the connection', (_args, { session }) => {
+    session.isEnding = true
+    return OK
+  }),
+  control('RESET', 1, 'Makes the connection as it was at first', (_args, { session }) => {
+    session.reset()
+    return new Status('RESET')
+  }),
+  {
+    ...local('SELECT index', 2, 'Changes the database; one above 0 lies in a single partition', ([index], { session }) => {
+      session.database = databaseNumber(index)
+      return OK
+    }),
+    changesConnection: true
+  },
+  local('CLIENT ID|GETNAME|SETNAME name|SETINFO attribute value|INFO|LIST', -2, 'Names and lists the connections of this node', client)
+]

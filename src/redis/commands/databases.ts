@@ -1,0 +1,107 @@
+/** The commands on whole databases: they list, count and clear keys. */
+import { randomInt } from 'node:crypto'
+import type { ScannedKey, ScanRequest } from '../../ports/index.js'
+import { CommandError, failureReply, NO_REPLY_ROOM, SYNTAX } from '../errors.js'
+import { ErrorReply, OK } from '../resp/reply.js'
+import { integer, required, word } from './arguments.js'
+import { exclusive } from './command.js'
+import type { Args, Command, Exclusive } from './command.js'
+import { Glob } from './glob.js'
+
+/** The most keys that are compared with a pattern without a pause. */
+const PAGE_KEY_COUNT_MAX = 1000
+/** `RANDOMKEY` picks from a page of this many keys. */
+const SAMPLE_KEY_COUNT = 100
+/** What a listed key takes in memory besides its bytes. */
+const LISTED_KEY_BYTES = 100
+const INVALID_CURSOR = 'ERR invalid cursor'
+
+/** Reads one page without values. A failure becomes the command's reply. */
+function page (command: Exclusive, request: Partial<ScanRequest> & Pick<ScanRequest, 'limit'>, use: (keys: readonly ScannedKey[], cursor: string | undefined) => void): void {
+  command.store.scan({ database: command.session.database, reverse: false, order: 'any', withValues: false, ...request }, (answer) => {
+    if (answer.kind === 'page') use(answer.keys, answer.cursor)
+    else command.done(answer.detail.code === 'bad_request' && answer.detail.field === 'cursor' ? new ErrorReply(INVALID_CURSOR) : failureReply(answer.detail))
+  })
+}
+
+/** Copies, which keep no page alive. */
+const matching = (keys: readonly ScannedKey[], glob: Glob): Buffer[] => keys.filter(({ key }) => glob.matches(key)).map(({ key }) => Buffer.from(key))
+
+function scan (args: Args, command: Exclusive): void {
+  const cursor = word(args[0])
+  if (!/^\d+$/.test(cursor)) throw new CommandError(INVALID_CURSOR)
+  let [pattern, limit, isString]: [Buffer, number, boolean] = [Buffer.from('*'), 10, true]
+  for (let at = 1; at < args.length; at += 2) {
+    const [option, value] = [word(args[at]), required(args[at + 1])]
+    if (option === 'match') pattern = value
+    else if (option === 'type') isString = word(value) === 'string'
+    else if (option === 'count' && integer(value) > 0) limit = Math.min(PAGE_KEY_COUNT_MAX, Number(integer(value)))
+    else throw new CommandError(SYNTAX)
+  }
+  if (!isString) return command.done(['0', []])
+  const glob = new Glob(pattern)
+  const ask = (): void => {
+    page(command, { prefix: glob.prefix, limit, cursor, hasNumericCursor: true }, (keys, next) => {
+      if (next === '0') ask() // the page got nowhere, and a client would take this cursor for the end
+      else command.done([next ?? '0', matching(keys, glob)])
+    })
+  }
+  ask()
+}
+
+function allKeys (args: Args, command: Exclusive): void {
+  const glob = new Glob(required(args[0]))
+  const found: Buffer[] = []
+  const ask = (cursor: string | undefined): void => {
+    page(command, { prefix: glob.prefix, limit: PAGE_KEY_COUNT_MAX, cursor }, (keys, next) => {
+      const more = matching(keys, glob)
+      if (!command.reserve(more.reduce((bytes, key) => bytes + key.length + LISTED_KEY_BYTES, 0))) return command.done(NO_REPLY_ROOM)
+      found.push(...more)
+      if (next === undefined) command.done(found)
+      else ask(next)
+    })
+  }
+  ask(undefined)
+}
+
+/** In a small database all keys are equally likely. In a larger one, the key is one of those that follow a random place between the first and the last. */
+function randomKey (_args: Args, command: Exclusive): void {
+  const pick = (keys: readonly ScannedKey[]): void => { command.done(keys[randomInt(Math.max(1, keys.length))]?.key ?? null) }
+  const sample = (cursor: string | undefined): void => {
+    page(command, { order: 'bytes', limit: SAMPLE_KEY_COUNT, cursor }, (first, next) => {
+      const [lowest] = first
+      if (next === undefined) return pick(first)
+      if (lowest === undefined) return sample(next)
+      page(command, { order: 'bytes', reverse: true, limit: 1 }, ([highest = lowest]) => {
+        page(command, { order: 'bytes', lower: { key: placeBetween(lowest.key, highest.key), isIncluded: true }, limit: SAMPLE_KEY_COUNT }, (keys) => { pick(keys.length > 0 ? keys : first) })
+      })
+    })
+  }
+  sample(undefined)
+}
+
+/** The bytes that both keys begin with, and a random byte between the first two in which they differ. */
+function placeBetween (lowest: Uint8Array, highest: Uint8Array): Uint8Array {
+  const at = highest.findIndex((byte, index) => byte !== lowest[index])
+  if (at < 0) return lowest
+  const [from, to] = [lowest[at] ?? 0, highest[at] as number]
+  return Uint8Array.of(...highest.subarray(0, at), randomInt(Math.min(from, to), to + 1))
+}
+
+function flush (which: 'selected' | 'all'): (args: Args, command: Exclusive) => void {
+  return (args, command) => {
+    if (args.length > 1 || !args.every((arg) => word(arg) === 'sync' || word(arg) === 'async')) throw new CommandError(SYNTAX)
+    command.store.clear(which === 'all' ? { database: 'all' } : { database: command.session.database }, (answer) => { command.done(answer.kind === 'failed' ? failureReply(answer.detail) : OK) })
+  }
+}
+
+export const DATABASE_COMMANDS: readonly Command[] = [
+  exclusive('SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]', -2, 'Lists the keys page by page', false, scan),
+  exclusive('KEYS pattern', 2, 'Lists all keys that match a pattern', false, allKeys),
+  exclusive('RANDOMKEY', 1, 'Returns some key', false, randomKey),
+  exclusive('DBSIZE', 1, 'Counts the keys of the database', false, (_args, command) => {
+    command.store.count(command.session.database, (answer) => { command.done(answer.kind === 'failed' ? failureReply(answer.detail) : answer.keyCount) })
+  }),
+  exclusive('FLUSHDB [ASYNC|SYNC]', -1, 'Deletes all keys of the database', true, flush('selected')),
+  exclusive('FLUSHALL [ASYNC|SYNC]', -1, 'Deletes all keys of all databases', true, flush('all'))
+]

@@ -1,0 +1,94 @@
+/** The commands with which clients and tools ask about the server. Each answer is about the node that is asked. */
+import { VALUE_BYTES_MAX } from '../../ports/index.js'
+import { DATABASE_MAX } from '../../../protocols/kv/index.js'
+import { CommandError } from '../errors.js'
+import { MapReply, OK, TextReply } from '../resp/reply.js'
+import type { Reply } from '../resp/reply.js'
+import { REDIS_VERSION, SLOW_COUNT_MAX, SLOW_MS } from '../server-state.js'
+import type { ServerState } from '../server-state.js'
+import { integer, subcommands, word } from './arguments.js'
+import { exclusive, local } from './command.js'
+import type { Args, Command, Exclusive } from './command.js'
+import { Glob } from './glob.js'
+
+/** `INFO` leaves out the number of keys if counting takes longer than this many ms. Clients wait for it before their first command. */
+const COUNT_MS_MAX = 250
+
+type Section = Readonly<Record<string, string | number>>
+
+function sectionsOf (server: ServerState, keyspace: Section): Readonly<Record<string, Section>> {
+  const status = server.node.status()
+  const seconds = Math.floor((status?.uptimeMs ?? 0) / 1000)
+  const rss = process.memoryUsage.rss()
+  const { user, system } = process.cpuUsage()
+  return {
+    Server: {
+      redis_version: REDIS_VERSION, redis_mode: 'standalone', server_name: 'gokeydb', gokeydb_version: status?.version ?? '', gokeydb_node: status?.name ?? '',
+      process_id: process.pid, uptime_in_seconds: seconds, uptime_in_days: Math.floor(seconds / 86_400)
+    },
+    Clients: { connected_clients: server.sessions.size, maxclients: server.options.connectionsMax, blocked_clients: 0 },
+    Memory: { used_memory: rss, used_memory_human: `${(rss / 2 ** 20).toFixed(2)}M`, used_memory_rss: rss, maxmemory: 0, maxmemory_policy: 'noeviction' },
+    // ioredis waits while it reads this, and asks again.
+    Persistence: { ...status?.ready === true ? { loading: 0 } : { loading: 1, loading_eta_seconds: 1 }, aof_enabled: 1 },
+    Stats: { total_connections_received: server.connectionCount, total_commands_processed: server.commandCount, rejected_connections: server.rejectedCount, evicted_keys: 0 },
+    Replication: { role: 'master' },
+    CPU: { used_cpu_sys: (system / 1e6).toFixed(6), used_cpu_user: (user / 1e6).toFixed(6) },
+    Cluster: { cluster_enabled: 0 },
+    Keyspace: keyspace
+  }
+}
+
+/** The keyspace has only the connection's database. */
+function info (args: Args, command: Exclusive): void {
+  const { server, session: { database } } = command
+  const asked = args.map(word)
+  const isWanted = (section: string): boolean => asked.length === 0 || asked.some((name) => [section.toLowerCase(), 'default', 'all', 'everything'].includes(name))
+  const answer = (keyspace: Section): void => {
+    const sections = Object.entries(sectionsOf(server, keyspace)).filter(([name]) => isWanted(name))
+    command.done(new TextReply(sections.map(([name, fields]) => `# ${name}\r\n${Object.entries(fields).map((field) => `${field.join(':')}\r\n`).join('')}`).join('\r\n')))
+  }
+  if (!isWanted('keyspace')) return answer({})
+  server.node.store.count(database, { timeoutMs: COUNT_MS_MAX }, (found) => {
+    answer(found.kind === 'count' && found.keyCount > 0 ? { [`db${database}`]: `keys=${found.keyCount},expires=0,avg_ttl=0` } : {})
+  })
+}
+
+/** The settings of Redis that have a counterpart here. None can be changed. */
+function configGet (patterns: Args, { options }: ServerState): Reply {
+  const settings = {
+    appendonly: 'yes', appendfsync: 'always', save: '', databases: DATABASE_MAX + 1, maxmemory: 0, 'maxmemory-policy': 'noeviction', maxclients: options.connectionsMax,
+    timeout: 0, 'proto-max-bulk-len': VALUE_BYTES_MAX, 'notify-keyspace-events': '', 'slowlog-log-slower-than': SLOW_MS * 1000, 'slowlog-max-len': SLOW_COUNT_MAX,
+    'latency-monitor-threshold': 0, 'cluster-enabled': 'no'
+  }
+  const found: Record<string, string> = {}
+  for (const pattern of patterns) {
+    const glob = new Glob(Buffer.from(word(pattern), 'latin1'))
+    for (const [name, value] of Object.entries(settings)) if (glob.matches(Buffer.from(name))) found[name] = String(value)
+  }
+  return new MapReply(found)
+}
+
+const slowLog = subcommands('slowlog', {
+  get: [0, 1, ([given], { server }) => {
+    const count = given === undefined ? 10 : Number(integer(given))
+    if (count < -1) throw new CommandError('ERR count should be greater than or equal to -1')
+    return server.slowCommands.slice(0, count < 0 ? undefined : count)
+  }],
+  len: [0, 0, (_args, { server }) => server.slowCommands.length],
+  reset: [0, 0, (_args, { server }) => {
+    server.slowCommands.length = 0
+    return OK
+  }]
+})
+
+export const SERVER_COMMANDS: readonly Command[] = [
+  exclusive('INFO [section ...]', -1, 'Describes this node', false, info),
+  local('CONFIG GET pattern [pattern ...]', -2, 'Returns the settings that tools ask for', subcommands('config', { get: [1, 64, (patterns, { server }) => configGet(patterns, server)] })),
+  local('TIME', 1, 'Returns the cluster\'s time, by which keys end', (_args, { server }) => {
+    const ms = server.node.timeMs()
+    return [String(Math.floor(ms / 1000)), String(ms % 1000 * 1000)]
+  }),
+  local('SLOWLOG GET [count]|LEN|RESET', -2, `Lists the commands that took ${SLOW_MS} ms or longer`, slowLog),
+  local('LATENCY LATEST', -2, 'Answers as Redis does with its latency monitor off', subcommands('latency', { latest: [0, 0, () => []] })),
+  local('MODULE LIST', -2, 'There are no modules', subcommands('module', { list: [0, 0, () => []] }))
+]

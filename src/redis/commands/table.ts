@@ -1,0 +1,55 @@
+/** All commands by name, and `COMMAND`, which describes them. */
+import { MapReply, Status } from '../resp/reply.js'
+import type { Reply } from '../resp/reply.js'
+import { subcommands, word } from './arguments.js'
+import { local } from './command.js'
+import type { Args, Command } from './command.js'
+import { CONNECTION_COMMANDS } from './connection.js'
+import { COUNTER_COMMANDS } from './counters.js'
+import { DATABASE_COMMANDS } from './databases.js'
+import { EXPIRY_COMMANDS } from './expiry.js'
+import { KEY_COMMANDS } from './keys.js'
+import { SCRIPT_COMMANDS } from './scripts.js'
+import { SERVER_COMMANDS } from './server.js'
+import { SET_COMMANDS } from './set.js'
+import { STRING_COMMANDS } from './strings.js'
+import { TRANSACTION_COMMANDS } from './transactions.js'
+
+/** More names than this in one `COMMAND INFO` or `COMMAND DOCS` are refused. Redis has fewer commands. */
+const ASKED_COUNT_MAX = 512
+
+const describing = subcommands('command', {
+  count: [0, 0, () => COMMANDS.size],
+  list: [0, 0, () => [...COMMANDS.keys()]],
+  info: [0, ASKED_COUNT_MAX, (names) => named(names).map((command) => command === undefined ? null : infoOf(command))],
+  docs: [0, ASKED_COUNT_MAX, (names) => new MapReply(Object.fromEntries(named(names).flatMap((command) => command === undefined ? [] : [[command.name, docsOf(command)]])))]
+})
+
+const COMMAND = local('COMMAND [COUNT|LIST|INFO [name ...]|DOCS [name ...]]', -1, 'Describes the commands', (args, context) => describing(args.length === 0 ? [Buffer.from('info')] : args, context))
+
+/** By the names that Redis has for its groups. */
+const GROUPS: Readonly<Record<string, readonly Command[]>> = {
+  string: [...SET_COMMANDS, ...STRING_COMMANDS, ...COUNTER_COMMANDS],
+  generic: [...KEY_COMMANDS, ...EXPIRY_COMMANDS, ...DATABASE_COMMANDS],
+  transactions: TRANSACTION_COMMANDS,
+  scripting: SCRIPT_COMMANDS,
+  connection: CONNECTION_COMMANDS,
+  server: [...SERVER_COMMANDS, COMMAND]
+}
+
+/** By name, in lower case. */
+export const COMMANDS: ReadonlyMap<string, Command> = new Map(Object.values(GROUPS).flat().map((command) => [command.name, command]))
+
+const named = (names: Args): Array<Command | undefined> => names.length === 0 ? [...COMMANDS.values()] : names.map((name) => COMMANDS.get(word(name)))
+
+/** The last four lists are empty: categories for access control, tips, key specifications and subcommands. */
+function infoOf (command: Command): Reply {
+  const flags = 'isWrite' in command ? [new Status(command.isWrite ? 'write' : 'readonly')] : []
+  return [command.name, command.arity, flags, ...command.keys ?? (command.kind === 'keyed' ? [1, 1, 1] : [0, 0, 0]), [], [], [], []]
+}
+
+function docsOf (command: Command): Reply {
+  const group = Object.keys(GROUPS).find((name) => GROUPS[name]?.includes(command)) ?? ''
+  const words = command.syntax.split(' ').filter((each) => each !== '')
+  return new MapReply({ summary: command.summary, group, arguments: words.map((name) => new MapReply({ name, type: 'string' })) })
+}

@@ -1,0 +1,208 @@
+import type { Socket } from 'node:net'
+import { Incoming, writeText } from '../sockets/index.js'
+import { Dispatcher } from './dispatcher.js'
+import { ReplyQueue } from './reply-queue.js'
+import type { ReplyListener } from './reply-queue.js'
+import { CommandReader } from './resp/command-reader.js'
+import type { Input, SkipReason } from './resp/command-reader.js'
+import { ErrorReply } from './resp/reply.js'
+import { ReplyWriter } from './resp/reply-writer.js'
+import type { ServerState } from './server-state.js'
+import { Session } from './session.js'
+
+/** A connection is not read while it has this many commands whose replies are not sent, or this many bytes of commands without a reply. */
+const PIPELINE_COUNT_MAX = 1024
+const PIPELINE_BYTES_MAX = 4 * 1024 * 1024
+/** A connection may hold this many bytes of commands that are arriving or queued, whatever the others hold. */
+const ALLOWANCE_BYTES = 16 * 1024
+/** After this many commands in a row, other connections and the node's main loop get their turn. */
+const BURST_COUNT_MAX = 2048
+/** After the last reply, input is discarded for this many ms. Closing with unread input would reset the connection, and the client could lose replies. */
+const LINGER_MS = 1000
+/** How long a connection is silent before the kernel probes it, in ms. */
+const TCP_KEEPALIVE_DELAY_MS = 120_000
+const STOPPED = new ErrorReply('UNKNOWN this node stopped before the command was answered; it may or may not take effect')
+
+/** Used by one connection at a time. */
+const writer = new ReplyWriter()
+/** The connections that have got replies in this tick of the event loop. Each writes them together afterwards. */
+let changed: Connection[] = []
+
+function flushChanged (): void {
+  const connections = changed
+  changed = []
+  const nowMs = performance.now()
+  for (const connection of connections) connection.flush(nowMs)
+}
+
+/** A client's socket: reads commands while there is room for them, and writes their replies in order. */
+export class Connection implements ReplyListener {
+  readonly #socket: Socket
+  readonly #server: ServerState
+  readonly #session: Session
+  readonly #replies: ReplyQueue
+  readonly #dispatcher: Dispatcher
+  readonly #reader = new CommandReader((sizeBytes) => this.#commandProblem(sizeBytes))
+  /** What this connection has added to the server's counts: bytes of commands that are arriving or queued, and of replies in the socket's buffer. */
+  #arrivingBytes = 0
+  #unsentBytes = 0
+  /** Since when the client has been sending a large command, and since when it has read nothing. Infinity if it is not so. */
+  #arrivingSinceMs = Infinity
+  #unsentSinceMs = Infinity
+  #burstCount = 0
+  #isChanged = false
+  #isPaused = false
+  #isHalfClosed = false
+
+  /** @param unread the input that was read before the protocol was known */
+  constructor (socket: Socket, server: ServerState, unread: Buffer) {
+    this.#socket = socket
+    this.#server = server
+    this.#session = new Session(++server.connectionCount, `${socket.remoteAddress}:${socket.remotePort}`, server.options.database)
+    this.#replies = new ReplyQueue(server, this.#session, this)
+    this.#dispatcher = new Dispatcher(server, this.#session, this.#replies)
+    server.sessions.add(this.#session)
+    socket.setNoDelay(true).setKeepAlive(true, TCP_KEEPALIVE_DELAY_MS).on('end', this.#onEnd).on('close', this.#onClose)
+    void new Incoming(socket, this.#onData)
+    this.#onData(unread)
+  }
+
+  get isDrained (): boolean {
+    return this.#unsentBytes === 0
+  }
+
+  changed (): void {
+    if (this.#isChanged) return
+    this.#isChanged = true
+    if (changed.push(this) === 1) process.nextTick(flushChanged)
+  }
+
+  /** Sends the replies that are next, and goes on with the commands that waited for them. */
+  flush (nowMs: number): void {
+    const socket = this.#socket
+    this.#isChanged = false
+    this.#replies.take(socket.writable ? writer : undefined, nowMs)
+    for (const part of writer.take()) {
+      if (typeof part === 'string') writeText(socket, part, this.#onWritten)
+      else socket.write(part, this.#onWritten)
+    }
+    this.#countUnsent(nowMs)
+    this.#replies.room.wake()
+    this.#read(nowMs)
+  }
+
+  /** Reads no more commands, and closes the connection once those that were read have their replies. The client can safely send the others elsewhere. */
+  end (): void {
+    this.#session.isEnding = true
+    this.changed()
+  }
+
+  /** Answers all commands now. */
+  giveUp (): void {
+    this.#replies.giveUp(STOPPED)
+  }
+
+  destroy (): void {
+    this.#socket.destroy()
+  }
+
+  /** Whether the client has held memory for too long, by neither finishing a command nor reading its replies. */
+  isStalled (nowMs: number): boolean {
+    return nowMs - Math.min(this.#arrivingSinceMs, this.#unsentSinceMs) > this.#server.options.stalledMsMax
+  }
+
+  readonly #onData = (chunk: Buffer): void => {
+    if (this.#session.isEnding) return
+    this.#reader.push(chunk)
+    if (this.#burstCount < BURST_COUNT_MAX) this.#burstCount = 0
+    this.#read(performance.now())
+  }
+
+  readonly #onWritten = (): void => {
+    this.#unsentSinceMs = Infinity
+    this.changed()
+  }
+
+  readonly #onEnd = (): void => {
+    this.#isHalfClosed = true
+    this.changed()
+  }
+
+  /** Commands that were read go on: a client may leave without waiting for its replies. */
+  readonly #onClose = (): void => {
+    this.#server.sessions.delete(this.#session)
+    this.#replies.room.close()
+    this.end()
+  }
+
+  readonly #afterBreak = (): void => {
+    this.#burstCount = 0
+    this.changed()
+  }
+
+  #read (nowMs: number): void {
+    const [reader, session, socket] = [this.#reader, this.#session, this.#socket]
+    let needsInput = !reader.hasUnread
+    while (!needsInput && !session.isEnding && this.#hasRoom) {
+      const input = reader.next()
+      if (input !== undefined) this.#take(input, nowMs)
+      needsInput = input === undefined || !reader.hasUnread
+    }
+    this.#dispatcher.proceed()
+    if (needsInput && this.#isHalfClosed) session.isEnding = true
+    this.#countArriving(nowMs)
+    if (session.isEnding && this.#replies.length === 0 && socket.writable) {
+      socket.end(() => { setTimeout(() => { socket.destroy() }, LINGER_MS).unref() })
+    }
+    const pauses = !needsInput && !session.isEnding
+    if (pauses === this.#isPaused) return
+    this.#isPaused = pauses
+    if (pauses) socket.pause()
+    else socket.resume()
+  }
+
+  /** Whenever this is false, something is under way that calls `changed` in the end. */
+  get #hasRoom (): boolean {
+    const [replies, server] = [this.#replies, this.#server]
+    if (this.#burstCount >= BURST_COUNT_MAX || this.#dispatcher.isBlocked) return false
+    if (replies.length === 0 && this.isDrained) return true
+    if (replies.length >= PIPELINE_COUNT_MAX || replies.unansweredBytes >= PIPELINE_BYTES_MAX || !replies.room.admits(replies.nextOrder, 0)) return false
+    return replies.unansweredCount === 0 || (server.pendingCount < server.options.commandsMax && server.pendingBytes < server.options.commandsBytesMax / 2)
+  }
+
+  #take (input: Input, nowMs: number): void {
+    if (++this.#burstCount === BURST_COUNT_MAX) setImmediate(this.#afterBreak)
+    const pending = this.#replies.open(nowMs, input.kind === 'command' ? input.sizeBytes : 0)
+    if (input.kind === 'command') this.#dispatcher.take(input.args, pending)
+    else if (input.kind === 'skipped') this.#dispatcher.skip(input.reason, pending)
+    else {
+      this.#session.isEnding = true
+      pending.done(new ErrorReply(`ERR Protocol error: ${input.reason}`))
+    }
+    if (this.#arrivingBytes === 0) return
+    if (this.#session.queued === undefined) this.#arrivingSinceMs = Infinity
+    this.#countArriving(nowMs)
+  }
+
+  #commandProblem (sizeBytes: number): SkipReason | undefined {
+    const ownBytes = sizeBytes + (this.#session.queued?.sizeBytes ?? 0)
+    if (ownBytes <= ALLOWANCE_BYTES) return undefined
+    const { pendingBytes, options: { commandsBytesMax } } = this.#server
+    if (ownBytes > commandsBytesMax) return 'command_too_large'
+    return pendingBytes - this.#arrivingBytes + ownBytes > commandsBytesMax ? 'no_room' : undefined
+  }
+
+  #countArriving (nowMs: number): void {
+    const bytes = this.#session.isEnding ? 0 : this.#reader.unfinishedBytes + (this.#session.queued?.sizeBytes ?? 0)
+    this.#server.pendingBytes += bytes - this.#arrivingBytes
+    this.#arrivingBytes = bytes
+    this.#arrivingSinceMs = bytes <= ALLOWANCE_BYTES ? Infinity : Math.min(this.#arrivingSinceMs, nowMs)
+  }
+
+  #countUnsent (nowMs: number): void {
+    const bytes = this.#socket.destroyed ? 0 : this.#socket.writableLength
+    this.#replies.room.hold(bytes - this.#unsentBytes)
+    this.#unsentBytes = bytes
+    this.#unsentSinceMs = bytes === 0 ? Infinity : Math.min(this.#unsentSinceMs, nowMs)
+  }
+}

@@ -1,0 +1,193 @@
+import { describeKvError } from '../base/index.js'
+import { keyProblem, VALUE_BYTES_MAX } from '../ports/index.js'
+import { TRANSACTION_SIZE_BYTES_MAX } from '../../protocols/kv/index.js'
+import { word } from './commands/arguments.js'
+import type { Args, Command, Context } from './commands/command.js'
+import { unknownCommand } from './commands/missing.js'
+import { COMMANDS } from './commands/table.js'
+import { CommandError, tryAgain, wrongArity } from './errors.js'
+import type { Action } from './execution/action.js'
+import { Lanes } from './execution/lanes.js'
+import type { PendingCommand, ReplyQueue } from './reply-queue.js'
+import type { SkipReason } from './resp/command-reader.js'
+import { ErrorReply, isList, Status } from './resp/reply.js'
+import type { Reply } from './resp/reply.js'
+import type { ServerState } from './server-state.js'
+import type { Queued, Session } from './session.js'
+
+const QUEUED = new Status('QUEUED')
+const NOT_IN_TRANSACTION = 'ERR Command not allowed inside a transaction'
+/** More than this cannot become one transaction. The commands are counted with what they take in memory. */
+const QUEUED_BYTES_MAX = TRANSACTION_SIZE_BYTES_MAX + 256 * 1024
+
+const SKIPPED: Readonly<Record<SkipReason, string>> = {
+  argument_too_large: `ERR string exceeds maximum allowed size (${VALUE_BYTES_MAX} bytes)`,
+  command_too_large: 'ERR the command is too large for this node; send fewer keys or values at once',
+  no_room: tryAgain('this node is receiving too many large commands').text
+}
+
+/** Decides what each command of one connection does, in their order: it is answered at once, queued for `EXEC`, or passed on to the store. */
+export class Dispatcher implements Context {
+  readonly session: Session
+  readonly server: ServerState
+  readonly #replies: ReplyQueue
+  readonly #lanes: Lanes
+  /** The command that has to run alone. `begin` is undefined once it has begun. */
+  #exclusive: { readonly pending: PendingCommand, begin: (() => void) | undefined } | undefined
+
+  constructor (server: ServerState, session: Session, replies: ReplyQueue) {
+    this.server = server
+    this.session = session
+    this.#replies = replies
+    this.#lanes = new Lanes(server.hotKeys, replies.room)
+  }
+
+  /** Whether the next command has to wait for one that runs alone. */
+  get isBlocked (): boolean {
+    return this.#exclusive !== undefined && this.#exclusive.pending.reply === undefined
+  }
+
+  /** Begins the work that can begin. To be called after a burst of commands, and when a command has got its reply. */
+  proceed (): void {
+    this.#lanes.start()
+    const exclusive = this.#exclusive
+    if (exclusive?.pending.reply !== undefined) this.#exclusive = undefined
+    else if (exclusive?.begin !== undefined && this.#replies.unansweredCount === 1) {
+      const { begin } = exclusive
+      exclusive.begin = undefined
+      begin()
+    }
+  }
+
+  /** @param words the command's name and arguments */
+  take (words: Args, pending: PendingCommand): void {
+    const { queued } = this.session
+    const command = COMMANDS.get(word(words[0]))
+    if (command === undefined) return this.#refuse(pending, unknownCommand(words, queued !== undefined))
+    pending.name = command.name
+    if (command.arity < 0 ? words.length < -command.arity : words.length !== command.arity) return this.#refuse(pending, wrongArity(command.name))
+    try {
+      if (queued !== undefined && command.kind !== 'control' && command.kind !== 'exec') this.#queue(queued, command, words.slice(1), pending)
+      else this.#run(command, words.slice(1), pending)
+    } catch (thrown) {
+      this.#fail(pending, errorOf(thrown))
+    }
+  }
+
+  skip (reason: SkipReason, pending: PendingCommand): void {
+    this.#refuse(pending, SKIPPED[reason])
+  }
+
+  #run (command: Command, args: Args, pending: PendingCommand): void {
+    const { session } = this
+    switch (command.kind) {
+      case 'keyed': {
+        const action = command.action(args, session.database)
+        const problem = keysProblem(action)
+        if (problem !== undefined) return this.#refuse(pending, problem)
+        pending.actions = [action]
+        return this.#lanes.add(action.database ?? session.database, pending)
+      }
+      case 'exec': return this.#exec(pending)
+      case 'exclusive': return this.#runAlone(command, args, pending)
+      default: {
+        const reply = command.reply(args, this)
+        pending.protocol = session.protocol // `HELLO` is answered in the protocol that it has chosen
+        pending.done(reply)
+      }
+    }
+  }
+
+  #runAlone (command: Command & { readonly kind: 'exclusive' }, args: Args, pending: PendingCommand): void {
+    const { session, server } = this
+    const begin = (): void => {
+      try {
+        command.run(args, { session, server, store: server.hotKeys.store, reserve: (bytes) => pending.reserve(bytes), done: (reply) => { pending.done(reply) } })
+      } catch (thrown) {
+        pending.done(errorOf(thrown))
+      }
+    }
+    this.#exclusive = { pending, begin }
+  }
+
+  /** As in Redis, a command with wrong options is queued, and has its error in the reply to `EXEC`. One that breaks a limit aborts the transaction. */
+  #queue (queued: Queued, command: Command, given: Args, pending: PendingCommand): void {
+    if (command.name === 'watch') throw new CommandError('ERR WATCH inside MULTI is not allowed')
+    if (command.kind !== 'keyed' && (command.kind !== 'local' || command.changesConnection === true)) return this.#refuse(pending, NOT_IN_TRANSACTION)
+    if (queued.isAborted) return pending.done(QUEUED)
+    if (queued.sizeBytes + pending.sizeBytes > QUEUED_BYTES_MAX) return this.#refuse(pending, `ERR a transaction may have at most ${TRANSACTION_SIZE_BYTES_MAX} bytes`)
+    const args = given.map((arg) => Buffer.from(arg)) // copies, which keep no chunk of input alive
+    const { session, server } = this
+    const entry = command.kind === 'keyed'
+      ? attempt(() => command.action(args, session.database))
+      : () => attempt(() => command.reply(args, { session, server, isQueued: true }))
+    const problem = entry instanceof ErrorReply || typeof entry === 'function' ? undefined : keysProblem(entry) ?? this.#databaseProblem(entry.database)
+    if (problem !== undefined) return this.#refuse(pending, problem)
+    queued.entries.push(entry instanceof ErrorReply ? () => entry : entry)
+    queued.sizeBytes += pending.sizeBytes
+    pending.done(QUEUED)
+  }
+
+  #databaseProblem (database: number | undefined): string | undefined {
+    return database === undefined || database === this.session.database ? undefined : 'CROSSSLOT Keys in request don\'t hash to the same slot: no transaction is atomic over two databases'
+  }
+
+  #exec (pending: PendingCommand): void {
+    const { queued, watched, database } = this.session
+    if (queued === undefined) throw new CommandError('ERR EXEC without MULTI')
+    this.session.endTransaction()
+    if (queued.isAborted || watched?.hasFailed === true) throw new CommandError('EXECABORT Transaction discarded because of previous errors.')
+    const { entries } = queued
+    const actions = entries.filter((entry) => typeof entry !== 'function')
+    const problem = actions.length === 0 ? undefined : this.#databaseProblem(watched?.database)
+    if (problem !== undefined) throw new CommandError(problem)
+    pending.actions = actions
+    pending.watched = [...watched?.checks.values() ?? []]
+    pending.charge(queued.sizeBytes)
+    pending.finish = (replies) => {
+      let at = 0
+      return isList(replies) ? entries.map((entry) => typeof entry === 'function' ? entry() : replies[at++] as Reply) : replies
+    }
+    if (actions.length + pending.watched.length === 0) pending.done([])
+    else this.#lanes.add(watched?.database ?? database, pending)
+  }
+
+  /** Refuses a command without trying it. A transaction that lacks it must not be carried out. */
+  #refuse (pending: PendingCommand, text: string): void {
+    const { queued } = this.session
+    if (queued !== undefined) {
+      queued.isAborted = true
+      queued.entries.length = queued.sizeBytes = 0
+    }
+    if (pending.name === 'exec') this.session.endTransaction()
+    this.#fail(pending, new ErrorReply(text))
+  }
+
+  /** After a refused `SELECT`, clients go on in the database in which they were, and would mix their keys with another application's. */
+  #fail (pending: PendingCommand, error: ErrorReply): void {
+    if (pending.name === 'select') this.session.isEnding = true
+    pending.done(error)
+  }
+}
+
+function keysProblem ({ keys }: Action): string | undefined {
+  for (const key of keys) {
+    const problem = keyProblem(key)
+    if (problem !== undefined) return `ERR ${describeKvError(problem)}`
+  }
+  return undefined
+}
+
+/** Anything but a `CommandError` is a bug, and is thrown again. */
+function errorOf (thrown: unknown): ErrorReply {
+  if (thrown instanceof CommandError) return new ErrorReply(thrown.message)
+  throw thrown
+}
+
+function attempt<Result> (work: () => Result): Result | ErrorReply {
+  try {
+    return work()
+  } catch (thrown) {
+    return errorOf(thrown)
+  }
+}

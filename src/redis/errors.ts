@@ -1,0 +1,45 @@
+/** The errors that more than one command gives. `docs/redis.md`, "Errors", lists the codes. */
+import { describeKvError, outcomeByCode } from '../base/index.js'
+import type { KvErrorCode, KvErrorDetail } from '../base/index.js'
+import { readableKey } from '../ports/index.js'
+import { TRANSACTION_OPERATION_COUNT_MAX } from '../../protocols/kv/index.js'
+import type { InvalidReason } from '../../protocols/kv/index.js'
+import { ErrorReply } from './resp/reply.js'
+
+/** Thrown while a command's arguments are read. The client gets the message as an error reply. */
+export class CommandError extends Error {
+  override readonly name = 'CommandError'
+}
+
+export const NOT_AN_INTEGER = 'ERR value is not an integer or out of range'
+export const SYNTAX = 'ERR syntax error'
+export const wrongArity = (name: string): string => `ERR wrong number of arguments for '${name}' command`
+
+export const ANSWER_LOST = new ErrorReply('ANSWERLOST the command was carried out, but its reply could not be kept; do not send it again')
+export const tryAgain = (reason: string): ErrorReply => new ErrorReply(`TRYAGAIN ${reason}; nothing was changed`)
+export const NO_REPLY_ROOM = tryAgain('the reply does not fit into the memory that this node has for replies; ask for fewer keys at once')
+
+/** Whether an error leaves open that a command has changed something. */
+export const mayHaveChanged = (error: ErrorReply): boolean => error === ANSWER_LOST || error.text.startsWith('UNKNOWN')
+
+export const INVALID: Readonly<Record<InvalidReason, ErrorReply>> = {
+  not_an_integer: new ErrorReply(NOT_AN_INTEGER),
+  overflow: new ErrorReply('ERR increment or decrement would overflow'),
+  answer_too_large: new ErrorReply('ERR one transaction may read at most 4 MiB of values, and change the expiry of another 4 MiB')
+}
+
+export const crossSlot = (first: Uint8Array, second: Uint8Array): string =>
+  `CROSSSLOT Keys in request don't hash to the same slot: give ${readableKey(first)} and ${readableKey(second)} a common {tag}, ` +
+  'or use a database above 0 (SELECT 1, or network.redis_database)'
+
+const TRANSIENT: ReadonlySet<KvErrorCode> = new Set(['overloaded', 'no_quorum', 'not_ready', 'stopping', 'read_timeout', 'storage_failed', 'upgrade_pending'])
+
+/** The reply to a failure of the store. Cluster clients repeat a command after `TRYAGAIN`, so that code is only used if nothing was written. */
+export function failureReply (detail: KvErrorDetail): ErrorReply {
+  if (outcomeByCode[detail.code] === 'unknown') return new ErrorReply(`UNKNOWN ${describeKvError(detail)}`)
+  if (detail.code === 'batch_too_large') {
+    const limit = detail.what === 'bytes' ? `${detail.countMax} bytes` : `${TRANSACTION_OPERATION_COUNT_MAX} ${detail.what}`
+    return new ErrorReply(`ERR the transaction has ${detail.count} ${detail.what}, but at most ${limit} are atomic; nothing was changed, divide it`)
+  }
+  return new ErrorReply(`${TRANSIENT.has(detail.code) ? 'TRYAGAIN' : 'ERR'} ${describeKvError(detail)}`)
+}

@@ -1,0 +1,157 @@
+/** Carries out jobs on keys of one bucket as one transaction, in their order (`../DESIGN.md`, "From commands to transactions"). */
+import type { TransactionAnswer } from '../../ports/index.js'
+import type { Check, Operation, OperationResult, Transaction } from '../../../protocols/kv/index.js'
+import { ANSWER_LOST, failureReply, INVALID, tryAgain } from '../errors.js'
+import { NO_ARRAY } from '../resp/reply.js'
+import type { ErrorReply, Reply } from '../resp/reply.js'
+import { latin1 } from '../resp/reply-writer.js'
+import { dependsOnKeys } from './action.js'
+import type { Action, Step } from './action.js'
+import { Draft } from './draft.js'
+import type { PatientStore } from './patient-store.js'
+
+/** One command, or all that an `EXEC` has queued. */
+export interface Job {
+  readonly actions: readonly Action[]
+  /** Only for an `EXEC`, whose reply has one element for each action: the checks of `WATCH`. If there are any, the job must be alone in its batch. */
+  readonly watched: readonly Check[] | undefined
+  /** The place of its command among those of the connection. */
+  readonly order: number
+  /** When its command was read, by `performance.now()`. */
+  readonly sinceMs: number
+  done (reply: Reply): void
+}
+
+/** Nothing was changed, unless the outcome is `replies`, or a failure that says so. */
+export type Outcome =
+  /** One reply for each job. `isGuarded`: the transaction wrote, and would have failed if another node had written one of its keys since the read. */
+  | { readonly kind: 'replies', readonly replies: readonly Reply[], readonly isGuarded: boolean }
+  /** The first `count` jobs have to be tried without the others. */
+  | { readonly kind: 'fewer', readonly count: number }
+  /** A key has changed since it was read. */
+  | { readonly kind: 'conflict' }
+  /** The only job reads too many bytes for one transaction. */
+  | { readonly kind: 'too-large' }
+  | { readonly kind: 'failed', readonly reply: ErrorReply }
+
+const NO_CHECKS: readonly Check[] = []
+const READ_LOST = tryAgain('the reply was lost')
+
+/** Whether the keys have to be read before the transaction can be written down. A single condition is left to the store. */
+export function needsRead (jobs: readonly Job[]): boolean {
+  const first = jobs[0] as Job
+  if (jobs.length === 1 && first.watched === undefined) return typeof first.actions[0]?.plan === 'function'
+  return jobs.some(({ actions }) => actions.some(dependsOnKeys))
+}
+
+/** One attempt. `done` is called once. */
+export class Batch {
+  readonly #store: PatientStore
+  readonly #database: number
+  readonly #jobs: readonly Job[]
+  readonly #done: (outcome: Outcome) => void
+  /** One for each action of each job. */
+  readonly #steps: Step[] = []
+
+  constructor (store: PatientStore, database: number, jobs: readonly Job[], done: (outcome: Outcome) => void) {
+    this.#store = store
+    this.#database = database
+    this.#jobs = jobs
+    this.#done = done
+  }
+
+  begin (): void {
+    if (needsRead(this.#jobs)) return this.#read()
+    for (const { actions } of this.#jobs) for (const { plan } of actions) this.#steps.push(plan as Step)
+    this.#commit(NO_CHECKS)
+  }
+
+  #read (): void {
+    const actions = this.#jobs.flatMap((job) => job.actions)
+    const keys = [...new Map(actions.filter(dependsOnKeys).flatMap((action) => action.keys).map((key) => [latin1(key), key])).values()]
+    const operations = keys.map((key): Operation => ({ op: 'get', key }))
+    this.#store.transact({ database: this.#database, checks: NO_CHECKS, operations, onFailure: 'abort' }, (answer) => {
+      if (answer.kind === 'failed') return this.#failed(answer)
+      if (answer.kind !== 'committed' || answer.results === undefined) return this.#done(this.#jobs.length > 1 ? this.#half : { kind: 'too-large' })
+      const draft = new Draft(keys, answer.results, this.#store.timeMs())
+      for (const action of actions) this.#add(draft.add(action))
+      // If there is nothing to do, the read was the whole transaction.
+      if (this.#watched.length === 0 && this.#steps.every((step) => step.operations.length === 0)) this.#committed([], false)
+      else this.#commit(draft.checks)
+    })
+  }
+
+  /** Of several values that follow each other for one key, only the last is sent. Otherwise each `APPEND` of a batch would log the whole value. */
+  #add (step: Step): void {
+    const last = this.#steps.at(-1)
+    const [before, after] = [last && replacedKey(last), replacedKey(step)]
+    if (last !== undefined && before !== undefined && after !== undefined && Buffer.compare(before, after) === 0) this.#steps[this.#steps.length - 1] = { operations: [], reply: last.reply }
+    this.#steps.push(step)
+  }
+
+  get #watched (): readonly Check[] {
+    return this.#jobs[0]?.watched ?? NO_CHECKS
+  }
+
+  get #half (): Outcome {
+    return { kind: 'fewer', count: this.#jobs.length >> 1 }
+  }
+
+  /** @param guards make sure that the keys are as they were read */
+  #commit (guards: readonly Check[]): void {
+    const steps = this.#steps
+    const watched = this.#watched
+    const condition = steps[0]?.condition
+    const transaction: Transaction = {
+      database: this.#database,
+      checks: condition?.checks ?? (watched.length === 0 ? guards : [...watched, ...guards]),
+      operations: steps.length === 1 ? (steps[0] as Step).operations : steps.flatMap((step) => step.operations),
+      onFailure: this.#jobs.length === 1 && this.#jobs[0]?.watched !== undefined ? 'continue' : 'abort'
+    }
+    this.#store.transact(transaction, (answer) => {
+      switch (answer.kind) {
+        case 'committed': return this.#committed(answer.results, guards.length > 0)
+        case 'failed': return this.#failed(answer)
+        case 'invalid': return this.#invalid(answer)
+        case 'conflict':
+          if (condition === undefined && answer.check >= watched.length) return this.#done({ kind: 'conflict' })
+          this.#done({ kind: 'replies', replies: [condition === undefined ? NO_ARRAY : condition.otherwise], isGuarded: false })
+      }
+    })
+  }
+
+  #failed ({ detail }: TransactionAnswer & { readonly kind: 'failed' }): void {
+    const isTooMuch = detail.code === 'batch_too_large' || detail.code === 'upgrade_pending' || detail.code === 'disk_full' // deletes pass a full disk
+    this.#done(isTooMuch && this.#jobs.length > 1 ? this.#half : { kind: 'failed', reply: failureReply(detail) })
+  }
+
+  /** The jobs before the impossible operation are tried without it, and then its job alone. */
+  #invalid ({ operation, reason }: TransactionAnswer & { readonly kind: 'invalid' }): void {
+    if (this.#jobs.length === 1) return this.#done(reason === 'answer_too_large' ? { kind: 'too-large' } : { kind: 'replies', replies: [INVALID[reason]], isGuarded: false })
+    let [step, end] = [0, 0]
+    const at = this.#jobs.findIndex(({ actions }) => {
+      for (const last = step + actions.length; step < last; step++) end += (this.#steps[step] as Step).operations.length
+      return operation < end
+    })
+    this.#done({ kind: 'fewer', count: Math.max(1, at) })
+  }
+
+  #committed (results: readonly OperationResult[] | undefined, isGuarded: boolean): void {
+    let [next, at] = [0, 0]
+    const replyTo = (action: Action): Reply => {
+      const { operations, reply } = this.#steps[next++] as Step
+      const own = results === undefined || operations.length === results.length ? results : results.slice(at, at + operations.length)
+      at += operations.length
+      for (const result of own ?? []) if (result.kind === 'invalid') return operations.length > 1 && action.isWrite ? ANSWER_LOST : INVALID[result.reason]
+      if (typeof reply !== 'function') return reply
+      return own !== undefined ? reply(own, this.#store) : action.isWrite ? ANSWER_LOST : READ_LOST
+    }
+    this.#done({ kind: 'replies', replies: this.#jobs.map(({ actions, watched }) => watched === undefined ? replyTo(actions[0] as Action) : actions.map(replyTo)), isGuarded })
+  }
+}
+
+/** The key of a step that does nothing but give it a new value. */
+function replacedKey ({ operations, reply }: Step): Uint8Array | undefined {
+  const [operation] = operations
+  return operations.length === 1 && typeof reply !== 'function' && operation?.op === 'set' && operation.expiry === 'keep' ? operation.key : undefined
+}

@@ -1,0 +1,108 @@
+import { assert } from '../../base/index.js'
+import { INTEGER_MAX, INTEGER_MIN, integerOf } from '../../../protocols/kv/index.js'
+import type { Check, Expiry, Operation, OperationResult } from '../../../protocols/kv/index.js'
+import { latin1 } from '../resp/reply-writer.js'
+import { only } from './action.js'
+import type { Action, Entry, KeyReader, Step } from './action.js'
+
+interface DraftKey {
+  readonly key: Uint8Array
+  /** The key as it was read. */
+  readonly read: (OperationResult & { readonly kind: 'value' }) | undefined
+  /** The key after the steps so far. */
+  now: Entry | undefined
+  /** How much of `read` the steps rely on. */
+  dependence: 'nothing' | 'presence' | 'all'
+}
+
+/**
+ * A transaction that is being put together from actions that depend on their keys. It begins with the keys as they were read, and follows each step's
+ * operations, so that a later action sees the earlier ones. `checks` then makes sure that nothing on which the steps rely has changed since the read.
+ */
+export class Draft implements KeyReader {
+  readonly timeMs: number
+  readonly #keys = new Map<string, DraftKey>()
+
+  /** @param results what a `get` of each key returned */
+  constructor (keys: readonly Uint8Array[], results: readonly OperationResult[], timeMs: number) {
+    this.timeMs = timeMs
+    for (const [at, key] of keys.entries()) {
+      const result = results[at]
+      const read = result?.kind === 'value' ? result : undefined
+      this.#keys.set(latin1(key), { key, read, now: read, dependence: 'nothing' })
+    }
+  }
+
+  get (key: Uint8Array): Entry | undefined {
+    const known = this.#known(key)
+    known.dependence = 'all'
+    return known.now
+  }
+
+  peek (key: Uint8Array): Entry | undefined {
+    return this.#known(key).now
+  }
+
+  /** Adds an action. @returns its step, which no longer has a condition */
+  add ({ plan }: Action): Step {
+    const step = typeof plan === 'function' ? plan(this) : plan
+    if (step.condition !== undefined && !step.condition.checks.every((check) => this.#holds(check))) return only(step.condition.otherwise)
+    for (const operation of step.operations) this.#follow(operation)
+    return { operations: step.operations, reply: step.reply }
+  }
+
+  get checks (): Check[] {
+    return [...this.#keys.values()].flatMap(({ key, read, dependence }): Check[] => {
+      if (dependence === 'nothing') return []
+      if (read === undefined) return [{ kind: 'absent', key }]
+      return [dependence === 'presence' ? { kind: 'present', key } : unchanged(key, read)]
+    })
+  }
+
+  #known (key: Uint8Array): DraftKey {
+    const known = this.#keys.get(latin1(key))
+    assert(known !== undefined, 'an action reads only the keys that it has named')
+    return known
+  }
+
+  #holds (check: Check): boolean {
+    if (check.kind === 'value') {
+      const entry = this.get(check.key)
+      return entry !== undefined && Buffer.compare(entry.value, check.value) === 0
+    }
+    const known = this.#known(check.key)
+    if (known.dependence === 'nothing') known.dependence = 'presence'
+    return (known.now === undefined) === (check.kind === 'absent')
+  }
+
+  /** Does here what `src/kv/evaluation.ts` will do with the operation. */
+  #follow (operation: Operation): void {
+    const known = this.#keys.get(latin1(operation.key))
+    if (known === undefined) return
+    const after = this.#after(operation, known.now)
+    known.now = after?.expiresAtMs !== undefined && after.expiresAtMs !== known.now?.expiresAtMs && after.expiresAtMs <= this.timeMs ? undefined : after
+  }
+
+  #after (operation: Operation, before: Entry | undefined): Entry | undefined {
+    switch (operation.op) {
+      case 'get': return before
+      case 'delete': return undefined
+      case 'persist': return before && { value: before.value }
+      case 'expire': return before && { value: before.value, expiresAtMs: endOf(operation.expiry, this.timeMs) }
+      case 'set': return { value: operation.value, expiresAtMs: operation.expiry === 'keep' ? before?.expiresAtMs : operation.expiry && endOf(operation.expiry, this.timeMs) }
+      case 'add': {
+        const integer = before === undefined ? 0n : integerOf(before.value)
+        const sum = integer === undefined ? undefined : integer + operation.by
+        if (sum === undefined || sum < INTEGER_MIN || sum > INTEGER_MAX) return before
+        return { value: Buffer.from(String(sum)), expiresAtMs: before === undefined ? operation.expiry && endOf(operation.expiry, this.timeMs) : before.expiresAtMs }
+      }
+    }
+  }
+}
+
+/** When a key ends that gets this expiry at `timeMs`. */
+export const endOf = ({ kind, ms }: Expiry, timeMs: number): number => kind === 'at' ? ms : timeMs + ms
+
+/** The check that a key is still as a `get` found it. */
+export const unchanged = (key: Uint8Array, read: OperationResult | undefined): Check =>
+  read?.kind === 'value' ? { kind: 'revision', key, revision: read.revision, expiresAtMs: read.expiresAtMs ?? 'never' } : { kind: 'absent', key }

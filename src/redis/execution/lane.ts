@@ -1,0 +1,126 @@
+import { TRANSACTION_OPERATION_COUNT_MAX } from '../../../protocols/kv/index.js'
+import { INVALID, tryAgain } from '../errors.js'
+import { replyBytes } from '../resp/reply.js'
+import type { ErrorReply, Reply } from '../resp/reply.js'
+import { Batch } from './batch.js'
+import type { Job, Outcome } from './batch.js'
+import type { PatientStore } from './patient-store.js'
+import { spreadJobs } from './spread.js'
+import type { WholeJob } from './spread.js'
+
+/** No job is added to a batch whose keys and values have this many bytes. */
+const BATCH_BYTES_MAX = 256 * 1024
+/** With fewer jobs waiting, reads and writes get batches of their own. A read that is logged cannot be put off if its reply has no room. */
+const MIXED_COUNT_MIN = 8
+const CONTENDED = tryAgain('other clients kept changing the keys while the command was being worked out')
+const OVERDUE = tryAgain('the command has waited too long behind others that failed')
+
+/** What differs between a connection's lanes and those of hot keys. */
+export interface LaneHost {
+  readonly store: PatientStore
+  /** Whether the host takes care of these jobs, or lets them wait. It then calls `resume`, and says which of the two it has done. */
+  intercepts (lane: Lane, jobs: readonly WholeJob[]): boolean
+  /** Whether the replies to a batch that only reads can be kept. If not, the host calls `resume` later, and the keys are read again. */
+  keeps (lane: Lane, order: number, replyBytes: number): boolean
+  /** An attempt has ended. */
+  tried (lane: Lane, outcome: Outcome): void
+  /** The lane has no jobs left, and is not used again. */
+  emptied (lane: Lane): void
+}
+
+/** Jobs on keys of one bucket that take effect in their order. One batch is under way at a time, and all that has gathered meanwhile forms the next. */
+export class Lane {
+  readonly database: number
+  /** The host's name for this lane. */
+  readonly id: number | string
+  readonly #host: LaneHost
+  #jobs: WholeJob[]
+  /** The most jobs in the next batch. It falls when a batch fails, and doubles when one succeeds. */
+  #countMax = TRANSACTION_OPERATION_COUNT_MAX
+
+  /** The lane does nothing until `resume` is called. */
+  constructor (host: LaneHost, database: number, id: number | string, first: WholeJob) {
+    this.#host = host
+    this.database = database
+    this.id = id
+    this.#jobs = [first]
+  }
+
+  add (job: WholeJob): void {
+    this.#jobs.push(job)
+  }
+
+  /** Begins the next batch. @param doneCount how many jobs the host has carried out itself */
+  resume (doneCount = 0): void {
+    if (doneCount === this.#jobs.length) return this.#host.emptied(this)
+    if (doneCount > 0) this.#jobs.splice(0, doneCount)
+    const jobs = this.#jobs.slice(0, this.#batchCount())
+    if (!this.#host.intercepts(this, jobs)) new Batch(this.#host.store, this.database, jobs, (outcome) => { this.#ended(jobs, outcome) }).begin()
+  }
+
+  #batchCount (): number {
+    const jobs = this.#jobs
+    const first = jobs[0] as Job
+    if (jobs.length === 1 || isWatching(first)) return 1
+    const isFirstWrite = isWrite(first)
+    let [count, operations, bytes] = [0, 0, 0]
+    for (const job of jobs) {
+      for (const { keys, plan } of job.actions) {
+        operations += typeof plan === 'function' ? 2 * keys.length : plan.operations.length
+        if (typeof plan !== 'function') for (const each of plan.operations) bytes += each.op === 'set' ? each.value.length : 0
+      }
+      const fits = operations <= TRANSACTION_OPERATION_COUNT_MAX && bytes <= BATCH_BYTES_MAX && count < this.#countMax
+      if (count > 0 && (!fits || isWatching(job) || (jobs.length < MIXED_COUNT_MIN && isWrite(job) !== isFirstWrite))) break
+      count++
+    }
+    return count
+  }
+
+  #ended (jobs: readonly WholeJob[], outcome: Outcome): void {
+    const first = jobs[0] as WholeJob
+    this.#host.tried(this, outcome)
+    switch (outcome.kind) {
+      case 'replies':
+        if (!jobs.some(isWrite) && !this.#host.keeps(this, first.order, replyBytes(outcome.replies))) return
+        this.#countMax = Math.min(TRANSACTION_OPERATION_COUNT_MAX, 2 * this.#countMax)
+        for (let at = 0; at < jobs.length; at++) (jobs[at] as Job).done(outcome.replies[at] as Reply)
+        return this.resume(jobs.length)
+      case 'fewer':
+        this.#countMax = outcome.count
+        return this.resume()
+      case 'conflict':
+        if (this.#isOverdue(first)) return this.#fail(0, CONTENDED, CONTENDED)
+        // The fewer keys a batch relies on, the better are its chances. A hot key's lane has only one, and gains nothing.
+        if (typeof this.id === 'number') this.#countMax = Math.max(1, jobs.length >> 1)
+        return this.resume()
+      case 'too-large': return this.#spread(first)
+      case 'failed': return this.#fail(jobs.length, outcome.reply, /^(?:TRYAGAIN|UNKNOWN)/.test(outcome.reply.text) ? OVERDUE : undefined)
+    }
+  }
+
+  #spread (job: WholeJob): void {
+    const action = job.watched === undefined ? job.actions[0] : undefined
+    if (action?.spread === undefined || action.keys.length === 1) return this.#fail(1, INVALID.answer_too_large, undefined)
+    this.#jobs = [...spreadJobs(job, action, action.spread), ...this.#jobs.slice(1)]
+    this.resume()
+  }
+
+  /** Fails the first `count` jobs. Those behind them that are overdue get `overdue`: otherwise each batch would wait for its own timeout in turn. */
+  #fail (count: number, reply: ErrorReply, overdue: ErrorReply | undefined): void {
+    let doneCount = 0
+    for (const job of this.#jobs) {
+      if (doneCount < count) job.done(reply)
+      else if (overdue !== undefined && this.#isOverdue(job)) job.done(overdue)
+      else break
+      doneCount++
+    }
+    this.resume(doneCount)
+  }
+
+  #isOverdue ({ sinceMs }: Job): boolean {
+    return performance.now() - sinceMs >= this.#host.store.timeoutMs
+  }
+}
+
+const isWrite = ({ actions }: Job): boolean => actions.some((action) => action.isWrite)
+const isWatching = ({ watched }: Job): boolean => watched !== undefined && watched.length > 0

@@ -1,0 +1,93 @@
+import { BUCKET_COUNT } from '../../base/index.js'
+import { bucketOf } from '../../placement/index.js'
+import { TRANSACTION_OPERATION_COUNT_MAX } from '../../../protocols/kv/index.js'
+import { crossSlot } from '../errors.js'
+import { ErrorReply } from '../resp/reply.js'
+import { strayKey } from './action.js'
+import type { Action } from './action.js'
+import { needsRead } from './batch.js'
+import type { HotKeys } from './hot-keys.js'
+import { Lane } from './lane.js'
+import type { LaneHost } from './lane.js'
+import type { PatientStore } from './patient-store.js'
+import type { ReplyRoom } from './reply-room.js'
+import { spreadJobs } from './spread.js'
+import type { WholeJob } from './spread.js'
+
+/** The jobs of one connection, in one lane for each database above 0, and one for each bucket of database 0. Lanes do not wait for each other. */
+export class Lanes implements LaneHost {
+  readonly store: PatientStore
+  readonly #hotKeys: HotKeys
+  readonly #room: ReplyRoom
+  readonly #lanes = new Map<Lane['id'], Lane>()
+  #unstarted: Lane[] = []
+
+  constructor (hotKeys: HotKeys, room: ReplyRoom) {
+    this.store = hotKeys.store
+    this.#hotKeys = hotKeys
+    this.#room = room
+  }
+
+  /** Queues a job, which has at least one key, or answers it with an error. New lanes wait for `start`, so that a burst of commands becomes one batch. */
+  add (database: number, job: WholeJob): void {
+    const action = job.watched === undefined ? job.actions[0] as Action : undefined
+    const keys = action?.keys ?? keysOf([job])
+    const first = keys[0] as Uint8Array
+    const stray = database === 0 ? strayKey(keys) : undefined
+    const spread = action?.spread
+    const isTooMany = keys.length > TRANSACTION_OPERATION_COUNT_MAX && (database === 0 || spread?.isOnlyForDatabase0 !== true)
+    if (action !== undefined && spread !== undefined && (stray !== undefined || isTooMany)) {
+      for (const part of spreadJobs(job, action, spread)) this.add(database, part)
+    } else if (stray !== undefined) job.done(new ErrorReply(crossSlot(first, stray)))
+    else this.#enter(database, database === 0 ? bucketOf(first) : BUCKET_COUNT + database, job)
+  }
+
+  #enter (database: number, id: number, job: WholeJob): void {
+    const known = this.#lanes.get(id)
+    if (known !== undefined) return known.add(job)
+    const lane = new Lane(this, database, id, job)
+    this.#lanes.set(id, lane)
+    this.#unstarted.push(lane)
+  }
+
+  start (): void {
+    const lanes = this.#unstarted
+    if (lanes.length === 0) return
+    this.#unstarted = []
+    for (const lane of lanes) lane.resume()
+  }
+
+  intercepts (lane: Lane, jobs: readonly WholeJob[]): boolean {
+    if (!this.#room.isPromised(lane) && !this.keeps(lane, (jobs[0] as WholeJob).order, 0)) return true
+    if (!needsRead(jobs)) return false
+    const keys = keysOf(jobs)
+    const first = keys[0] as Uint8Array
+    if (keys.some((key) => Buffer.compare(key, first) !== 0)) return false
+    this.#room.tried(lane)
+    let missingCount = jobs.length
+    this.#hotKeys.run(lane.database, first, jobs.map((job) => ({
+      actions: job.actions, watched: job.watched, order: job.order, sinceMs: job.sinceMs, keep: (part) => job.keep(part),
+      done: (reply) => {
+        job.done(reply)
+        if (--missingCount === 0) lane.resume(jobs.length)
+      }
+    })))
+    return true
+  }
+
+  keeps (lane: Lane, order: number, replyBytes: number): boolean {
+    if (this.#room.admits(order, replyBytes)) return true
+    this.#room.wait(order, replyBytes, lane)
+    return false
+  }
+
+  tried (lane: Lane): void {
+    this.#room.tried(lane)
+  }
+
+  emptied (lane: Lane): void {
+    this.#lanes.delete(lane.id)
+  }
+}
+
+const keysOf = (jobs: readonly WholeJob[]): Uint8Array[] => jobs.flatMap(({ actions, watched = [] }) => [...watched.map(({ key }) => key), ...actions.flatMap(({ keys }) => keys)])

@@ -1,0 +1,146 @@
+import type { Check } from '../../protocols/kv/index.js'
+import { ANSWER_LOST, NO_REPLY_ROOM } from './errors.js'
+import type { Action } from './execution/action.js'
+import { ReplyRoom } from './execution/reply-room.js'
+import type { ReplyOrder } from './execution/reply-room.js'
+import type { WholeJob } from './execution/spread.js'
+import { ErrorReply, replyBytes } from './resp/reply.js'
+import type { Protocol, Reply } from './resp/reply.js'
+import type { ReplyWriter } from './resp/reply-writer.js'
+import { SLOW_MS } from './server-state.js'
+import type { ServerState } from './server-state.js'
+import type { Session } from './session.js'
+
+const NO_ACTIONS: readonly Action[] = []
+
+/** A command from when it is read until its reply is sent. If it is a job, the dispatcher fills in the job's fields. */
+export class PendingCommand implements WholeJob {
+  readonly order: number
+  readonly sinceMs: number
+  /** The memory that the command takes until it has its reply. */
+  sizeBytes: number
+  name = ''
+  protocol: Protocol = 2
+  actions = NO_ACTIONS
+  watched: readonly Check[] | undefined
+  /** Turns the job's reply into the command's. */
+  finish: ((reply: Reply) => Reply) | undefined
+  /** Undefined until it has one. */
+  reply: Reply | undefined
+  /** The bytes of the reply, or of its parts so far. */
+  heldBytes = 0
+  readonly #queue: ReplyQueue
+
+  constructor (queue: ReplyQueue, order: number, sinceMs: number, sizeBytes: number) {
+    this.#queue = queue
+    this.order = order
+    this.sinceMs = sinceMs
+    this.sizeBytes = sizeBytes
+  }
+
+  /** Counts more bytes as the command's own. */
+  charge (bytes: number): void {
+    this.sizeBytes += bytes
+    this.#queue.count(0, bytes)
+  }
+
+  /** Counts bytes of the reply. @returns false if there is no room for them */
+  reserve (bytes: number): boolean {
+    if (!this.#queue.room.hasRoom(bytes)) return false
+    this.#queue.room.hold(bytes)
+    this.heldBytes += bytes
+    return true
+  }
+
+  keep (part: Reply): Reply {
+    if (this.reserve(replyBytes(part)) || part instanceof ErrorReply) return part
+    return this.actions.some(({ isWrite }) => isWrite) ? ANSWER_LOST : NO_REPLY_ROOM
+  }
+
+  done (given: Reply): void {
+    if (this.reply !== undefined) return // the node is stopping, and has not waited for this
+    const reply = this.finish === undefined ? given : this.finish(given)
+    this.reply = this.heldBytes > 0 ? reply : this.keep(reply)
+    this.#queue.answered(this)
+  }
+}
+
+export interface ReplyListener {
+  /** Whether the client has taken all that was written. */
+  readonly isDrained: boolean
+  /** A command has got its reply. */
+  changed (): void
+}
+
+/** The commands of one connection whose replies are not sent yet, in their order. */
+export class ReplyQueue implements ReplyOrder {
+  readonly room: ReplyRoom
+  /** How many commands have no reply yet, and their bytes. */
+  unansweredCount = 0
+  unansweredBytes = 0
+  readonly #server: ServerState
+  readonly #session: Session
+  readonly #listener: ReplyListener
+  readonly #commands: PendingCommand[] = []
+  #nextOrder = 0
+
+  constructor (server: ServerState, session: Session, listener: ReplyListener) {
+    this.#server = server
+    this.#session = session
+    this.#listener = listener
+    this.room = new ReplyRoom(server.replies, this)
+  }
+
+  get length (): number {
+    return this.#commands.length
+  }
+
+  /** The place that the next command gets. */
+  get nextOrder (): number {
+    return this.#nextOrder
+  }
+
+  isNext (order: number): boolean {
+    return order === this.#nextOrder - this.#commands.length && this.#listener.isDrained
+  }
+
+  open (sinceMs: number, sizeBytes: number): PendingCommand {
+    const command = new PendingCommand(this, this.#nextOrder++, sinceMs, sizeBytes)
+    command.protocol = this.#session.protocol
+    this.#commands.push(command)
+    this.#server.commandCount++
+    this.count(1, sizeBytes)
+    return command
+  }
+
+  answered ({ sizeBytes }: PendingCommand): void {
+    this.count(-1, -sizeBytes)
+    this.#listener.changed()
+  }
+
+  /** Removes the commands up to the first without a reply, and adds their replies to `writer`, if there is one. */
+  take (writer: ReplyWriter | undefined, nowMs: number): void {
+    let count = 0
+    for (const { reply, protocol, heldBytes, name, sinceMs } of this.#commands) {
+      if (reply === undefined) break
+      count++
+      writer?.add(reply, protocol)
+      this.room.hold(-heldBytes)
+      if (nowMs - sinceMs >= SLOW_MS && name !== '') this.#server.noteSlow(name, nowMs - sinceMs, this.#session)
+    }
+    if (count > 0) this.#commands.splice(0, count)
+  }
+
+  /** Gives this reply to all commands that have none. */
+  giveUp (reply: Reply): void {
+    for (const command of this.#commands) command.done(reply)
+  }
+
+  /** Changes the number of commands without a reply, and their bytes. */
+  count (commands: number, bytes: number): void {
+    this.unansweredCount += commands
+    this.unansweredBytes += bytes
+    this.#server.pendingCount += commands
+    this.#server.pendingBytes += bytes
+  }
+}

@@ -1,0 +1,179 @@
+import { VALUE_BYTES_MAX } from '../../ports/index.js'
+import { isHttpLine, splitInline } from './inline-command.js'
+
+const [TAB, LF, CR, SPACE, DOLLAR, STAR, MINUS, ZERO, DELETE] = [0x09, 0x0a, 0x0d, 0x20, 0x24, 0x2a, 0x2d, 0x30, 0x7f]
+const NOTHING = Buffer.alloc(0)
+
+/** Redis' limits. Beyond them, input is a protocol error. */
+const INLINE_BYTES_MAX = 64 * 1024
+const ARGUMENT_COUNT_MAX = 2 ** 31 - 1
+const BULK_BYTES_MAX = 512 * 1024 * 1024
+/** The longest line with a count or a length, without its line break. */
+const HEADER_BYTES_MAX = 21
+/** What each argument is assumed to take in memory besides its bytes. */
+const ARGUMENT_OVERHEAD_BYTES = 100
+
+/** What the reader found. After `broken`, it must not be used any more. */
+export type Input =
+  /** `sizeBytes` is about the memory that the command takes. */
+  | { readonly kind: 'command', readonly args: readonly Buffer[], readonly sizeBytes: number }
+  /** A well-formed command that was passed over without being kept. */
+  | { readonly kind: 'skipped', readonly reason: SkipReason }
+  | { readonly kind: 'broken', readonly reason: string }
+
+/** One argument is larger than a value may be, or `CommandRoom` has refused the command. */
+export type SkipReason = 'argument_too_large' | 'command_too_large' | 'no_room'
+
+/** Says why a command that has grown to this size cannot be kept, or undefined if it can. */
+export type CommandRoom = (sizeBytes: number) => SkipReason | undefined
+
+const broken = (reason: string): Input => ({ kind: 'broken', reason })
+
+/** Parses a stream of commands: arrays of bulk strings, and inline commands. Its work is linear in the input, however that is divided. */
+export class CommandReader {
+  readonly #room: CommandRoom
+  #bytes: Buffer = NOTHING
+  #at = 0
+  /** The arguments of the present command so far, and how many are still to come. */
+  #args: Buffer[] = []
+  #missingCount = 0
+  #sizeBytes = 0
+  #skipReason: SkipReason | undefined
+  /** An argument that did not arrive in one piece: where it goes, unless it is skipped, and how many bytes are missing, its line break included. */
+  #bulk: Buffer | undefined
+  #missingBytes = 0
+  /** The beginning of an inline command that did not arrive in one piece. */
+  #line = ''
+
+  constructor (room: CommandRoom) {
+    this.#room = room
+  }
+
+  /** Adds input. The reader and its commands refer to these bytes, so they must not change. */
+  push (chunk: Buffer): void {
+    this.#bytes = this.#at === this.#bytes.length ? chunk : Buffer.concat([this.#bytes.subarray(this.#at), chunk])
+    this.#at = 0
+  }
+
+  /** Whether input is left that `next` has not consumed. */
+  get hasUnread (): boolean {
+    return this.#at < this.#bytes.length
+  }
+
+  /** The memory of the command that has begun to arrive, in bytes. */
+  get unfinishedBytes (): number {
+    return this.#sizeBytes + this.#line.length
+  }
+
+  /** Returns the next command, or undefined if more input is needed. Empty commands are passed over, as in Redis. */
+  next (): Input | undefined {
+    while (this.hasUnread) {
+      const from = this.#at
+      const found = this.#step()
+      if (found !== undefined) return found
+      if (this.#at === from) break
+    }
+    this.#bytes = this.hasUnread ? Buffer.from(this.#bytes.subarray(this.#at)) : NOTHING // an idle connection keeps no chunk alive
+    this.#at = 0
+    return undefined
+  }
+
+  #step (): Input | undefined {
+    if (this.#missingBytes > 0) return this.#continueBulk()
+    if (this.#missingCount > 0) return this.#readBulk()
+    if (this.#line !== '' || this.#bytes[this.#at] !== STAR) return this.#readInline()
+    const count = this.#readNumber()
+    if (count === undefined) return undefined
+    if (!(count <= ARGUMENT_COUNT_MAX)) return broken('invalid multibulk length')
+    this.#missingCount = Math.max(0, count)
+    return undefined
+  }
+
+  /** Consumes a line with a type byte and a whole number. @returns undefined if the line is not complete, and NaN if it is something else */
+  #readNumber (): number | undefined {
+    const bytes = this.#bytes
+    const isNegative = bytes[this.#at + 1] === MINUS
+    const first = this.#at + (isNegative ? 2 : 1)
+    let number = 0
+    for (let at = first; at < bytes.length; at++) {
+      const digit = (bytes[at] as number) - ZERO
+      if (digit >= 0 && digit <= 9 && at - this.#at < HEADER_BYTES_MAX) number = number * 10 + digit
+      else if (bytes[at] !== CR || at === first) return NaN
+      else if (at + 1 < bytes.length) {
+        this.#at = at + 2
+        return bytes[at + 1] !== LF ? NaN : isNegative ? -number : number
+      }
+    }
+    return undefined
+  }
+
+  #readBulk (): Input | undefined {
+    const bytes = this.#bytes
+    const type = bytes[this.#at] as number
+    if (type !== DOLLAR) return broken(`expected '$', got '${String.fromCharCode(type)}'`)
+    const size = this.#readNumber()
+    if (size === undefined) return undefined
+    if (!(size >= 0 && size <= BULK_BYTES_MAX)) return broken('invalid bulk length')
+    if (this.#skipReason === undefined) this.#grow(size)
+    const end = this.#at + size
+    if (end + 2 > bytes.length) {
+      this.#bulk = this.#skipReason === undefined ? Buffer.allocUnsafeSlow(size + 2) : undefined
+      this.#missingBytes = size + 2
+      return undefined
+    }
+    if (bytes[end] !== CR || bytes[end + 1] !== LF) return broken('a bulk string is longer than its length says')
+    if (this.#skipReason === undefined) this.#args.push(bytes.subarray(this.#at, end))
+    this.#at = end + 2
+    return this.#endArgument()
+  }
+
+  #grow (size: number): void {
+    this.#sizeBytes += size + ARGUMENT_OVERHEAD_BYTES
+    this.#skipReason = size > VALUE_BYTES_MAX ? 'argument_too_large' : this.#room(this.#sizeBytes)
+    if (this.#skipReason === undefined) return
+    this.#args = []
+    this.#sizeBytes = 0
+  }
+
+  #continueBulk (): Input | undefined {
+    const bulk = this.#bulk
+    const size = Math.min(this.#missingBytes, this.#bytes.length - this.#at)
+    if (bulk !== undefined) this.#bytes.copy(bulk, bulk.length - this.#missingBytes, this.#at, this.#at + size)
+    this.#at += size
+    this.#missingBytes -= size
+    if (this.#missingBytes > 0) return undefined
+    this.#bulk = undefined
+    if (bulk !== undefined) {
+      if (bulk.at(-2) !== CR || bulk.at(-1) !== LF) return broken('a bulk string is longer than its length says')
+      this.#args.push(bulk.subarray(0, -2))
+    }
+    return this.#endArgument()
+  }
+
+  #endArgument (): Input | undefined {
+    if (--this.#missingCount > 0) return undefined
+    const found: Input = this.#skipReason === undefined ? { kind: 'command', args: this.#args, sizeBytes: this.#sizeBytes } : { kind: 'skipped', reason: this.#skipReason }
+    this.#args = []
+    this.#sizeBytes = 0
+    this.#skipReason = undefined
+    return found
+  }
+
+  #readInline (): Input | undefined {
+    const bytes = this.#bytes
+    const first = bytes[this.#at] as number
+    // A TLS handshake, for one, begins like this, and a web page can influence what follows in it.
+    if (this.#line === '' && (first >= DELETE || (first < SPACE && first !== CR && first !== LF && first !== TAB))) return broken('this is neither RESP nor an inline command')
+    const end = bytes.indexOf(LF, this.#at)
+    this.#line += bytes.toString('latin1', this.#at, end < 0 ? bytes.length : end)
+    this.#at = end < 0 ? bytes.length : end + 1
+    if (this.#line.length > INLINE_BYTES_MAX) return broken('too big inline request')
+    if (end < 0) return undefined
+    const line = this.#line
+    this.#line = ''
+    if (isHttpLine(line)) return broken('this is HTTP, and the connection speaks the Redis protocol')
+    const args = splitInline(line)
+    if (args === undefined) return broken('unbalanced quotes in request')
+    return args.length === 0 ? undefined : { kind: 'command', args, sizeBytes: line.length + args.length * ARGUMENT_OVERHEAD_BYTES }
+  }
+}

@@ -1,0 +1,54 @@
+import { ErrorReply, isList, MapReply, NO_ARRAY, Status } from './reply.js'
+import type { Protocol, Reply, TextReply } from './reply.js'
+
+/** Values of this size or more are passed on as they are. Smaller ones are copied into the text around them. */
+const COPIED_BYTES_MAX = 16 * 1024
+
+/** Encodes replies (https://redis.io/docs/latest/develop/reference/protocol-spec/). All strings that it returns are Latin-1: one character is one byte. */
+export class ReplyWriter {
+  #parts: Array<string | Uint8Array> = []
+  #text = ''
+
+  add (reply: Reply, protocol: Protocol): void {
+    if (reply instanceof Status) this.#text += reply.line
+    else if (reply instanceof Uint8Array) this.#bulk('$', reply)
+    else if (reply === null) this.#text += protocol === 3 ? '_\r\n' : '$-1\r\n'
+    else if (typeof reply === 'number' || typeof reply === 'bigint') this.#text += `:${reply}\r\n`
+    else if (typeof reply === 'string') this.#bulk('$', Buffer.from(reply))
+    else if (reply === NO_ARRAY) this.#text += protocol === 3 ? '_\r\n' : '*-1\r\n'
+    else if (isList(reply)) this.#list(`*${reply.length}`, reply, protocol)
+    else if (reply instanceof ErrorReply) this.#text += `-${Buffer.from(reply.text).toString('latin1')}\r\n`
+    else if (reply instanceof MapReply) this.#list(protocol === 3 ? `%${reply.flat.length / 2}` : `*${reply.flat.length}`, reply.flat, protocol)
+    else this.#verbatim(reply, protocol)
+  }
+
+  /** Returns what was added since the last call, in order. */
+  take (): ReadonlyArray<string | Uint8Array> {
+    const parts = this.#parts
+    if (this.#text !== '') parts.push(this.#text)
+    this.#parts = []
+    this.#text = ''
+    return parts
+  }
+
+  #verbatim ({ text }: TextReply, protocol: Protocol): void {
+    if (protocol === 3) this.#bulk('=', Buffer.from(`txt:${text}`))
+    else this.#bulk('$', Buffer.from(text))
+  }
+
+  #list (head: string, elements: readonly Reply[], protocol: Protocol): void {
+    this.#text += `${head}\r\n`
+    for (const each of elements) this.add(each, protocol)
+  }
+
+  #bulk (type: string, bytes: Uint8Array): void {
+    if (bytes.length < COPIED_BYTES_MAX) this.#text += `${type}${bytes.length}\r\n${latin1(bytes)}\r\n`
+    else {
+      this.#parts.push(`${this.#text}${type}${bytes.length}\r\n`, bytes)
+      this.#text = '\r\n'
+    }
+  }
+}
+
+/** One character for each byte. */
+export const latin1 = (bytes: Uint8Array): string => (Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)).toString('latin1')

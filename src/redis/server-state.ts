@@ -1,0 +1,44 @@
+import { HotKeys } from './execution/hot-keys.js'
+import { PatientStore } from './execution/patient-store.js'
+import type { ReplyBudget } from './execution/reply-room.js'
+import type { RedisNode, RedisOptions } from './options.js'
+import type { Reply } from './resp/reply.js'
+import type { Session } from './session.js'
+
+/** The version whose commands and replies these are. Clients choose by it what they send. */
+export const REDIS_VERSION = '7.0.15'
+/** `SLOWLOG` keeps this many of the commands that took this many ms or longer. Redis' 10 ms would be reached by any write on a slow disk. */
+export const SLOW_COUNT_MAX = 128
+export const SLOW_MS = 100
+
+/** What all connections of a node share. */
+export class ServerState {
+  readonly node: RedisNode
+  readonly options: RedisOptions
+  readonly hotKeys: HotKeys
+  readonly replies: ReplyBudget
+  readonly sessions = new Set<Session>()
+  /** The entries of `SLOWLOG GET`, newest first. */
+  readonly slowCommands: Reply[] = []
+  /** The commands that have no reply yet, and the bytes of these and of those that are arriving or queued. */
+  pendingCount = 0
+  pendingBytes = 0
+  /** Since the start. */
+  connectionCount = 0
+  rejectedCount = 0
+  commandCount = 0
+  #slowCount = 0
+
+  constructor (node: RedisNode, options: RedisOptions) {
+    this.node = node
+    this.options = options
+    this.hotKeys = new HotKeys(new PatientStore(node, options.timeoutMs))
+    this.replies = { bytesMax: options.repliesBytesMax, heldBytes: 0 }
+  }
+
+  /** Only the name is kept: keys and values may be secrets, such as the ids of sessions. */
+  noteSlow (name: string, ms: number, session: Session): void {
+    this.slowCommands.unshift([this.#slowCount++, Math.floor(this.node.timeMs() / 1000), Math.round(ms * 1000), [name], session.address, session.name])
+    this.slowCommands.length = Math.min(SLOW_COUNT_MAX, this.slowCommands.length)
+  }
+}

@@ -1,0 +1,95 @@
+import { createServer } from 'node:net'
+import type { Server, Socket } from 'node:net'
+import type { Logger } from '../base/index.js'
+import { listen } from '../sockets/index.js'
+import type { OtherProtocol } from '../sockets/index.js'
+import { Connection } from './connection.js'
+import { beginsRedis } from './first-bytes.js'
+import type { RedisNode, RedisOptions } from './options.js'
+import { ServerState } from './server-state.js'
+
+/** How often stalled clients are looked for, as a share of the time that they are allowed. */
+const CHECK_SHARE = 1 / 8
+/** A stopping server allows this many ms for its last errors to be sent, and a refused client as many to read its own. */
+const LAST_REPLIES_MS = 100
+const NOTHING = Buffer.alloc(0)
+
+/** A node's front end for Redis clients (`docs/redis.md`). It gets its connections from the HTTP port, and from a port of its own if it has one. */
+export class RedisServer implements OtherProtocol {
+  readonly #state: ServerState
+  readonly #log: Logger
+  readonly #connections = new Set<Connection>()
+  #listener: Server | undefined
+  #checkTimer: NodeJS.Timeout | undefined
+  #stopped: Promise<void> | undefined
+  #onEmpty: (() => void) | undefined
+
+  constructor (node: RedisNode, options: RedisOptions, log: Logger) {
+    this.#state = new ServerState(node, options)
+    this.#log = log
+  }
+
+  get connectionCount (): number {
+    return this.#connections.size
+  }
+
+  claims (bytes: Buffer): boolean | undefined {
+    return beginsRedis(bytes)
+  }
+
+  open (socket: Socket, unread: Buffer): void {
+    const { options } = this.#state
+    socket.on('error', () => {}) // 'close' follows
+    if (this.#stopped !== undefined) return void socket.destroy()
+    if (this.#connections.size >= options.connectionsMax) {
+      this.#state.rejectedCount++
+      socket.end('-ERR max number of clients reached\r\n')
+      setTimeout(() => { socket.destroy() }, LAST_REPLIES_MS)
+      return
+    }
+    const connection = new Connection(socket, this.#state, unread)
+    this.#connections.add(connection)
+    this.#checkTimer ??= setInterval(() => { this.#closeStalled() }, CHECK_SHARE * options.stalledMsMax).unref()
+    socket.on('close', () => {
+      this.#connections.delete(connection)
+      if (this.#connections.size > 0) return
+      clearInterval(this.#checkTimer)
+      this.#checkTimer = undefined
+      this.#onEmpty?.()
+    })
+  }
+
+  /** Opens a port for Redis clients alone. @returns its number @throws {ListenError} */
+  async listen (host: string, port: number): Promise<number> {
+    this.#listener = createServer({ allowHalfOpen: true }, (socket) => { this.open(socket, NOTHING) })
+    return (await listen(this.#listener, 'Redis clients', { host, port }, this.#log)).port
+  }
+
+  /**
+   * Reads no more commands, answers those that were read, and closes the connections. After `graceMs`, the commands that are left get `UNKNOWN`:
+   * many clients would send them again if the connection were just closed. A second call returns the same promise.
+   */
+  stop (graceMs: number): Promise<void> {
+    this.#stopped ??= new Promise((resolve) => {
+      this.#listener?.close()
+      if (this.#connections.size === 0) return resolve()
+      let timer = setTimeout(() => {
+        for (const connection of this.#connections) connection.giveUp()
+        timer = setTimeout(() => { for (const connection of this.#connections) connection.destroy() }, LAST_REPLIES_MS)
+      }, graceMs)
+      this.#onEmpty = () => {
+        clearTimeout(timer)
+        resolve()
+      }
+      for (const connection of this.#connections) connection.end()
+    })
+    return this.#stopped
+  }
+
+  #closeStalled (): void {
+    const nowMs = performance.now()
+    const stalled = [...this.#connections].filter((connection) => connection.isStalled(nowMs))
+    if (stalled.length > 0) this.#log.warn('redis clients that read no replies, or did not finish a large command, are disconnected', { count: stalled.length })
+    for (const connection of stalled) connection.destroy()
+  }
+}

@@ -1,0 +1,14 @@
+import type { Socket } from 'node:net'
+
+/** A second protocol on a server's port. The first bytes of a connection decide for its whole life which of the two it speaks. */
+export interface OtherProtocol {
+  /** How many connections it has. They count against the server's limit. */
+  readonly connectionCount: number
+  /**
+   * Whether the connection is for this protocol, or undefined if more bytes are needed to tell.
+   * @param bytes all input so far, from the first byte that is not a line break
+   */
+  claims (bytes: Buffer): boolean | undefined
+  /** Takes the socket over, with the input that was read from it. */
+  open (socket: Socket, unread: Buffer): void
+}
