@@ -33,6 +33,12 @@ export class RedisServer implements OtherProtocol {
     return this.#connections.size
   }
 
+  /** What counts against the budgets of `RedisOptions` now. All are 0 once there is no connection and the store has answered. */
+  get held (): { readonly commandCount: number, readonly commandBytes: number, readonly replyBytes: number } {
+    const { pendingCount, pendingBytes, replies } = this.#state
+    return { commandCount: pendingCount, commandBytes: pendingBytes, replyBytes: replies.heldBytes }
+  }
+
   claims (bytes: Buffer): boolean | undefined {
     return beginsRedis(bytes)
   }
