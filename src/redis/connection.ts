@@ -174,7 +174,7 @@ export class Connection implements ReplyListener {
     if (++this.#burstCount === BURST_COUNT_MAX) setImmediate(this.#afterBreak)
     const pending = this.#replies.open(nowMs, input.kind === 'command' ? input.sizeBytes : 0)
     if (input.kind === 'command') this.#dispatcher.take(input.args, pending)
-    else if (input.kind === 'skipped') this.#dispatcher.skip(input.reason, pending)
+    else if (input.kind === 'skipped') this.#dispatcher.skip(input.name, input.reason, pending)
     else {
       this.#session.isEnding = true
       pending.done(new ErrorReply(`ERR Protocol error: ${input.reason}`))

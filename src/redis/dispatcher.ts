@@ -74,7 +74,10 @@ export class Dispatcher implements Context {
     }
   }
 
-  skip (reason: SkipReason, pending: PendingCommand): void {
+  /** Refuses a command that the reader has passed over. If that was a `WATCH`, the `EXEC` behind it must not succeed. */
+  skip (name: string, reason: SkipReason, pending: PendingCommand): void {
+    pending.name = COMMANDS.get(name.toLowerCase())?.name ?? ''
+    if (pending.name === 'watch') this.session.beginWatching().hasFailed = true
     this.#refuse(pending, SKIPPED[reason])
   }
 

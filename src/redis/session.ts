@@ -43,6 +43,10 @@ export class Session {
     this.database = database
   }
 
+  beginWatching (): Watched {
+    return this.watched ??= { database: this.database, checks: new Map(), hasFailed: false }
+  }
+
   endTransaction (): void {
     this.queued = undefined
     this.watched = undefined

@@ -1,5 +1,4 @@
 import { TRANSACTION_OPERATION_COUNT_MAX } from '../../../protocols/kv/index.js'
-import type { Check } from '../../../protocols/kv/index.js'
 import { describeKvError } from '../../base/index.js'
 import { keyProblem } from '../../ports/index.js'
 import { CommandError, failureReply } from '../errors.js'
@@ -16,7 +15,7 @@ const READ_COUNT_MAX = 4
 /** If a `WATCH` fails, the `EXEC` must not succeed: in a pipeline, the client has sent it before it sees the error. */
 function watch (args: Args, command: Exclusive): void {
   const { session, store } = command
-  const watched = session.watched ??= { database: session.database, checks: new Map<string, Check>(), hasFailed: false }
+  const watched = session.beginWatching()
   const { hasFailed } = watched
   watched.hasFailed = true
   if (watched.database !== session.database) throw new CommandError('CROSSSLOT Keys in request don\'t hash to the same slot: keys of another database are being watched')

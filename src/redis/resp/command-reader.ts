@@ -12,13 +12,15 @@ const BULK_BYTES_MAX = 512 * 1024 * 1024
 const HEADER_BYTES_MAX = 21
 /** What each argument is assumed to take in memory besides its bytes. */
 const ARGUMENT_OVERHEAD_BYTES = 100
+/** No command has a longer name. */
+const NAME_BYTES_MAX = 28
 
 /** What the reader found. After `broken`, it must not be used any more. */
 export type Input =
   /** `sizeBytes` is about the memory that the command takes. */
   | { readonly kind: 'command', readonly args: readonly Buffer[], readonly sizeBytes: number }
-  /** A well-formed command that was passed over without being kept. */
-  | { readonly kind: 'skipped', readonly reason: SkipReason }
+  /** A well-formed command that was passed over without being kept. `name` is its first word in Latin-1, or empty if that was passed over too. */
+  | { readonly kind: 'skipped', readonly reason: SkipReason, readonly name: string }
   | { readonly kind: 'broken', readonly reason: string }
 
 /** One argument is larger than a value may be, or `CommandRoom` has refused the command. */
@@ -28,6 +30,7 @@ export type SkipReason = 'argument_too_large' | 'command_too_large' | 'no_room'
 export type CommandRoom = (sizeBytes: number) => SkipReason | undefined
 
 const broken = (reason: string): Input => ({ kind: 'broken', reason })
+const nameOf = (args: readonly Buffer[]): string => args[0]?.toString('latin1', 0, NAME_BYTES_MAX) ?? ''
 
 /** Parses a stream of commands: arrays of bulk strings, and inline commands. Its work is linear in the input, however that is divided. */
 export class CommandReader {
@@ -39,6 +42,7 @@ export class CommandReader {
   #missingCount = 0
   #sizeBytes = 0
   #skipReason: SkipReason | undefined
+  #skippedName = ''
   /** An argument that did not arrive in one piece: where it goes, unless it is skipped, and how many bytes are missing, its line break included. */
   #bulk: Buffer | undefined
   #missingBytes = 0
@@ -129,8 +133,11 @@ export class CommandReader {
 
   #grow (size: number): void {
     this.#sizeBytes += size + ARGUMENT_OVERHEAD_BYTES
+    // A name is always kept. Otherwise `EXEC` and `DISCARD` could be passed over, and the connection would stay in its transaction.
+    if (this.#args.length === 0 && size <= NAME_BYTES_MAX) return
     this.#skipReason = size > VALUE_BYTES_MAX ? 'argument_too_large' : this.#room(this.#sizeBytes)
     if (this.#skipReason === undefined) return
+    this.#skippedName = nameOf(this.#args)
     this.#args = []
     this.#sizeBytes = 0
   }
@@ -152,7 +159,8 @@ export class CommandReader {
 
   #endArgument (): Input | undefined {
     if (--this.#missingCount > 0) return undefined
-    const found: Input = this.#skipReason === undefined ? { kind: 'command', args: this.#args, sizeBytes: this.#sizeBytes } : { kind: 'skipped', reason: this.#skipReason }
+    const reason = this.#skipReason
+    const found: Input = reason === undefined ? { kind: 'command', args: this.#args, sizeBytes: this.#sizeBytes } : { kind: 'skipped', reason, name: this.#skippedName }
     this.#args = []
     this.#sizeBytes = 0
     this.#skipReason = undefined
@@ -174,6 +182,9 @@ export class CommandReader {
     if (isHttpLine(line)) return broken('this is HTTP, and the connection speaks the Redis protocol')
     const args = splitInline(line)
     if (args === undefined) return broken('unbalanced quotes in request')
-    return args.length === 0 ? undefined : { kind: 'command', args, sizeBytes: line.length + args.length * ARGUMENT_OVERHEAD_BYTES }
+    if (args.length === 0) return undefined
+    const sizeBytes = line.length + args.length * ARGUMENT_OVERHEAD_BYTES
+    const reason = args.length === 1 ? undefined : this.#room(sizeBytes)
+    return reason === undefined ? { kind: 'command', args, sizeBytes } : { kind: 'skipped', reason, name: nameOf(args) }
   }
 }
