@@ -15,8 +15,6 @@ const PIPELINE_COUNT_MAX = 1024
 const PIPELINE_BYTES_MAX = 4 * 1024 * 1024
 /** A connection may hold this many bytes of commands that are arriving or queued, whatever the others hold. */
 const ALLOWANCE_BYTES = 16 * 1024
-/** After this many commands in a row, other connections and the node's main loop get their turn. */
-const BURST_COUNT_MAX = 2048
 /** After the last reply, input is discarded for this many ms. Closing with unread input would reset the connection, and the client could lose replies. */
 const LINGER_MS = 1000
 /** How long a connection is silent before the kernel probes it, in ms. */
@@ -49,7 +47,7 @@ export class Connection implements ReplyListener {
   /** Since when the client has been sending a large command, and since when it has read nothing. Infinity if it is not so. */
   #arrivingSinceMs = Infinity
   #unsentSinceMs = Infinity
-  #burstCount = 0
+  #awaitsSlice = false
   #isChanged = false
   #isPaused = false
   #isHalfClosed = false
@@ -114,7 +112,6 @@ export class Connection implements ReplyListener {
   readonly #onData = (chunk: Buffer): void => {
     if (this.#session.isEnding) return
     this.#reader.push(chunk)
-    if (this.#burstCount < BURST_COUNT_MAX) this.#burstCount = 0
     this.#read(performance.now())
   }
 
@@ -135,19 +132,14 @@ export class Connection implements ReplyListener {
     this.end()
   }
 
-  readonly #afterBreak = (): void => {
-    this.#burstCount = 0
-    this.changed()
+  readonly #onSlice = (): void => {
+    this.#awaitsSlice = false
+    this.#read(performance.now())
   }
 
   #read (nowMs: number): void {
     const [reader, session, socket] = [this.#reader, this.#session, this.#socket]
-    let needsInput = !reader.hasUnread
-    while (!needsInput && !session.isEnding && this.#hasRoom) {
-      const input = reader.next()
-      if (input !== undefined) this.#take(input, nowMs)
-      needsInput = input === undefined || !reader.hasUnread
-    }
+    const needsInput = !reader.hasUnread || this.#takeCommands()
     this.#dispatcher.proceed()
     if (needsInput && this.#isHalfClosed) session.isEnding = true
     this.#countArriving(nowMs)
@@ -161,17 +153,34 @@ export class Connection implements ReplyListener {
     else socket.resume()
   }
 
+  /** Takes commands as long as there is room and time for them. @returns whether the input is used up */
+  #takeCommands (): boolean {
+    const { slice } = this.#server
+    let [needsInput, nowMs] = [false, performance.now()]
+    while (!needsInput && !this.#session.isEnding && this.#hasRoom) {
+      if (slice.isOver) {
+        this.#awaitsSlice = true
+        slice.wait(this.#onSlice)
+        break
+      }
+      const input = this.#reader.next()
+      if (input !== undefined) this.#take(input, nowMs)
+      needsInput = input === undefined || !this.#reader.hasUnread
+      nowMs = slice.spend(nowMs)
+    }
+    return needsInput
+  }
+
   /** Whenever this is false, something is under way that calls `changed` in the end. */
   get #hasRoom (): boolean {
     const [replies, server] = [this.#replies, this.#server]
-    if (this.#burstCount >= BURST_COUNT_MAX || this.#dispatcher.isBlocked) return false
+    if (this.#awaitsSlice || this.#dispatcher.isBlocked) return false
     if (replies.length === 0 && this.isDrained) return true
     if (replies.length >= PIPELINE_COUNT_MAX || replies.unansweredBytes >= PIPELINE_BYTES_MAX || !replies.room.admits(replies.nextOrder, 0)) return false
     return replies.unansweredCount === 0 || (server.pendingCount < server.options.commandsMax && server.pendingBytes < server.options.commandsBytesMax / 2)
   }
 
   #take (input: Input, nowMs: number): void {
-    if (++this.#burstCount === BURST_COUNT_MAX) setImmediate(this.#afterBreak)
     const pending = this.#replies.open(nowMs, input.kind === 'command' ? input.sizeBytes : 0)
     if (input.kind === 'command') this.#dispatcher.take(input.args, pending)
     else if (input.kind === 'skipped') this.#dispatcher.skip(input.name, input.reason, pending)

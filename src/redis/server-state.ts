@@ -4,6 +4,7 @@ import type { ReplyBudget } from './execution/reply-room.js'
 import type { RedisNode, RedisOptions } from './options.js'
 import type { Reply } from './resp/reply.js'
 import type { Session } from './session.js'
+import { TimeSlice } from './time-slice.js'
 
 /** The version whose commands and replies these are. Clients choose by it what they send. */
 export const REDIS_VERSION = '7.0.15'
@@ -17,6 +18,7 @@ export class ServerState {
   readonly options: RedisOptions
   readonly hotKeys: HotKeys
   readonly replies: ReplyBudget
+  readonly slice = new TimeSlice()
   readonly sessions = new Set<Session>()
   /** The entries of `SLOWLOG GET`, newest first. */
   readonly slowCommands: Reply[] = []

@@ -8,7 +8,7 @@ import { exclusive } from './command.js'
 import type { Args, Command, Exclusive } from './command.js'
 import { Glob } from './glob.js'
 
-/** The most keys that are compared with a pattern without a pause. */
+/** The most keys in one page. */
 const PAGE_KEY_COUNT_MAX = 1000
 /** `RANDOMKEY` picks from a page of this many keys. */
 const SAMPLE_KEY_COUNT = 100
@@ -24,8 +24,20 @@ function page (command: Exclusive, request: Partial<ScanRequest> & Pick<ScanRequ
   })
 }
 
-/** Copies, which keep no page alive. */
-const matching = (keys: readonly ScannedKey[], glob: Glob): Buffer[] => keys.filter(({ key }) => glob.matches(key)).map(({ key }) => Buffer.from(key))
+/** Finds the keys that match, as copies that keep no page alive. One long key can take milliseconds, so this pauses when the slice is over. */
+function match ({ server: { slice } }: Exclusive, keys: readonly ScannedKey[], glob: Glob, use: (found: readonly Buffer[]) => void): void {
+  const found: Buffer[] = []
+  let at = 0
+  const proceed = (): void => {
+    for (let nowMs = performance.now(); at < keys.length; nowMs = slice.spend(nowMs)) {
+      if (slice.isOver) return slice.wait(proceed)
+      const { key } = keys[at++] as ScannedKey
+      if (glob.matches(key)) found.push(Buffer.from(key))
+    }
+    use(found)
+  }
+  proceed()
+}
 
 function scan (args: Args, command: Exclusive): void {
   const cursor = word(args[0])
@@ -43,7 +55,7 @@ function scan (args: Args, command: Exclusive): void {
   const ask = (): void => {
     page(command, { prefix: glob.prefix, limit, cursor, hasNumericCursor: true }, (keys, next) => {
       if (next === '0') ask() // the page got nowhere, and a client would take this cursor for the end
-      else command.done([next ?? '0', matching(keys, glob)])
+      else match(command, keys, glob, (found) => { command.done([next ?? '0', found]) })
     })
   }
   ask()
@@ -54,11 +66,12 @@ function allKeys (args: Args, command: Exclusive): void {
   const found: Buffer[] = []
   const ask = (cursor: string | undefined): void => {
     page(command, { prefix: glob.prefix, limit: PAGE_KEY_COUNT_MAX, cursor }, (keys, next) => {
-      const more = matching(keys, glob)
-      if (!command.reserve(more.reduce((bytes, key) => bytes + key.length + LISTED_KEY_BYTES, 0))) return command.done(NO_REPLY_ROOM)
-      found.push(...more)
-      if (next === undefined) command.done(found)
-      else ask(next)
+      match(command, keys, glob, (more) => {
+        if (!command.reserve(more.reduce((bytes, key) => bytes + key.length + LISTED_KEY_BYTES, 0))) return command.done(NO_REPLY_ROOM)
+        found.push(...more)
+        if (next === undefined || !command.server.sessions.has(command.session)) command.done(found) // a client that has gone needs no more
+        else ask(next)
+      })
     })
   }
   ask(undefined)
