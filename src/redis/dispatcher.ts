@@ -19,6 +19,8 @@ const QUEUED = new Status('QUEUED')
 const NOT_IN_TRANSACTION = 'ERR Command not allowed inside a transaction'
 /** More than this cannot become one transaction. The commands are counted with what they take in memory. */
 const QUEUED_BYTES_MAX = TRANSACTION_SIZE_BYTES_MAX + 256 * 1024
+/** The most commands without keys in a transaction. Their replies are all made at once. */
+const LOCAL_COUNT_MAX = 128
 
 const SKIPPED: Readonly<Record<SkipReason, string>> = {
   argument_too_large: `ERR string exceeds maximum allowed size (${VALUE_BYTES_MAX} bytes)`,
@@ -116,8 +118,11 @@ export class Dispatcher implements Context {
   /** As in Redis, a command with wrong options is queued, and has its error in the reply to `EXEC`. One that breaks a limit aborts the transaction. */
   #queue (queued: Queued, command: Command, given: Args, pending: PendingCommand): void {
     if (command.name === 'watch') throw new CommandError('ERR WATCH inside MULTI is not allowed')
-    if (command.kind !== 'keyed' && (command.kind !== 'local' || command.changesConnection === true)) return this.#refuse(pending, NOT_IN_TRANSACTION)
+    if (command.kind !== 'keyed' && (command.kind !== 'local' || command.changesConnection === true || command.isCostly?.(given) === true)) {
+      return this.#refuse(pending, NOT_IN_TRANSACTION)
+    }
     if (queued.isAborted) return pending.done(QUEUED)
+    if (command.kind === 'local' && ++queued.localCount > LOCAL_COUNT_MAX) return this.#refuse(pending, `ERR a transaction may have at most ${LOCAL_COUNT_MAX} commands without keys`)
     if (queued.sizeBytes + pending.sizeBytes > QUEUED_BYTES_MAX) return this.#refuse(pending, `ERR a transaction may have at most ${TRANSACTION_SIZE_BYTES_MAX} bytes`)
     const args = given.map((arg) => Buffer.from(arg)) // copies, which keep no chunk of input alive
     const { session, server } = this

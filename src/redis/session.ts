@@ -6,6 +6,8 @@ import type { Protocol, Reply } from './resp/reply.js'
 export interface Queued {
   /** A function stands for a command that needs no keys. It is called once the transaction is committed. */
   readonly entries: Array<Action | (() => Reply)>
+  /** How many of the commands have no keys. */
+  localCount: number
   sizeBytes: number
   /** Whether a command was refused, so that `EXEC` will be too. */
   isAborted: boolean

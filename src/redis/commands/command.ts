@@ -38,8 +38,11 @@ interface Description {
 /** Each function may throw a `CommandError`. */
 export type Command = Description & (
   | { readonly kind: 'keyed', readonly isWrite: boolean, action (args: Args, database: number): Action }
-  /** Needs nothing from the store. One that changes the meaning of later commands cannot be part of a transaction. */
-  | { readonly kind: 'local', readonly changesConnection?: true, reply (args: Args, context: Context): Reply }
+  /**
+   * Needs nothing from the store. One that changes the meaning of later commands cannot be part of a transaction, and nor can one whose reply is
+   * costly: `EXEC` makes all its replies at once.
+   */
+  | { readonly kind: 'local', readonly changesConnection?: true, readonly isCostly?: (args: Args) => boolean, reply (args: Args, context: Context): Reply }
   | { readonly kind: 'exclusive', readonly isWrite: boolean, run (args: Args, exclusive: Exclusive): void }
   /** Is carried out at once, also between `MULTI` and `EXEC`. */
   | { readonly kind: 'control', reply (args: Args, context: Context): Reply }

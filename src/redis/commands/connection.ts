@@ -93,5 +93,8 @@ export const CONNECTION_COMMANDS: readonly Command[] = [
     }),
     changesConnection: true
   },
-  local('CLIENT ID|GETNAME|SETNAME name|SETINFO attribute value|INFO|LIST', -2, 'Names and lists the connections of this node', client)
+  {
+    ...local('CLIENT ID|GETNAME|SETNAME name|SETINFO attribute value|INFO|LIST', -2, 'Names and lists the connections of this node', client),
+    isCostly: ([subcommand]) => word(subcommand) === 'list'
+  }
 ]

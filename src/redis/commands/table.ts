@@ -25,7 +25,10 @@ const describing = subcommands('command', {
   docs: [0, ASKED_COUNT_MAX, (names) => new MapReply(Object.fromEntries(named(names).flatMap((command) => command === undefined ? [] : [[command.name, docsOf(command)]])))]
 })
 
-const COMMAND = local('COMMAND [COUNT|LIST|INFO [name ...]|DOCS [name ...]]', -1, 'Describes the commands', (args, context) => describing(args.length === 0 ? [Buffer.from('info')] : args, context))
+const COMMAND: Command = {
+  ...local('COMMAND [COUNT|LIST|INFO [name ...]|DOCS [name ...]]', -1, 'Describes the commands', (args, context) => describing(args.length === 0 ? [Buffer.from('info')] : args, context)),
+  isCostly: ([subcommand]) => word(subcommand) !== 'count'
+}
 
 /** By the names that Redis has for its groups. */
 const GROUPS: Readonly<Record<string, readonly Command[]>> = {

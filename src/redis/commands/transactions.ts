@@ -46,7 +46,7 @@ function watch (args: Args, command: Exclusive): void {
 export const TRANSACTION_COMMANDS: readonly Command[] = [
   control('MULTI', 1, 'Begins a transaction', (_args, { session }) => {
     if (session.queued !== undefined) throw new CommandError('ERR MULTI calls can not be nested')
-    session.queued = { entries: [], sizeBytes: 0, isAborted: false }
+    session.queued = { entries: [], localCount: 0, sizeBytes: 0, isAborted: false }
     return OK
   }),
   { name: 'exec', arity: 1, syntax: '', summary: 'Carries out the queued commands as one transaction', kind: 'exec' },
