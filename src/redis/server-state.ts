@@ -1,3 +1,4 @@
+import { ComposingRoom } from './execution/composing-room.js'
 import { HotKeys } from './execution/hot-keys.js'
 import { PatientStore } from './execution/patient-store.js'
 import type { ReplyBudget } from './execution/reply-room.js'
@@ -11,6 +12,8 @@ export const REDIS_VERSION = '7.0.15'
 /** `SLOWLOG` keeps this many of the commands that took this many ms or longer. Redis' 10 ms would be reached by any write on a slow disk. */
 export const SLOW_COUNT_MAX = 128
 export const SLOW_MS = 100
+/** Composed values may take this share of `commandsBytesMax`, in addition to the commands. */
+const COMPOSED_SHARE = 1 / 8
 
 /** What all connections of a node share. */
 export class ServerState {
@@ -34,7 +37,7 @@ export class ServerState {
   constructor (node: RedisNode, options: RedisOptions) {
     this.node = node
     this.options = options
-    this.hotKeys = new HotKeys(new PatientStore(node, options.timeoutMs))
+    this.hotKeys = new HotKeys(new PatientStore(node, options.timeoutMs), new ComposingRoom(COMPOSED_SHARE * options.commandsBytesMax))
     this.replies = { bytesMax: options.repliesBytesMax, heldBytes: 0 }
   }
 

@@ -65,6 +65,8 @@ export const STRING_COMMANDS: readonly Command[] = [
   reading('STRLEN key', 2, 'Returns the length of a value', (key) => inspect(key, (entry) => entry?.value.length ?? 0)),
   reading('GETRANGE key start end', 4, 'Returns a part of a value', getRange),
   reading('SUBSTR key start end', 4, 'The old name of GETRANGE', getRange),
-  writing('SETRANGE key offset value', 4, 'Overwrites a part of a value', setRange),
+  keyed('SETRANGE key offset value', 4, 'Overwrites a part of a value', {
+    isWrite: true, keys: [1, 1, 1], action: (args) => ({ keys: args.slice(0, 1), isWrite: true, plan: setRange(required(args[0]), args), paddingBytes: Number(integer(args[1])) })
+  }),
   writing('APPEND key value', 3, 'Appends to a value', append)
 ]

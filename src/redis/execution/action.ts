@@ -35,6 +35,8 @@ export interface Action {
   readonly isWrite: boolean
   /** A function if the store has no operation for the command, so that it has to be composed from the keys' values. The step then has no condition. */
   readonly plan: Step | ((keys: KeyReader) => Step)
+  /** How many bytes a composed value may have that come neither from the arguments nor from the keys. */
+  readonly paddingBytes?: number
   /** How the command is done key by key, if it cannot be one transaction. Without this, such a command is refused. */
   readonly spread?: Spread
   /** If it is not the connection's. */

@@ -1,5 +1,6 @@
 /** Carries out jobs on keys of one bucket as one transaction, in their order (`../DESIGN.md`, "From commands to transactions"). */
 import type { TransactionAnswer } from '../../ports/index.js'
+import { TRANSACTION_OPERATION_COUNT_MAX, TRANSACTION_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { Check, Operation, OperationResult, Transaction } from '../../../protocols/kv/index.js'
 import { ANSWER_LOST, failureReply, INVALID, tryAgain } from '../errors.js'
 import { NO_ARRAY } from '../resp/reply.js'
@@ -7,6 +8,7 @@ import type { ErrorReply, Reply } from '../resp/reply.js'
 import { latin1 } from '../resp/reply-writer.js'
 import { dependsOnKeys } from './action.js'
 import type { Action, Step } from './action.js'
+import type { ComposingRoom } from './composing-room.js'
 import { Draft } from './draft.js'
 import type { PatientStore } from './patient-store.js'
 
@@ -34,6 +36,14 @@ export type Outcome =
   | { readonly kind: 'too-large' }
   | { readonly kind: 'failed', readonly reply: ErrorReply }
 
+/** What all batches of a node share. */
+export interface BatchHost {
+  readonly store: PatientStore
+  readonly composing: ComposingRoom
+}
+
+/** Values that are composed from up to this many bytes need no room in `ComposingRoom`. */
+const SMALL_SOURCE_BYTES = 4096
 const NO_CHECKS: readonly Check[] = []
 const READ_LOST = tryAgain('the reply was lost')
 
@@ -47,17 +57,21 @@ export function needsRead (jobs: readonly Job[]): boolean {
 /** One attempt. `done` is called once. */
 export class Batch {
   readonly #store: PatientStore
+  readonly #composing: ComposingRoom
   readonly #database: number
   readonly #jobs: readonly Job[]
-  readonly #done: (outcome: Outcome) => void
+  readonly #onDone: (outcome: Outcome) => void
   /** One for each action of each job. */
   readonly #steps: Step[] = []
+  /** The room that was taken for composed values. */
+  #heldBytes = 0
 
-  constructor (store: PatientStore, database: number, jobs: readonly Job[], done: (outcome: Outcome) => void) {
+  constructor ({ store, composing }: BatchHost, database: number, jobs: readonly Job[], done: (outcome: Outcome) => void) {
     this.#store = store
+    this.#composing = composing
     this.#database = database
     this.#jobs = jobs
-    this.#done = done
+    this.#onDone = done
   }
 
   begin (): void {
@@ -66,27 +80,62 @@ export class Batch {
     this.#commit(NO_CHECKS)
   }
 
+  #done (outcome: Outcome): void {
+    if (this.#heldBytes > 0) this.#composing.release(this.#heldBytes)
+    this.#onDone(outcome)
+  }
+
   #read (): void {
     const actions = this.#jobs.flatMap((job) => job.actions)
+    if (actions.length > TRANSACTION_OPERATION_COUNT_MAX) return this.#tooLarge('operations', actions.length, TRANSACTION_OPERATION_COUNT_MAX)
     const keys = [...new Map(actions.filter(dependsOnKeys).flatMap((action) => action.keys).map((key) => [latin1(key), key])).values()]
     const operations = keys.map((key): Operation => ({ op: 'get', key }))
     this.#store.transact({ database: this.#database, checks: NO_CHECKS, operations, onFailure: 'abort' }, (answer) => {
       if (answer.kind === 'failed') return this.#failed(answer)
       if (answer.kind !== 'committed' || answer.results === undefined) return this.#done(this.#jobs.length > 1 ? this.#half : { kind: 'too-large' })
-      const draft = new Draft(keys, answer.results, this.#store.timeMs())
-      for (const action of actions) this.#add(draft.add(action))
-      // If there is nothing to do, the read was the whole transaction.
-      if (this.#watched.length === 0 && this.#steps.every((step) => step.operations.length === 0)) this.#committed([], false)
-      else this.#commit(draft.checks)
+      if (this.#hasRoom(actions, answer.results)) this.#compose(actions, new Draft(keys, answer.results, this.#store.timeMs()))
     })
   }
 
-  /** Of several values that follow each other for one key, only the last is sent. Otherwise each `APPEND` of a batch would log the whole value. */
-  #add (step: Step): void {
+  /** Whether there is room for the values that the actions may make. If not, the keys are read again once there is. */
+  #hasRoom (actions: readonly Action[], read: readonly OperationResult[]): boolean {
+    const composed = actions.filter(({ plan }) => typeof plan === 'function')
+    if (this.#heldBytes > 0 || composed.length === 0) return true
+    let sourceBytes = Math.max(...composed.map(({ paddingBytes = 0 }) => paddingBytes))
+    for (const result of read) if (result.kind === 'value') sourceBytes += result.value.length
+    if (sourceBytes <= SMALL_SOURCE_BYTES) return true
+    this.#heldBytes = Math.min(TRANSACTION_SIZE_BYTES_MAX, composed.length * sourceBytes)
+    return this.#composing.take(this.#heldBytes, () => { this.#read() })
+  }
+
+  #compose (actions: readonly Action[], draft: Draft): void {
+    let bytes = 0
+    for (const action of actions) {
+      bytes += this.#add(draft.add(action))
+      if (bytes > TRANSACTION_SIZE_BYTES_MAX) return this.#tooLarge('bytes', bytes, TRANSACTION_SIZE_BYTES_MAX)
+    }
+    // If there is nothing to do, the read was the whole transaction.
+    if (this.#watched.length === 0 && this.#steps.every((step) => step.operations.length === 0)) this.#committed([], false)
+    else this.#commit(draft.checks)
+  }
+
+  /** Fails as the store would, before the values are made. Not at once, or a lane with many such jobs would call itself for each. */
+  #tooLarge (what: 'operations' | 'bytes', count: number, countMax: number): void {
+    this.#steps.length = 0
+    setImmediate(() => { this.#failed({ kind: 'failed', detail: { code: 'batch_too_large', what, count, countMax } }) })
+  }
+
+  /**
+   * Of several values that follow each other for one key, only the last is sent. Otherwise each `APPEND` of a batch would log the whole value.
+   * @returns by how many bytes the values of the transaction have grown
+   */
+  #add (step: Step): number {
     const last = this.#steps.at(-1)
     const [before, after] = [last && replacedKey(last), replacedKey(step)]
-    if (last !== undefined && before !== undefined && after !== undefined && Buffer.compare(before, after) === 0) this.#steps[this.#steps.length - 1] = { operations: [], reply: last.reply }
+    const replaces = last !== undefined && before !== undefined && after !== undefined && Buffer.compare(before, after) === 0
+    if (replaces) this.#steps[this.#steps.length - 1] = { operations: [], reply: last.reply }
     this.#steps.push(step)
+    return valueBytes(step) - (replaces ? valueBytes(last) : 0)
   }
 
   get #watched (): readonly Check[] {
@@ -149,6 +198,8 @@ export class Batch {
     this.#done({ kind: 'replies', replies: this.#jobs.map(({ actions, watched }) => watched === undefined ? replyTo(actions[0] as Action) : actions.map(replyTo)), isGuarded })
   }
 }
+
+const valueBytes = ({ operations }: Step): number => operations.reduce((bytes, each) => bytes + (each.op === 'set' ? each.value.length : 0), 0)
 
 /** The key of a step that does nothing but give it a new value. */
 function replacedKey ({ operations, reply }: Step): Uint8Array | undefined {

@@ -1,5 +1,6 @@
 import { latin1 } from '../resp/reply-writer.js'
 import type { Outcome } from './batch.js'
+import type { ComposingRoom } from './composing-room.js'
 import { Lane } from './lane.js'
 import type { LaneHost } from './lane.js'
 import type { PatientStore } from './patient-store.js'
@@ -26,11 +27,13 @@ interface Streak {
  */
 export class HotKeys implements LaneHost {
   readonly store: PatientStore
+  readonly composing: ComposingRoom
   readonly #lanes = new Map<Lane['id'], Lane>()
   readonly #streaks = new Map<Lane['id'], Streak>()
 
-  constructor (store: PatientStore) {
+  constructor (store: PatientStore, composing: ComposingRoom) {
     this.store = store
+    this.composing = composing
   }
 
   /** @param jobs at least one, and all on this key alone */

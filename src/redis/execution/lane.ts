@@ -3,8 +3,7 @@ import { INVALID, tryAgain } from '../errors.js'
 import { replyBytes } from '../resp/reply.js'
 import type { ErrorReply, Reply } from '../resp/reply.js'
 import { Batch } from './batch.js'
-import type { Job, Outcome } from './batch.js'
-import type { PatientStore } from './patient-store.js'
+import type { BatchHost, Job, Outcome } from './batch.js'
 import { spreadJobs } from './spread.js'
 import type { WholeJob } from './spread.js'
 
@@ -16,8 +15,7 @@ const CONTENDED = tryAgain('other clients kept changing the keys while the comma
 const OVERDUE = tryAgain('the command has waited too long behind others that failed')
 
 /** What differs between a connection's lanes and those of hot keys. */
-export interface LaneHost {
-  readonly store: PatientStore
+export interface LaneHost extends BatchHost {
   /** Whether the host takes care of these jobs, or lets them wait. It then calls `resume`, and says which of the two it has done. */
   intercepts (lane: Lane, jobs: readonly WholeJob[]): boolean
   /** Whether the replies to a batch that only reads can be kept. If not, the host calls `resume` later, and the keys are read again. */
@@ -55,7 +53,7 @@ export class Lane {
     if (doneCount === this.#jobs.length) return this.#host.emptied(this)
     if (doneCount > 0) this.#jobs.splice(0, doneCount)
     const jobs = this.#jobs.slice(0, this.#batchCount())
-    if (!this.#host.intercepts(this, jobs)) new Batch(this.#host.store, this.database, jobs, (outcome) => { this.#ended(jobs, outcome) }).begin()
+    if (!this.#host.intercepts(this, jobs)) new Batch(this.#host, this.database, jobs, (outcome) => { this.#ended(jobs, outcome) }).begin()
   }
 
   #batchCount (): number {

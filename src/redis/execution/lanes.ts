@@ -6,6 +6,7 @@ import { ErrorReply } from '../resp/reply.js'
 import { strayKey } from './action.js'
 import type { Action } from './action.js'
 import { needsRead } from './batch.js'
+import type { ComposingRoom } from './composing-room.js'
 import type { HotKeys } from './hot-keys.js'
 import { Lane } from './lane.js'
 import type { LaneHost } from './lane.js'
@@ -17,6 +18,7 @@ import type { WholeJob } from './spread.js'
 /** The jobs of one connection, in one lane for each database above 0, and one for each bucket of database 0. Lanes do not wait for each other. */
 export class Lanes implements LaneHost {
   readonly store: PatientStore
+  readonly composing: ComposingRoom
   readonly #hotKeys: HotKeys
   readonly #room: ReplyRoom
   readonly #lanes = new Map<Lane['id'], Lane>()
@@ -24,6 +26,7 @@ export class Lanes implements LaneHost {
 
   constructor (hotKeys: HotKeys, room: ReplyRoom) {
     this.store = hotKeys.store
+    this.composing = hotKeys.composing
     this.#hotKeys = hotKeys
     this.#room = room
   }
