@@ -8,7 +8,9 @@ import { COMMANDS } from './commands/table.js'
 import { CommandError, tryAgain, wrongArity } from './errors.js'
 import type { Action } from './execution/action.js'
 import { Lanes } from './execution/lanes.js'
+import { WINDOW_KEY_COUNT } from './execution/spread.js'
 import type { PendingCommand, ReplyQueue } from './reply-queue.js'
+import { KEPT_ARGUMENT_COUNT_MAX } from './resp/command-reader.js'
 import type { SkipReason } from './resp/command-reader.js'
 import { ErrorReply, isList, Status } from './resp/reply.js'
 import type { Reply } from './resp/reply.js'
@@ -24,6 +26,7 @@ const LOCAL_COUNT_MAX = 128
 
 const SKIPPED: Readonly<Record<SkipReason, string>> = {
   argument_too_large: `ERR string exceeds maximum allowed size (${VALUE_BYTES_MAX} bytes)`,
+  too_many_arguments: `ERR a command may have at most ${KEPT_ARGUMENT_COUNT_MAX} arguments; send fewer keys at once`,
   command_too_large: 'ERR the command is too large for this node; send fewer keys or values at once',
   no_room: tryAgain('this node is receiving too many large commands').text
 }
@@ -51,7 +54,6 @@ export class Dispatcher implements Context {
 
   /** Begins the work that can begin. To be called after a burst of commands, and when a command has got its reply. */
   proceed (): void {
-    this.#lanes.start()
     const exclusive = this.#exclusive
     if (exclusive?.pending.reply !== undefined) this.#exclusive = undefined
     else if (exclusive?.begin !== undefined && this.#replies.unansweredCount === 1) {
@@ -59,6 +61,7 @@ export class Dispatcher implements Context {
       exclusive.begin = undefined
       begin()
     }
+    this.#lanes.start()
   }
 
   /** @param words the command's name and arguments */
@@ -91,7 +94,10 @@ export class Dispatcher implements Context {
         const problem = keysProblem(action)
         if (problem !== undefined) return this.#refuse(pending, problem)
         pending.actions = [action]
-        return this.#lanes.add(action.database ?? session.database, pending)
+        if (action.keys.length <= WINDOW_KEY_COUNT) return this.#lanes.add(action.database ?? session.database, pending)
+        // Its keys enter their lanes little by little, so a later command could overtake some of them.
+        this.#exclusive = { pending, begin: () => { this.#lanes.add(action.database ?? session.database, pending) } }
+        return
       }
       case 'exec': return this.#exec(pending)
       case 'exclusive': return this.#runAlone(command, args, pending)

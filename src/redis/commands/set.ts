@@ -69,7 +69,7 @@ const setting = (operations: readonly Operation[]): Action => ({ keys: operation
 
 function setMany (args: Args): Action {
   const operations = pairsOf(args, 'mset')
-  return { ...setting(operations), spread: { parts: () => operations.map((operation) => setting([operation])), merge: () => OK, isOnlyForDatabase0: true } }
+  return { ...setting(operations), spread: { part: (at) => setting(operations.slice(at, at + 1)), merge: () => OK, isOnlyForDatabase0: true } }
 }
 
 function setManyIfAbsent (args: Args): Action {

@@ -27,10 +27,11 @@ export const sum = (replies: readonly Reply[]): number => replies.reduce<number>
 export function forEachKey (operations: readonly Operation[], part: (result: OperationResult | undefined) => Reply, merge: (replies: readonly Reply[]) => Reply): Action {
   const isWrite = operations[0]?.op !== 'get'
   const partReply = (results: readonly OperationResult[]): Reply => part(results[0])
+  const single = (operation: Operation): Action => ({ keys: [operation.key], isWrite, plan: { operations: [operation], reply: partReply } })
   return {
     keys: operations.map(({ key }) => key),
     isWrite,
     plan: { operations, reply: (results) => merge(results.map(part)) },
-    spread: { parts: () => operations.map((operation) => ({ keys: [operation.key], isWrite, plan: { operations: [operation], reply: partReply } })), merge }
+    spread: { part: (at) => single(operations[at] as Operation), merge }
   }
 }

@@ -44,8 +44,8 @@ export interface Action {
 }
 
 export interface Spread {
-  /** One action for each key. */
-  parts (): readonly Action[]
+  /** The action for the key at this place in `keys`. */
+  part (at: number): Action
   /** @param replies one for each part, and none is an error */
   merge (replies: readonly Reply[]): Reply
   /** Whether the command is refused in a database above 0, rather than lose its atomicity there. */

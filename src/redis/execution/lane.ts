@@ -99,7 +99,7 @@ export class Lane {
   #spread (job: WholeJob): void {
     const action = job.watched === undefined ? job.actions[0] : undefined
     if (action?.spread === undefined || action.keys.length === 1) return this.#fail(1, INVALID.answer_too_large, undefined)
-    this.#jobs = [...spreadJobs(job, action, action.spread), ...this.#jobs.slice(1)]
+    spreadJobs(job, action, action.spread, (parts) => { this.#jobs.splice(0, 1, ...parts) }) // the keys of one transaction fit into one window
     this.resume()
   }
 

@@ -40,7 +40,10 @@ export class Lanes implements LaneHost {
     const spread = action?.spread
     const isTooMany = keys.length > TRANSACTION_OPERATION_COUNT_MAX && (database === 0 || spread?.isOnlyForDatabase0 !== true)
     if (action !== undefined && spread !== undefined && (stray !== undefined || isTooMany)) {
-      for (const part of spreadJobs(job, action, spread)) this.add(database, part)
+      spreadJobs(job, action, spread, (parts, isFirst) => {
+        for (const part of parts) this.add(database, part)
+        if (!isFirst) this.start()
+      })
     } else if (stray !== undefined) job.done(new ErrorReply(crossSlot(first, stray)))
     else this.#enter(database, database === 0 ? bucketOf(first) : BUCKET_COUNT + database, job)
   }

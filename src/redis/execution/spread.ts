@@ -10,26 +10,43 @@ export interface WholeJob extends Job {
   keep (part: Reply): Reply
 }
 
-/** Divides a command into one job for each key. It is answered when all of them are. */
-export function spreadJobs (whole: WholeJob, { isWrite }: Action, spread: Spread): WholeJob[] {
-  const parts = spread.parts()
-  const replies: Reply[] = parts.map(() => null)
-  let missingCount = parts.length
+/** The most keys of one command that are under way at a time. */
+export const WINDOW_KEY_COUNT = 1024
+
+/**
+ * Divides a command into one job for each key. `enter` gets the jobs of the first window at once, and those of the next when these are done. After
+ * an error, no further window is begun.
+ */
+export function spreadJobs (whole: WholeJob, { keys, isWrite }: Action, spread: Spread, enter: (jobs: WholeJob[], isFirst: boolean) => void): void {
+  const replies: Reply[] = []
   const keep = (part: Reply): Reply => whole.keep(part)
-  return parts.map((part, at) => ({
-    actions: [part], watched: undefined, order: whole.order, sinceMs: whole.sinceMs, keep,
+  let [missingCount, hasFailed] = [0, false]
+  const jobAt = (at: number): WholeJob => ({
+    actions: [spread.part(at)], watched: undefined, order: whole.order, sinceMs: whole.sinceMs, keep,
     done: (reply) => {
       replies[at] = keep(reply)
-      if (--missingCount === 0) whole.done(errorOf(replies, isWrite) ?? spread.merge(replies))
+      hasFailed ||= replies[at] instanceof ErrorReply
+      if (--missingCount > 0) return
+      if (hasFailed) whole.done(errorOf(replies, keys.length, isWrite))
+      else if (replies.length === keys.length) whole.done(spread.merge(replies))
+      else beginWindow()
     }
-  }))
+  })
+  const beginWindow = (): void => {
+    const from = replies.length
+    const jobs: WholeJob[] = []
+    while (jobs.length < WINDOW_KEY_COUNT && replies.length < keys.length) jobs.push(jobAt(replies.push(null) - 1))
+    missingCount = jobs.length
+    enter(jobs, from === 0)
+  }
+  beginWindow()
 }
 
-/** An error may only say that nothing was changed if that holds for all keys. */
-function errorOf (replies: readonly Reply[], isWrite: boolean): ErrorReply | undefined {
+/** An error may only say that nothing was changed if that holds for all keys. @param replies for the keys that were tried; at least one is an error */
+function errorOf (replies: readonly Reply[], keyCount: number, isWrite: boolean): ErrorReply {
   const errors = replies.filter((reply) => reply instanceof ErrorReply)
-  const [first] = errors
-  if (first === undefined || !isWrite || (errors.length === replies.length && !errors.some(mayHaveChanged))) return first
+  const first = errors[0] as ErrorReply
+  if (!isWrite || (errors.length === replies.length && !errors.some(mayHaveChanged))) return first
   const cause = first.text.replace(/^\S+ |; nothing was changed.*$/g, '')
-  return new ErrorReply(`UNKNOWN ${replies.length - errors.length} of ${replies.length} keys were written, and the others may not have been: ${cause}`)
+  return new ErrorReply(`UNKNOWN ${replies.length - errors.length} of ${keyCount} keys were written, and the others may not have been: ${cause}`)
 }

@@ -8,6 +8,8 @@ const NOTHING = Buffer.alloc(0)
 const INLINE_BYTES_MAX = 64 * 1024
 const ARGUMENT_COUNT_MAX = 2 ** 31 - 1
 const BULK_BYTES_MAX = 512 * 1024 * 1024
+/** A command with more arguments than this after its name is passed over: it is taken apart in one go, while the node does nothing else. */
+export const KEPT_ARGUMENT_COUNT_MAX = 100_000
 /** The longest line with a count or a length, without its line break. */
 const HEADER_BYTES_MAX = 21
 /** What each argument is assumed to take in memory besides its bytes. */
@@ -23,8 +25,8 @@ export type Input =
   | { readonly kind: 'skipped', readonly reason: SkipReason, readonly name: string }
   | { readonly kind: 'broken', readonly reason: string }
 
-/** One argument is larger than a value may be, or `CommandRoom` has refused the command. */
-export type SkipReason = 'argument_too_large' | 'command_too_large' | 'no_room'
+/** One argument is larger than a value may be, there are too many, or `CommandRoom` has refused the command. */
+export type SkipReason = 'argument_too_large' | 'too_many_arguments' | 'command_too_large' | 'no_room'
 
 /** Says why a command that has grown to this size cannot be kept, or undefined if it can. */
 export type CommandRoom = (sizeBytes: number) => SkipReason | undefined
@@ -135,7 +137,8 @@ export class CommandReader {
     this.#sizeBytes += size + ARGUMENT_OVERHEAD_BYTES
     // A name is always kept. Otherwise `EXEC` and `DISCARD` could be passed over, and the connection would stay in its transaction.
     if (this.#args.length === 0 && size <= NAME_BYTES_MAX) return
-    this.#skipReason = size > VALUE_BYTES_MAX ? 'argument_too_large' : this.#room(this.#sizeBytes)
+    const isTooMany = this.#args.length + this.#missingCount - 1 > KEPT_ARGUMENT_COUNT_MAX
+    this.#skipReason = size > VALUE_BYTES_MAX ? 'argument_too_large' : isTooMany ? 'too_many_arguments' : this.#room(this.#sizeBytes)
     if (this.#skipReason === undefined) return
     this.#skippedName = nameOf(this.#args)
     this.#args = []
