@@ -4,7 +4,7 @@ import { Dispatcher } from './dispatcher.js'
 import { ReplyQueue } from './reply-queue.js'
 import type { ReplyListener } from './reply-queue.js'
 import { CommandReader } from './resp/command-reader.js'
-import type { Input, SkipReason } from './resp/command-reader.js'
+import type { CommandRoom, Input } from './resp/command-reader.js'
 import { ErrorReply } from './resp/reply.js'
 import { ReplyWriter } from './resp/reply-writer.js'
 import type { ServerState } from './server-state.js'
@@ -15,6 +15,8 @@ const PIPELINE_COUNT_MAX = 1024
 const PIPELINE_BYTES_MAX = 4 * 1024 * 1024
 /** A connection may hold this many bytes of commands that are arriving or queued, whatever the others hold. */
 const ALLOWANCE_BYTES = 16 * 1024
+/** How often a command that waits for room looks whether there is some, in ms. */
+const RECHECK_MS = 20
 /** After the last reply, input is discarded for this many ms. Closing with unread input would reset the connection, and the client could lose replies. */
 const LINGER_MS = 1000
 /** How long a connection is silent before the kernel probes it, in ms. */
@@ -47,7 +49,10 @@ export class Connection implements ReplyListener {
   /** Since when the client has been sending a large command, and since when it has read nothing. Infinity if it is not so. */
   #arrivingSinceMs = Infinity
   #unsentSinceMs = Infinity
-  #awaitsSlice = false
+  /** Since when the command that is arriving has had to wait for room. Infinity if it has not. */
+  #crampedSinceMs = Infinity
+  /** Whether `#onWaited` is going to be called. */
+  #isWaiting = false
   #isChanged = false
   #isPaused = false
   #isHalfClosed = false
@@ -132,8 +137,8 @@ export class Connection implements ReplyListener {
     this.end()
   }
 
-  readonly #onSlice = (): void => {
-    this.#awaitsSlice = false
+  readonly #onWaited = (): void => {
+    this.#isWaiting = false
     this.#read(performance.now())
   }
 
@@ -159,13 +164,16 @@ export class Connection implements ReplyListener {
     let [needsInput, nowMs] = [false, performance.now()]
     while (!needsInput && !this.#session.isEnding && this.#hasRoom) {
       if (slice.isOver) {
-        this.#awaitsSlice = true
-        slice.wait(this.#onSlice)
+        this.#isWaiting = true
+        slice.wait(this.#onWaited)
         break
       }
       const input = this.#reader.next()
       if (input !== undefined) this.#take(input, nowMs)
-      needsInput = input === undefined || !this.#reader.hasUnread
+      if (this.#reader.awaitsRoom) {
+        this.#isWaiting = true
+        setTimeout(this.#onWaited, RECHECK_MS)
+      } else needsInput = input === undefined || !this.#reader.hasUnread
       nowMs = slice.spend(nowMs)
     }
     return needsInput
@@ -174,13 +182,14 @@ export class Connection implements ReplyListener {
   /** Whenever this is false, something is under way that calls `changed` in the end. */
   get #hasRoom (): boolean {
     const [replies, server] = [this.#replies, this.#server]
-    if (this.#awaitsSlice || this.#dispatcher.isBlocked) return false
+    if (this.#isWaiting || this.#dispatcher.isBlocked) return false
     if (replies.length === 0 && this.isDrained) return true
     if (replies.length >= PIPELINE_COUNT_MAX || replies.unansweredBytes >= PIPELINE_BYTES_MAX || !replies.room.admits(replies.nextOrder, 0)) return false
     return replies.unansweredCount === 0 || (server.pendingCount < server.options.commandsMax && server.pendingBytes < server.options.commandsBytesMax / 2)
   }
 
   #take (input: Input, nowMs: number): void {
+    this.#crampedSinceMs = Infinity
     const pending = this.#replies.open(nowMs, input.kind === 'command' ? input.sizeBytes : 0)
     if (input.kind === 'command') this.#dispatcher.take(input.args, pending)
     else if (input.kind === 'skipped') this.#dispatcher.skip(input.name, input.reason, pending)
@@ -193,12 +202,15 @@ export class Connection implements ReplyListener {
     this.#countArriving(nowMs)
   }
 
-  #commandProblem (sizeBytes: number): SkipReason | undefined {
+  #commandProblem (sizeBytes: number): ReturnType<CommandRoom> {
     const ownBytes = sizeBytes + (this.#session.queued?.sizeBytes ?? 0)
     if (ownBytes <= ALLOWANCE_BYTES) return undefined
-    const { pendingBytes, options: { commandsBytesMax } } = this.#server
+    const { pendingBytes, options: { commandsBytesMax, timeoutMs } } = this.#server
     if (ownBytes > commandsBytesMax) return 'command_too_large'
-    return pendingBytes - this.#arrivingBytes + ownBytes > commandsBytesMax ? 'no_room' : undefined
+    if (pendingBytes - this.#arrivingBytes + ownBytes <= commandsBytesMax) return undefined
+    const nowMs = performance.now()
+    this.#crampedSinceMs = Math.min(this.#crampedSinceMs, nowMs)
+    return nowMs - this.#crampedSinceMs < timeoutMs ? 'wait' : 'no_room'
   }
 
   #countArriving (nowMs: number): void {

@@ -15,11 +15,11 @@ export interface RedisOptions {
   readonly connectionsMax: number
   /** Above this many unanswered commands in all, a connection is read only once it has none. Below the node's limit, so that clients wait rather than fail. */
   readonly commandsMax: number
-  /** Above this many bytes of unanswered commands in all, the same holds, and a large command that begins to arrive gets `TRYAGAIN`. */
+  /** Above this many bytes of unanswered commands in all, the same holds, and a large command waits for room, until `timeoutMs`. */
   readonly commandsBytesMax: number
   /** Total bytes of the replies that clients have not read yet (`ReplyRoom`). No reply can be larger. */
   readonly repliesBytesMax: number
-  /** How long a command waits for a master, in ms. */
+  /** How long a command waits for a master or for room, in ms. */
   readonly timeoutMs: number
   /** A connection is closed if a large command takes this many ms to arrive, or its client reads none of its replies for as long. */
   readonly stalledMsMax: number

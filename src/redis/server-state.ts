@@ -38,7 +38,7 @@ export class ServerState {
     this.node = node
     this.options = options
     this.hotKeys = new HotKeys(new PatientStore(node, options.timeoutMs), new ComposingRoom(COMPOSED_SHARE * options.commandsBytesMax))
-    this.replies = { bytesMax: options.repliesBytesMax, heldBytes: 0 }
+    this.replies = { bytesMax: options.repliesBytesMax, waitMsMax: options.timeoutMs, heldBytes: 0 }
   }
 
   /** Only the name is kept: keys and values may be secrets, such as the ids of sessions. */

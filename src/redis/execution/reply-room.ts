@@ -11,6 +11,8 @@ const RECHECK_MS = 20
 /** The bytes of all connections' replies that are neither sent nor dropped. */
 export interface ReplyBudget {
   readonly bytesMax: number
+  /** After this many ms, a read whose reply is next stops waiting for other clients. It gets what room is left, or an error. */
+  readonly waitMsMax: number
   heldBytes: number
 }
 
@@ -33,7 +35,9 @@ export class ReplyRoom {
   readonly #budget: ReplyBudget
   readonly #replies: ReplyOrder
   #heldBytes = 0
-  #waiting: Array<{ readonly order: number, readonly bytes: number, readonly waiter: Waiter }> = []
+  #waiting: Array<{ readonly order: number, readonly bytes: number, readonly waiter: Waiter, readonly sinceMs: number }> = []
+  /** The place of the last command that has waited for too long. */
+  #overdueOrder = -1
   /** The room that is set aside for reads that are being done again. */
   readonly #promised = new Map<Waiter, number>()
   #timer: NodeJS.Timeout | undefined
@@ -49,7 +53,7 @@ export class ReplyRoom {
     const { heldBytes, bytesMax } = this.#budget
     if (this.#heldBytes + bytes <= ALLOWANCE_BYTES || heldBytes + bytes <= ANY_SHARE * bytesMax || this.#isClosed) return true
     // A reply of many parts must not wait for room that it holds itself. It goes on until `hasRoom` refuses a part.
-    return this.#replies.isNext(order) && (heldBytes < OLDEST_SHARE * bytesMax || this.#heldBytes > 0)
+    return this.#replies.isNext(order) && (heldBytes < OLDEST_SHARE * bytesMax || this.#heldBytes > 0 || order === this.#overdueOrder)
   }
 
   /** The hard limit, for a reply that cannot be put off. */
@@ -65,7 +69,7 @@ export class ReplyRoom {
 
   /** Resumes `waiter` once `admits` holds. It must then call `tried` when its read has ended. */
   wait (order: number, bytes: number, waiter: Waiter): void {
-    this.#waiting.push({ order, bytes, waiter })
+    this.#waiting.push({ order, bytes, waiter, sinceMs: performance.now() })
     this.#recheckLater()
   }
 
@@ -80,7 +84,8 @@ export class ReplyRoom {
     if (this.#waiting.length === 0) return
     const waiting = this.#waiting.sort((a, b) => a.order - b.order)
     this.#waiting = []
-    for (const [at, { order, bytes, waiter }] of waiting.entries()) {
+    for (const [at, { order, bytes, waiter, sinceMs }] of waiting.entries()) {
+      if (at === 0 && performance.now() - sinceMs >= this.#budget.waitMsMax) this.#overdueOrder = order
       if (!this.admits(order, bytes)) {
         this.#waiting.push(...waiting.slice(at))
         return this.#recheckLater()

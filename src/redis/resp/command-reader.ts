@@ -28,8 +28,8 @@ export type Input =
 /** One argument is larger than a value may be, there are too many, or `CommandRoom` has refused the command. */
 export type SkipReason = 'argument_too_large' | 'too_many_arguments' | 'command_too_large' | 'no_room'
 
-/** Says why a command that has grown to this size cannot be kept, or undefined if it can. */
-export type CommandRoom = (sizeBytes: number) => SkipReason | undefined
+/** Says why a command that has grown to this size cannot be kept, or undefined if it can. `wait`: the reader stops, and asks again at the next call. */
+export type CommandRoom = (sizeBytes: number) => SkipReason | 'wait' | undefined
 
 const broken = (reason: string): Input => ({ kind: 'broken', reason })
 const nameOf = (args: readonly Buffer[]): string => args[0]?.toString('latin1', 0, NAME_BYTES_MAX) ?? ''
@@ -50,6 +50,7 @@ export class CommandReader {
   #missingBytes = 0
   /** The beginning of an inline command that did not arrive in one piece. */
   #line = ''
+  #awaitsRoom = false
 
   constructor (room: CommandRoom) {
     this.#room = room
@@ -66,17 +67,23 @@ export class CommandReader {
     return this.#at < this.#bytes.length
   }
 
+  /** Whether the last call of `next` stopped because it was told to wait for room. */
+  get awaitsRoom (): boolean {
+    return this.#awaitsRoom
+  }
+
   /** The memory of the command that has begun to arrive, in bytes. */
   get unfinishedBytes (): number {
     return this.#sizeBytes + this.#line.length
   }
 
-  /** Returns the next command, or undefined if more input is needed. Empty commands are passed over, as in Redis. */
+  /** Returns the next command, or undefined if more input or room is needed. Empty commands are passed over, as in Redis. */
   next (): Input | undefined {
+    this.#awaitsRoom = false
     while (this.hasUnread) {
       const from = this.#at
       const found = this.#step()
-      if (found !== undefined) return found
+      if (found !== undefined || this.awaitsRoom) return found
       if (this.#at === from) break
     }
     this.#bytes = this.hasUnread ? Buffer.from(this.#bytes.subarray(this.#at)) : NOTHING // an idle connection keeps no chunk alive
@@ -115,12 +122,17 @@ export class CommandReader {
 
   #readBulk (): Input | undefined {
     const bytes = this.#bytes
-    const type = bytes[this.#at] as number
+    const from = this.#at
+    const type = bytes[from] as number
     if (type !== DOLLAR) return broken(`expected '$', got '${String.fromCharCode(type)}'`)
     const size = this.#readNumber()
     if (size === undefined) return undefined
     if (!(size >= 0 && size <= BULK_BYTES_MAX)) return broken('invalid bulk length')
     if (this.#skipReason === undefined) this.#grow(size)
+    if (this.#awaitsRoom) {
+      this.#at = from
+      return undefined
+    }
     const end = this.#at + size
     if (end + 2 > bytes.length) {
       this.#bulk = this.#skipReason === undefined ? Buffer.allocUnsafeSlow(size + 2) : undefined
@@ -134,15 +146,23 @@ export class CommandReader {
   }
 
   #grow (size: number): void {
-    this.#sizeBytes += size + ARGUMENT_OVERHEAD_BYTES
+    const sizeBytes = this.#sizeBytes + size + ARGUMENT_OVERHEAD_BYTES
+    const problem = this.#problem(size, sizeBytes)
+    if (problem === undefined) this.#sizeBytes = sizeBytes
+    else if (problem === 'wait') this.#awaitsRoom = true
+    else {
+      this.#skipReason = problem
+      this.#skippedName = nameOf(this.#args)
+      this.#args = []
+      this.#sizeBytes = 0
+    }
+  }
+
+  #problem (argumentBytes: number, commandBytes: number): ReturnType<CommandRoom> {
     // A name is always kept. Otherwise `EXEC` and `DISCARD` could be passed over, and the connection would stay in its transaction.
-    if (this.#args.length === 0 && size <= NAME_BYTES_MAX) return
-    const isTooMany = this.#args.length + this.#missingCount - 1 > KEPT_ARGUMENT_COUNT_MAX
-    this.#skipReason = size > VALUE_BYTES_MAX ? 'argument_too_large' : isTooMany ? 'too_many_arguments' : this.#room(this.#sizeBytes)
-    if (this.#skipReason === undefined) return
-    this.#skippedName = nameOf(this.#args)
-    this.#args = []
-    this.#sizeBytes = 0
+    if (this.#args.length === 0 && argumentBytes <= NAME_BYTES_MAX) return undefined
+    if (argumentBytes > VALUE_BYTES_MAX) return 'argument_too_large'
+    return this.#args.length + this.#missingCount - 1 > KEPT_ARGUMENT_COUNT_MAX ? 'too_many_arguments' : this.#room(commandBytes)
   }
 
   #continueBulk (): Input | undefined {
@@ -188,6 +208,6 @@ export class CommandReader {
     if (args.length === 0) return undefined
     const sizeBytes = line.length + args.length * ARGUMENT_OVERHEAD_BYTES
     const reason = args.length === 1 ? undefined : this.#room(sizeBytes)
-    return reason === undefined ? { kind: 'command', args, sizeBytes } : { kind: 'skipped', reason, name: nameOf(args) }
+    return reason === undefined ? { kind: 'command', args, sizeBytes } : { kind: 'skipped', reason: reason === 'wait' ? 'no_room' : reason, name: nameOf(args) }
   }
 }
