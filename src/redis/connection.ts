@@ -42,6 +42,7 @@ export class Connection implements ReplyListener {
   readonly #session: Session
   readonly #replies: ReplyQueue
   readonly #dispatcher: Dispatcher
+  #onGone: (() => void) | undefined
   readonly #reader = new CommandReader((sizeBytes) => this.#commandProblem(sizeBytes))
   /** What this connection has added to the server's counts: bytes of commands that are arriving or queued, and of replies in the socket's buffer. */
   #arrivingBytes = 0
@@ -56,9 +57,14 @@ export class Connection implements ReplyListener {
   #isChanged = false
   #isPaused = false
   #isHalfClosed = false
+  #isClosed = false
 
-  /** @param unread the input that was read before the protocol was known */
-  constructor (socket: Socket, server: ServerState, unread: Buffer) {
+  /**
+   * @param unread the input that was read before the protocol was known
+   * @param onGone is called once the socket is closed and all its commands have ended
+   */
+  constructor (socket: Socket, server: ServerState, unread: Buffer, onGone: () => void) {
+    this.#onGone = onGone
     this.#socket = socket
     this.#server = server
     this.#session = new Session(++server.connectionCount, `${socket.remoteAddress}:${socket.remotePort}`, server.options.database)
@@ -92,6 +98,9 @@ export class Connection implements ReplyListener {
     this.#countUnsent(nowMs)
     this.#replies.room.wake()
     this.#read(nowMs)
+    if (!this.#isClosed || this.#replies.length > 0) return
+    this.#onGone?.()
+    this.#onGone = undefined
   }
 
   /** Reads no more commands, and closes the connection once those that were read have their replies. The client can safely send the others elsewhere. */
@@ -132,6 +141,7 @@ export class Connection implements ReplyListener {
 
   /** Commands that were read go on: a client may leave without waiting for its replies. */
   readonly #onClose = (): void => {
+    this.#isClosed = true
     this.#server.sessions.delete(this.#session)
     this.#replies.room.close()
     this.end()
@@ -198,12 +208,12 @@ export class Connection implements ReplyListener {
       pending.done(new ErrorReply(`ERR Protocol error: ${input.reason}`))
     }
     if (this.#arrivingBytes === 0) return
-    if (this.#session.queued === undefined) this.#arrivingSinceMs = Infinity
+    if (this.#session.transactionBytes <= ALLOWANCE_BYTES) this.#arrivingSinceMs = Infinity
     this.#countArriving(nowMs)
   }
 
   #commandProblem (sizeBytes: number): ReturnType<CommandRoom> {
-    const ownBytes = sizeBytes + (this.#session.queued?.sizeBytes ?? 0)
+    const ownBytes = sizeBytes + this.#session.transactionBytes
     if (ownBytes <= ALLOWANCE_BYTES) return undefined
     const { pendingBytes, options: { commandsBytesMax, timeoutMs } } = this.#server
     if (ownBytes > commandsBytesMax) return 'command_too_large'
@@ -214,7 +224,7 @@ export class Connection implements ReplyListener {
   }
 
   #countArriving (nowMs: number): void {
-    const bytes = this.#session.isEnding ? 0 : this.#reader.unfinishedBytes + (this.#session.queued?.sizeBytes ?? 0)
+    const bytes = this.#session.isEnding ? 0 : this.#reader.unfinishedBytes + this.#session.transactionBytes
     this.#server.pendingBytes += bytes - this.#arrivingBytes
     this.#arrivingBytes = bytes
     this.#arrivingSinceMs = bytes <= ALLOWANCE_BYTES ? Infinity : Math.min(this.#arrivingSinceMs, nowMs)

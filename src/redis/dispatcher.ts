@@ -12,6 +12,7 @@ import { WINDOW_KEY_COUNT } from './execution/spread.js'
 import type { PendingCommand, ReplyQueue } from './reply-queue.js'
 import { KEPT_ARGUMENT_COUNT_MAX } from './resp/command-reader.js'
 import type { SkipReason } from './resp/command-reader.js'
+import { copies } from './resp/copies.js'
 import { ErrorReply, isList, Status } from './resp/reply.js'
 import type { Reply } from './resp/reply.js'
 import type { ServerState } from './server-state.js'
@@ -130,7 +131,7 @@ export class Dispatcher implements Context {
     if (queued.isAborted) return pending.done(QUEUED)
     if (command.kind === 'local' && ++queued.localCount > LOCAL_COUNT_MAX) return this.#refuse(pending, `ERR a transaction may have at most ${LOCAL_COUNT_MAX} commands without keys`)
     if (queued.sizeBytes + pending.sizeBytes > QUEUED_BYTES_MAX) return this.#refuse(pending, `ERR a transaction may have at most ${TRANSACTION_SIZE_BYTES_MAX} bytes`)
-    const args = given.map((arg) => Buffer.from(arg)) // copies, which keep no chunk of input alive
+    const args = copies(given) // they keep no chunk of input alive
     const { session, server } = this
     const entry = command.kind === 'keyed'
       ? attempt(() => command.action(args, session.database))
@@ -157,7 +158,7 @@ export class Dispatcher implements Context {
     if (problem !== undefined) throw new CommandError(problem)
     pending.actions = actions
     pending.watched = [...watched?.checks.values() ?? []]
-    pending.charge(queued.sizeBytes)
+    pending.charge(queued.sizeBytes + (watched?.sizeBytes ?? 0))
     pending.finish = (replies) => {
       let at = 0
       return isList(replies) ? entries.map((entry) => typeof entry === 'function' ? entry() : replies[at++] as Reply) : replies

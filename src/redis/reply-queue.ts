@@ -59,7 +59,14 @@ export class PendingCommand implements WholeJob {
 
   done (given: Reply): void {
     if (this.reply !== undefined) return // the node is stopping, and has not waited for this
-    const reply = this.finish === undefined ? given : this.finish(given)
+    this.answer(this.finish === undefined ? given : this.finish(given))
+    // The command may wait behind a slow one, and its arguments are no longer counted.
+    this.actions = NO_ACTIONS
+    this.watched = this.finish = undefined
+  }
+
+  /** Gives the command its reply, whether its job has ended or not. */
+  answer (reply: Reply): void {
     this.reply = this.heldBytes > 0 ? reply : this.keep(reply)
     this.#queue.answered(this)
   }
@@ -133,7 +140,7 @@ export class ReplyQueue implements ReplyOrder {
 
   /** Gives this reply to all commands that have none. */
   giveUp (reply: Reply): void {
-    for (const command of this.#commands) command.done(reply)
+    for (const command of this.#commands) if (command.reply === undefined) command.answer(reply)
   }
 
   /** Changes the number of commands without a reply, and their bytes. */

@@ -18,6 +18,7 @@ const NOTHING = Buffer.alloc(0)
 export class RedisServer implements OtherProtocol {
   readonly #state: ServerState
   readonly #log: Logger
+  /** One that is closed stays here until its commands have ended. Each may always have one, so nothing else bounds those of clients that come and go. */
   readonly #connections = new Set<Connection>()
   #listener: Server | undefined
   #checkTimer: NodeJS.Timeout | undefined
@@ -53,16 +54,9 @@ export class RedisServer implements OtherProtocol {
       setTimeout(() => { socket.destroy() }, LAST_REPLIES_MS)
       return
     }
-    const connection = new Connection(socket, this.#state, unread)
+    const connection: Connection = new Connection(socket, this.#state, unread, () => { this.#forget(connection) })
     this.#connections.add(connection)
     this.#checkTimer ??= setInterval(() => { this.#closeStalled() }, CHECK_SHARE * options.stalledMsMax).unref()
-    socket.on('close', () => {
-      this.#connections.delete(connection)
-      if (this.#connections.size > 0) return
-      clearInterval(this.#checkTimer)
-      this.#checkTimer = undefined
-      this.#onEmpty?.()
-    })
   }
 
   /** Opens a port for Redis clients alone. @returns its number @throws {ListenError} */
@@ -90,6 +84,14 @@ export class RedisServer implements OtherProtocol {
       for (const connection of this.#connections) connection.end()
     })
     return this.#stopped
+  }
+
+  #forget (connection: Connection): void {
+    this.#connections.delete(connection)
+    if (this.#connections.size > 0) return
+    clearInterval(this.#checkTimer)
+    this.#checkTimer = undefined
+    this.#onEmpty?.()
   }
 
   #closeStalled (): void {

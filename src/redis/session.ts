@@ -18,6 +18,8 @@ export interface Watched {
   readonly database: number
   /** By key, in Latin-1. */
   readonly checks: Map<string, Check>
+  /** About the memory of `checks`. */
+  sizeBytes: number
   hasFailed: boolean
 }
 
@@ -45,8 +47,13 @@ export class Session {
     this.database = database
   }
 
+  /** The memory of the watched keys and the queued commands, in bytes. */
+  get transactionBytes (): number {
+    return (this.watched?.sizeBytes ?? 0) + (this.queued?.sizeBytes ?? 0)
+  }
+
   beginWatching (): Watched {
-    return this.watched ??= { database: this.database, checks: new Map(), hasFailed: false }
+    return this.watched ??= { database: this.database, checks: new Map(), sizeBytes: 0, hasFailed: false }
   }
 
   endTransaction (): void {

@@ -11,6 +11,8 @@ import type { Args, Command, Exclusive } from './command.js'
 
 /** How many keys `WATCH` reads at a time. Their values are of no use, but come with the revisions. */
 const READ_COUNT_MAX = 4
+/** What a watched key takes in memory besides two copies of its bytes. */
+const WATCHED_KEY_BYTES = 100
 
 /** If a `WATCH` fails, the `EXEC` must not succeed: in a pipeline, the client has sent it before it sees the error. */
 function watch (args: Args, command: Exclusive): void {
@@ -30,6 +32,7 @@ function watch (args: Args, command: Exclusive): void {
   const readNext = (): void => {
     const [text, key] = (failure === undefined ? keys.pop() : undefined) ?? []
     if (text !== undefined && key !== undefined) {
+      watched.sizeBytes += 2 * key.length + WATCHED_KEY_BYTES
       return store.transact({ database: watched.database, checks: [], operations: [{ op: 'get', key }], onFailure: 'abort' }, (answer) => {
         if (answer.kind === 'committed') watched.checks.set(text, unchanged(Uint8Array.from(key), answer.results?.[0]))
         else if (answer.kind === 'failed') failure = failureReply(answer.detail)

@@ -1,4 +1,5 @@
 import { VALUE_BYTES_MAX } from '../../ports/index.js'
+import { copies } from './copies.js'
 import { isHttpLine, splitInline } from './inline-command.js'
 
 const [TAB, LF, CR, SPACE, DOLLAR, STAR, MINUS, ZERO, DELETE] = [0x09, 0x0a, 0x0d, 0x20, 0x24, 0x2a, 0x2d, 0x30, 0x7f]
@@ -86,9 +87,18 @@ export class CommandReader {
       if (found !== undefined || this.awaitsRoom) return found
       if (this.#at === from) break
     }
+    this.#releaseChunk()
     this.#bytes = this.hasUnread ? Buffer.from(this.#bytes.subarray(this.#at)) : NOTHING // an idle connection keeps no chunk alive
     this.#at = 0
     return undefined
+  }
+
+  /** Copies the arguments of an unfinished command that would keep far more input alive than they are counted with. */
+  #releaseChunk (): void {
+    const [args, { buffer }] = [this.#args, this.#bytes]
+    let [from, bytes] = [args.length, 0]
+    while (args[from - 1]?.buffer === buffer && bytes < buffer.byteLength / 4) bytes += (args[--from] as Buffer).length + ARGUMENT_OVERHEAD_BYTES
+    if (bytes > 0 && bytes < buffer.byteLength / 4) args.push(...copies(args.splice(from)))
   }
 
   #step (): Input | undefined {
