@@ -4,7 +4,7 @@ import type { Logger } from '../base/index.js'
 import { listen } from '../sockets/index.js'
 import type { OtherProtocol } from '../sockets/index.js'
 import { Connection } from './connection.js'
-import { beginsRedis } from './first-bytes.js'
+import { beginsCommand, beginsRedis } from './first-bytes.js'
 import type { RedisNode, RedisOptions } from './options.js'
 import { ServerState } from './server-state.js'
 
@@ -50,10 +50,9 @@ export class RedisServer implements OtherProtocol {
     if (this.#stopped !== undefined) return void socket.destroy()
     if (this.#connections.size >= options.connectionsMax) {
       this.#state.rejectedCount++
-      socket.end('-ERR max number of clients reached\r\n')
-      setTimeout(() => { socket.destroy() }, LAST_REPLIES_MS)
-      return
+      return refuse(socket, 'ERR max number of clients reached')
     }
+    if (unread.length > 0 && !beginsCommand(unread)) return refuse(socket, 'ERR Protocol error: this is neither HTTP nor the Redis protocol')
     const connection: Connection = new Connection(socket, this.#state, unread, () => { this.#forget(connection) })
     this.#connections.add(connection)
     this.#checkTimer ??= setInterval(() => { this.#closeStalled() }, CHECK_SHARE * options.stalledMsMax).unref()
@@ -100,4 +99,9 @@ export class RedisServer implements OtherProtocol {
     if (stalled.length > 0) this.#log.warn('redis clients that read no replies, or did not finish a large command, are disconnected', { count: stalled.length })
     for (const connection of stalled) connection.destroy()
   }
+}
+
+function refuse (socket: Socket, error: string): void {
+  socket.end(`-${error}\r\n`)
+  setTimeout(() => { socket.destroy() }, LAST_REPLIES_MS)
 }
