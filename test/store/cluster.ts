@@ -17,12 +17,15 @@ export class Cluster {
     this.#nodes = urls.map((_, index) => this.#spawn(index))
   }
 
-  /** Returns when the cluster takes transactions, and may lose a node. */
-  static async start (nodeCount: number, partitions: number): Promise<Cluster> {
+  /**
+   * Returns when the cluster takes transactions, and may lose a node.
+   * @param masterIndex the node that is the preferred master of all partitions
+   */
+  static async start (nodeCount: number, partitions: number, masterIndex = 0): Promise<Cluster> {
     const directory = temporaryDirectory()
     const port = await freePorts(2 * nodeCount)
     const names = Array.from({ length: nodeCount }, (_, index) => `node${index + 1}`)
-    const groups = [{ master: names[0], slaves: names.slice(1) }]
+    const groups = [{ master: names[masterIndex], slaves: names.toSpliced(masterIndex, 1) }]
     const config = join(directory, 'config.yaml')
     const network = { port, p2p_port: port + nodeCount, bind_ip: '127.0.0.1' }
     writeFileSync(config, JSON.stringify({ cluster: { nodes: partitions, master_slaves: groups }, storage: { path: join(directory, 'data') }, network }))
