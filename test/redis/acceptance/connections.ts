@@ -1,0 +1,102 @@
+import { expect } from '../../harness.js'
+import { load } from './packages.js'
+
+type Word = string | number | Buffer
+type Command<Reply> = (...words: Word[]) => Promise<Reply>
+
+/** The commands that wait in a pipeline or a transaction of ioredis. */
+interface IoRedisQueue extends Record<'set' | 'get' | 'incr' | 'decr', (...words: Word[]) => IoRedisQueue> {
+  exec: () => Promise<Array<[Error | null, unknown]> | null>
+}
+
+/** What we use of ioredis. The packages are not there when this is compiled, so their own types cannot be used. */
+export interface IoRedis extends
+  Record<'set' | 'get' | 'mset' | 'watch' | 'flushall' | 'quit', Command<string | null>>,
+  Record<'incr' | 'append' | 'expire' | 'ttl' | 'pttl' | 'del' | 'exists', Command<number>> {
+  call: Command<unknown>
+  getBuffer: Command<Buffer | null>
+  mget: Command<Array<string | null>>
+  keys: Command<string[]>
+  multi: () => IoRedisQueue
+  pipeline: () => IoRedisQueue
+  scanStream: (options: { match: string }) => AsyncIterable<string[]>
+  on: (event: string, listener: (detail: unknown) => void) => void
+  disconnect: () => void
+}
+
+interface NodeRedisQueue extends Record<'set' | 'get' | 'incr', (...words: Word[]) => NodeRedisQueue> {
+  exec: () => Promise<unknown[]>
+}
+
+/** What we use of node-redis. */
+export interface NodeRedis extends
+  Record<'get' | 'watch' | 'flushAll' | 'clientGetName', Command<string | null>>,
+  Record<'incr' | 'expire' | 'ttl' | 'del' | 'exists', Command<number>> {
+  set: (key: string, value: Word, options?: object) => Promise<string | null>
+  mSet: (values: Record<string, string>) => Promise<string>
+  mGet: (keys: string[]) => Promise<Array<string | null>>
+  configGet: Command<Record<string, string>>
+  sendCommand: (words: string[]) => Promise<unknown>
+  multi: () => NodeRedisQueue
+  scanIterator: (options: { MATCH: string }) => AsyncIterable<string[]>
+  on: (event: string, listener: (detail: unknown) => void) => void
+  connect: () => Promise<unknown>
+  destroy: () => void
+}
+
+/** Opens clients with their default options. An address is `HOST:PORT`, perhaps followed by `/DATABASE`. */
+export class Connections {
+  /** The error events and reconnects of all clients. */
+  readonly troubles: string[] = []
+  readonly #closers: Array<() => void> = []
+
+  async ioredis (address: string, name: 'ioredis' | 'ioredis-5' = 'ioredis'): Promise<IoRedis> {
+    const { Redis } = await load<{ Redis: new (url: string) => IoRedis }>(name)
+    const client = new Redis(`redis://${address}`)
+    this.#closers.push(() => { client.disconnect() })
+    await this.#ready(client)
+    return client
+  }
+
+  async nodeRedis (address: string, name: 'redis' | 'redis-5' = 'redis'): Promise<NodeRedis> {
+    const { createClient } = await load<{ createClient: (options: { url: string }) => NodeRedis }>(name)
+    const client = createClient({ url: `redis://${address}` })
+    this.#closers.push(() => { client.destroy() })
+    await Promise.all([this.#ready(client), client.connect()])
+    return client
+  }
+
+  close (): void {
+    for (const close of this.#closers) close()
+  }
+
+  /** Rejects at the first trouble, because the clients themselves would try again for ever. */
+  #ready (client: IoRedis | NodeRedis): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      client.on('ready', resolve)
+      for (const event of ['error', 'reconnecting']) {
+        client.on(event, (detail) => {
+          this.troubles.push(`${event}: ${String(detail)}`)
+          reject(new Error(this.troubles.at(-1)))
+        })
+      }
+    })
+  }
+}
+
+/** Closes all clients afterwards. @throws {Error} also if one of them had an error event or reconnected */
+export async function withConnections<Result> (use: (connections: Connections) => Promise<Result>): Promise<Result> {
+  const connections = new Connections()
+  try {
+    const result = await use(connections)
+    expect.equal(connections.troubles, [], 'a client had an error event or reconnected')
+    return result
+  } finally {
+    connections.close()
+  }
+}
+
+/** The message with which a command is refused. @throws {Error} if it is not refused */
+export function refusal (reply: Promise<unknown>): Promise<string> {
+  return reply.then((value) => { throw new Error(`not refused: ${JSON.stringify(value)}`) }, (error: unknown) => (error as Error).message)
+}
