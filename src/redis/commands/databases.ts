@@ -19,9 +19,29 @@ const INVALID_CURSOR = 'ERR invalid cursor'
 /** Reads one page without values. A failure becomes the command's reply. */
 function page (command: Exclusive, request: Partial<ScanRequest> & Pick<ScanRequest, 'limit'>, use: (keys: readonly ScannedKey[], cursor: string | undefined) => void): void {
   command.store.scan({ database: command.session.database, reverse: false, order: 'any', withValues: false, ...request }, (answer) => {
-    if (answer.kind === 'page') use(answer.keys, answer.cursor)
+    if (answer.kind === 'page') withoutEnded(command, answer.keys, (keys) => { use(keys, answer.cursor) })
     else command.done(answer.detail.code === 'bad_request' && answer.detail.field === 'cursor' ? new ErrorReply(INVALID_CURSOR) : failureReply(answer.detail))
   })
+}
+
+/**
+ * The store's scans show a key for up to two seconds after its end. Redis' do not, and keyv's iterator throws if a listed key has no value.
+ * So the keys that have ended by this node's time are read, one by one: the master decides, and a wrong clock here hides nothing.
+ */
+function withoutEnded (command: Exclusive, keys: readonly ScannedKey[], use: (keys: readonly ScannedKey[]) => void): void {
+  const timeMs = command.store.timeMs()
+  const doubtful = keys.filter(({ expiresAtMs = Infinity }) => expiresAtMs <= timeMs)
+  const ended = new Set<ScannedKey>()
+  const readNext = (): void => {
+    const found = doubtful.pop()
+    if (found === undefined) return use(keys.filter((each) => !ended.has(each)))
+    command.store.transact({ database: command.session.database, checks: [{ kind: 'absent', key: found.key }], operations: [], onFailure: 'abort' }, (answer) => {
+      if (answer.kind === 'failed') return command.done(failureReply(answer.detail))
+      if (answer.kind === 'committed') ended.add(found)
+      readNext()
+    })
+  }
+  readNext()
 }
 
 /** Finds the keys that match, as copies that keep no page alive. One long key can take milliseconds, so this pauses when the slice is over. */
