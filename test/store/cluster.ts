@@ -47,6 +47,11 @@ export class Cluster {
     return this.#nodes.map(({ child }) => child.pid as number)
   }
 
+  /** For a failed test: whether each node runs, and the end of its log. */
+  describe (): string {
+    return this.#nodes.map(({ exit, err }, index) => `node${index + 1} ${exit === undefined ? 'runs' : `ended with ${JSON.stringify(exit)}`}\n${err.slice(-1500)}`).join('\n')
+  }
+
   /** All addresses, beginning with that of one node. */
   urlsFrom (index: number): string[] {
     return this.urls.map((_, offset) => this.urls[(index + offset) % this.urls.length] as string)

@@ -63,6 +63,7 @@ async function passes ({ claim, run }: Check, target: Target): Promise<boolean> 
   } catch (error) {
     const { stack, details = '' } = error as Error & { details?: string }
     console.log(`FAILED  ${claim}: ${stack ?? JSON.stringify(error)}\n${details.split('\n').filter((line) => !line.includes('··')).slice(0, 40).join('\n')}`)
+    if (target.cluster !== undefined) console.log(target.cluster.describe())
     return false
   }
 }
