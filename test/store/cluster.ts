@@ -25,11 +25,12 @@ export class Cluster {
     const directory = temporaryDirectory()
     const port = await freePorts(2 * nodeCount)
     const names = Array.from({ length: nodeCount }, (_, index) => `node${index + 1}`)
-    const groups = [{ master: names[masterIndex], slaves: names.toSpliced(masterIndex, 1) }]
+    const inFile = [names[masterIndex], ...names.toSpliced(masterIndex, 1)] // the order in which they get their ports
+    const groups = [{ master: inFile[0], slaves: inFile.slice(1) }]
     const config = join(directory, 'config.yaml')
     const network = { port, p2p_port: port + nodeCount, bind_ip: '127.0.0.1' }
     writeFileSync(config, JSON.stringify({ cluster: { nodes: partitions, master_slaves: groups }, storage: { path: join(directory, 'data') }, network }))
-    const cluster = new Cluster(config, names.map((_, index) => `http://127.0.0.1:${port + index}`))
+    const cluster = new Cluster(config, names.map((name) => `http://127.0.0.1:${port + inFile.indexOf(name)}`))
     await Promise.all(cluster.#nodes.map((node) => node.ready()))
     const client = cluster.client()
     await eventually('the cluster takes transactions', async () => {
