@@ -87,7 +87,7 @@ export class Connections {
 /** Closes all clients afterwards. @throws {Error} also if one of them had an error event or reconnected */
 export async function withConnections<Result> (use: (connections: Connections) => Promise<Result>): Promise<Result> {
   const connections = new Connections()
-  const expectNoTrouble = (): void => { expect.equal(connections.troubles.slice(0, 20), [], 'a client had an error event or reconnected') }
+  const expectNoTrouble = (): void => { expect.is(connections.troubles.length, 0, `clients had these events: ${connections.troubles.slice(0, 5).join('; ')}`) }
   try {
     const result = await use(connections).catch((error: unknown) => {
       expectNoTrouble() // it is the likelier cause
