@@ -79,8 +79,9 @@ async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 
   }
   const api = lateApi(() => driver)
   const connections = connectionLimits(budgets, log)
-  const redis = new RedisServer({ ...api, timeMs: () => driver?.timeMs(nowMs()) ?? Math.round(nowMs() + wallClock.offsetMs()) }, redisOptionsOf(settings, connections.clients, budgets), log)
-  const httpServer = createHttpServer(api, httpOptionsOf(settings, connections.clients, budgets), log, middlewareOf(settings, log), redis)
+  const timeMs = (): number => driver?.timeMs(nowMs()) ?? Math.round(nowMs() + wallClock.offsetMs())
+  const redis = new RedisServer({ ...api, timeMs }, redisOptionsOf(settings, connections.clients, budgets), log)
+  const httpServer = createHttpServer(api, { ...httpOptionsOf(settings, connections.clients, budgets), timeMs }, log, middlewareOf(settings, log), redis)
   const http = await listen(settings, httpServer, redis, undo)
   const transport = await createTransport({
     privateKey: identity.privateKey,

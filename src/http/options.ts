@@ -65,6 +65,8 @@ export interface HttpOptions {
    * one, clients get 503 and 504 earlier.
    */
   readonly timeoutMsDefault: number
+  /** The node's estimate of the cluster's time, in ms since 1970. Without it, a waiting read learns of its key's end only from its watch. */
+  readonly timeMs?: () => number
 }
 
 export const httpOptionsDefault: HttpOptions = {
@@ -82,7 +84,7 @@ export const httpOptionsDefault: HttpOptions = {
 }
 
 /** Asserts that the options fit together. The caller has checked the configuration, so a violation is a bug. */
-export function assertHttpOptions (options: HttpOptions): void {
+export function assertHttpOptions ({ timeMs: _clock, ...options }: HttpOptions): void {
   for (const [name, value] of Object.entries(options)) {
     assert(Number.isSafeInteger(value) && value > 0, `http option ${name} must be a positive integer, got ${value}`)
   }

@@ -105,6 +105,16 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
     expect.is(watchCount, 3)
   })
 
+  test('a waiting read learns that its key has ended although the watch is silent, also after the key was renewed', async () => {
+    await fixture.server.stop(0)
+    fixture = await startFixture({ timeMs: () => 1000 })
+    const { scripted } = fixture.node
+    const ending = (): TransactionAnswer => committed({ kind: 'value', value: bytes('v'), revision: toRevision(4), expiresAtMs: 1030 })
+    const answers = [ending, ending, () => committed({ kind: 'missing' })]
+    scripted.onCall = (call) => { if (call.call === 'transact') call.answer(answers.shift()?.() ?? valueAt(5)) }
+    expect.is((await fetch(`${fixture.url}/v1/kv/a?db=1&wait=5`, { headers: { 'if-none-match': '"4"' } })).status, 404)
+  })
+
   test('a local waiting read does not take the past of a lagging replica for news', async () => {
     const { scripted } = fixture.node
     const wait = (): Promise<Response> => fetch(`${fixture.url}/v1/kv/a?db=1&wait=600&consistency=local`, { headers: { 'if-none-match': '"4"' } })

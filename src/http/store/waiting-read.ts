@@ -9,6 +9,8 @@ export const WAIT_MS_MAX = 600_000
 const HALF_CLOSED_MS_MAX = 1000
 /** A watch that has ended, for example because its partition has lost its master, is begun again after this many ms. */
 const WATCH_AGAIN_MS = 250
+/** A key is read again this many ms after its end by this node's estimate of the time, which may be a little ahead of the master's. */
+const END_MARGIN_MS = 20
 
 export interface Wait {
   readonly database: number
@@ -28,6 +30,7 @@ function mayBeOlder (found: KvAnswer, known: Revisions): boolean {
 /**
  * A read with `?wait=`: it is answered as soon as the key is at a revision that the client does not know, or else when the time is over. Each answer
  * comes from a read. The watch only says when to read again: once it has begun, since the key may have changed just before, and at each change.
+ * The key is also read again when it ends, because a watch learns of that up to two seconds later.
  */
 export class WaitingRead {
   readonly #exchange: BaseExchange
@@ -42,6 +45,7 @@ export class WaitingRead {
   #watch: WatchHandle | undefined
   #hasWatchBegun = false
   readonly #timers = new Set<NodeJS.Timeout>()
+  #endTimer: NodeJS.Timeout | undefined
 
   constructor (exchange: BaseExchange, wait: Wait, answer: AnswerCallback) {
     this.#exchange = exchange
@@ -55,6 +59,7 @@ export class WaitingRead {
     this.#after(this.#wait.waitMs, this.#finish)
     exchange.whenSettled(() => {
       for (const timer of this.#timers) clearTimeout(timer)
+      clearTimeout(this.#endTimer)
       this.#watch?.cancel()
     })
     exchange.whenDisconnected(() => {}, () => { this.#after(HALF_CLOSED_MS_MAX, this.#finish) })
@@ -87,9 +92,20 @@ export class WaitingRead {
       if (options.consistency === 'local' && mayBeOlder(found, known)) return this.#read()
       if (this.#isOver || found.kind === 'failed' || !matches(known, found.kind === 'value' ? found.revision : 0)) return this.#answer(found)
       this.#found = found
+      this.#readAtEnd(found.kind === 'value' ? found.expiresAtMs : undefined)
       if (isFirst) this.#beginWatch()
       else if (this.#isOutdated) this.#read()
     }))
+  }
+
+  /** If the estimate is wrong, the read comes too early or too late, and the watch tells of the end. */
+  #readAtEnd (expiresAtMs = Infinity): void {
+    clearTimeout(this.#endTimer)
+    const { timeMs } = this.#exchange.shared.options
+    if (timeMs === undefined) return
+    const ms = expiresAtMs + END_MARGIN_MS - timeMs()
+    if (ms <= 0 || ms > this.#wait.waitMs || this.#exchange.settled) return
+    this.#endTimer = setTimeout(() => { this.#exchange.run(() => { this.#read() }) }, ms)
   }
 
   #beginWatch (): void {
