@@ -257,6 +257,7 @@ suite('requests for keys and batches', ({ test, beforeEach, afterEach }) => {
       ['/v1/batch', batchOf(String.raw`{"operations":[{"op":"delete","key":"}:\"","k\u0065y" :"b"}]}`), 400, 'key: comes twice'],
       ['/v1/batch', batchOf('{"db":1e400}'), 400, 'found "Infinity"'],
       ['/v1/batch', batchOf({ operations: [{ op: 'expire', key: 'a' }] }), 400, 'operations[0].ttl: is absent'],
+      ['/v1/batch', batchOf({ operations: [{ op: 'expire', key: 'a', ttl: 5, expiresAt: 7 }] }), 400, 'operations[0].ttl: must be absent if there is expiresAt, found "5"'],
       ['/v1/batch', batchOf({ checks: [{ key: 'a' }] }), 400, 'checks[0]: must have exactly one of'],
       ['/v1/batch', batchOf({ checks: [{ key: 'a', revision: -1 }] }), 400, 'checks[0].revision: must be a whole number'],
       ...['9223372036854775808', '1.5', '1e18', 'null'].map((by): [string, RequestInit, number, string] => ['/v1/batch', batchOf(`{"operations":[{"op":"add","key":"a","by":${by}}]}`), 400, 'by: must be a signed 64-bit']),

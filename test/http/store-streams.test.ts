@@ -83,7 +83,10 @@ suite('scans and clears over HTTP', ({ test }) => {
   }))
 
   test('a bad range, limit or position is 400 with field and value', () => withFixture({}, async ({ url }) => {
-    const table = [['kv?from=b&to=a', /^to: .*"b".*found "a"$/], ['kv?limit=10001', /^limit: .*"10001"$/], ['kv?order=up', /^order: .*"up"$/], ['databases/x', /^db: .*"x"$/], ['watch?since=a%0Ab', /^since: /], ['watch?key=', /^key: is empty/]] as const
+    const table = [
+      ['kv?from=b&to=a', /^to: .*"b".*found "a"$/], ['kv?from=a&after=b', /^after: .*from, found "b"$/], ['kv?to=a&through=b', /^through: .*to, found "b"$/],
+      ['kv?limit=10001', /^limit: .*"10001"$/], ['kv?order=up', /^order: .*"up"$/], ['databases/x', /^db: .*"x"$/], ['watch?since=a%0Ab', /^since: /], ['watch?key=', /^key: is empty/]
+    ] as const
     for (const [path, message] of table) expect.match(errorOf(await (await fetch(`${url}/v1/${path}`)).text()).message, message)
   }))
 })

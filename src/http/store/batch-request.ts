@@ -131,7 +131,7 @@ function parseOperation (given: unknown): Operation | Refusal {
 
 function parseExpiry ({ ttl, expiresAt }: JsonFields): Expiry | 'keep' | undefined | Refusal {
   if (expiresAt === undefined) return checkTtl(ttl)
-  if (ttl !== undefined) return badRequest('ttl', 'must be absent if there is expiresAt')
+  if (ttl !== undefined) return badValue('ttl', 'absent if there is expiresAt', ttl)
   const ms = checkWhole('expiresAt', expiresAt, 0, TIME_MS_MAX)
   return ms instanceof Refusal ? ms : { kind: 'at', ms }
 }

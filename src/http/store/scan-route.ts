@@ -44,8 +44,8 @@ function parseScan (fields: ReadonlyArray<Buffer | undefined>, isStream: boolean
   const [db, prefix, from, after, to, through, reverseText, orderText, values, limitText, cursor] = fields
   const database = checkDatabase(db)
   if (database instanceof Refusal) return database
-  if (from !== undefined && after !== undefined) return badRequest('after', 'must be absent if there is from')
-  if (to !== undefined && through !== undefined) return badRequest('through', 'must be absent if there is to')
+  if (from !== undefined && after !== undefined) return badValue('after', 'absent if there is from', after)
+  if (to !== undefined && through !== undefined) return badValue('through', 'absent if there is to', through)
   for (const [field, key] of Object.entries({ after, through })) { // the node would call them `from` and `to`
     if (key !== undefined && key.length > KEY_BYTES_MAX) return badRequest(field, `it has ${key.length} bytes, and no key has more than ${KEY_BYTES_MAX}`)
   }
