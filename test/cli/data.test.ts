@@ -43,6 +43,7 @@ const WRONG: ReadonlyArray<readonly [line: string, problem: string]> = [
   ['DECR k', 'DECR: unknown command; use "gokeydb incr KEY -1"'],
   ['get k --port 8081', '--port: belongs to "start", not to "get"; name the node to ask with --url'],
   ['scan a --prefix b', '--prefix: "scan" takes one prefix'],
+  ['scan --from z --to a --reverse', '--to: "a" is below --from "z"; --from is the lower end, also with --reverse'],
   ['scan --unordered --reverse', '--reverse: needs an order, so it does not work with --unordered'],
   ...['lock k', 'lock k ls', 'lock -- ls', 'lock a b -- ls'].map((line) => [line, 'lock: needs one key, then --, then a command; usage: gokeydb lock KEY -- COMMAND…'] as const)
 ]

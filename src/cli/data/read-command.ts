@@ -4,6 +4,7 @@ import { commandInfo } from '../commands.js'
 import type { DataCommandName } from '../commands.js'
 import { nodeUrl } from '../members.js'
 import type { Arguments } from './arguments.js'
+import { escapedText } from './escapes.js'
 
 /** A check, and the flag that asked for it. */
 export interface Condition {
@@ -157,6 +158,9 @@ function readScan (args: Arguments, words: readonly string[]): DataAction {
   if (others.length > 0) args.refuse('--prefix', '"scan" takes one prefix')
   const [from] = args.allBytes('from')
   const [to] = args.allBytes('to')
+  if (from !== undefined && to !== undefined && to.length > 0 && Buffer.compare(from, to) > 0) {
+    args.refuse('--to', `"${escapedText(to)}" is below --from "${escapedText(from)}"; --from is the lower end, also with --reverse`)
+  }
   if (args.has('unordered') && args.has('reverse')) args.refuse('--reverse', 'needs an order, so it does not work with --unordered')
   return {
     name: 'scan',
