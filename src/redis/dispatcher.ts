@@ -5,7 +5,7 @@ import { word } from './commands/arguments.js'
 import type { Args, Command, Context } from './commands/command.js'
 import { unknownCommand } from './commands/missing.js'
 import { COMMANDS } from './commands/table.js'
-import { CommandError, tryAgain, wrongArity } from './errors.js'
+import { attempt, CommandError, errorOf, tryAgain, wrongArity } from './errors.js'
 import type { Action } from './execution/action.js'
 import { Lanes } from './execution/lanes.js'
 import { WINDOW_KEY_COUNT } from './execution/spread.js'
@@ -191,18 +191,4 @@ function keysProblem ({ keys }: Action): string | undefined {
     if (problem !== undefined) return `ERR ${describeKvError(problem)}`
   }
   return undefined
-}
-
-/** Anything but a `CommandError` is a bug, and is thrown again. */
-function errorOf (thrown: unknown): ErrorReply {
-  if (thrown instanceof CommandError) return new ErrorReply(thrown.message)
-  throw thrown
-}
-
-function attempt<Result> (work: () => Result): Result | ErrorReply {
-  try {
-    return work()
-  } catch (thrown) {
-    return errorOf(thrown)
-  }
 }

@@ -11,6 +11,20 @@ export class CommandError extends Error {
   override readonly name = 'CommandError'
 }
 
+/** Anything but a `CommandError` is a bug, and is thrown again. */
+export function errorOf (thrown: unknown): ErrorReply {
+  if (thrown instanceof CommandError) return new ErrorReply(thrown.message)
+  throw thrown
+}
+
+export function attempt<Result> (work: () => Result): Result | ErrorReply {
+  try {
+    return work()
+  } catch (thrown) {
+    return errorOf(thrown)
+  }
+}
+
 export const NOT_AN_INTEGER = 'ERR value is not an integer or out of range'
 export const SYNTAX = 'ERR syntax error'
 export const wrongArity = (name: string): string => `ERR wrong number of arguments for '${name}' command`

@@ -1,7 +1,7 @@
 /** The commands that read values, or change parts of them. */
 import { VALUE_BYTES_MAX } from '../../ports/index.js'
 import type { Operation } from '../../../protocols/kv/index.js'
-import { CommandError, SYNTAX } from '../errors.js'
+import { attempt, CommandError, SYNTAX } from '../errors.js'
 import { only } from '../execution/action.js'
 import type { Action, Step } from '../execution/action.js'
 import { ErrorReply } from '../resp/reply.js'
@@ -13,12 +13,20 @@ import { entryOf, firstValue, forEachKey, inspect, replace } from './steps.js'
 const EMPTY = Buffer.alloc(0)
 const TOO_LONG = new ErrorReply(`ERR string exceeds maximum allowed size (${VALUE_BYTES_MAX} bytes)`)
 
-function getAndExpire (key: Buffer, [, first, ...rest]: Args): Step {
-  const option = word(first)
+/** As in Redis, the option may be repeated, and a wrong time is only an error if the key exists. */
+function getAndExpire (key: Buffer, args: Args): Step {
+  const option = word(args[1])
+  const width = isTimeUnit(option) ? 2 : 1
+  for (let at = 1; at < args.length; at += width) {
+    if ((width === 1 && option !== 'persist') || word(args[at]) !== option || at + width > args.length) throw new CommandError(SYNTAX)
+  }
   const operations: Operation[] = [{ op: 'get', key }]
-  if (option === 'persist' && rest.length === 0) operations.push({ op: 'persist', key })
-  else if (isTimeUnit(option) && rest.length === 1) operations.push({ op: 'expire', key, expiry: positiveExpiry(rest[0], option, 'getex') })
-  else if (first !== undefined) throw new CommandError(SYNTAX)
+  if (option === 'persist') operations.push({ op: 'persist', key })
+  else if (isTimeUnit(option)) {
+    const expiry = attempt(() => positiveExpiry(args.at(-1), option, 'getex'))
+    if (expiry instanceof ErrorReply) return inspect(key, (entry) => entry === undefined ? null : expiry)
+    operations.push({ op: 'expire', key, expiry })
+  }
   return { operations, reply: firstValue }
 }
 
