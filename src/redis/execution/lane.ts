@@ -18,7 +18,7 @@ const OVERDUE = tryAgain('the command has waited too long behind others that fai
 export interface LaneHost extends BatchHost {
   /** Whether the host takes care of these jobs, or lets them wait. It then calls `resume`, and says which of the two it has done. */
   intercepts (lane: Lane, jobs: readonly WholeJob[]): boolean
-  /** Whether the replies to a batch that only reads can be kept. If not, the host calls `resume` later, and the keys are read again. */
+  /** Whether a reply from a batch that only reads can be kept. If not, the host calls `resume` later, and the remaining keys are read again. */
   keeps (lane: Lane, order: number, replyBytes: number): boolean
   /** An attempt has ended. */
   tried (lane: Lane, outcome: Outcome): void
@@ -78,11 +78,7 @@ export class Lane {
     const first = jobs[0] as WholeJob
     this.#host.tried(this, outcome)
     switch (outcome.kind) {
-      case 'replies':
-        if (!jobs.some(isWrite) && !this.#host.keeps(this, first.order, replyBytes(outcome.replies))) return
-        this.#countMax = Math.min(TRANSACTION_OPERATION_COUNT_MAX, 2 * this.#countMax)
-        for (let at = 0; at < jobs.length; at++) (jobs[at] as Job).done(outcome.replies[at] as Reply)
-        return this.resume(jobs.length)
+      case 'replies': return this.#answer(jobs, outcome.replies)
       case 'fewer':
         this.#countMax = outcome.count
         return this.resume()
@@ -94,6 +90,22 @@ export class Lane {
       case 'too-large': return this.#spread(first)
       case 'failed': return this.#fail(jobs.length, outcome.reply, /^(?:TRYAGAIN|UNKNOWN)/.test(outcome.reply.text) ? OVERDUE : undefined)
     }
+  }
+
+  /** Each read needs room of its own. The first may have some only because it is sent next, while the others have to wait for other lanes. */
+  #answer (jobs: readonly Job[], replies: readonly Reply[]): void {
+    const canBePutOff = !jobs.some(isWrite)
+    for (let at = 0; at < jobs.length; at++) {
+      const job = jobs[at] as Job
+      if (canBePutOff && !this.#host.keeps(this, job.order, replyBytes(replies[at] as Reply))) {
+        this.#jobs.splice(0, at)
+        this.#countMax = Math.max(1, at)
+        return
+      }
+      job.done(replies[at] as Reply)
+    }
+    this.#countMax = Math.min(TRANSACTION_OPERATION_COUNT_MAX, 2 * this.#countMax)
+    this.resume(jobs.length)
   }
 
   #spread (job: WholeJob): void {
