@@ -175,7 +175,7 @@ export class Dispatcher implements Context {
       queued.entries.length = queued.sizeBytes = 0
     }
     if (pending.name === 'exec') this.session.endTransaction()
-    this.#fail(pending, new ErrorReply(text))
+    this.#fail(pending, new ErrorReply(pending.name === 'exec' ? `EXECABORT Transaction discarded because of: ${text.replace(/^ERR /, '')}` : text))
   }
 
   /** After a refused `SELECT`, clients go on in the database in which they were, and would mix their keys with another application's. */

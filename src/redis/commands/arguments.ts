@@ -6,7 +6,7 @@ import type { Reply } from '../resp/reply.js'
 import type { Args, Context } from './command.js'
 
 /** An error shows this many bytes of an argument. */
-const SHOWN_BYTES_MAX = 128
+export const SHOWN_BYTES_MAX = 128
 
 export const shown = (arg: Buffer | undefined): string => arg?.toString('utf8', 0, SHOWN_BYTES_MAX) ?? ''
 

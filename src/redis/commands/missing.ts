@@ -1,5 +1,5 @@
 /** The commands of Redis that are not here. */
-import { shown, word } from './arguments.js'
+import { shown, SHOWN_BYTES_MAX, word } from './arguments.js'
 import type { Args } from './command.js'
 
 const NAMES: Readonly<Record<string, string>> = {
@@ -23,6 +23,11 @@ export const isMissingCommand = (name: string): boolean => featureByName.has(nam
 export function unknownCommand ([name, ...args]: Args, isInTransaction: boolean): string {
   if (isInTransaction && ['save', 'shutdown'].includes(word(name))) return 'ERR Command not allowed inside a transaction'
   const feature = featureByName.get(word(name))
-  const beginning = args.slice(0, 8).map((arg) => `'${shown(arg)}' `).join('').slice(0, 256)
+  let beginning = ''
+  for (const arg of args) {
+    const restBytes = SHOWN_BYTES_MAX - Buffer.byteLength(beginning)
+    if (restBytes <= 0) break
+    beginning += `'${shown(arg.subarray(0, restBytes))}' `
+  }
   return `ERR unknown command '${shown(name)}', with args beginning with: ${beginning}${feature === undefined ? '' : `(GoKeyDB has no ${feature})`}`
 }
