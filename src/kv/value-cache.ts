@@ -1,92 +1,211 @@
+import type { Revision } from '../base/index.js'
 import type { StoredValue } from './types.js'
 
-/** The memory that an entry needs besides its key and value: its JavaScript objects and its slot in the `Map`. */
-const ENTRY_OVERHEAD_BYTES = 200
-/** The field of an expiry, and its number, which V8 keeps on the heap. */
-const EXPIRY_BYTES = 24
 /** Longer values are not cached: copying them costs more time than reading them from the database. */
 const CACHED_VALUE_BYTES_MAX = 4096
-/** Values are copied into buffers of this size. */
-const SLAB_BYTES = 64 * 1024
+/** Values of up to this size are copied in a loop, which is quicker than a call into C++. */
+const LOOPED_BYTES_MAX = 32
+/** Entries are appended to slabs of this size, and dropped a slab at a time. A small cache has smaller ones. */
+const SLAB_BYTES_MAX = 64 * 1024
+const SLAB_COUNT_MIN = 4
+
+/** An entry is key length(2) ‖ value length(2) ‖ revision(8) ‖ expiry(8) ‖ key ‖ value. These are the offsets. */
+const [VALUE_LENGTH, REVISION, EXPIRY, KEY] = [2, 4, 12, 20]
+/** The value length of a key that does not exist, and the expiry of one that does not end. */
+const MISSING = 0xffff
+const NO_EXPIRY = -1
+
+/** A key's entry is found in one of the `WAYS` slots of its set. A slot is two numbers: the key's hash, and the entry's address. */
+const WAYS = 4
+const SET_LENGTH = 2 * WAYS
+const SET_BYTES = SET_LENGTH * Float64Array.BYTES_PER_ELEMENT
+/** The index takes at most this share of the memory. */
+const INDEX_SHARE = 1 / 3
+const RENEWAL_COUNT_MAX = 1024
 
 /** A cached key; an undefined `value` means that there is no such key. */
 export interface CachedValue {
   readonly value: StoredValue | undefined
 }
 
-/** Entries that were added at about the same time. Their values share buffers, and all are dropped together, which avoids fragmentation. */
-class CacheHalf {
-  readonly entries = new Map<string, CachedValue>()
-  sizeBytes = 0
-  #slab = Buffer.alloc(0)
-  #used = 0
+const NO_SUCH_KEY: CachedValue = { value: undefined }
 
-  put (text: string, stored: StoredValue | undefined): void {
-    this.entries.set(text, { value: stored && this.#copyOf(stored) })
-    this.sizeBytes += ENTRY_OVERHEAD_BYTES + text.length + (stored?.value.length ?? 0) + (stored?.expiresAtMs === undefined ? 0 : EXPIRY_BYTES)
-  }
+interface Slab {
+  readonly bytes: Buffer
+  readonly view: DataView
+}
 
-  /** Does not use `withExpiry`, because V8 keeps a field that is added later in an array of its own, of 40 bytes. */
-  #copyOf ({ value, revision, expiresAtMs }: StoredValue): StoredValue {
-    return expiresAtMs === undefined ? { value: this.#copy(value), revision } : { value: this.#copy(value), revision, expiresAtMs }
-  }
-
-  #copy (value: Uint8Array): Buffer {
-    if (this.#used + value.length > this.#slab.length) {
-      this.#slab = Buffer.allocUnsafeSlow(SLAB_BYTES)
-      this.#used = 0
-    }
-    const copy = this.#slab.subarray(this.#used, this.#used + value.length)
-    copy.set(value)
-    this.#used += value.length
-    return copy
-  }
+/** FNV-1a, with its high bits mixed into the low ones. Keys that collide on purpose only push each other out of the cache. */
+function hashOf (text: string): number {
+  let hash = 0x811c9dc5 | 0
+  for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193)
+  hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b)
+  return (hash ^ (hash >>> 13)) >>> 2
 }
 
 /**
- * Caches the most recently used values, within a memory limit, because a LevelDB read takes 5 to 10 µs and every write needs the previous value.
- * Instead of a strict LRU order, the entries are in two halves. A hit in the old half copies the entry to the young one. When the young one exceeds
- * half of the limit, it replaces the old one, which is dropped.
+ * Caches recently used values, within a memory limit, because a LevelDB read takes 5 to 10 µs and every write needs the previous value.
+ *
+ * The entries are bytes, not objects: objects would take several times the memory of a small value, and the garbage collector would have to copy and
+ * mark each one. They form a log, whose oldest slab is dropped when it is full. An entry's address is its position in that log, so it is never used
+ * again. A hit in the oldest quarter may append the entry anew. Written bytes never change, so a value that was handed out stays as it is.
+ *
+ * A key has at most one slot in the index, and `put` always replaces or empties it. So an older value of the key cannot be found.
  */
 export class ValueCache {
-  readonly #halfBytesMax: number
-  #young = new CacheHalf()
-  #old = new CacheHalf()
+  readonly #bytesMax: number
+  readonly #slabBytes: number
+  readonly #setCountMax: number
+  #slabs: Slab[] = []
+  /** The addresses of the oldest slab and of the next entry. Lower addresses, such as 0, mark slots that are free. */
+  #start: number
+  #end: number
+  #index = new Float64Array(SET_LENGTH)
+  /** How many keys have got a slot since the index last grew. */
+  #addedCount = 0
+  /** How many entries may be appended anew. Each `put` into a full cache allows one, so reads alone never push anything out. */
+  #renewalCount = 0
 
   /** @param sizeBytesMax the memory limit; 0 disables the cache */
   constructor (sizeBytesMax: number) {
-    this.#halfBytesMax = sizeBytesMax / 2
+    this.#bytesMax = sizeBytesMax
+    this.#slabBytes = Math.max(1, Math.min(SLAB_BYTES_MAX, Math.floor(sizeBytesMax * (1 - INDEX_SHARE) / SLAB_COUNT_MIN)))
+    this.#setCountMax = sizeBytesMax * INDEX_SHARE / SET_BYTES
+    this.#start = this.#end = this.#slabBytes
   }
 
   get sizeBytes (): number {
-    return this.#young.sizeBytes + this.#old.sizeBytes
+    return this.#slabs.length * this.#slabBytes + this.#index.byteLength
   }
 
-  /** Returns undefined if nothing is cached for the key. */
+  /** Returns undefined if nothing is cached for the key. @param text the key, with one character for each byte */
   get (text: string): CachedValue | undefined {
-    const young = this.#young.entries.get(text)
-    if (young !== undefined) return young
-    const old = this.#old.entries.get(text)
-    if (old !== undefined) this.put(text, old.value)
-    return old
+    const slot = this.#slotOf(text, hashOf(text))
+    if (slot < 0) return undefined
+    const offset = (this.#index[slot + 1] as number) - this.#start
+    const number = Math.floor(offset / this.#slabBytes)
+    const value = decode(this.#slabs[number] as Slab, offset - number * this.#slabBytes)
+    if (4 * number < this.#slabs.length && this.#renewalCount > 0) {
+      this.#renewalCount--
+      this.#index[slot + 1] = this.#append(text, value)
+    }
+    return value === undefined ? NO_SUCH_KEY : { value }
   }
 
   /** Caches the key's current value. An undefined `value` records that there is no such key. */
   put (text: string, value: StoredValue | undefined): void {
-    if (value !== undefined && value.value.length > CACHED_VALUE_BYTES_MAX) {
-      this.#young.entries.delete(text)
-      this.#old.entries.delete(text)
+    const hash = hashOf(text)
+    const known = this.#slotOf(text, hash)
+    const valueBytes = value?.value.length ?? 0
+    if (valueBytes > CACHED_VALUE_BYTES_MAX || KEY + text.length + valueBytes > this.#slabBytes) {
+      if (known >= 0) this.#index[known + 1] = 0
       return
     }
-    if (this.#halfBytesMax === 0) return
-    this.#young.put(text, value)
-    if (this.#young.sizeBytes <= this.#halfBytesMax) return
-    this.#old = this.#young
-    this.#young = new CacheHalf()
+    const slot = known >= 0 ? known : this.#newSlot(hash)
+    this.#index[slot] = hash
+    this.#index[slot + 1] = this.#append(text, value)
+    if (this.#renewalCount < RENEWAL_COUNT_MAX && this.sizeBytes + this.#slabBytes > this.#bytesMax) this.#renewalCount++
   }
 
   clear (): void {
-    this.#young = new CacheHalf()
-    this.#old = new CacheHalf()
+    this.#slabs = []
+    this.#start = this.#end = this.#slabBytes
+    this.#index = new Float64Array(SET_LENGTH)
+    this.#addedCount = 0
   }
+
+  #setOf (hash: number): number {
+    return (hash & (this.#index.length / SET_LENGTH - 1)) * SET_LENGTH
+  }
+
+  /** Where the key is in the index, or -1. */
+  #slotOf (text: string, hash: number): number {
+    const index = this.#index
+    for (let slot = this.#setOf(hash), end = slot + SET_LENGTH; slot < end; slot += 2) {
+      const offset = (index[slot + 1] as number) - this.#start
+      if (index[slot] !== hash || offset < 0) continue
+      const number = Math.floor(offset / this.#slabBytes)
+      if (hasKey(this.#slabs[number] as Slab, offset - number * this.#slabBytes, text)) return slot
+    }
+    return -1
+  }
+
+  /** The slot with the oldest entry of a set. Before a live entry is given up for it, the index grows if it is a quarter full. */
+  #newSlot (hash: number): number {
+    const index = this.#index
+    let oldest = this.#setOf(hash)
+    for (let slot = oldest + 2, end = oldest + SET_LENGTH; slot < end; slot += 2) if ((index[slot + 1] as number) < (index[oldest + 1] as number)) oldest = slot
+    const setCount = index.length / SET_LENGTH
+    if (++this.#addedCount <= setCount || (index[oldest + 1] as number) < this.#start || 2 * setCount > this.#setCountMax) return oldest
+    this.#resize(setCount)
+    return this.#newSlot(hash)
+  }
+
+  /** Doubles the index, unless most of its entries have been dropped. */
+  #resize (setCount: number): void {
+    const old = this.#index
+    let liveCount = 0
+    for (let slot = 0; slot < old.length; slot += 2) if ((old[slot + 1] as number) >= this.#start) liveCount++
+    this.#addedCount = liveCount < setCount ? 0 : liveCount
+    if (liveCount < setCount) return
+    const index = this.#index = new Float64Array(2 * old.length)
+    for (let slot = 0; slot < old.length; slot += 2) {
+      const to = this.#setOf(old[slot] as number) + slot % SET_LENGTH // a new set gets the slots of one old set only
+      index[to] = old[slot] as number
+      index[to + 1] = old[slot + 1] as number
+    }
+    this.#trim()
+  }
+
+  /** @returns the entry's address */
+  #append (text: string, stored: StoredValue | undefined): number {
+    const entryBytes = KEY + text.length + (stored?.value.length ?? 0)
+    if (this.#end + entryBytes > this.#start + this.#slabs.length * this.#slabBytes) this.#addSlab()
+    const address = this.#end
+    this.#end += entryBytes
+    encode(this.#slabs.at(-1) as Slab, address - this.#start - (this.#slabs.length - 1) * this.#slabBytes, text, stored)
+    return address
+  }
+
+  #addSlab (): void {
+    this.#end = this.#start + this.#slabs.length * this.#slabBytes
+    const bytes = Buffer.allocUnsafeSlow(this.#slabBytes)
+    this.#slabs.push({ bytes, view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length) })
+    this.#trim()
+  }
+
+  #trim (): void {
+    for (; this.sizeBytes > this.#bytesMax && this.#slabs.length > 1; this.#start += this.#slabBytes) this.#slabs.shift()
+  }
+}
+
+function hasKey ({ bytes, view }: Slab, start: number, text: string): boolean {
+  if (view.getUint16(start, true) !== text.length) return false
+  for (let at = 0; at < text.length; at++) if (bytes[start + KEY + at] !== text.charCodeAt(at)) return false
+  return true
+}
+
+function encode ({ bytes, view }: Slab, start: number, text: string, stored: StoredValue | undefined): void {
+  view.setUint16(start, text.length, true)
+  view.setUint16(start + VALUE_LENGTH, stored?.value.length ?? MISSING, true)
+  for (let at = 0; at < text.length; at++) bytes[start + KEY + at] = text.charCodeAt(at)
+  if (stored === undefined) return
+  view.setFloat64(start + REVISION, stored.revision, true)
+  view.setFloat64(start + EXPIRY, stored.expiresAtMs ?? NO_EXPIRY, true)
+  const { value } = stored
+  const valueStart = start + KEY + text.length
+  if (value.length > LOOPED_BYTES_MAX) bytes.set(value, valueStart)
+  else for (let at = 0; at < value.length; at++) bytes[valueStart + at] = value[at] as number
+}
+
+function decode ({ bytes, view }: Slab, start: number): StoredValue | undefined {
+  const length = view.getUint16(start + VALUE_LENGTH, true)
+  if (length === MISSING) return undefined
+  const valueStart = start + KEY + view.getUint16(start, true)
+  const value = bytes.subarray(valueStart, valueStart + length)
+  const stored = view.getFloat64(start + REVISION, true)
+  // V8 would otherwise keep the revision as a float, and then box the field in every object of this shape.
+  const revision = ((stored | 0) === stored ? stored | 0 : stored) as Revision
+  const expiresAtMs = view.getFloat64(start + EXPIRY, true)
+  return expiresAtMs === NO_EXPIRY ? { value, revision } : { value, revision, expiresAtMs }
 }

@@ -43,7 +43,8 @@ suite('cache of values', ({ test }) => {
     const cache = new ValueCache(3000)
     const newest = new Map<string, StoredValue | undefined>()
     for (let i = 0; i < 50_000; i++) {
-      const text = `k${random.below(30)}`
+      if (i % 2000 === 0) cache.clear() // so that its index grows again
+      const text = `k${random.below(i % 3 === 0 ? 200 : 30)}`
       if (random.chance(1, 2)) {
         const found = cache.get(text)
         if (found !== undefined) expect.equal(found.value?.value.toString(), newest.get(text)?.value.toString())
@@ -52,6 +53,31 @@ suite('cache of values', ({ test }) => {
       const next = random.chance(1, 5) ? undefined : value(`${i}`.repeat(random.chance(1, 20) ? 2000 : 1), i)
       cache.put(text, next)
       newest.set(text, next)
+    }
+  })
+
+  test('holds 100,000 small keys in its usual 24 MiB', () => {
+    const cache = new ValueCache(24 * 1024 * 1024)
+    const keys = Array.from({ length: 100_000 }, (_, i) => `key:${String(i).padStart(12, '0')}`)
+    const stored = value('x'.repeat(100))
+    for (const text of keys) cache.put(text, stored)
+    expect.ok(keys.filter((text) => cache.get(text) !== undefined).length > 95_000, 'a few are lost while the index grows')
+  })
+
+  test('returns revisions, expiries and bytes as they were, also after they have left it', () => {
+    const cache = new ValueCache(2000)
+    const stored = { value: Buffer.from([0, 255, 128]), revision: toRevision(2 ** 53 - 1), expiresAtMs: 0 }
+    cache.put('\xff\x00', stored)
+    const found = cache.get('\xff\x00')
+    for (let i = 0; i < 1000; i++) cache.put(`key ${i}`, value('other'))
+    expect.equal([found?.value, cache.get('\xff\x00')], [stored, undefined])
+  })
+
+  test('tells keys apart whose hashes are equal', () => {
+    const cache = new ValueCache(10_000)
+    for (const [first, second] of [['declinate', 'macallums'], ['costarring', 'liquid']] as const) { // both pairs collide in FNV-1a
+      cache.put(first, value('1'))
+      expect.is(cache.get(second), undefined)
     }
   })
 
