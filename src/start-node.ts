@@ -219,6 +219,11 @@ function lateApi (driver: () => NodeDriver | undefined): NodeApi {
       if (found === undefined) answer(refusal)
       else found.get(key, options, answer)
     },
+    getNearby: (request, answer) => {
+      const found = driver()
+      if (found === undefined) answer(request.keys.map(() => undefined))
+      else found.getNearby(request, answer)
+    },
     write: (operation, options, answer) => {
       const found = driver()
       if (found === undefined) answer(refusal)

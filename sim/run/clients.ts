@@ -9,6 +9,9 @@ import type { Request } from './history.js'
 const RETRY_US_MAX = 200_000
 /** One in this many operations is accompanied by a local read of the same key, which is allowed to return a stale value. */
 const LOCAL_READ_EVERY = 4
+/** Every Nth get takes the short way for many keys, if its timeout has room for that and for the usual way afterwards. */
+const NEARBY_READ_EVERY = 3
+const NEARBY_TIMEOUT_MS_MIN = 200
 
 export interface ClientsListener {
   /** A write was acknowledged by this node. */
@@ -103,8 +106,9 @@ export class Clients {
     }
     const key = Buffer.from(request.key)
     const timeoutMs = Math.max(1, Math.round(request.timeoutUs / 1000))
+    const isNearby = request.consistency === 'linearizable' && number % NEARBY_READ_EVERY === 0 && timeoutMs >= NEARBY_TIMEOUT_MS_MIN
     const isSent = request.kind === 'get'
-      ? node.get(key, { consistency: request.consistency, timeoutMs }, answer)
+      ? isNearby ? node.getNearby([Buffer.from(`other-${number}`), key], timeoutMs, answer) : node.get(key, { consistency: request.consistency, timeoutMs }, answer)
       : node.write(request.kind === 'set' ? { op: 'set', key, value: Buffer.from(request.value ?? '') } : { op: 'delete', key }, { timeoutMs }, answer)
     if (!isSent) this.#lose(number)
   }

@@ -254,6 +254,21 @@ export class VirtualNode implements Machine {
     return true
   }
 
+  /** A linearizable `get` as the Redis port does it: by `NodeApi.getNearby`, here together with other keys, and the usual way if that leaves it out. */
+  getNearby (keys: readonly [...Uint8Array[], Uint8Array], timeoutMs: number, answer: AnswerCallback): boolean {
+    const running = this.#process
+    if (running === undefined || this.#isClosed) return false
+    const { driver } = running
+    const { events } = this.#surroundings
+    const [deadlineMs, told] = [events.nowMs + timeoutMs, this.#answering(running, answer)]
+    driver.getNearby({ database: 0, keys, bytesMax: Infinity, timeoutMs: timeoutMs / 4 }, (values) => {
+      const found = values.at(-1)
+      if (found === undefined) driver.get(keys.at(-1) as Uint8Array, { consistency: 'linearizable', timeoutMs: Math.max(1, Math.floor(deadlineMs - events.nowMs)) }, told)
+      else told(found === null ? { kind: 'missing', ageMsMax: 0 } : { kind: 'value', value: found.value, revision: found.revision, ageMsMax: 0 })
+    })
+    return true
+  }
+
   write (operation: WriteOperation, options: { readonly timeoutMs: number }, answer: AnswerCallback): boolean {
     const running = this.#process
     if (running === undefined || this.#isClosed) return false

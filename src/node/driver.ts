@@ -12,6 +12,7 @@ import { isCostly } from './connections/request-limits.js'
 import { TICK_MS } from './housekeeping.js'
 import { LocalApi } from './local-api.js'
 import type { BootState } from './persistence/boot.js'
+import { NearbyReads } from './requests/nearby-reads.js'
 import { MasterlessTime } from './status/masterless-time.js'
 import type { NodeView } from './status/reports.js'
 
@@ -116,6 +117,7 @@ export class NodeDriver extends LocalApi implements Turn {
       case 'get':
         this.parts.gateway.get(input.key, input, this.parts.answers.deferred(input.answer), nowMs)
         return
+      case 'get-nearby': new NearbyReads(input.request, this.parts.gateway, this.parts.answers.deferred(input.answer)).begin(this.parts.replicas, nowMs); return
       case 'write':
         this.parts.gateway.write(input.operation, input, this.parts.answers.deferred(input.answer), nowMs)
         return

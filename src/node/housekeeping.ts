@@ -57,5 +57,5 @@ export class Housekeeping {
 
 function isDataTraffic (input: NodeInput): boolean {
   if (input.kind === 'frame') return input.channel === 'replication' || input.channel === 'kv' || input.channel === 'values'
-  return input.kind === 'get' || input.kind === 'write' || input.kind === 'store' || input.kind === 'flushed'
+  return input.kind === 'get' || input.kind === 'get-nearby' || input.kind === 'write' || input.kind === 'store' || input.kind === 'flushed'
 }

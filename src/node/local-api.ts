@@ -1,6 +1,6 @@
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import { storeApiOf } from '../ports/index.js'
-import type { AdminRequest, AnswerCallback, ChangeCallback, ChangeMemberOptions, MapCallback, MapReport, MemberReport, NodeApi, NodeCounts, NodeInput, PartitionReport, PlanCallback, ReadinessReport, SettingsCallback, StatusReport, SurveyedMember, SurveyedPartition } from '../ports/index.js'
+import type { AdminRequest, AnswerCallback, ChangeCallback, ChangeMemberOptions, MapCallback, MapReport, MemberReport, NearbyRequest, NearbyValue, NodeApi, NodeCounts, NodeInput, PartitionReport, PlanCallback, ReadinessReport, SettingsCallback, StatusReport, SurveyedMember, SurveyedPartition } from '../ports/index.js'
 import type { NodeParts } from './assembly.js'
 import type { SurveyAnswer, SurveySource } from './coordination/survey.js'
 import { readinessReport } from './status/readiness.js'
@@ -26,6 +26,10 @@ export abstract class LocalApi implements NodeApi, SurveySource {
 
   get (key: Uint8Array, options: { readonly consistency: Consistency, readonly timeoutMs: number }, answer: AnswerCallback): void {
     this.input({ kind: 'get', key, consistency: options.consistency, timeoutMs: options.timeoutMs, answer })
+  }
+
+  getNearby (request: NearbyRequest, answer: (values: readonly NearbyValue[]) => void): void {
+    this.input({ kind: 'get-nearby', request, answer })
   }
 
   write (operation: WriteOperation, options: { readonly timeoutMs: number }, answer: AnswerCallback): void {

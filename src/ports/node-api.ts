@@ -24,6 +24,19 @@ export type AnswerCallback = (answer: KvAnswer) => void
 /** `failure` says why a change to the cluster was not made. It is undefined if the change is in effect. */
 export type ChangeCallback = (failure: KvErrorDetail | undefined) => void
 
+/** Keys for `NodeApi.getNearby`. They must be within the limits, and so must the database. */
+export interface NearbyRequest {
+  readonly database: number
+  readonly keys: readonly Uint8Array[]
+  /** No further key is read once the values have this many bytes. */
+  readonly bytesMax: number
+  /** May be exceeded by 100 ms. */
+  readonly timeoutMs: number
+}
+
+/** Null if there is no such key, and undefined if the key was left out. */
+export type NearbyValue = { readonly value: Uint8Array, readonly revision: Revision, readonly expiresAtMs?: number } | null | undefined
+
 export interface StatusReport extends Counters {
   readonly name: string
   readonly peer: string
@@ -344,6 +357,11 @@ export interface NodeApi {
   /** Transactions, scans and watches. `get` and `write` are the short way to the same store for one UTF-8 key of database 0. */
   readonly store: StoreApi
   get (key: Uint8Array, options: { readonly consistency: Consistency, readonly timeoutMs: number }, answer: AnswerCallback): void
+  /**
+   * Linearizable reads of many keys, each by itself, for less work than a `get` of each. Only this node's own replicas are asked, and only once. A key
+   * that needs more is left out, with all later keys of its partition: the caller has to read those the usual way.
+   */
+  getNearby (request: NearbyRequest, answer: (values: readonly NearbyValue[]) => void): void
   write (operation: WriteOperation, options: { readonly timeoutMs: number }, answer: AnswerCallback): void
   /**
    * Makes a member leave the cluster, or cancels its leaving (`stay`). `answer` is called once a majority has stored the change, or once it is known

@@ -1,6 +1,6 @@
 import type { PartitionId } from '../base/index.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
-import type { AnswerCallback, ChangeCallback, ChangeMemberOptions, MapCallback, PlanCallback, SettingsCallback, SurveyedMember, SurveyedPartition } from './node-api.js'
+import type { AnswerCallback, ChangeCallback, ChangeMemberOptions, MapCallback, NearbyRequest, NearbyValue, PlanCallback, SettingsCallback, SurveyedMember, SurveyedPartition } from './node-api.js'
 import type { DiskError, DiskErrorCode, KeyRange, RangeResult } from './disk.js'
 import type { StoreCall } from './store-api.js'
 import type { TransportInput } from './transport.js'
@@ -12,6 +12,7 @@ export type NodeInput =
   /** The disk batch in progress is durable, or could not be written. */
   | { readonly kind: 'flushed', readonly error: DiskError | undefined }
   | { readonly kind: 'get', readonly key: Uint8Array, readonly consistency: Consistency, readonly timeoutMs: number, readonly answer: AnswerCallback }
+  | { readonly kind: 'get-nearby', readonly request: NearbyRequest, readonly answer: (values: readonly NearbyValue[]) => void }
   | { readonly kind: 'write', readonly operation: WriteOperation, readonly timeoutMs: number, readonly answer: AnswerCallback }
   | { readonly kind: 'store', readonly call: StoreCall }
   /** A step of some background work has ended, so the next step can begin. */

@@ -47,6 +47,10 @@ export class FakeNode implements NodeApi {
     })
   }
 
+  getNearby (): void {
+    throw new Error('HTTP does not use this')
+  }
+
   write (operation: WriteOperation, { timeoutMs }: { readonly timeoutMs: number }, answer: AnswerCallback): void {
     const key = Buffer.from(operation.key).toString()
     if (operation.op === 'set') {

@@ -25,6 +25,16 @@ export const readMutants: readonly Mutant[] = [
     seedsMax: 20
   },
   {
+    id: 'nearby-reads-skip-the-read-index',
+    area: 'reads',
+    about: 'Many keys at once are read from a replica\'s applied state, without waiting for a read index.',
+    breaks: 'linearizable reads',
+    file: 'src/node/requests/nearby-reads.ts',
+    find: 'queue.read(group)',
+    replace: 'group.readKeys(queue)',
+    seedsMax: 20
+  },
+  {
     id: 'no-quorum-round',
     area: 'reads',
     about: 'A master does not confirm that it still is the master: reads wait for no answers from a majority.',

@@ -2,6 +2,7 @@ import type { Bucket, Generation, MemberId, PeerId, Revision } from '../../base/
 import { DecodeError } from '../../base/index.js'
 import type { CommandResult, KvFailureCode, LoggedWrite, Query, QueryResult } from '../../../protocols/kv/index.js'
 import { DiskError } from '../../ports/index.js'
+import type { KvMachine } from '../state-machines/kv-machine.js'
 
 /** A replica's answer to a request. `ageMsMax` is an upper bound on how stale the value is, in ms. */
 export type RequestResult =
@@ -26,12 +27,21 @@ export interface PendingWrite {
   settle (result: RequestResult): void
 }
 
+/** A replica whose state is new enough for a linearizable read. `RequestQueue` implements this interface. */
+export interface ReadableReplica {
+  readonly machine: Pick<KvMachine, 'owns' | 'read'>
+  mayHaveEnded (expiresAtMs: number | undefined): boolean
+  countRead (bytes: number): void
+}
+
 /** One read at a replica. `settle` is called exactly once, with the answer. */
 export interface PendingRead {
   readonly bucket: Bucket
   /** The key of a plain get. Not used if there is a `query`. */
   readonly key: Uint8Array
   readonly query?: Query | undefined
+  /** If there is this method, it is called instead of `settle` once the read index is reached, and reads what it needs itself. */
+  readKeys? (replica: ReadableReplica): void
   /** Whether the master has logged its time for this read (`LateReads`). */
   isTimeLogged?: boolean
   readonly deadlineMs: number

@@ -309,10 +309,15 @@ export class RequestQueue implements ReplicaListener {
    * @returns whether it did
    */
   waitsForTime (work: PendingRead, expiresAtMs: number | undefined): boolean {
-    if (expiresAtMs === undefined || work.isTimeLogged === true || expiresAtMs <= this.machine.counts.timeMs) return false
-    if (this.#owner.services.time.isKnown && expiresAtMs > this.timeMs) return false
+    if (work.isTimeLogged === true || !this.mayHaveEnded(expiresAtMs)) return false
     this.#late.add(work)
     return true
+  }
+
+  /** Whether a key that has not ended by the log may have ended by the clock. */
+  mayHaveEnded (expiresAtMs: number | undefined): boolean {
+    if (expiresAtMs === undefined || expiresAtMs <= this.machine.counts.timeMs) return false
+    return !this.#owner.services.time.isKnown || expiresAtMs <= this.timeMs
   }
 
   /**
@@ -347,7 +352,8 @@ export class RequestQueue implements ReplicaListener {
       return
     }
     try {
-      if (work.query === undefined) this.#get(work, moment)
+      if (work.readKeys !== undefined) work.readKeys(this)
+      else if (work.query === undefined) this.#get(work, moment)
       else this.#owner.services.answerQuery(this.machine.partition, work, work.query, moment)
     } catch (error) {
       failUnreadable(work, error, this.replica)

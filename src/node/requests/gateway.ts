@@ -124,6 +124,11 @@ export class Gateway implements RequestOwner {
     return this.#nextId++
   }
 
+  /** Counts reads that `NearbyReads` has answered. */
+  answeredNearby (count: number): void {
+    this.#answered += count
+  }
+
   /** Refuses new requests from now on; those in progress continue. */
   close (): void {
     this.#closed = true
