@@ -7,6 +7,7 @@ import { unknownCommand } from './commands/missing.js'
 import { COMMANDS } from './commands/table.js'
 import { attempt, CommandError, errorOf, tryAgain, wrongArity } from './errors.js'
 import type { Action } from './execution/action.js'
+import { BURST_BYTES_MAX, GetBurst } from './execution/get-burst.js'
 import { Lanes } from './execution/lanes.js'
 import { WINDOW_KEY_COUNT } from './execution/spread.js'
 import type { PendingCommand, ReplyQueue } from './reply-queue.js'
@@ -18,6 +19,7 @@ import type { Reply } from './resp/reply.js'
 import type { ServerState } from './server-state.js'
 import type { Queued, Session } from './session.js'
 
+const GET = COMMANDS.get('get') as Command & { readonly kind: 'keyed' }
 const QUEUED = new Status('QUEUED')
 const NOT_IN_TRANSACTION = 'ERR Command not allowed inside a transaction'
 /** More than this cannot become one transaction. The commands are counted with what they take in memory. */
@@ -40,6 +42,9 @@ export class Dispatcher implements Context {
   readonly #lanes: Lanes
   /** The command that has to run alone. `begin` is undefined once it has begun. */
   #exclusive: { readonly pending: PendingCommand, begin: (() => void) | undefined } | undefined
+  /** The `GET`s that are being gathered, and whether a burst of them is under way. */
+  #burst: GetBurst<PendingCommand> | undefined
+  #isBursting = false
 
   constructor (server: ServerState, session: Session, replies: ReplyQueue) {
     this.server = server
@@ -48,13 +53,14 @@ export class Dispatcher implements Context {
     this.#lanes = new Lanes(server.hotKeys, replies.room)
   }
 
-  /** Whether the next command has to wait for one that runs alone. */
+  /** Whether the next command has to wait for one that runs alone, or for a burst. */
   get isBlocked (): boolean {
-    return this.#exclusive !== undefined && this.#exclusive.pending.reply === undefined
+    return this.#isBursting || (this.#exclusive !== undefined && this.#exclusive.pending.reply === undefined)
   }
 
   /** Begins the work that can begin. To be called after a burst of commands, and when a command has got its reply. */
   proceed (): void {
+    this.#beginBurst()
     const exclusive = this.#exclusive
     if (exclusive?.pending.reply !== undefined) this.#exclusive = undefined
     else if (exclusive?.begin !== undefined && this.#replies.unansweredCount === 1) {
@@ -68,6 +74,9 @@ export class Dispatcher implements Context {
   /** @param words the command's name and arguments */
   take (words: Args, pending: PendingCommand): void {
     const { queued } = this.session
+    if (queued === undefined && words.length === 2 && isGet(words[0] as Buffer) && this.#joinsBurst(words[1] as Buffer, pending)) return
+    this.#burst?.dissolve()
+    this.#burst = undefined
     const command = COMMANDS.get(word(words[0]))
     if (command === undefined) return this.#refuse(pending, unknownCommand(words, queued !== undefined))
     pending.name = command.name
@@ -85,6 +94,38 @@ export class Dispatcher implements Context {
     pending.name = COMMANDS.get(name.toLowerCase())?.name ?? ''
     if (pending.name === 'watch') this.session.beginWatching().hasFailed = true
     this.#refuse(pending, SKIPPED[reason])
+  }
+
+  #joinsBurst (key: Buffer, pending: PendingCommand): boolean {
+    if (keyProblem(key) !== undefined) return false
+    if (this.#burst === undefined) {
+      if (!this.#lanes.isIdle || !this.#replies.room.admits(Infinity, BURST_BYTES_MAX)) return false
+      this.#burst = new GetBurst(this.session.database, this.#getByLane)
+    }
+    pending.name = GET.name
+    this.#burst.add(pending, key)
+    return true
+  }
+
+  readonly #getByLane = (pending: PendingCommand, key: Buffer, database: number): void => {
+    pending.actions = [GET.action([key], database)]
+    this.#lanes.add(database, pending)
+  }
+
+  #beginBurst (): void {
+    const burst = this.#burst
+    if (burst === undefined) return
+    this.#burst = undefined
+    this.#isBursting = true
+    this.#replies.room.hold(BURST_BYTES_MAX)
+    burst.begin(this.server.node, this.#burstEnded)
+  }
+
+  /** The connection goes on when one of the burst's commands has its reply. */
+  readonly #burstEnded = (): void => {
+    this.#isBursting = false
+    this.#replies.room.hold(-BURST_BYTES_MAX)
+    this.#lanes.start()
   }
 
   #run (command: Command, args: Args, pending: PendingCommand): void {
@@ -184,6 +225,9 @@ export class Dispatcher implements Context {
     pending.done(error)
   }
 }
+
+/** Compares the bytes in any case, which is quicker than making a string of them. */
+const isGet = (name: Buffer): boolean => name.length === 3 && ((name[0] as number) | 0x20) === 0x67 && ((name[1] as number) | 0x20) === 0x65 && ((name[2] as number) | 0x20) === 0x74
 
 function keysProblem ({ keys }: Action): string | undefined {
   for (const key of keys) {

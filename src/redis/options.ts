@@ -2,7 +2,7 @@ import { TUNING } from '../ports/index.js'
 import type { NodeApi } from '../ports/index.js'
 
 /** What the Redis port needs from its node. */
-export interface RedisNode extends Pick<NodeApi, 'store' | 'get' | 'write' | 'status'> {
+export interface RedisNode extends Pick<NodeApi, 'store' | 'get' | 'getNearby' | 'write' | 'status'> {
   /** The node's estimate of the cluster's time, in ms since 1970. */
   timeMs (): number
 }

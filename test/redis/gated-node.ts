@@ -21,6 +21,8 @@ export interface StoreCall {
   answer (answer: unknown): void
 }
 
+const pass = (call: StoreCall): void => { call.pass() }
+
 /**
  * The node `a` of a simulated world, for servers that run in real time. The world runs only while the node has calls to answer, so its clock
  * almost stands still. Every call goes through `onCall` first.
@@ -28,7 +30,7 @@ export interface StoreCall {
 export class GatedNode implements RedisNode {
   readonly world: World
   /** Decides what happens to each call. */
-  onCall: (call: StoreCall) => void = (call) => { call.pass() }
+  onCall: (call: StoreCall) => void = pass
   /** The calls that `hold` has kept back, oldest first. */
   readonly held: StoreCall[] = []
   /** How many calls there were. */
@@ -57,7 +59,7 @@ export class GatedNode implements RedisNode {
 
   /** Passes the calls that were kept back, and all later ones. */
   release (): void {
-    this.onCall = (call) => { call.pass() }
+    this.onCall = pass
     for (const call of this.held.splice(0)) call.pass()
   }
 
@@ -75,6 +77,12 @@ export class GatedNode implements RedisNode {
 
   readonly get: NodeApi['get'] = (key, options, answer) => {
     this.#call('transact', { database: 0, checks: [], operations: [{ op: 'get', key }], onFailure: 'abort' }, answer, (told) => { this.#driver.get(key, options, told) })
+  }
+
+  /** While a test decides about the calls, this leaves all keys out, so that each read comes to `onCall` as a transaction. */
+  readonly getNearby: NodeApi['getNearby'] = (request, answer) => {
+    if (this.onCall !== pass) answer(request.keys.map(() => undefined))
+    else this.#call('transact', undefined, answer, (told) => { this.#driver.getNearby(request, told) })
   }
 
   readonly write: NodeApi['write'] = (operation, options, answer) => {

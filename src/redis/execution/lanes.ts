@@ -56,6 +56,10 @@ export class Lanes implements LaneHost {
     this.#unstarted.push(lane)
   }
 
+  get isIdle (): boolean {
+    return this.#lanes.size === 0
+  }
+
   start (): void {
     const lanes = this.#unstarted
     if (lanes.length === 0) return
