@@ -35,6 +35,9 @@ function flushChanged (): void {
   for (const connection of connections) connection.flush(nowMs)
 }
 
+/** Where in the client's input a stopping node ends the connection: once all that has arrived is taken, or after any command. Never in a transaction. */
+export type EndPoint = 'pause' | 'command'
+
 /** A client's socket: reads commands while there is room for them, and writes their replies in order. */
 export class Connection implements ReplyListener {
   readonly #socket: Socket
@@ -54,6 +57,7 @@ export class Connection implements ReplyListener {
   #crampedSinceMs = Infinity
   /** Whether `#onWaited` is going to be called. */
   #isWaiting = false
+  #endPoint: EndPoint | undefined
   #isChanged = false
   #isPaused = false
   #isHalfClosed = false
@@ -103,14 +107,18 @@ export class Connection implements ReplyListener {
     this.#onGone = undefined
   }
 
-  /** Reads no more commands, and closes the connection once those that were read have their replies. The client can safely send the others elsewhere. */
-  end (): void {
-    this.#session.isEnding = true
+  /**
+   * Reads no commands beyond the next such point, and closes the connection once those that were read have their replies. The client can safely send
+   * the others elsewhere. ioredis does so, but not with the rest of a pipeline or `MULTI`, and it would send an `EXEC` without the `WATCH` before it.
+   */
+  endAt (point: EndPoint): void {
+    this.#endPoint = point
     this.changed()
   }
 
-  /** Answers all commands now. */
+  /** Reads no more commands, and answers all now. */
   giveUp (): void {
+    this.#end()
     this.#replies.giveUp(STOPPED)
   }
 
@@ -144,7 +152,18 @@ export class Connection implements ReplyListener {
     this.#isClosed = true
     this.#server.sessions.delete(this.#session)
     this.#replies.room.close()
-    this.end()
+    this.#end()
+  }
+
+  #end (): void {
+    this.#session.isEnding = true
+    this.changed()
+  }
+
+  /** @param needsInput whether all that has arrived is taken */
+  #isAtEndPoint (needsInput: boolean): boolean {
+    if (this.#endPoint === undefined || this.#session.isInTransaction || this.#dispatcher.isBlocked) return false
+    return this.#endPoint === 'command' || (needsInput && !this.#reader.isInCommand)
   }
 
   readonly #onWaited = (): void => {
@@ -156,7 +175,7 @@ export class Connection implements ReplyListener {
     const [reader, session, socket] = [this.#reader, this.#session, this.#socket]
     const needsInput = !reader.hasUnread || this.#takeCommands()
     this.#dispatcher.proceed()
-    if (needsInput && this.#isHalfClosed) session.isEnding = true
+    if ((needsInput && this.#isHalfClosed) || this.#isAtEndPoint(needsInput)) session.isEnding = true
     this.#countArriving(nowMs)
     if (session.isEnding && this.#replies.length === 0 && socket.writable) {
       socket.end(() => { setTimeout(() => { socket.destroy() }, LINGER_MS).unref() })
@@ -172,7 +191,7 @@ export class Connection implements ReplyListener {
   #takeCommands (): boolean {
     const { slice } = this.#server
     let [needsInput, nowMs] = [false, performance.now()]
-    while (!needsInput && !this.#session.isEnding && this.#hasRoom) {
+    while (!needsInput && !this.#session.isEnding && !this.#isAtEndPoint(false) && this.#hasRoom) {
       if (slice.isOver) {
         this.#isWaiting = true
         slice.wait(this.#onWaited)

@@ -10,6 +10,8 @@ import { ServerState } from './server-state.js'
 
 /** How often stalled clients are looked for, as a share of the time that they are allowed. */
 const CHECK_SHARE = 1 / 8
+/** For this share of its time, a stopping server goes on reading a client's pipeline, in the hope that it ends. */
+const PIPELINE_SHARE = 1 / 4
 /** A stopping server allows this many ms for its last errors to be sent, and a refused client as many to read its own. */
 const LAST_REPLIES_MS = 100
 const NOTHING = Buffer.alloc(0)
@@ -65,22 +67,25 @@ export class RedisServer implements OtherProtocol {
   }
 
   /**
-   * Reads no more commands, answers those that were read, and closes the connections. After `graceMs`, the commands that are left get `UNKNOWN`:
-   * many clients would send them again if the connection were just closed. A second call returns the same promise.
+   * Closes each connection between two transactions, if possible at the end of a pipeline, and after it has answered all commands that were read.
+   * After `graceMs`, the commands that are left get `UNKNOWN`: many clients would send them again if the connection were just closed.
+   * A second call returns the same promise.
    */
   stop (graceMs: number): Promise<void> {
     this.#stopped ??= new Promise((resolve) => {
       this.#listener?.close()
       if (this.#connections.size === 0) return resolve()
+      const hurry = setTimeout(() => { for (const connection of this.#connections) connection.endAt('command') }, PIPELINE_SHARE * graceMs)
       let timer = setTimeout(() => {
         for (const connection of this.#connections) connection.giveUp()
         timer = setTimeout(() => { for (const connection of this.#connections) connection.destroy() }, LAST_REPLIES_MS)
       }, graceMs)
       this.#onEmpty = () => {
+        clearTimeout(hurry)
         clearTimeout(timer)
         resolve()
       }
-      for (const connection of this.#connections) connection.end()
+      for (const connection of this.#connections) connection.endAt('pause')
     })
     return this.#stopped
   }

@@ -52,6 +52,11 @@ export class Session {
     return (this.watched?.sizeBytes ?? 0) + (this.queued?.sizeBytes ?? 0)
   }
 
+  /** Whether `WATCH` or `MULTI` has begun something that `EXEC` has not ended. */
+  get isInTransaction (): boolean {
+    return this.queued !== undefined || this.watched !== undefined
+  }
+
   beginWatching (): Watched {
     return this.watched ??= { database: this.database, checks: new Map(), sizeBytes: 0, hasFailed: false }
   }

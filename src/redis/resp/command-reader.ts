@@ -68,6 +68,11 @@ export class CommandReader {
     return this.#at < this.#bytes.length
   }
 
+  /** Whether a command has begun to arrive, and is not complete. */
+  get isInCommand (): boolean {
+    return this.hasUnread || this.#missingCount > 0 || this.#missingBytes > 0 || this.#line !== ''
+  }
+
   /** Whether the last call of `next` stopped because it was told to wait for room. */
   get awaitsRoom (): boolean {
     return this.#awaitsRoom
