@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net'
 import { Incoming, writeText } from '../sockets/index.js'
 import { Dispatcher } from './dispatcher.js'
+import { ReadAhead } from './read-ahead.js'
 import { ReplyQueue } from './reply-queue.js'
 import type { ReplyListener } from './reply-queue.js'
 import { CommandReader } from './resp/command-reader.js'
@@ -45,10 +46,12 @@ export class Connection implements ReplyListener {
   readonly #session: Session
   readonly #replies: ReplyQueue
   readonly #dispatcher: Dispatcher
+  readonly #ahead: ReadAhead
   #onGone: (() => void) | undefined
   readonly #reader = new CommandReader((sizeBytes) => this.#commandProblem(sizeBytes))
-  /** What this connection has added to the server's counts: bytes of commands that are arriving or queued, and of replies in the socket's buffer. */
+  /** What this connection has added to the server's counts: bytes of commands that are arriving or queued, or read ahead, and of replies in the socket's buffer. */
   #arrivingBytes = 0
+  #aheadBytes = 0
   #unsentBytes = 0
   /** Since when the client has been sending a large command, and since when it has read nothing. Infinity if it is not so. */
   #arrivingSinceMs = Infinity
@@ -58,6 +61,8 @@ export class Connection implements ReplyListener {
   /** Whether `#onWaited` is going to be called. */
   #isWaiting = false
   #endPoint: EndPoint | undefined
+  /** Whether input has arrived that could not be taken yet. */
+  #isBehind = false
   #isChanged = false
   #isPaused = false
   #isHalfClosed = false
@@ -74,6 +79,7 @@ export class Connection implements ReplyListener {
     this.#session = new Session(++server.connectionCount, `${socket.remoteAddress}:${socket.remotePort}`, server.options.database)
     this.#replies = new ReplyQueue(server, this.#session, this)
     this.#dispatcher = new Dispatcher(server, this.#session, this.#replies)
+    this.#ahead = new ReadAhead(server.readAhead)
     server.sessions.add(this.#session)
     socket.setNoDelay(true).setKeepAlive(true, TCP_KEEPALIVE_DELAY_MS).on('end', this.#onEnd).on('close', this.#onClose)
     void new Incoming(socket, this.#onData)
@@ -133,7 +139,8 @@ export class Connection implements ReplyListener {
 
   readonly #onData = (chunk: Buffer): void => {
     if (this.#session.isEnding) return
-    this.#reader.push(chunk)
+    if (this.#isBehind) this.#ahead.add(chunk)
+    else this.#reader.push(chunk)
     this.#read(performance.now())
   }
 
@@ -173,18 +180,30 @@ export class Connection implements ReplyListener {
 
   #read (nowMs: number): void {
     const [reader, session, socket] = [this.#reader, this.#session, this.#socket]
-    const needsInput = !reader.hasUnread || this.#takeCommands()
+    let needsInput = !reader.hasUnread || this.#takeCommands()
+    while (needsInput && this.#ahead.heldBytes > 0) {
+      reader.push(this.#ahead.take() as Buffer)
+      needsInput = this.#takeCommands()
+    }
+    this.#isBehind = !needsInput
     this.#dispatcher.proceed()
     if ((needsInput && this.#isHalfClosed) || this.#isAtEndPoint(needsInput)) session.isEnding = true
+    if (session.isEnding) this.#ahead.clear()
     this.#countArriving(nowMs)
     if (session.isEnding && this.#replies.length === 0 && socket.writable) {
       socket.end(() => { setTimeout(() => { socket.destroy() }, LINGER_MS).unref() })
     }
-    const pauses = !needsInput && !session.isEnding
+    const pauses = !needsInput && !session.isEnding && !this.#readsAhead
     if (pauses === this.#isPaused) return
     this.#isPaused = pauses
     if (pauses) socket.pause()
     else socket.resume()
+  }
+
+  /** Whether the client's unread replies are what holds up its commands, and more of those can be kept. */
+  get #readsAhead (): boolean {
+    const { room, nextOrder } = this.#replies
+    return !this.isDrained && this.#ahead.hasRoom && (room.hasWaiting || !room.admits(nextOrder, 0))
   }
 
   /** Takes commands as long as there is room and time for them. @returns whether the input is used up */
@@ -244,8 +263,9 @@ export class Connection implements ReplyListener {
 
   #countArriving (nowMs: number): void {
     const bytes = this.#session.isEnding ? 0 : this.#reader.unfinishedBytes + this.#session.transactionBytes
-    this.#server.pendingBytes += bytes - this.#arrivingBytes
+    this.#server.pendingBytes += bytes - this.#arrivingBytes + this.#ahead.heldBytes - this.#aheadBytes
     this.#arrivingBytes = bytes
+    this.#aheadBytes = this.#ahead.heldBytes
     this.#arrivingSinceMs = bytes <= ALLOWANCE_BYTES ? Infinity : Math.min(this.#arrivingSinceMs, nowMs)
   }
 

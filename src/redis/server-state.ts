@@ -3,6 +3,7 @@ import { HotKeys } from './execution/hot-keys.js'
 import { PatientStore } from './execution/patient-store.js'
 import type { ReplyBudget } from './execution/reply-room.js'
 import type { RedisNode, RedisOptions } from './options.js'
+import type { ReadAheadBudget } from './read-ahead.js'
 import type { Reply } from './resp/reply.js'
 import type { Session } from './session.js'
 import { TimeSlice } from './time-slice.js'
@@ -14,6 +15,8 @@ export const SLOW_COUNT_MAX = 128
 export const SLOW_MS = 100
 /** Composed values may take this share of `commandsBytesMax`, in addition to the commands. */
 const COMPOSED_SHARE = 1 / 8
+/** Input that is read ahead may take this share of it, as part of the commands. From one half on, pipelines are slowed down. */
+const READ_AHEAD_SHARE = 3 / 8
 
 /** What all connections of a node share. */
 export class ServerState {
@@ -21,6 +24,7 @@ export class ServerState {
   readonly options: RedisOptions
   readonly hotKeys: HotKeys
   readonly replies: ReplyBudget
+  readonly readAhead: ReadAheadBudget
   readonly slice = new TimeSlice()
   readonly sessions = new Set<Session>()
   /** The entries of `SLOWLOG GET`, newest first. */
@@ -38,6 +42,7 @@ export class ServerState {
     this.node = node
     this.options = options
     this.hotKeys = new HotKeys(new PatientStore(node, options.timeoutMs), new ComposingRoom(COMPOSED_SHARE * options.commandsBytesMax))
+    this.readAhead = { bytesMax: READ_AHEAD_SHARE * options.commandsBytesMax, heldBytes: 0 }
     this.replies = { bytesMax: options.repliesBytesMax, waitMsMax: options.timeoutMs, heldBytes: 0 }
   }
 

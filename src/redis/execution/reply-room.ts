@@ -48,6 +48,11 @@ export class ReplyRoom {
     this.#replies = replies
   }
 
+  /** Whether a read waits for room. */
+  get hasWaiting (): boolean {
+    return this.#waiting.length > 0
+  }
+
   /** Whether there is room for this many more bytes of the reply to a command. */
   admits (order: number, bytes: number): boolean {
     const { heldBytes, bytesMax } = this.#budget

@@ -1,0 +1,50 @@
+import { copies } from './resp/copies.js'
+
+/** What each chunk is assumed to take in memory besides its bytes. */
+const CHUNK_OVERHEAD_BYTES = 256
+
+/** The bytes that all connections have read ahead. */
+export interface ReadAheadBudget {
+  readonly bytesMax: number
+  heldBytes: number
+}
+
+/**
+ * Input of one connection that is kept unparsed, because there is no room for the replies. Synchronous clients, such as redis-py, write a whole
+ * pipeline before they read. If their socket were paused then, both sides would wait for each other. Commands are often far smaller than their replies.
+ */
+export class ReadAhead {
+  heldBytes = 0
+  readonly #budget: ReadAheadBudget
+  readonly #chunks: Buffer[] = []
+
+  constructor (budget: ReadAheadBudget) {
+    this.#budget = budget
+  }
+
+  get hasRoom (): boolean {
+    return this.#budget.heldBytes < this.#budget.bytesMax
+  }
+
+  add (chunk: Buffer): void {
+    this.#chunks.push(...copies([chunk]))
+    this.#hold(chunk.length + CHUNK_OVERHEAD_BYTES)
+  }
+
+  /** Removes the oldest chunk. */
+  take (): Buffer | undefined {
+    const chunk = this.#chunks.shift()
+    if (chunk !== undefined) this.#hold(-chunk.length - CHUNK_OVERHEAD_BYTES)
+    return chunk
+  }
+
+  clear (): void {
+    this.#chunks.length = 0
+    this.#hold(-this.heldBytes)
+  }
+
+  #hold (bytes: number): void {
+    this.heldBytes += bytes
+    this.#budget.heldBytes += bytes
+  }
+}

@@ -1,0 +1,28 @@
+/** Clients that read their replies late or slowly, and mean no harm. */
+import { once } from 'node:events'
+import { expect, suite } from '../harness.js'
+import { until } from '../waiting.js'
+import { converse, withRedis } from './fixture.js'
+import { CLOSED, encoded } from './resp-client.js'
+
+const [KIB, MIB] = [1024, 1024 * 1024]
+
+suite('Redis clients that read late', ({ test }) => {
+  test('a client can write a whole pipeline before it reads, though the replies have no room', () => withRedis({ repliesBytesMax: MIB }, async ({ connect }) => {
+    const client = connect()
+    const echoes = Array.from({ length: 300 }, (_each, at) => String(at).padEnd(64 * KIB, '.')) // more than the kernel's buffers take
+    client.socket.pause().end(encoded(...echoes.map((text) => ['ECHO', text])))
+    await once(client.socket, 'finish')
+    client.socket.resume()
+    for (const text of echoes) expect.ok(await client.reply() === `"${text}"`)
+    expect.is(await client.reply(), CLOSED)
+  }))
+
+  test('input is read ahead only up to its budget', () => withRedis({ repliesBytesMax: MIB, commandsBytesMax: 8 * MIB }, async ({ connect, redis }) => {
+    connect().send(...Array.from({ length: 300 }, () => ['ECHO', 'x'.repeat(64 * KIB)])).socket.pause()
+    await until('the budget is used', () => redis.held.commandBytes >= 3 * MIB)
+    const other = connect()
+    for (let round = 0; round < 20; round++) await converse(other, [['PING', '+PONG']])
+    expect.ok(redis.held.commandBytes < 3.25 * MIB)
+  }))
+})
