@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net'
-import { Incoming, writeText } from '../sockets/index.js'
+import { Incoming, restOfWriteBytes, writeText } from '../sockets/index.js'
 import { Dispatcher } from './dispatcher.js'
 import { ReadAhead } from './read-ahead.js'
 import { ReplyQueue } from './reply-queue.js'
@@ -22,6 +22,8 @@ const RECHECK_MS = 20
 const LINGER_MS = 1000
 /** How long a connection is silent before the kernel probes it, in ms. */
 const TCP_KEEPALIVE_DELAY_MS = 120_000
+/** `isStalled` is asked this often in the time that a client is allowed. The checks are counted, so that a pause of the node is not held against it. */
+export const STALLED_CHECK_COUNT = 8
 const STOPPED = new ErrorReply('UNKNOWN this node stopped before the command was answered; it may or may not take effect')
 
 /** Used by one connection at a time. */
@@ -53,9 +55,11 @@ export class Connection implements ReplyListener {
   #arrivingBytes = 0
   #aheadBytes = 0
   #unsentBytes = 0
-  /** Since when the client has been sending a large command, and since when it has read nothing. Infinity if it is not so. */
+  /** Since when the client has been sending a large command. Infinity if it is not. */
   #arrivingSinceMs = Infinity
-  #unsentSinceMs = Infinity
+  /** What `isStalled` saw last time, and how often in a row it has seen the same. */
+  #progress = ''
+  #sameCount = 0
   /** Since when the command that is arriving has had to wait for room. Infinity if it has not. */
   #crampedSinceMs = Infinity
   /** Whether `#onWaited` is going to be called. */
@@ -105,7 +109,7 @@ export class Connection implements ReplyListener {
       if (typeof part === 'string') writeText(socket, part, this.#onWritten)
       else socket.write(part, this.#onWritten)
     }
-    this.#countUnsent(nowMs)
+    this.#countUnsent()
     this.#replies.room.wake()
     this.#read(nowMs)
     if (!this.#isClosed || this.#replies.length > 0) return
@@ -132,9 +136,15 @@ export class Connection implements ReplyListener {
     this.#socket.destroy()
   }
 
-  /** Whether the client has held memory for too long, by neither finishing a command nor reading its replies. */
+  /**
+   * Whether the client has held memory for too long, by not finishing a command, or by not reading its replies.
+   * A client that reads slowly is not stalled, nor is one that reads later while its commands are still taken: that ends when its replies have no room.
+   */
   isStalled (nowMs: number): boolean {
-    return nowMs - Math.min(this.#arrivingSinceMs, this.#unsentSinceMs) > this.#server.options.stalledMsMax
+    const progress = `${this.#replies.nextOrder} ${this.#unsentBytes} ${restOfWriteBytes(this.#socket)}`
+    this.#sameCount = progress === this.#progress && !this.isDrained ? this.#sameCount + 1 : 0
+    this.#progress = progress
+    return this.#sameCount >= STALLED_CHECK_COUNT || nowMs - this.#arrivingSinceMs > this.#server.options.stalledMsMax
   }
 
   readonly #onData = (chunk: Buffer): void => {
@@ -145,7 +155,6 @@ export class Connection implements ReplyListener {
   }
 
   readonly #onWritten = (): void => {
-    this.#unsentSinceMs = Infinity
     this.changed()
   }
 
@@ -269,10 +278,9 @@ export class Connection implements ReplyListener {
     this.#arrivingSinceMs = bytes <= ALLOWANCE_BYTES ? Infinity : Math.min(this.#arrivingSinceMs, nowMs)
   }
 
-  #countUnsent (nowMs: number): void {
+  #countUnsent (): void {
     const bytes = this.#socket.destroyed ? 0 : this.#socket.writableLength
     this.#replies.room.hold(bytes - this.#unsentBytes)
     this.#unsentBytes = bytes
-    this.#unsentSinceMs = bytes === 0 ? Infinity : Math.min(this.#unsentSinceMs, nowMs)
   }
 }

@@ -3,13 +3,11 @@ import type { Server, Socket } from 'node:net'
 import type { Logger } from '../base/index.js'
 import { listen } from '../sockets/index.js'
 import type { OtherProtocol } from '../sockets/index.js'
-import { Connection } from './connection.js'
+import { Connection, STALLED_CHECK_COUNT } from './connection.js'
 import { beginsCommand, beginsRedis } from './first-bytes.js'
 import type { RedisNode, RedisOptions } from './options.js'
 import { ServerState } from './server-state.js'
 
-/** How often stalled clients are looked for, as a share of the time that they are allowed. */
-const CHECK_SHARE = 1 / 8
 /** For this share of its time, a stopping server goes on reading a client's pipeline, in the hope that it ends. */
 const PIPELINE_SHARE = 1 / 4
 /** A stopping server allows this many ms for its last errors to be sent, and a refused client as many to read its own. */
@@ -57,7 +55,7 @@ export class RedisServer implements OtherProtocol {
     if (unread.length > 0 && !beginsCommand(unread)) return refuse(socket, 'ERR Protocol error: this is neither HTTP nor the Redis protocol')
     const connection: Connection = new Connection(socket, this.#state, unread, () => { this.#forget(connection) })
     this.#connections.add(connection)
-    this.#checkTimer ??= setInterval(() => { this.#closeStalled() }, CHECK_SHARE * options.stalledMsMax).unref()
+    this.#checkTimer ??= setInterval(() => { this.#closeStalled() }, options.stalledMsMax / STALLED_CHECK_COUNT).unref()
   }
 
   /** Opens a port for Redis clients alone. @returns its number @throws {ListenError} */

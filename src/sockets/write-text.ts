@@ -4,9 +4,9 @@ import type { Socket } from 'node:net'
 /** Longer text is left to the stream. It rarely fits into the kernel's buffer at once, and the stream's work is small beside copying it. */
 const DIRECT_LENGTH_MAX = 64 * 1024
 
-/** The field in which `net` keeps a socket's file descriptor. It is negative on Windows. */
+/** The fields in which `net` keeps a socket's file descriptor, which is negative on Windows, and the rest of the write that is under way. */
 interface WithHandle {
-  readonly _handle?: { readonly fd?: number } | null
+  readonly _handle?: { readonly fd?: number, readonly writeQueueSize?: number } | null
 }
 
 /**
@@ -19,6 +19,9 @@ export function writeText (socket: Socket, text: string, onWritten?: () => void)
   const writtenBytes = isFree ? writeAtOnce((socket as WithHandle)._handle?.fd ?? -1, text) : 0
   if (writtenBytes < text.length) socket.write(writtenBytes === 0 ? text : text.slice(writtenBytes), 'latin1', onWritten)
 }
+
+/** The bytes of the write under way that the kernel has not taken. `writableLength` falls only at its end, and one write may have all that was queued. */
+export const restOfWriteBytes = (socket: Socket): number => (socket as WithHandle)._handle?.writeQueueSize ?? 0
 
 function writeAtOnce (descriptor: number, text: string): number {
   try {

@@ -1,11 +1,12 @@
 /** Clients that read their replies late or slowly, and mean no harm. */
 import { once } from 'node:events'
 import { expect, suite } from '../harness.js'
-import { until } from '../waiting.js'
+import { pause, until } from '../waiting.js'
 import { converse, withRedis } from './fixture.js'
 import { CLOSED, encoded } from './resp-client.js'
 
 const [KIB, MIB] = [1024, 1024 * 1024]
+const STALLED_MS = 200
 
 suite('Redis clients that read late', ({ test }) => {
   test('a client can write a whole pipeline before it reads, though the replies have no room', () => withRedis({ repliesBytesMax: MIB }, async ({ connect }) => {
@@ -24,5 +25,30 @@ suite('Redis clients that read late', ({ test }) => {
     const other = connect()
     for (let round = 0; round < 20; round++) await converse(other, [['PING', '+PONG']])
     expect.ok(redis.held.commandBytes < 3.25 * MIB)
+  }))
+
+  test('a client that reads nothing stays while its commands are taken, and no longer', () => withRedis({ stalledMsMax: STALLED_MS }, async ({ connect, redis, log }) => {
+    const client = connect().send(['SET', 'a', 'x'.repeat(MIB)], ...Array.from({ length: 16 }, () => 'GET a'))
+    client.socket.pause()
+    await until('replies are left unsent', () => redis.held.replyBytes > MIB)
+    for (let step = 0; step < 10; step++) {
+      client.send('PING')
+      await pause(STALLED_MS / 5)
+    }
+    expect.equal(log, [])
+    await until('the client is disconnected', () => redis.connectionCount === 0)
+  }))
+
+  test('a client that reads slowly stays, however long one write takes', () => withRedis({ stalledMsMax: STALLED_MS }, async ({ connect, redis, log }) => {
+    const { socket } = connect().send(['SET', 'a', 'x'.repeat(MIB)], ...Array.from({ length: 30 }, () => 'GET a'))
+    let allowedBytes = 0
+    socket.removeAllListeners('data').on('data', () => { if (socket.bytesRead >= allowedBytes) socket.pause() })
+    await until('all replies are there', () => redis.held.commandCount === 0 && redis.held.replyBytes > 16 * MIB)
+    while (allowedBytes < 30 * MIB) {
+      allowedBytes += 2 * MIB
+      socket.resume()
+      await pause(STALLED_MS / 5)
+    }
+    expect.equal(log, [])
   }))
 })
