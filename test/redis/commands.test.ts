@@ -86,6 +86,9 @@ const DIALOGUES: Readonly<Record<string, Dialogue>> = {
     ['MULTI', /can not be nested/], ['WATCH a', /inside MULTI/], ['MGET a b', QUEUED], ['EXEC', `[+OK, 0, 2, 2, ${NO_INTEGER}, ${SYNTAX}, +PONG, +OK, [nil, "2x"]]`],
     ['EXEC', '-ERR EXEC without MULTI'], ['DISCARD', '-ERR DISCARD without MULTI'], ['MULTI', OK], ['EXEC x', /^-EXECABORT .* because of: wrong number/], ['MULTI', OK], ['EXEC', '[]']
   ],
+  'an addition that overflows leaves the value as it was for the rest of the transaction': [
+    ['MULTI', OK], ['SET a 9223372036854775807', QUEUED], ['INCR a', QUEUED], ['DELIFEQ a 9223372036854775807', QUEUED], ['EXEC', /^\[\+OK, -ERR .*overflow, 1\]$/]
+  ],
   'a transaction that lacks a command is not carried out': ['NOSUCH', 'GET', 'GET ', 'KEYS *', 'HELLO 3'].flatMap((refused): Dialogue => [
     ['MULTI', OK], ['SET a 1', QUEUED], [refused, /^-ERR/], ['SET a 2', QUEUED], ['EXEC', EXECABORT], ['MULTI', OK], ['SET a 1', QUEUED], ['DISCARD', OK], ['GET a', 'nil']
   ]),

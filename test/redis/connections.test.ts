@@ -133,6 +133,37 @@ suite('pipelines and their memory', ({ test }) => {
     expect.is(await client.reply(), '1')
   }))
 
+  test('reads that share a transaction are put off one by one if their replies have no room', () => withRedis({ repliesBytesMax: 256 * KIB, database: 1 }, async ({ connect, node, redis }) => {
+    const client = connect()
+    const values = times(6, (at) => String(at).repeat(100 * KIB))
+    await client.ask(['MSET', ...values.flatMap((value, at) => [at, value])])
+    node.hold()
+    client.send('SET first 1', ...times(6, (at) => `GET ${at}`))
+    await until('all are read', () => redis.held.commandCount === 7)
+    node.release()
+    expect.equal((await client.replies(7)).map((reply) => reply.slice(0, 3)), ['+OK', '"00', '"11', '"22', '"33', '"44', '"55'])
+  }))
+
+  test('a write is not done again if its reply is short of room', () => withRedis({ repliesBytesMax: 256 * KIB }, async ({ connect, node }) => {
+    const client = connect()
+    await client.ask(['SET', 'a', 'v'.repeat(200 * KIB)])
+    node.hold()
+    client.send('GET slow', 'GETDEL a')
+    await until('both are under way', () => node.held.length === 2)
+    const answer = await node.held.pop()?.carryOut()
+    answer?.()
+    node.release()
+    expect.equal((await client.replies(2)).map((reply) => reply.slice(0, 3)), ['nil', '"vv'])
+  }))
+
+  test('one connection has about 4 MiB of commands under way, those of its transactions included', () => withRedis({}, async ({ connect, node, redis }) => {
+    node.hold()
+    const replies = connect().pipeline(times(14, () => ['MULTI', ['SET', 'a', 'v'.repeat(MIB / 2)], 'EXEC']).flat())
+    expect.ok(await settled(() => redis.held.commandBytes, 4 * MIB) < 5 * MIB)
+    node.release()
+    expect.is((await replies).at(-1), '[+OK]')
+  }))
+
   test('a reply beyond the budget is an error, and the connection stays', () => withRedis({ repliesBytesMax: 256 * KIB }, async ({ connect }) => {
     const keys = times(8, (at) => `k${at}`)
     await converse(connect(), [[['MSET', ...keys.flatMap((key) => [key, 'v'.repeat(100 * KIB)])], '+OK'], [['MGET', ...keys], /^-(?:TRYAGAIN|ERR) the reply does not fit/], ['STRLEN k0', '102400']])

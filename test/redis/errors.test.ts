@@ -2,6 +2,7 @@ import type { KvErrorDetail } from '../../src/base/index.js'
 import { expect, suite } from '../harness.js'
 import { pause, until } from '../waiting.js'
 import { converse, withRedis } from './fixture.js'
+import { SUMS } from './script-sums.js'
 
 const UNKNOWN: KvErrorDetail = { code: 'write_unknown', reason: 'the master is gone' }
 const NO_QUORUM: KvErrorDetail = { code: 'no_quorum', partition: 1, reason: 'it has no master' }
@@ -44,6 +45,8 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
   test('a write of several keys that fails in part does not say that nothing was changed', () => withRedis({}, async ({ connect, node }) => {
     node.onCall = (call) => { if (String(call.transaction?.operations[0]?.key) === 'b') call.fail(NO_QUORUM); else call.pass() }
     await converse(connect(), [['MSET a 1 b 2', /^-UNKNOWN 1 of 2 keys were written(?!.*nothing was changed)/], ['MGET a b', /^-TRYAGAIN/], ['DEL b a', /^-UNKNOWN/]])
+    node.onCall = (call) => { call.fail(String(call.transaction?.operations[0]?.key) === 'a' ? NO_QUORUM : UNKNOWN) }
+    expect.match(await connect().ask('MSET a 1 b 2'), /^-UNKNOWN 0 of 2/)
   }))
 
   test('a write whose results were lost in a failover says that it was carried out', () => withRedis({ database: 1 }, async ({ connect, node }) => {
@@ -94,6 +97,18 @@ suite('commands that read before they write', ({ test }) => {
       write.pass()
       expect.equal([(await client.replies(commands.length)).join(), await client.ask('MGET a b')], [replies, after], commands.join())
     }
+  }))
+
+  test('do not reset a limiter\'s counter that another client has just repaired', () => withRedis({}, async ({ connect, node }) => {
+    const client = connect()
+    await client.ask('SET a 1')
+    node.hold(({ isWrite }) => isWrite)
+    client.send(['EVALSHA', SUMS.countHit, 1, 'a', 9000])
+    const write = await node.nextHeld()
+    node.release()
+    await connect().ask('SET a 5 EX 100')
+    write.pass()
+    expect.match(await client.reply(), /^\[6, /)
   }))
 
   test('give up at their timeout if the key keeps changing', () => withRedis({ timeoutMs: 20 }, async ({ connect, node }) => {

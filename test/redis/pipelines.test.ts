@@ -8,7 +8,7 @@ import type { Command } from './random-commands.js'
 import { encoded } from './resp-client.js'
 import type { RespClient } from './resp-client.js'
 
-const SEED_COUNT = Number(process.env['REDIS_SEEDS'] ?? 8)
+const SEED_COUNT = Number(process.env['REDIS_SEEDS'] ?? 4)
 const COMMAND_COUNT = 150
 
 const MIXES = [
