@@ -135,7 +135,7 @@ async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 
 async function listen (settings: StartSettings, http: HttpServer, redis: RedisServer, undo: Array<() => Promise<void>>): Promise<string> {
   const { port } = await http.listen(settings.httpHost, settings.httpPort)
   undo.push(() => http.stop(0), () => redis.stop(0))
-  if (settings.redisPort !== undefined) await redis.listen(settings.httpHost, settings.redisPort)
+  if (settings.redisPort !== undefined) await redis.listen(settings.httpHost, settings.redisPort, () => http.makeRoom())
   return `http://${formatHost(settings.advertisedHost)}:${port}`
 }
 

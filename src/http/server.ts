@@ -91,14 +91,8 @@ export class HttpServer {
       for (const listener of listeners) Reflect.apply(listener, server, [socket])
     })
     server.on('connection', (socket) => {
-      const countMax = options.connectionsMax - (other?.connectionCount ?? 0)
-      const closed = shared.connections.makeRoom(countMax)
-      if (closed > 0) this.#logClosedConnections('many http connections; idle ones are closed for new ones', closed)
-      if (shared.connections.count < countMax + SPARE_CONNECTIONS) this.#front.open(shared.connections.open(socket))
-      else {
-        socket.destroy()
-        this.#logClosedConnections('too many busy http connections; new ones are closed', 1)
-      }
+      if (this.makeRoom()) this.#front.open(shared.connections.open(socket))
+      else socket.destroy()
     })
     server.on('request', handle)
     server.on('checkContinue', handle) // `Exchange.continueBody` sends the `100 Continue`
@@ -171,6 +165,17 @@ export class HttpServer {
       })
     })
     return this.#stopped
+  }
+
+  /** Closes idle connections to make room for a new one, of this server or of the other protocol. @returns false if that has to be closed instead */
+  makeRoom (): boolean {
+    const { connections, options } = this.#shared
+    const countMax = options.connectionsMax - (this.#front.other?.connectionCount ?? 0)
+    const closed = connections.makeRoom(countMax)
+    if (closed > 0) this.#logClosedConnections('many http connections; idle ones are closed for new ones', closed)
+    if (connections.count < countMax + SPARE_CONNECTIONS) return true
+    this.#logClosedConnections('too many busy http connections; new ones are closed', 1)
+    return false
   }
 
   #logClosedConnections (text: string, closed: number): void {

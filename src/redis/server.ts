@@ -1,7 +1,7 @@
 import { createServer } from 'node:net'
 import type { Server, Socket } from 'node:net'
 import type { Logger } from '../base/index.js'
-import { listen } from '../sockets/index.js'
+import { listen, writeText } from '../sockets/index.js'
 import type { OtherProtocol } from '../sockets/index.js'
 import { Connection, STALLED_CHECK_COUNT } from './connection.js'
 import { beginsCommand, beginsRedis } from './first-bytes.js'
@@ -12,6 +12,8 @@ import { ServerState } from './server-state.js'
 const PIPELINE_SHARE = 1 / 4
 /** A stopping server allows this many ms for its last errors to be sent, and a refused client as many to read its own. */
 const LAST_REPLIES_MS = 100
+/** Further refused clients are disconnected at once: without free file descriptors the database fails. */
+const REFUSED_COUNT_MAX = 16
 const NOTHING = Buffer.alloc(0)
 
 /** A node's front end for Redis clients (`docs/redis.md`). It gets its connections from the HTTP port, and from a port of its own if it has one. */
@@ -20,6 +22,8 @@ export class RedisServer implements OtherProtocol {
   readonly #log: Logger
   /** One that is closed stays here until its commands have ended. Each may always have one, so nothing else bounds those of clients that come and go. */
   readonly #connections = new Set<Connection>()
+  /** The refused clients that may still read their error. */
+  #refusedCount = 0
   #listener: Server | undefined
   #checkTimer: NodeJS.Timeout | undefined
   #stopped: Promise<void> | undefined
@@ -31,7 +35,7 @@ export class RedisServer implements OtherProtocol {
   }
 
   get connectionCount (): number {
-    return this.#connections.size
+    return this.#connections.size + this.#refusedCount
   }
 
   /** What counts against the budgets of `RedisOptions` now. All are 0 once there is no connection and the store has answered. */
@@ -50,17 +54,25 @@ export class RedisServer implements OtherProtocol {
     if (this.#stopped !== undefined) return void socket.destroy()
     if (this.#connections.size >= options.connectionsMax) {
       this.#state.rejectedCount++
-      return refuse(socket, 'ERR max number of clients reached')
+      return this.#refuse(socket, 'ERR max number of clients reached')
     }
-    if (unread.length > 0 && !beginsCommand(unread)) return refuse(socket, 'ERR Protocol error: this is neither HTTP nor the Redis protocol')
+    if (unread.length > 0 && !beginsCommand(unread)) return this.#refuse(socket, 'ERR Protocol error: this is neither HTTP nor the Redis protocol')
     const connection: Connection = new Connection(socket, this.#state, unread, () => { this.#forget(connection) })
     this.#connections.add(connection)
     this.#checkTimer ??= setInterval(() => { this.#closeStalled() }, options.stalledMsMax / STALLED_CHECK_COUNT).unref()
   }
 
-  /** Opens a port for Redis clients alone. @returns its number @throws {ListenError} */
-  async listen (host: string, port: number): Promise<number> {
-    this.#listener = createServer({ allowHalfOpen: true }, (socket) => { this.open(socket, NOTHING) })
+  /**
+   * Opens a port for Redis clients alone.
+   * @param makeRoom says whether the node, with its HTTP clients, can have one more connection
+   * @returns the port's number
+   * @throws {ListenError}
+   */
+  async listen (host: string, port: number, makeRoom: () => boolean = () => true): Promise<number> {
+    this.#listener = createServer({ allowHalfOpen: true }, (socket) => {
+      if (makeRoom()) this.open(socket, NOTHING)
+      else socket.destroy()
+    })
     return (await listen(this.#listener, 'Redis clients', { host, port }, this.#log)).port
   }
 
@@ -88,6 +100,17 @@ export class RedisServer implements OtherProtocol {
     return this.#stopped
   }
 
+  #refuse (socket: Socket, error: string): void {
+    writeText(socket, `-${error}\r\n`)
+    if (this.#refusedCount === REFUSED_COUNT_MAX) return void socket.destroy()
+    this.#refusedCount++
+    socket.end()
+    setTimeout(() => {
+      this.#refusedCount--
+      socket.destroy()
+    }, LAST_REPLIES_MS)
+  }
+
   #forget (connection: Connection): void {
     this.#connections.delete(connection)
     if (this.#connections.size > 0) return
@@ -102,9 +125,4 @@ export class RedisServer implements OtherProtocol {
     if (stalled.length > 0) this.#log.warn('redis clients that read no replies, or did not finish a large command, are disconnected', { count: stalled.length })
     for (const connection of stalled) connection.destroy()
   }
-}
-
-function refuse (socket: Socket, error: string): void {
-  socket.end(`-${error}\r\n`)
-  setTimeout(() => { socket.destroy() }, LAST_REPLIES_MS)
 }

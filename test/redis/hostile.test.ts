@@ -1,6 +1,9 @@
 /** Clients that try to hold up the node, fill its memory, or catch it in a wrong state. */
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
+import { silentLogger } from '../../src/base/index.js'
+import { createHttpServer, httpOptionsDefault } from '../../src/http/index.js'
+import { RedisServer, redisOptionsDefault } from '../../src/redis/index.js'
 import { CommandReader } from '../../src/redis/resp/command-reader.js'
 import { expect, suite } from '../harness.js'
 import { until } from '../waiting.js'
@@ -50,6 +53,19 @@ suite('Redis clients while others hold the room for commands', ({ test }) => {
   test('watched keys are counted', () => withRedis({}, async ({ connect, redis }) => {
     await converse(connect(), [[['WATCH', ...times(20, (at) => `${at}`.padEnd(1000))], '+OK']])
     expect.ok(redis.held.commandBytes > 40_000)
+  }))
+
+  test('a client on the Redis port makes idle HTTP clients give way', () => withRedis({}, async ({ connect, node }) => {
+    const redis = new RedisServer(node, redisOptionsDefault, silentLogger)
+    const http = createHttpServer(node.api, { ...httpOptionsDefault, connectionsMax: 1 }, silentLogger, undefined, redis)
+    try {
+      const idle = connect((await http.listen('127.0.0.1', 0)).port).write('GET /get?key=a HTTP/1.1\r\nHost: localhost\r\n\r\n')
+      await until('the request is answered', () => idle.rest !== '')
+      await converse(connect(await redis.listen('127.0.0.1', 0, () => http.makeRoom())), [['QUIT', '+OK']])
+      await idle.closed
+    } finally {
+      await Promise.all([redis.stop(0), http.stop(0)])
+    }
   }))
 
   test('a closed connection counts until its commands have ended', () => withRedis({ connectionsMax: 1 }, async ({ connect, node, redis }) => {
