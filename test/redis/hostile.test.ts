@@ -150,6 +150,19 @@ suite('Redis commands that are short, but cost much', ({ test }) => {
   }))
 })
 
+suite('a Redis transaction that is slow to reach the log', ({ test }) => {
+  test('does not bring back a key whose end has passed meanwhile', () => withRedis({}, async ({ connect, node }) => {
+    node.hold((call) => call.isWrite)
+    const client = connect().send('MULTI', ['SET', 'a', 'x', 'PXAT', node.timeMs() + 500], 'APPEND a y', 'EXEC')
+    const call = await node.nextHeld()
+    node.advance(1000)
+    node.release()
+    call.pass()
+    expect.is((await client.replies(4))[3], '[+OK, 2]')
+    await converse(client, [['GET a', 'nil']])
+  }))
+})
+
 suite('what a Redis client can keep in memory', ({ test }) => {
   test('a command that waits behind a slow one keeps no value', () => withRedis({}, async ({ connect, node }) => {
     setFlagsFromString('--expose-gc')

@@ -11,6 +11,8 @@ interface DraftKey {
   readonly read: (OperationResult & { readonly kind: 'value' }) | undefined
   /** The key after the steps so far. */
   now: Entry | undefined
+  /** Whether the steps so far have given the key a point in time at which it ends. */
+  hasFixedEnd: boolean
   /** How much of `read` the steps rely on. */
   dependence: 'nothing' | 'presence' | 'all'
 }
@@ -29,7 +31,7 @@ export class Draft implements KeyReader {
     for (const [at, key] of keys.entries()) {
       const result = results[at]
       const read = result?.kind === 'value' ? result : undefined
-      this.#keys.set(latin1(key), { key, read, now: read, dependence: 'nothing' })
+      this.#keys.set(latin1(key), { key, read, now: read, hasFixedEnd: false, dependence: 'nothing' })
     }
   }
 
@@ -47,8 +49,9 @@ export class Draft implements KeyReader {
   add ({ plan }: Action): Step {
     const step = typeof plan === 'function' ? plan(this) : plan
     if (step.condition !== undefined && !step.condition.checks.every((check) => this.#holds(check))) return only(step.condition.otherwise)
-    for (const operation of step.operations) this.#follow(operation)
-    return { operations: step.operations, reply: step.reply }
+    const operations = typeof plan === 'function' ? step.operations.map((operation) => this.#withFixedEnd(operation)) : step.operations
+    for (const operation of operations) this.#follow(operation)
+    return { operations, reply: step.reply }
   }
 
   get checks (): Check[] {
@@ -57,6 +60,13 @@ export class Draft implements KeyReader {
       if (read === undefined) return [{ kind: 'absent', key }]
       return [dependence === 'presence' ? { kind: 'present', key } : unchanged(key, read)]
     })
+  }
+
+  /** Such a point in time may pass before the transaction is applied. `keep` would then find no expiry, and bring the old value back for good. */
+  #withFixedEnd (operation: Operation): Operation {
+    if (operation.op !== 'set' || operation.expiry !== 'keep') return operation
+    const { hasFixedEnd, now } = this.#known(operation.key)
+    return hasFixedEnd && now?.expiresAtMs !== undefined ? { ...operation, expiry: { kind: 'at', ms: now.expiresAtMs } } : operation
   }
 
   #known (key: Uint8Array): DraftKey {
@@ -79,6 +89,7 @@ export class Draft implements KeyReader {
   #follow (operation: Operation): void {
     const known = this.#keys.get(latin1(operation.key))
     if (known === undefined) return
+    if ('expiry' in operation && typeof operation.expiry === 'object' && operation.op !== 'add') known.hasFixedEnd = operation.expiry.kind === 'at'
     const after = this.#after(operation, known.now)
     known.now = after?.expiresAtMs !== undefined && after.expiresAtMs !== known.now?.expiresAtMs && after.expiresAtMs <= this.timeMs ? undefined : after
   }
