@@ -3,7 +3,7 @@ import { addressAt, hostAndPort, upTo } from './checks.js'
 import type { Check, Target } from './checks.js'
 import { run } from './programs.js'
 
-const PIPED_KEY_COUNT = 5000
+const PIPED_KEY_COUNT = 2000
 /** What redis-benchmark sends of each command unless `-n` says otherwise. */
 export const BENCHMARK_DEFAULT_REQUEST_COUNT = 100_000
 
