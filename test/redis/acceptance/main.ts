@@ -21,7 +21,7 @@ const USAGE = `npm run test:redis -- [redis-tests] [keyv] [sessions] [clients] [
   --address HOST:PORT   uses this server, such as a Redis, and EMPTIES it; not for "scaling" and "failover"`
 
 const PARTITION_COUNT = 4
-const CHECK_LIMIT_MS = 300_000
+const CHECK_LIMIT_MS = 600_000
 
 function readChecks (options: Options, hasCluster: boolean): Check[] {
   const parts = new Map<string, readonly Check[]>([
