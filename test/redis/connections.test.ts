@@ -156,6 +156,18 @@ suite('pipelines and their memory', ({ test }) => {
     expect.equal((await client.replies(2)).map((reply) => reply.slice(0, 3)), ['nil', '"vv'])
   }))
 
+  test('a write whose reply has no room at all says that it was carried out', () => withRedis({ repliesBytesMax: 150 * KIB }, async ({ connect, node }) => {
+    const client = connect()
+    await client.ask(['MSET', ...['a', 'b'].flatMap((key) => [key, 'v'.repeat(200 * KIB)])])
+    node.hold()
+    client.send('GET slow', 'GETDEL a', 'GETDEL b')
+    await until('all are under way', () => node.held.length === 3)
+    for (const call of node.held.splice(1)) (await call.carryOut())()
+    node.release()
+    expect.equal((await client.replies(3)).map((reply) => reply.slice(0, 4)), ['nil', '"vvv', '-ANS'])
+    expect.is(await client.ask('EXISTS a b'), '0')
+  }))
+
   test('one connection has about 4 MiB of commands under way, those of its transactions included', () => withRedis({}, async ({ connect, node, redis }) => {
     node.hold()
     const replies = connect().pipeline(times(14, () => ['MULTI', ['SET', 'a', 'v'.repeat(MIB / 2)], 'EXEC']).flat())

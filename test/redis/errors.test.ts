@@ -11,7 +11,7 @@ const OVERLOADED: KvErrorDetail = { code: 'overloaded', reason: 'test', retryAft
 suite('what a Redis client gets when the store fails', ({ test }) => {
   test('an unknown outcome is an error of its own, the write is not sent again, and the connection stays open', () => withRedis({ database: 1 }, async ({ connect, node }) => {
     const client = connect()
-    for (const commands of [['INCR a'], ['INCR a', 'INCR a'], ['APPEND a 0'], ['MULTI', 'INCR a', 'EXEC']]) {
+    for (const commands of [['INCR a'], ['APPEND a 0'], ['MULTI', 'INCR a', 'EXEC']]) {
       node.hold(({ isWrite }) => isWrite)
       client.send(...commands)
       const call = await node.nextHeld()
@@ -20,7 +20,39 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
       call.fail(UNKNOWN)
       expect.is((await client.replies(commands.length)).at(-1), '-UNKNOWN the write may or may not take effect: the master is gone')
     }
-    expect.is(await client.ask('GET a'), '"31"')
+    expect.is(await client.ask('GET a'), '"11"')
+  }))
+
+  test('all commands that share a transaction share its unknown outcome', () => withRedis({}, async ({ connect, node, redis }) => {
+    node.hold()
+    const client = connect().send('GET a', 'INCR a', 'INCR a')
+    await until('all are read', () => redis.held.commandCount === 3)
+    node.held.pop()?.pass()
+    const call = await node.nextHeld()
+    call.fail(UNKNOWN)
+    node.release()
+    expect.match((await client.replies(3)).join('\n'), /^nil\n-UNKNOWN .*\n-UNKNOWN /)
+  }))
+
+  test('SCAN does not end at a page that got nowhere', () => withRedis({}, async ({ connect, node }) => {
+    const client = connect()
+    await client.ask('SET a 1')
+    node.hold()
+    client.send('SCAN 0')
+    const call = await node.nextHeld()
+    node.release()
+    call.answer({ kind: 'page', keys: [], cursor: '0' })
+    expect.is(await client.reply(), '["0", ["a"]]')
+  }))
+
+  test('SLOWLOG has the name of a command that waited, and not its key', () => withRedis({}, async ({ connect, node }) => {
+    node.hold()
+    const client = connect().send('INCR secret')
+    await until('it waits', () => node.held.length === 1)
+    await pause(110)
+    node.release()
+    expect.is(await client.reply(), '1')
+    expect.match(await client.ask('SLOWLOG GET'), /^\[\[0, \d+, \d{6,}, \["incr"\], "127.0.0.1:\d+", ""\]\]$/)
   }))
 
   test('the code says whether to try again, for every kind of command', () => withRedis({ timeoutMs: 1 }, async ({ connect, node }) => {

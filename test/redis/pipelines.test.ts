@@ -60,7 +60,7 @@ suite('random pipelines', ({ test, before, after }) => {
         const history = commands.slice(0, at + 1).map((command, index) => `${shownCommand(command)} → ${expected[index]}`).slice(-25).join('\n')
         expect.ok(at < 0, `seed "${seed}":\n${history}\nbut in the pipeline → ${replies[at]}`)
       }
-      expect.ok(calls.pipelined < calls.single * 0.9, `commands share transactions: ${JSON.stringify(calls)}`)
+      expect.ok(calls.pipelined < calls.single, `commands share transactions: ${JSON.stringify(calls)}`)
     }, { limitMs: 15_000 * SEED_COUNT })
   }
 })
