@@ -26,8 +26,8 @@ export interface Job {
 
 /** Nothing was changed, unless the outcome is `replies`, or a failure that says so. */
 export type Outcome =
-  /** One reply for each job. `isGuarded`: the transaction wrote, and would have failed if another node had written one of its keys since the read. */
-  | { readonly kind: 'replies', readonly replies: readonly Reply[], readonly isGuarded: boolean }
+  /** One reply for each job, made of `results`. `isGuarded`: the transaction wrote, and would have failed if another node had written one of its keys since the read. */
+  | { readonly kind: 'replies', readonly replies: readonly Reply[], readonly isGuarded: boolean, readonly results?: readonly OperationResult[] | undefined }
   /** The first `count` jobs have to be tried without the others. */
   | { readonly kind: 'fewer', readonly count: number }
   /** A key has changed since it was read. */
@@ -195,7 +195,7 @@ export class Batch {
       if (typeof reply !== 'function') return reply
       return own !== undefined ? reply(own, this.#store) : action.isWrite ? ANSWER_LOST : READ_LOST
     }
-    this.#done({ kind: 'replies', replies: this.#jobs.map(({ actions, watched }) => watched === undefined ? replyTo(actions[0] as Action) : actions.map(replyTo)), isGuarded })
+    this.#done({ kind: 'replies', replies: this.#jobs.map(({ actions, watched }) => watched === undefined ? replyTo(actions[0] as Action) : actions.map(replyTo)), isGuarded, results })
   }
 }
 

@@ -132,5 +132,5 @@ export class Lane {
   }
 }
 
-const isWrite = ({ actions }: Job): boolean => actions.some((action) => action.isWrite)
+export const isWrite = ({ actions }: Job): boolean => actions.some((action) => action.isWrite)
 const isWatching = ({ watched }: Job): boolean => watched !== undefined && watched.length > 0

@@ -6,11 +6,13 @@ import { ErrorReply } from '../resp/reply.js'
 import { strayKey } from './action.js'
 import type { Action } from './action.js'
 import { needsRead } from './batch.js'
+import type { Outcome } from './batch.js'
 import type { ComposingRoom } from './composing-room.js'
 import type { HotKeys } from './hot-keys.js'
-import { Lane } from './lane.js'
+import { isWrite, Lane } from './lane.js'
 import type { LaneHost } from './lane.js'
 import type { PatientStore } from './patient-store.js'
+import { ReadWindow } from './read-window.js'
 import type { ReplyRoom } from './reply-room.js'
 import { spreadJobs } from './spread.js'
 import type { WholeJob } from './spread.js'
@@ -22,6 +24,7 @@ export class Lanes implements LaneHost {
   readonly #hotKeys: HotKeys
   readonly #room: ReplyRoom
   readonly #lanes = new Map<Lane['id'], Lane>()
+  readonly #window = new ReadWindow()
   #unstarted: Lane[] = []
 
   constructor (hotKeys: HotKeys, room: ReplyRoom) {
@@ -69,7 +72,7 @@ export class Lanes implements LaneHost {
 
   intercepts (lane: Lane, jobs: readonly WholeJob[]): boolean {
     if (!this.#room.isPromised(lane) && !this.keeps(lane, (jobs[0] as WholeJob).order, 0)) return true
-    if (!needsRead(jobs)) return false
+    if (!needsRead(jobs)) return !jobs.some(isWrite) && !this.#window.enters(lane)
     const keys = keysOf(jobs)
     const first = keys[0] as Uint8Array
     if (keys.some((key) => Buffer.compare(key, first) !== 0)) return false
@@ -91,12 +94,14 @@ export class Lanes implements LaneHost {
     return false
   }
 
-  tried (lane: Lane): void {
+  tried (lane: Lane, outcome: Outcome): void {
     this.#room.tried(lane)
+    this.#window.ended(lane, outcome)
   }
 
   emptied (lane: Lane): void {
     this.#lanes.delete(lane.id)
+    if (this.isIdle) this.#window.forget()
   }
 }
 
