@@ -27,10 +27,10 @@ suite('random pipelines', ({ test, before, after }) => {
   before(async () => { fixture = await startRedis() })
   after(() => fixture.stop())
 
-  /** The commands arrive in pieces of any size, and the store's calls and answers overtake each other. */
-  async function pipelined (client: RespClient, commands: readonly Command[], chance: Prng): Promise<string[]> {
+  /** The commands arrive in pieces of any size. With `isShuffled` the store's calls and answers overtake each other, but runs of `GET` have no short way. */
+  async function pipelined (client: RespClient, commands: readonly Command[], chance: Prng, isShuffled: boolean): Promise<string[]> {
     const later = (turns: number, step: () => void): void => { if (turns <= 0) step(); else setImmediate(later, turns - 1, step) }
-    fixture.node.onCall = (call) => { later(chance.between(-3, 3), () => { void call.carryOut().then((answer) => { later(chance.between(-3, 3), answer) }) }) }
+    if (isShuffled) fixture.node.onCall = (call) => { later(chance.between(-3, 3), () => { void call.carryOut().then((answer) => { later(chance.between(-3, 3), answer) }) }) }
     const bytes = encoded(...commands)
     const pieceBytesMax = 10 ** chance.between(2, 5)
     for (let at = 0; at < bytes.length; await nextTurn()) client.write(bytes.subarray(at, at += chance.between(1, pieceBytesMax)))
@@ -46,14 +46,14 @@ suite('random pipelines', ({ test, before, after }) => {
       for (let number = 0; number < SEED_COUNT; number++) {
         const seed = `${what} ${number}`
         const random = new RandomCommands(seed, { keys, timeMs: node.timeMs(), isForRedis: false })
-        const commands = [['HELLO', 2], ['SELECT', database], ['DEL', ...keys], ['CLIENT', 'SETNAME', ''], ...random.take(COMMAND_COUNT), ...random.inspection]
+        const commands = [['HELLO', 2], ['SELECT', database], ['FLUSHDB'], ['CLIENT', 'SETNAME', ''], ...random.take(COMMAND_COUNT), ...random.inspection]
         const client = fixture.connect()
         const expected: string[] = []
         calls.single -= node.callCount
         for (const command of commands) expected.push(await client.ask(command))
         calls.single += node.callCount
         calls.pipelined -= node.callCount
-        const replies = await pipelined(client, commands, new Prng(seed))
+        const replies = await pipelined(client, commands, new Prng(seed), number % 2 === 0)
         calls.pipelined += node.callCount
         client.socket.destroy()
         const at = replies.findIndex((reply, index) => index > 2 && !isSameReply(withoutHint(reply), withoutHint(expected[index] as string)))

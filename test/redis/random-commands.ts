@@ -35,7 +35,11 @@ export class RandomCommands {
   /** At least this many commands. Every `MULTI` is ended. */
   take (count: number): Command[] {
     const commands: Command[] = []
-    while (commands.length < count) commands.push(...this.#oneIn(10) ? this.#transaction() : [this.#oneIn(25) ? this.#withoutKeys() : this.#command()])
+    while (commands.length < count) {
+      if (this.#oneIn(10)) commands.push(...this.#transaction())
+      else if (this.#oneIn(30)) commands.push(...this.#some(2, 8, () => ['GET', this.#key()]))
+      else commands.push(this.#oneIn(25) ? this.#withoutKeys() : this.#command())
+    }
     return commands
   }
 
