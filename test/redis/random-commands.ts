@@ -129,14 +129,14 @@ export class RandomCommands {
   #spoiled (command: Command): Command {
     if (!this.#mix.isForRedis || !this.#oneIn(6)) return command
     const [name, ...args] = command
-    if (name === 'INCRBYFLOAT' || name === 'KEYS') return command.slice(0, -1)
+    if (name === 'INCRBYFLOAT' || name === 'KEYS' || name === 'NOSUCH') return command.slice(0, -1)
     const hasOnlyKeys = /^(?:M[GS]ET|EXISTS|DEL|UNLINK|TOUCH|RENAME)/.test(String(name))
     const fixedCount = name === 'COPY' ? 2 : 1
     const odd = hasOnlyKeys || args.length < fixedCount ? this.#key() : this.#pick(ODD_WORDS)
     const at = this.#chance.between(Math.min(fixedCount, args.length), args.length)
     if (this.#oneIn(3)) args.length = this.#chance.between(0, args.length)
     else if (hasOnlyKeys) args.push(odd)
-    else args.splice(at, this.#chance.between(0, 1), odd)
+    else args.splice(at, /^[ep]x/i.test(odd) ? 0 : this.#chance.between(0, 1), odd) // another unit could put a time beyond the store's range
     return [this.#oneIn(2) ? String(name).toLowerCase() : String(name), ...args]
   }
 
