@@ -129,7 +129,7 @@ export class RandomCommands {
   #spoiled (command: Command): Command {
     if (!this.#mix.isForRedis || !this.#oneIn(6)) return command
     const [name, ...args] = command
-    if (name === 'INCRBYFLOAT' || name === 'KEYS' || name === 'NOSUCH') return command.slice(0, -1)
+    if (name === 'INCRBYFLOAT' || name === 'KEYS' || name === 'NOSUCH') return command.slice(0, 1)
     const hasOnlyKeys = /^(?:M[GS]ET|EXISTS|DEL|UNLINK|TOUCH|RENAME)/.test(String(name))
     const fixedCount = name === 'COPY' ? 2 : 1
     const odd = hasOnlyKeys || args.length < fixedCount ? this.#key() : this.#pick(ODD_WORDS)
