@@ -1,13 +1,13 @@
 import './runtime/polyfill.js'
 import { toClusterId } from './base/index.js'
-import type { KvErrorDetail, Logger, Multiaddr, NodeName, PeerId } from './base/index.js'
+import type { Logger, Multiaddr, NodeName, PeerId } from './base/index.js'
 import type { StartSettings } from './cli/index.js'
 import { createHttpServer, httpOptionsDefault, middlewareOf } from './http/index.js'
 import type { HttpOptions, HttpServer } from './http/index.js'
 import { openDataDirectory } from './open-storage.js'
 import { EffectRunner, refuseCall, storeApiOf, memoryBudgetsOf, nodeTuningOf } from './ports/index.js'
 import { NodeDriver, Shutdown, SHUTDOWN_CHECK_MS } from './node/index.js'
-import type { MemoryBudgets, MemoryGauge, NodeApi, NodeInput, NodeOptions, NodeOrigin } from './ports/index.js'
+import type { Failed, MemoryBudgets, MemoryGauge, NodeApi, NodeInput, NodeOptions, NodeOrigin } from './ports/index.js'
 import type { NodePorts } from './node/index.js'
 import { RedisServer, redisOptionsDefault } from './redis/index.js'
 import type { RedisOptions } from './redis/index.js'
@@ -213,22 +213,7 @@ const delay = (ms: number): Promise<void> => new Promise((resolve) => { setTimeo
 function lateApi (driver: () => NodeDriver | undefined): NodeApi {
   const refusal = { kind: 'failed', detail: { code: 'not_ready', reason: 'it is still starting' } } as const
   return {
-    store: lateStore(driver, refusal.detail),
-    get: (key, options, answer) => {
-      const found = driver()
-      if (found === undefined) answer(refusal)
-      else found.get(key, options, answer)
-    },
-    getNearby: (request, answer) => {
-      const found = driver()
-      if (found === undefined) answer(request.keys.map(() => undefined))
-      else found.getNearby(request, answer)
-    },
-    write: (operation, options, answer) => {
-      const found = driver()
-      if (found === undefined) answer(refusal)
-      else found.write(operation, options, answer)
-    },
+    ...lateKeys(driver, refusal),
     changeMember: (name, change, options, answer) => {
       const found = driver()
       if (found === undefined) answer(refusal.detail)
@@ -297,11 +282,28 @@ function originOf (settings: StartSettings, before: string | undefined): NodeOri
 
 const formatHost = (host: string): string => host.includes(':') ? `[${host}]` : host
 
-/** The store's part of `lateApi`. */
-function lateStore (driver: () => NodeDriver | undefined, refusal: KvErrorDetail): NodeApi['store'] {
-  return storeApiOf((call) => {
-    const found = driver()
-    if (found === undefined) refuseCall(call, refusal)
-    else found.input({ kind: 'store', call })
-  })
+/** The part of `lateApi` that reads and writes keys. */
+function lateKeys (driver: () => NodeDriver | undefined, refusal: Failed): Pick<NodeApi, 'store' | 'get' | 'getNearby' | 'write'> {
+  return {
+    store: storeApiOf((call) => {
+      const found = driver()
+      if (found === undefined) refuseCall(call, refusal.detail)
+      else found.input({ kind: 'store', call })
+    }),
+    get: (key, options, answer) => {
+      const found = driver()
+      if (found === undefined) answer(refusal)
+      else found.get(key, options, answer)
+    },
+    getNearby: (request, answer) => {
+      const found = driver()
+      if (found === undefined) answer(request.keys.map(() => undefined))
+      else found.getNearby(request, answer)
+    },
+    write: (operation, options, answer) => {
+      const found = driver()
+      if (found === undefined) answer(refusal)
+      else found.write(operation, options, answer)
+    }
+  }
 }
