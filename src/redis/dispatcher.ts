@@ -117,14 +117,12 @@ export class Dispatcher implements Context {
     if (burst === undefined) return
     this.#burst = undefined
     this.#isBursting = true
-    this.#replies.room.hold(BURST_BYTES_MAX)
-    burst.begin(this.server.node, this.#burstEnded)
+    burst.begin(this.server.node, this.#replies.room, this.#burstEnded)
   }
 
   /** The connection goes on when one of the burst's commands has its reply. */
   readonly #burstEnded = (): void => {
     this.#isBursting = false
-    this.#replies.room.hold(-BURST_BYTES_MAX)
     this.#lanes.start()
   }
 

@@ -1,5 +1,6 @@
 import type { RedisNode } from '../options.js'
 import type { Job } from './batch.js'
+import type { ReplyRoom } from './reply-room.js'
 
 /** A burst reads this many bytes of values, and one value more. The other keys are left to the lanes, which can wait for room. */
 export const BURST_BYTES_MAX = 128 * 1024
@@ -32,13 +33,20 @@ export class GetBurst<Get extends Job> {
     for (const [at, get] of this.#gets.entries()) this.#fallBack(get, this.#keys[at] as Buffer, this.database)
   }
 
-  /** Keys of one bucket take effect in their order: once the node leaves one out, it leaves out all later ones of that partition. */
-  begin (node: Pick<RedisNode, 'getNearby'>, ended: () => void): void {
+  /**
+   * Keys of one bucket take effect in their order: once the node leaves one out, it leaves out all later ones of that partition. And once a value
+   * has no room, all later keys are read again with it.
+   */
+  begin (node: Pick<RedisNode, 'getNearby'>, room: ReplyRoom, ended: () => void): void {
     const { database } = this
+    room.hold(BURST_BYTES_MAX)
     node.getNearby({ database, keys: this.#keys, bytesMax: BURST_BYTES_MAX, timeoutMs: BURST_MS_MAX }, (values) => {
+      room.hold(-BURST_BYTES_MAX)
+      let hasRoom = true
       for (let at = 0; at < values.length; at++) {
         const [get, found] = [this.#gets[at] as Get, values[at]]
-        if (found === undefined) this.#fallBack(get, this.#keys[at] as Buffer, database)
+        hasRoom &&= room.admits(get.order, found?.value.length ?? 0)
+        if (found === undefined || !hasRoom) this.#fallBack(get, this.#keys[at] as Buffer, database)
         else get.done(found === null ? null : found.value)
       }
       ended()

@@ -57,8 +57,8 @@ export class ReplyRoom {
   admits (order: number, bytes: number): boolean {
     const { heldBytes, bytesMax } = this.#budget
     if (this.#heldBytes + bytes <= ALLOWANCE_BYTES || heldBytes + bytes <= ANY_SHARE * bytesMax || this.#isClosed) return true
-    // A reply of many parts must not wait for room that it holds itself. It goes on until `hasRoom` refuses a part.
-    return this.#replies.isNext(order) && (heldBytes < OLDEST_SHARE * bytesMax || this.#heldBytes > 0 || order === this.#overdueOrder)
+    // A reply of many parts must not wait for room that it holds itself. It goes on until `hasRoom` refuses a part. A few small replies are no such room.
+    return this.#replies.isNext(order) && (heldBytes < OLDEST_SHARE * bytesMax || this.#heldBytes > ALLOWANCE_BYTES || order === this.#overdueOrder)
   }
 
   /** The hard limit, for a reply that cannot be put off. */
