@@ -120,10 +120,11 @@ export class Dispatcher implements Context {
     burst.begin(this.server.node, this.#replies.room, this.#burstEnded)
   }
 
-  /** The connection goes on when one of the burst's commands has its reply. */
+  /** The connection has to go on even if none of the burst's commands has got a reply. */
   readonly #burstEnded = (): void => {
     this.#isBursting = false
     this.#lanes.start()
+    this.#replies.changed()
   }
 
   #run (command: Command, args: Args, pending: PendingCommand): void {

@@ -75,7 +75,7 @@ export class PendingCommand implements WholeJob {
 export interface ReplyListener {
   /** Whether the client has taken all that was written. */
   readonly isDrained: boolean
-  /** A command has got its reply. */
+  /** A command has got its reply, or something else has changed that decides whether the connection is read. */
   changed (): void
 }
 
@@ -109,6 +109,10 @@ export class ReplyQueue implements ReplyOrder {
 
   isNext (order: number): boolean {
     return order === this.#nextOrder - this.#commands.length && this.#listener.isDrained
+  }
+
+  changed (): void {
+    this.#listener.changed()
   }
 
   open (sinceMs: number, sizeBytes: number): PendingCommand {

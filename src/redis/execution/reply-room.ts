@@ -20,6 +20,8 @@ export interface ReplyBudget {
 export interface ReplyOrder {
   /** Whether nothing has to be sent before the reply to this command. */
   isNext (order: number): boolean
+  /** Tells the connection that `hasWaiting` has become true. It may have to read ahead now, or its client would never get to reading. */
+  changed (): void
 }
 
 interface Waiter {
@@ -74,7 +76,7 @@ export class ReplyRoom {
 
   /** Resumes `waiter` once `admits` holds. It must then call `tried` when its read has ended. */
   wait (order: number, bytes: number, waiter: Waiter): void {
-    this.#waiting.push({ order, bytes, waiter, sinceMs: performance.now() })
+    if (this.#waiting.push({ order, bytes, waiter, sinceMs: performance.now() }) === 1) this.#replies.changed()
     this.#recheckLater()
   }
 
