@@ -1,5 +1,5 @@
 import type { KvErrorDetail } from '../../src/base/index.js'
-import type { NodeApi, StoreApi } from '../../src/ports/index.js'
+import type { NearbyRequest, NearbyValue, NodeApi, StoreApi } from '../../src/ports/index.js'
 import type { RedisNode } from '../../src/redis/index.js'
 import type { Transaction } from '../../protocols/kv/index.js'
 import type { World } from '../../sim/world/world.js'
@@ -21,6 +21,14 @@ export interface StoreCall {
   answer (answer: unknown): void
 }
 
+/** A call of `getNearby` that has not been answered. */
+export interface HeldBurst {
+  readonly request: NearbyRequest
+  /** Lets the node read the keys, and passes the answer on. */
+  pass (): void
+  answer (values: readonly NearbyValue[]): void
+}
+
 const pass = (call: StoreCall): void => { call.pass() }
 
 /**
@@ -35,6 +43,7 @@ export class GatedNode implements RedisNode {
   readonly held: StoreCall[] = []
   /** How many calls there were. */
   callCount = 0
+  #onBurst: ((burst: HeldBurst) => void) | undefined
   #openCount = 0
   #answers: Array<() => void> = []
   #isScheduled = false
@@ -55,6 +64,11 @@ export class GatedNode implements RedisNode {
   async nextHeld (): Promise<StoreCall> {
     await until('the store is called', () => this.held.length > 0)
     return this.held.shift() as StoreCall
+  }
+
+  /** Keeps back the next call of `getNearby`. The test has to end it. */
+  nextBurst (): Promise<HeldBurst> {
+    return new Promise((resolve) => { this.#onBurst = resolve })
   }
 
   /** Passes the calls that were kept back, and all later ones. */
@@ -81,8 +95,12 @@ export class GatedNode implements RedisNode {
 
   /** While a test decides about the calls, this leaves all keys out, so that each read comes to `onCall` as a transaction. */
   readonly getNearby: NodeApi['getNearby'] = (request, answer) => {
-    if (this.onCall !== pass) answer(request.keys.map(() => undefined))
-    else this.#call('transact', undefined, answer, (told) => { this.#driver.getNearby(request, told) })
+    const burst = { request, answer, pass: () => { this.#call('transact', undefined, answer, (told) => { this.#driver.getNearby(request, told) }) } }
+    const onBurst = this.#onBurst
+    this.#onBurst = undefined
+    if (onBurst !== undefined) onBurst(burst)
+    else if (this.onCall !== pass) answer(request.keys.map(() => undefined))
+    else burst.pass()
   }
 
   readonly write: NodeApi['write'] = (operation, options, answer) => {

@@ -19,6 +19,25 @@ suite('Redis clients that read late', ({ test }) => {
     expect.is(await client.reply(), CLOSED)
   }))
 
+  test('the same if a read finds no room only after the socket was paused', () => withRedis({ repliesBytesMax: 32 * MIB }, async ({ connect, node, redis }) => {
+    const client = connect()
+    await converse(client, [[['SET', 'a', 'x'.repeat(MIB)], '+OK']])
+    client.socket.pause()
+    for (let count = 1; redis.held.replyBytes < 15 * MIB; count++) {
+      const before = node.callCount
+      client.send('GET a')
+      await until(`GET ${count} is answered`, () => node.callCount > before && redis.held.commandCount === 0)
+    }
+    node.hold()
+    client.send('GET a', ...Array.from({ length: 1100 }, () => 'PING'))
+    const read = await node.nextHeld()
+    const other = connect()
+    for (let round = 0; round < 20; round++) await converse(other, [['PING', '+PONG']]) // meanwhile the pipeline fills
+    client.send(['ECHO', 'x'.repeat(MIB)])
+    read.answer({ kind: 'value', value: Buffer.alloc(2 * MIB), revision: 1 })
+    await until('input is read ahead', () => redis.held.commandBytes > MIB)
+  }))
+
   test('input is read ahead only up to its budget', () => withRedis({ repliesBytesMax: MIB, commandsBytesMax: 8 * MIB }, async ({ connect, redis }) => {
     connect().send(...Array.from({ length: 300 }, () => ['ECHO', 'x'.repeat(64 * KIB)])).socket.pause()
     await until('the budget is used', () => redis.held.commandBytes >= 3 * MIB)
