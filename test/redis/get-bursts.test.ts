@@ -43,6 +43,7 @@ suite('bursts of GET', ({ test }) => {
     const client = connect()
     await converse(client, [['SET a old', '+OK']])
     node.hold()
+    void node.nextBurst() // if they became one, the write would be the store's first call
     client.send('GET a', 'SET a new')
     const first = await node.nextHeld()
     expect.ok(!first.isWrite && node.held.length === 0)
