@@ -13,6 +13,7 @@ import { hasWrk, VALUE_BYTES } from './load.js'
 import { UsageError } from './options.js'
 import type { Options } from './options.js'
 import { LAYOUT_DEFAULT, startGoKeyDb } from './systems.js'
+import { usageOf } from './usage.js'
 
 /** How long one load runs before it is suspended for the other one, in ms. */
 const SLICE_MS = 200
@@ -25,21 +26,23 @@ export async function measureAgainst (options: Options, say: (line: string) => v
   const seconds = options.number('--seconds', 10)
   const mains = [MAIN, oldMain(options.words()[0])]
   if (!hasWrk()) throw new UsageError('this measurement needs wrk')
-  const ratios = { set: [] as number[], get: [] as number[] }
+  const ratios = new Map<string, number[]>()
+  const note = (what: string, ratio: number): void => { ratios.set(what, [...ratios.get(what) ?? [], ratio]) }
   for (let pair = 0; pair < pairCount; pair++) {
     const isSwapped = pair % 2 === 1
     const clusters: Contender[] = []
     for (const main of isSwapped ? mains.toReversed() : mains) clusters.push(await start(main))
     for (const workload of ['set', 'get'] as const) {
       await alternate(clusters, workload, WARM_UP_SECONDS[workload])
-      const rates = await alternate(clusters, workload, seconds)
-      const [own = NaN, other = NaN] = isSwapped ? rates.toReversed() : rates
-      ratios[workload].push(own / other)
-      say(`pair ${pair + 1}, ${workload}: ${Math.round(own)} a second against ${Math.round(other)}`)
+      const results = await alternate(clusters, workload, seconds)
+      const [own, other] = (isSwapped ? results.toReversed() : results) as [Measured, Measured]
+      note(`${workload}s a second`, own.perSecond / other.perSecond)
+      note(`processor time for a ${workload}`, own.cpuUs / other.cpuUs)
+      say(`pair ${pair + 1}, ${workload}: ${Math.round(own.perSecond)} a second against ${Math.round(other.perSecond)}, ${Math.round(own.cpuUs)} µs each against ${Math.round(other.cpuUs)}`)
     }
     for (const cluster of clusters) await cluster.stop()
   }
-  for (const [workload, found] of Object.entries(ratios)) say(`${workload}: ${describe(found)}`)
+  for (const [what, found] of ratios) say(`${what}: ${describe(found)}`)
 }
 
 async function start (main: string): Promise<Contender> {
@@ -49,10 +52,17 @@ async function start (main: string): Promise<Contender> {
   return contender
 }
 
-/** Runs one load generator for each cluster, and suspends all but one at any time. @returns each one's requests per second in which it ran */
-async function alternate (clusters: readonly Contender[], workload: string, seconds: number): Promise<number[]> {
+interface Measured {
+  /** Counts only the time in which its load ran. */
+  readonly perSecond: number
+  /** For one request, in all nodes together. */
+  readonly cpuUs: number
+}
+
+/** Runs one load generator for each cluster, and suspends all but one at any time. */
+async function alternate (clusters: readonly Contender[], workload: string, seconds: number): Promise<Measured[]> {
   const loads = clusters.map((cluster) => {
-    const load = { generator: undefined as ChildProcess | undefined, ranMs: 0, isDone: false }
+    const load = { generator: undefined as ChildProcess | undefined, ranMs: 0, isDone: false, pids: cluster.pids, before: usageOf(cluster.pids) }
     const onStart = (generator: ChildProcess): void => {
       load.generator = generator
       generator.kill('SIGSTOP')
@@ -68,10 +78,10 @@ async function alternate (clusters: readonly Contender[], workload: string, seco
       load.ranMs += performance.now() - fromMs
     }
   }
-  return Promise.all(loads.map(async ({ result, ranMs }) => {
+  return Promise.all(loads.map(async ({ result, ranMs, pids, before }) => {
     const { requests, failures } = await result
     if (failures > 0) throw new Error(`${failures} of ${requests} requests failed`)
-    return 1000 * requests / ranMs
+    return { perSecond: 1000 * requests / ranMs, cpuUs: 1e6 * (usageOf(pids).cpuSeconds - before.cpuSeconds) / requests }
   }))
 }
 
