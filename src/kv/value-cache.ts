@@ -150,6 +150,7 @@ export class ValueCache {
     if (liveCount < setCount) return
     const index = this.#index = new Float64Array(2 * old.length)
     for (let slot = 0; slot < old.length; slot += 2) {
+      if ((old[slot + 1] as number) < this.#start) continue
       const to = this.#setOf(old[slot] as number) + slot % SET_LENGTH // a new set gets the slots of one old set only
       index[to] = old[slot] as number
       index[to + 1] = old[slot + 1] as number

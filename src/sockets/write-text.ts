@@ -12,6 +12,7 @@ interface WithHandle {
 /**
  * Writes Latin-1 text. If nothing is queued before it, the text goes straight to the file descriptor, which never blocks. That saves the objects and the
  * callback that a stream has for each write. What the kernel does not take is left to the stream, which also reports errors.
+ * @param socket a plain TCP socket. With TLS, the text would bypass the encryption
  * @param onWritten is only called if some of the text had to be left to the stream, once that is written or has failed
  */
 export function writeText (socket: Socket, text: string, onWritten?: () => void): void {
