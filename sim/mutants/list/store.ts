@@ -44,8 +44,8 @@ export const storeMutants: readonly Mutant[] = [
     about: 'A read that meets a key which has ended by the clock returns it, until the master logs the time on its own.',
     breaks: 'expiry: a key is seen at most 50 ms too long',
     file: 'src/node/replicas/request-queue.ts',
-    find: 'work.isTimeLogged === true || expiresAtMs <=',
-    replace: 'work.isTimeLogged !== true || expiresAtMs <=',
+    find: 'work.isTimeLogged === true || !this.mayHaveEnded',
+    replace: 'work.isTimeLogged !== true || !this.mayHaveEnded',
     scenario: 'store-scans-and-watches',
     scenarioKind: 'store=expiry',
     seedsMax: 50
