@@ -22,20 +22,26 @@ export function bucketOf (key: Uint8Array, database = 0): Bucket {
 
 /** The bucket of a key's tag, or undefined if it has none. All keys of database 0 that begin with `key` have the same tag. */
 export function tagBucket (key: Uint8Array): Bucket | undefined {
-  const tag = tagOf(key)
-  return tag === undefined ? undefined : topBits(murmur3_32(tag))
+  const start = tagStart(key)
+  return start === -1 ? undefined : topBits(murmur3_32(key, 0, start, indexOf(key, CLOSE, start)))
 }
 
 /** A key's tag without its braces, or undefined if it has none. */
 export function tagOf (key: Uint8Array): Uint8Array | undefined {
+  const start = tagStart(key)
+  return start === -1 ? undefined : key.subarray(start, indexOf(key, CLOSE, start))
+}
+
+/** The position of the first byte of a key's tag, or -1 if it has none. */
+function tagStart (key: Uint8Array): number {
   let open = indexOf(key, OPEN, 0)
   while (open !== -1) {
     const close = indexOf(key, CLOSE, open + 1)
     if (close === -1) break
-    if (close > open + 1) return key.subarray(open + 1, close)
+    if (close > open + 1) return open + 1
     open = indexOf(key, OPEN, close + 1)
   }
-  return undefined
+  return -1
 }
 
 /** The bucket of a database above 0: the ten low bits of its number, reversed, so that neighbouring numbers fall to different partitions. */
