@@ -5,7 +5,7 @@ import { word } from './commands/arguments.js'
 import type { Args, Command, Context } from './commands/command.js'
 import { unknownCommand } from './commands/missing.js'
 import { COMMANDS } from './commands/table.js'
-import { attempt, CommandError, errorOf, tryAgain, wrongArity } from './errors.js'
+import { attempt, CommandError, errorOf, notAtomic, tryAgain, wrongArity } from './errors.js'
 import type { Action } from './execution/action.js'
 import { BURST_BYTES_MAX, GetBurst } from './execution/get-burst.js'
 import { Lanes } from './execution/lanes.js'
@@ -58,7 +58,7 @@ export class Dispatcher implements Context {
     return this.#isBursting || (this.#exclusive !== undefined && this.#exclusive.pending.reply === undefined)
   }
 
-  /** Begins the work that can begin. To be called after a burst of commands, and when a command has got its reply. */
+  /** Begins the work that can begin. To be called after the commands that arrived together were taken, and when a command has got its reply. */
   proceed (): void {
     this.#beginBurst()
     const exclusive = this.#exclusive
@@ -184,7 +184,7 @@ export class Dispatcher implements Context {
   }
 
   #databaseProblem (database: number | undefined): string | undefined {
-    return database === undefined || database === this.session.database ? undefined : 'CROSSSLOT Keys in request don\'t hash to the same slot: no transaction is atomic over two databases'
+    return database === undefined || database === this.session.database ? undefined : notAtomic('no transaction is atomic over two databases')
   }
 
   #exec (pending: PendingCommand): void {

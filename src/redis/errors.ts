@@ -42,9 +42,11 @@ export const INVALID: Readonly<Record<InvalidReason, ErrorReply>> = {
   answer_too_large: new ErrorReply('ERR one transaction may read at most 4 MiB of values, and change the expiry of another 4 MiB')
 }
 
+/** The error for keys that cannot be in one transaction. It begins with Redis Cluster's words, which clients know. */
+export const notAtomic = (hint: string): string => `CROSSSLOT Keys in request don't hash to the same slot: ${hint}`
+
 export const crossSlot = (first: Uint8Array, second: Uint8Array): string =>
-  `CROSSSLOT Keys in request don't hash to the same slot: give ${readableKey(first)} and ${readableKey(second)} a common {tag}, ` +
-  'or use a database above 0 (SELECT 1, or network.redis_database)'
+  notAtomic(`give ${readableKey(first)} and ${readableKey(second)} a common {tag}, or use a database above 0 (SELECT 1, or network.redis_database)`)
 
 const TRANSIENT: ReadonlySet<KvErrorCode> = new Set(['overloaded', 'no_quorum', 'not_ready', 'stopping', 'read_timeout', 'storage_failed', 'upgrade_pending'])
 

@@ -1,6 +1,6 @@
 /** The commands on keys as a whole. */
 import type { Operation } from '../../../protocols/kv/index.js'
-import { CommandError, SYNTAX, wrongArity } from '../errors.js'
+import { CommandError, notAtomic, SYNTAX, wrongArity } from '../errors.js'
 import { only } from '../execution/action.js'
 import type { Action, Entry } from '../execution/action.js'
 import { ErrorReply, OK, Status } from '../resp/reply.js'
@@ -43,7 +43,7 @@ function copying (args: Args, database: number): Action {
     else if (option === 'db') target = databaseNumber(args[++at])
     else throw new CommandError(SYNTAX)
   }
-  if (target !== database) throw new CommandError('CROSSSLOT Keys in request don\'t hash to the same slot: no command is atomic over two databases; use GET, SELECT and SET')
+  if (target !== database) throw new CommandError(notAtomic('no command is atomic over two databases; use GET, SELECT and SET'))
   if (from.equals(to)) throw new CommandError('ERR source and destination objects are the same')
   return {
     keys: [from, to],

@@ -1,7 +1,7 @@
 import { TRANSACTION_OPERATION_COUNT_MAX } from '../../../protocols/kv/index.js'
 import { describeKvError } from '../../base/index.js'
 import { keyProblem } from '../../ports/index.js'
-import { CommandError, failureReply } from '../errors.js'
+import { CommandError, failureReply, notAtomic } from '../errors.js'
 import { unchanged } from '../execution/draft.js'
 import { OK } from '../resp/reply.js'
 import type { ErrorReply } from '../resp/reply.js'
@@ -20,7 +20,7 @@ function watch (args: Args, command: Exclusive): void {
   const watched = session.beginWatching()
   const { hasFailed } = watched
   watched.hasFailed = true
-  if (watched.database !== session.database) throw new CommandError('CROSSSLOT Keys in request don\'t hash to the same slot: keys of another database are being watched')
+  if (watched.database !== session.database) throw new CommandError(notAtomic('keys of another database are being watched'))
   const keys = [...new Map(args.map((key) => [latin1(key), key])).entries()].filter(([text]) => !watched.checks.has(text))
   if (watched.checks.size + keys.length > TRANSACTION_OPERATION_COUNT_MAX) throw new CommandError(`ERR at most ${TRANSACTION_OPERATION_COUNT_MAX} keys can be watched`)
   for (const [, key] of keys) {

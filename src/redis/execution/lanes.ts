@@ -34,7 +34,7 @@ export class Lanes implements LaneHost {
     this.#room = room
   }
 
-  /** Queues a job, which has at least one key, or answers it with an error. New lanes wait for `start`, so that a burst of commands becomes one batch. */
+  /** Queues a job, which has at least one key, or answers it with an error. New lanes wait for `start`, so that commands that arrive together form one batch. */
   add (database: number, job: WholeJob): void {
     const action = job.watched === undefined ? job.actions[0] as Action : undefined
     const keys = action?.keys ?? keysOf([job])
