@@ -93,7 +93,7 @@ export function underWrk (system: GoKeyDb, keyCount: number, directory: string):
   return contenderOf('http', system.pids, ({ workload, connections }, seconds) => (workload === 'set' ? set : get).run({ base, connections, seconds }))
 }
 
-/** One way to load a system. Several may share a system, so whoever started it preloads and stops it. */
+/** One way to load a system. Several may share a system, so the caller preloads and stops the system. */
 function contenderOf (name: string, pids: readonly number[], run: Contender['run']): Contender {
   return {
     name,
