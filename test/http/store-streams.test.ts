@@ -120,11 +120,14 @@ suite('watches over HTTP', ({ test }) => {
 
   test('a form has room for a thousand of the longest keys and the longest position', () => withFixture({ bodiesBytesMax: 4 * MIB }, async ({ url, node }) => {
     const body = `${`key=${'%FF'.repeat(1024)}&`.repeat(1000)}since=${'A'.repeat(14_000)}`
+    const responses: Response[] = [] // `fetch` closes the stream of a response that is garbage collected
     for (let count = 0; count < 2; count++) {
       const asked = fetch(`${url}/v1/watch`, { method: 'POST', headers: FORM, body })
       const { request: { targets, since } } = await node.scripted.watch(mark)
-      expect.equal([targets.length, targets[999]?.key.length, since?.length, (await asked).status], [1000, 1024, 14_000, 200])
+      expect.equal([targets.length, targets[999]?.key.length, since?.length], [1000, 1024, 14_000])
+      responses.push(await asked)
     }
+    expect.equal(responses.map(({ status }) => status), [200, 200])
   }))
 
   test('a small form cannot take much memory, by many short fields or by a long prefix in many databases', () => withFixture({}, async ({ url, node }) => {
