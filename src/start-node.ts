@@ -142,7 +142,8 @@ async function listen (settings: StartSettings, http: HttpServer, redis: RedisSe
 /** Warns if the cluster is not private, or if a change of its secret is not finished. */
 function warnAboutSecret ({ secret, fallback }: StartSettings, log: Logger): void {
   if (secret === undefined) {
-    log.warn('no cluster.secret is set: anyone who can reach this node\'s ports can read and write; set one wherever the network is not trusted')
+    log.warn('no cluster.secret is set: anyone who can reach this node\'s peer port can read and write; set one wherever the network is not trusted ' +
+      '(it does not protect the ports for HTTP and Redis clients)')
   } else if (fallback !== undefined) {
     log.warn(fallback.secret === undefined
       ? 'cluster.fallback_without_secret is set: this node still connects to nodes without a secret, so the cluster is not private; finish the change as docs/the-secret.md describes'
