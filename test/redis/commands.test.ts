@@ -79,6 +79,7 @@ const DIALOGUES: Readonly<Record<string, Dialogue>> = {
     ['COMMAND INFO mset x', /^\[\["mset", -3, \[\+write\], 1, -1, 2, .*, nil\]$/], ['COMMAND DOCS get', /^\["get", \["summary", /], ['MODULE LIST', '[]'], ['LATENCY LATEST', '[]'],
     ['FUNCTION FLUSH', OK], ['SLOWLOG RESET', OK], ['SLOWLOG GET 0', '[]'], ['NOSUCH a', '-ERR unknown command \'NOSUCH\', with args beginning with: \'a\' '],
     [['NOSUCH', 'a', 'x'.repeat(200), 'b'], /with: 'a' 'x{124}' $/],
+    ['DELEX a IFEQ b', /^-ERR unknown command 'DELEX', .*DELIFEQ key value/], ['RESTORE a 0 b', /^-ERR unknown command 'RESTORE', .*copy keys with SCAN/],
     ['LPUSH a b', /^-ERR unknown command 'LPUSH', .*no lists/], ['GET', '-ERR wrong number of arguments for \'get\' command'], ['GET a b', /wrong number/], ['SET a', /wrong number/]
   ],
   'a transaction sees its own writes, and goes on after an impossible operation': [
@@ -105,7 +106,7 @@ const DIALOGUES: Readonly<Record<string, Dialogue>> = {
       [`SELECT ${database}`, OK], ['TTL a', '5'], ['TTL b', '7'], ['SET c other NX', OK], [`EVALSHA ${release} 3 a a c ${first}mine`, '1'], [`EVALSHA ${release} 1 b ${first}mine`, '1'], ['KEYS *', '["c"]']
     ]])),
   'other scripts are refused': [
-    [['SCRIPT', 'EXISTS', ...Object.values(SUMS), 'f'.repeat(40)], '[1, 1, 1, 1, 1, 1, 1, 1, 1, 0]'], [`EVALSHA ${'f'.repeat(40)} 0`, /^-NOSCRIPT/], [['EVAL', 'return 1', 0], /^-ERR .*runs no Lua/],
+    [['SCRIPT', 'EXISTS', ...Object.values(SUMS), 'f'.repeat(40)], '[1, 1, 1, 1, 1, 1, 1, 1, 1, 0]'], [`EVALSHA ${'f'.repeat(40)} 0`, /^-NOSCRIPT/], [['EVAL', 'return 1', 0], /^-ERR .*runs no Lua.*DELIFEQ/],
     [['SCRIPT', 'LOAD', 'return 1'], /runs no Lua/], ['SCRIPT FLUSH', OK], [`EVALSHA ${SUMS.lock} 0`, /^-ERR/], [`EVALSHA ${SUMS.lock} 2 a`, /greater than/], [`EVALSHA ${SUMS.lock} 1 a`, /^-ERR/]
   ]
 }

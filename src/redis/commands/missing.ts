@@ -10,6 +10,11 @@ const NAMES: Readonly<Record<string, string>> = {
   streams: 'xadd xread xreadgroup xrange xrevrange xlen xdel xtrim xgroup xack xinfo xpending xclaim xautoclaim',
   'pub/sub; GET /v1/watch reports changes of keys': 'publish subscribe unsubscribe psubscribe punsubscribe spublish ssubscribe pubsub',
   'bitmaps or HyperLogLogs': 'setbit getbit bitcount bitop bitpos bitfield pfadd pfcount pfmerge',
+  'geospatial indexes': 'geoadd geodist geohash geopos geosearch geosearchstore georadius georadiusbymember',
+  'JSON type; store the text with SET': 'json.set json.get json.mget json.del',
+  'DELEX; DELIFEQ key value deletes a key if it has that value': 'delex',
+  'dumps; copy keys with SCAN, GET, PTTL and SET': 'dump restore migrate sync psync',
+  'users or passwords': 'acl',
   'cluster mode or Sentinel, and needs none: connect to any node as to a single Redis': 'cluster sentinel readonly readwrite asking replicaof slaveof',
   'need for this: every write is on the disks of a majority before its reply': 'save bgsave bgrewriteaof wait',
   'such command; stop a node with a signal': 'shutdown'

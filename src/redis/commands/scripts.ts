@@ -95,11 +95,12 @@ const SCRIPTS: ReadonlyMap<string, Script> = new Map([
 ])
 
 const KNOWN = 'GoKeyDB runs no Lua, and knows only the scripts of rate-limit-redis 6, rate-limiter-flexible 11, redlock 4 and @sesamecare-oss/redlock 1'
+const INSTEAD = 'instead of a script, use MULTI, SET key value IFEQ old, or DELIFEQ key token to release a lock'
 
 /** The sum of a script that is known. */
 function knownSum (text: Buffer | undefined): string {
   const sum = createHash('sha1').update(required(text)).digest('hex')
-  if (!SCRIPTS.has(sum)) throw new CommandError(`ERR unknown script ${sum}: ${KNOWN}`)
+  if (!SCRIPTS.has(sum)) throw new CommandError(`ERR unknown script ${sum}: ${KNOWN}; ${INSTEAD}`)
   return sum
 }
 
