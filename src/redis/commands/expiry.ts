@@ -44,7 +44,7 @@ function expire (name: string, unit: TimeUnit, amount: string): Command {
 
 const inUnit = (ms: number, unitMs: number): number => ms < 0 ? ms : Math.round(ms / unitMs)
 const timeLeft = (unitMs: number) => (key: Buffer): Step => inspect(key, (entry, clock) => inUnit(pttl(entry, clock.timeMs()), unitMs))
-const endTime = (unitMs: number) => (key: Buffer): Step => inspect(key, (entry) => inUnit(pttl(entry, 0), unitMs))
+const endTime = (unitMs: number) => (key: Buffer): Step => ({ ...inspect(key, (entry) => inUnit(pttl(entry, 0), unitMs)), showsEnd: true })
 
 export const EXPIRY_COMMANDS: readonly Command[] = [
   expire('EXPIRE', 'ex', 'seconds'),

@@ -25,6 +25,8 @@ export type ReplyMaker = (results: readonly OperationResult[], clock: { timeMs (
 export interface Step {
   readonly operations: readonly Operation[]
   readonly reply: Reply | ReplyMaker
+  /** Whether the reply shows the very time at which the key ends, so that an estimate will not do. */
+  readonly showsEnd?: boolean
   /** If one of the checks fails, nothing is done, and the reply is `otherwise`. */
   readonly condition?: { readonly checks: ReadonlyArray<Check & { readonly kind: 'absent' | 'present' | 'value' }>, readonly otherwise: Reply }
 }
@@ -57,6 +59,9 @@ export const only = (reply: Reply): Step => ({ operations: [], reply })
 
 /** Whether an action cannot share a transaction with others unless its keys are read first. */
 export const dependsOnKeys = ({ plan }: Action): boolean => typeof plan === 'function' || plan.condition !== undefined
+
+/** Whether the store's results for an action have values in them, whose size is not known beforehand. */
+export const fetchesValues = ({ plan }: Action): boolean => typeof plan !== 'function' && plan.operations.some(({ op }) => op === 'get')
 
 /**
  * A key of database 0 that has another tag than the first key, or undefined if all have the same. Buckets are not compared, because keys that share

@@ -6,7 +6,7 @@ import { ANSWER_LOST, failureReply, INVALID, tryAgain } from '../errors.js'
 import { NO_ARRAY } from '../resp/reply.js'
 import type { ErrorReply, Reply } from '../resp/reply.js'
 import { latin1 } from '../resp/reply-writer.js'
-import { dependsOnKeys } from './action.js'
+import { dependsOnKeys, fetchesValues } from './action.js'
 import type { Action, Step } from './action.js'
 import type { ComposingRoom } from './composing-room.js'
 import { Draft } from './draft.js'
@@ -44,14 +44,24 @@ export interface BatchHost {
 
 /** Values that are composed from up to this many bytes need no room in `ComposingRoom`. */
 const SMALL_SOURCE_BYTES = 4096
+/** The most bytes of values that the jobs of a batch with a write may fetch. Unlike a batch of reads, it cannot be put off if its replies have no room. */
+export const WITHHELD_BYTES_MAX = 64 * 1024
 const NO_CHECKS: readonly Check[] = []
 const READ_LOST = tryAgain('the reply was lost')
+
+export const isWrite = ({ actions }: Job): boolean => actions.some((action) => action.isWrite)
+
+/**
+ * Whether values have to be kept out of the transaction's results. If the gateway has to send a write again, its results come from a session, which
+ * keeps only 64 KiB of them. So the value of one command would cost the others their replies.
+ */
+export const withholdsValues = (jobs: readonly Job[]): boolean => jobs.length > 1 && jobs.some(({ actions }) => actions.some(fetchesValues)) && jobs.some(isWrite)
 
 /** Whether the keys have to be read before the transaction can be written down. A single condition is left to the store. */
 export function needsRead (jobs: readonly Job[]): boolean {
   const first = jobs[0] as Job
   if (jobs.length === 1 && first.watched === undefined) return typeof first.actions[0]?.plan === 'function'
-  return jobs.some(({ actions }) => actions.some(dependsOnKeys))
+  return jobs.some(({ actions }) => actions.some(dependsOnKeys)) || withholdsValues(jobs)
 }
 
 /** One attempt. `done` is called once. */
@@ -88,12 +98,14 @@ export class Batch {
   #read (): void {
     const actions = this.#jobs.flatMap((job) => job.actions)
     if (actions.length > TRANSACTION_OPERATION_COUNT_MAX) return this.#tooLarge('operations', actions.length, TRANSACTION_OPERATION_COUNT_MAX)
-    const keys = [...new Map(actions.filter(dependsOnKeys).flatMap((action) => action.keys).map((key) => [latin1(key), key])).values()]
+    const withholds = withholdsValues(this.#jobs)
+    const readers = actions.filter((action) => dependsOnKeys(action) || (withholds && fetchesValues(action)))
+    const keys = [...new Map(readers.flatMap((action) => action.keys).map((key) => [latin1(key), key])).values()]
     const operations = keys.map((key): Operation => ({ op: 'get', key }))
     this.#store.transact({ database: this.#database, checks: NO_CHECKS, operations, onFailure: 'abort' }, (answer) => {
       if (answer.kind === 'failed') return this.#failed(answer)
       if (answer.kind !== 'committed' || answer.results === undefined) return this.#done(this.#jobs.length > 1 ? this.#half : { kind: 'too-large' })
-      if (this.#hasRoom(actions, answer.results)) this.#compose(actions, new Draft(keys, answer.results, this.#store.timeMs()))
+      if (this.#hasRoom(actions, answer.results)) this.#compose(new Draft(keys, answer.results, this.#store.timeMs(), withholds))
     })
   }
 
@@ -108,11 +120,14 @@ export class Batch {
     return this.#composing.take(this.#heldBytes, () => { this.#read() })
   }
 
-  #compose (actions: readonly Action[], draft: Draft): void {
+  #compose (draft: Draft): void {
     let bytes = 0
-    for (const action of actions) {
-      bytes += this.#add(draft.add(action))
-      if (bytes > TRANSACTION_SIZE_BYTES_MAX) return this.#tooLarge('bytes', bytes, TRANSACTION_SIZE_BYTES_MAX)
+    for (const [at, { actions }] of this.#jobs.entries()) {
+      for (const action of actions) {
+        bytes += this.#add(draft.add(action))
+        if (bytes > TRANSACTION_SIZE_BYTES_MAX) return this.#tooLarge('bytes', bytes, TRANSACTION_SIZE_BYTES_MAX)
+      }
+      if (draft.withheldBytes > WITHHELD_BYTES_MAX) return this.#done({ kind: 'fewer', count: Math.max(1, at) })
     }
     // If there is nothing to do, the read was the whole transaction.
     if (this.#watched.length === 0 && this.#steps.every((step) => step.operations.length === 0)) this.#committed([], false)
@@ -193,7 +208,7 @@ export class Batch {
       at += operations.length
       for (const result of own ?? []) if (result.kind === 'invalid') return operations.length > 1 && action.isWrite ? ANSWER_LOST : INVALID[result.reason]
       if (typeof reply !== 'function') return reply
-      return own !== undefined ? reply(own, this.#store) : action.isWrite ? ANSWER_LOST : READ_LOST
+      return own !== undefined || operations.length === 0 ? reply(own ?? [], this.#store) : action.isWrite ? ANSWER_LOST : READ_LOST
     }
     this.#done({ kind: 'replies', replies: this.#jobs.map(({ actions, watched }) => watched === undefined ? replyTo(actions[0] as Action) : actions.map(replyTo)), isGuarded, results })
   }

@@ -1,9 +1,14 @@
-import { assert } from '../../base/index.js'
-import { INTEGER_MAX, INTEGER_MIN, integerOf } from '../../../protocols/kv/index.js'
+import { assert, toRevision } from '../../base/index.js'
+import { INTEGER_MAX, INTEGER_MIN, integerOf, withExpiry } from '../../../protocols/kv/index.js'
 import type { Check, Expiry, Operation, OperationResult } from '../../../protocols/kv/index.js'
 import { latin1 } from '../resp/reply-writer.js'
 import { only } from './action.js'
 import type { Action, Entry, KeyReader, Step } from './action.js'
+
+/** A value of up to this many bytes, such as a counter, takes about as much of a session as any other result. */
+const LOGGED_VALUE_BYTES_MAX = 32
+/** No reply shows a revision. */
+const NO_REVISION = toRevision(0)
 
 interface DraftKey {
   readonly key: Uint8Array
@@ -23,10 +28,17 @@ interface DraftKey {
  */
 export class Draft implements KeyReader {
   readonly timeMs: number
+  /** The bytes of the values that were kept out of the transaction's results. Infinity if one could not be. */
+  withheldBytes = 0
+  readonly #withholds: boolean
   readonly #keys = new Map<string, DraftKey>()
 
-  /** @param results what a `get` of each key returned */
-  constructor (keys: readonly Uint8Array[], results: readonly OperationResult[], timeMs: number) {
+  /**
+   * @param results what a `get` of each key returned
+   * @param withholds whether a `get` of more than a few bytes is answered from here, and not by the store
+   */
+  constructor (keys: readonly Uint8Array[], results: readonly OperationResult[], timeMs: number, withholds: boolean) {
+    this.#withholds = withholds
     this.timeMs = timeMs
     for (const [at, key] of keys.entries()) {
       const result = results[at]
@@ -50,8 +62,27 @@ export class Draft implements KeyReader {
     const step = typeof plan === 'function' ? plan(this) : plan
     if (step.condition !== undefined && !step.condition.checks.every((check) => this.#holds(check))) return only(step.condition.otherwise)
     const operations = typeof plan === 'function' ? step.operations.map((operation) => this.#withFixedEnd(operation)) : step.operations
-    for (const operation of operations) this.#follow(operation)
-    return { operations, reply: step.reply }
+    const withheld = operations.map((operation) => {
+      this.#follow(operation)
+      return this.#withholds && operation.op === 'get' ? this.#withhold(operation.key, step) : undefined
+    })
+    const { reply } = step
+    if (typeof reply !== 'function' || withheld.every((result) => result === undefined)) return { operations, reply }
+    return {
+      operations: operations.filter((_operation, at) => withheld[at] === undefined),
+      reply: (results, clock) => {
+        let next = 0
+        return reply(withheld.map((result) => result ?? results[next++] as OperationResult), clock)
+      }
+    }
+  }
+
+  /** The result of a `get` at this point, or undefined if it is left to the store. */
+  #withhold (key: Uint8Array, { showsEnd }: Step): OperationResult | undefined {
+    if ((this.peek(key)?.value.length ?? 0) <= LOGGED_VALUE_BYTES_MAX) return undefined
+    const { value, expiresAtMs } = this.get(key) as Entry
+    this.withheldBytes += showsEnd === true && expiresAtMs !== this.#known(key).read?.expiresAtMs ? Infinity : value.length
+    return withExpiry({ kind: 'value', value, revision: NO_REVISION }, expiresAtMs)
   }
 
   get checks (): Check[] {

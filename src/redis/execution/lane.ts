@@ -2,14 +2,14 @@ import { TRANSACTION_OPERATION_COUNT_MAX } from '../../../protocols/kv/index.js'
 import { INVALID, tryAgain } from '../errors.js'
 import { replyBytes } from '../resp/reply.js'
 import type { ErrorReply, Reply } from '../resp/reply.js'
-import { Batch } from './batch.js'
+import { Batch, isWrite, WITHHELD_BYTES_MAX } from './batch.js'
 import type { BatchHost, Job, Outcome } from './batch.js'
 import { spreadJobs } from './spread.js'
 import type { WholeJob } from './spread.js'
 
 /** No job is added to a batch whose keys and values have this many bytes. */
 const BATCH_BYTES_MAX = 256 * 1024
-/** With fewer jobs waiting, reads and writes get batches of their own. A read that is logged cannot be put off if its reply has no room. */
+/** With fewer jobs to choose from, reads and writes get batches of their own. A batch of both takes two rounds, too. */
 const MIXED_COUNT_MIN = 8
 const CONTENDED = tryAgain('other clients kept changing the keys while the command was being worked out')
 const OVERDUE = tryAgain('the command has waited too long behind others that failed')
@@ -33,7 +33,7 @@ export class Lane {
   readonly id: number | string
   readonly #host: LaneHost
   #jobs: WholeJob[]
-  /** The most jobs in the next batch. It falls when a batch fails, and doubles when one succeeds. */
+  /** The most jobs in the next batch. It falls when a batch fails, and doubles when a full one succeeds, or one that read little. */
   #countMax = TRANSACTION_OPERATION_COUNT_MAX
 
   /** The lane does nothing until `resume` is called. */
@@ -60,7 +60,7 @@ export class Lane {
     const jobs = this.#jobs
     const first = jobs[0] as Job
     if (jobs.length === 1 || isWatching(first)) return 1
-    const isFirstWrite = isWrite(first)
+    const [isFirstWrite, mixes] = [isWrite(first), Math.min(jobs.length, this.#countMax) >= MIXED_COUNT_MIN]
     let [count, operations, bytes] = [0, 0, 0]
     for (const job of jobs) {
       for (const { keys, plan } of job.actions) {
@@ -68,7 +68,7 @@ export class Lane {
         if (typeof plan !== 'function') for (const each of plan.operations) bytes += each.op === 'set' ? each.value.length : 0
       }
       const fits = operations <= TRANSACTION_OPERATION_COUNT_MAX && bytes <= BATCH_BYTES_MAX && count < this.#countMax
-      if (count > 0 && (!fits || isWatching(job) || (jobs.length < MIXED_COUNT_MIN && isWrite(job) !== isFirstWrite))) break
+      if (count > 0 && (!fits || isWatching(job) || (!mixes && isWrite(job) !== isFirstWrite))) break
       count++
     }
     return count
@@ -104,7 +104,9 @@ export class Lane {
       }
       job.done(replies[at] as Reply)
     }
-    this.#countMax = Math.min(TRANSACTION_OPERATION_COUNT_MAX, 2 * this.#countMax)
+    if (jobs.length >= this.#countMax || (canBePutOff && replyBytes(replies) * MIXED_COUNT_MIN <= WITHHELD_BYTES_MAX)) {
+      this.#countMax = Math.min(TRANSACTION_OPERATION_COUNT_MAX, 2 * this.#countMax)
+    }
     this.resume(jobs.length)
   }
 
@@ -132,5 +134,4 @@ export class Lane {
   }
 }
 
-export const isWrite = ({ actions }: Job): boolean => actions.some((action) => action.isWrite)
 const isWatching = ({ watched }: Job): boolean => watched !== undefined && watched.length > 0

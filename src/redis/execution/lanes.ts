@@ -5,11 +5,11 @@ import { crossSlot } from '../errors.js'
 import { ErrorReply } from '../resp/reply.js'
 import { strayKey } from './action.js'
 import type { Action } from './action.js'
-import { needsRead } from './batch.js'
+import { isWrite, needsRead, withholdsValues } from './batch.js'
 import type { Outcome } from './batch.js'
 import type { ComposingRoom } from './composing-room.js'
 import type { HotKeys } from './hot-keys.js'
-import { isWrite, Lane } from './lane.js'
+import { Lane } from './lane.js'
 import type { LaneHost } from './lane.js'
 import type { PatientStore } from './patient-store.js'
 import { ReadWindow } from './read-window.js'
@@ -75,7 +75,8 @@ export class Lanes implements LaneHost {
     if (!needsRead(jobs)) return !jobs.some(isWrite) && !this.#window.enters(lane)
     const keys = keysOf(jobs)
     const first = keys[0] as Uint8Array
-    if (keys.some((key) => Buffer.compare(key, first) !== 0)) return false
+    // In the lane of a hot key, reads could not wait for room.
+    if (withholdsValues(jobs) || keys.some((key) => Buffer.compare(key, first) !== 0)) return false
     this.#room.tried(lane)
     let missingCount = jobs.length
     this.#hotKeys.run(lane.database, first, jobs.map((job) => ({
