@@ -50,7 +50,7 @@ export class Dispatcher implements Context {
     this.server = server
     this.session = session
     this.#replies = replies
-    this.#lanes = new Lanes(server.hotKeys, replies.room)
+    this.#lanes = new Lanes(server.hotKeys, replies.room, server.writes)
   }
 
   /** Whether the next command has to wait for one that runs alone, or for a burst. */

@@ -36,6 +36,9 @@ export const NO_REPLY_ROOM = tryAgain('the reply does not fit into the memory th
 /** Whether an error leaves open that a command has changed something. */
 export const mayHaveChanged = (error: ErrorReply): boolean => error === ANSWER_LOST || error.text.startsWith('UNKNOWN')
 
+/** Whether an error comes from the state of the cluster, so that the next command is likely to get it too. */
+export const isTransient = (error: ErrorReply): boolean => /^(?:TRYAGAIN|UNKNOWN)/.test(error.text)
+
 export const INVALID: Readonly<Record<InvalidReason, ErrorReply>> = {
   not_an_integer: new ErrorReply(NOT_AN_INTEGER),
   overflow: new ErrorReply('ERR increment or decrement would overflow'),

@@ -2,6 +2,7 @@ import { ComposingRoom } from './execution/composing-room.js'
 import { HotKeys } from './execution/hot-keys.js'
 import { PatientStore } from './execution/patient-store.js'
 import type { ReplyBudget } from './execution/reply-room.js'
+import { WriteBudget } from './execution/write-window.js'
 import type { RedisNode, RedisOptions } from './options.js'
 import type { ReadAheadBudget } from './read-ahead.js'
 import type { Reply } from './resp/reply.js'
@@ -23,6 +24,7 @@ export class ServerState {
   readonly node: RedisNode
   readonly options: RedisOptions
   readonly hotKeys: HotKeys
+  readonly writes: WriteBudget
   readonly replies: ReplyBudget
   readonly readAhead: ReadAheadBudget
   readonly slice = new TimeSlice()
@@ -42,6 +44,7 @@ export class ServerState {
     this.node = node
     this.options = options
     this.hotKeys = new HotKeys(new PatientStore(node, options.timeoutMs), new ComposingRoom(COMPOSED_SHARE * options.commandsBytesMax))
+    this.writes = new WriteBudget(options.timeoutMs)
     this.readAhead = { bytesMax: READ_AHEAD_SHARE * options.commandsBytesMax, heldBytes: 0 }
     this.replies = { bytesMax: options.repliesBytesMax, waitMsMax: options.timeoutMs, heldBytes: 0 }
   }

@@ -2,7 +2,9 @@ import { resultValueBytes } from '../../protocols/kv/index.js'
 import { expect, suite } from '../harness.js'
 import { until } from '../waiting.js'
 import { withRedis } from './fixture.js'
+import type { RedisFixture } from './fixture.js'
 import type { GatedNode } from './gated-node.js'
+import type { Words } from './resp-client.js'
 
 const KIB = 1024
 const times = <Item>(count: number, make: (at: number) => Item): Item[] => Array.from({ length: count }, (_each, at) => make(at))
@@ -19,24 +21,39 @@ function answerWritesFromSession (node: GatedNode): void {
   })
 }
 
+/** Lets the commands wait behind another on the key `a`, so that their lane has them all when it goes on. `then` is called just before that. */
+async function together ({ connect, node, redis }: RedisFixture, commands: readonly Words[], then = (): void => {}): Promise<string[]> {
+  node.hold()
+  const client = connect().send('TYPE a')
+  const first = await node.nextHeld()
+  const replies = client.send(...commands).replies(commands.length + 1)
+  await until('all are taken', () => redis.held.commandCount === commands.length + 1)
+  node.release()
+  then()
+  first.pass()
+  return (await replies).slice(1)
+}
+
 suite('a Redis pipeline of reads and writes', ({ test }) => {
   for (const [read, valueBytes] of [['GET', 300], ['GET', 100 * KIB], ['GETEX', 300]] as const) {
-    test(`logs no ${read} of ${valueBytes} bytes with an EXPIRE, whose reply a session would then not keep`, () => withRedis({ database: 1 }, async ({ connect, node }) => {
+    test(`logs no ${read} of ${valueBytes} bytes with an EXPIRE, whose reply a session would then not keep`, () => withRedis({ database: 1 }, async (fixture) => {
+      const { connect, node } = fixture
       const client = connect()
       await client.pipeline(times(3, (at) => ['SET', `k${at}`, 'v'.repeat(valueBytes)]))
       answerWritesFromSession(node)
-      const callsBefore = node.callCount
-      const replies = await client.pipeline(times(12, (at) => [`EXPIRE k${at % 3} 100`, `${read} k${at % 3}`]).flat())
+      const callsBefore = node.callCount + 1
+      const replies = await together(fixture, times(12, (at) => [`EXPIRE k${at % 3} 100`, `${read} k${at % 3}`]).flat())
       expect.equal(short(replies), times(12, () => ['1', `${valueBytes} bytes`]).flat())
       expect.ok(node.callCount - callsBefore <= (valueBytes < KIB ? 2 : 26), `${node.callCount - callsBefore} calls`)
     }))
   }
 
-  test('shows a value that another client has written between the read and the transaction', () => withRedis({ database: 1 }, async ({ connect, node }) => {
-    const [client, other] = [connect(), connect()]
-    await client.ask(['SET', 'a', 'v'.repeat(300)])
-    node.hold(({ isWrite }) => isWrite)
-    const replies = client.pipeline(times(4, () => ['INCR n', 'STRLEN a']).flat())
+  test('shows a value that another client has written between the read and the transaction', () => withRedis({ database: 1 }, async (fixture) => {
+    const { connect, node } = fixture
+    const other = connect()
+    await other.ask(['SET', 'a', 'v'.repeat(300)])
+    const replies = together(fixture, times(4, () => ['INCR n', 'STRLEN a']).flat(), () => { node.hold(({ isWrite }) => isWrite) })
+    await until('the transaction is sent', () => node.held[0]?.isWrite === true)
     const write = await node.nextHeld()
     node.release()
     await other.ask('APPEND a v')

@@ -13,7 +13,7 @@ export interface Mix {
   readonly isForRedis: boolean
 }
 
-const VALUES = ['0', '1', '-1', '7', '41', 'a', 'token', '', '1.5', '9223372036854775807', '-9223372036854775808', '9223372036854775806']
+const VALUES = ['0', '1', '-1', '7', '41', 'a', 'token', 'a value that is too long to be logged with other commands', '', '1.5', '9223372036854775807', '-9223372036854775808', '9223372036854775806']
 const ODD_VALUES = [' 1', '1 ', '+1', '-0', '007', '1e2', '.5', '5.', '1\0', 'a\r\nb', '\xff\xfe', 'inf', 'nan', '-', '9223372036854775808', 'x'.repeat(200)]
 const ODD_WORDS = ['nx', 'Xx', 'gt', 'LT', 'get', 'ex', 'PX', 'exat', 'pxat', 'keepttl', 'persist', 'replace', 'match', 'sync', 'nonsense', '', '0', '-1', '1.5', '+1', ' 1', '01', '\xc3\xa9', '18446744073709551616']
 const ODD_TIMES = ['0', '-1', '-9223372036854775808', '9223372036854775807', '9223372036854775808', '-9223372036854776', '1.5', '', 'soon', '+100', '0100']

@@ -21,13 +21,15 @@ export interface Job {
   readonly order: number
   /** When its command was read, by `performance.now()`. */
   readonly sinceMs: number
+  /** An attempt that includes the job has ended. */
+  tried?: ((attempt: Attempt) => void) | undefined
   done (reply: Reply): void
 }
 
 /** Nothing was changed, unless the outcome is `replies`, or a failure that says so. */
 export type Outcome =
-  /** One reply for each job, made of `results`. `isGuarded`: the transaction wrote, and would have failed if another node had written one of its keys since the read. */
-  | { readonly kind: 'replies', readonly replies: readonly Reply[], readonly isGuarded: boolean, readonly results?: readonly OperationResult[] | undefined }
+  /** One reply for each job. `isGuarded`: the transaction wrote, and would have failed if another node had written one of its keys since the read. */
+  | { readonly kind: 'replies', readonly replies: readonly Reply[], readonly isGuarded: boolean }
   /** The first `count` jobs have to be tried without the others. */
   | { readonly kind: 'fewer', readonly count: number }
   /** A key has changed since it was read. */
@@ -35,6 +37,12 @@ export type Outcome =
   /** The only job reads too many bytes for one transaction. */
   | { readonly kind: 'too-large' }
   | { readonly kind: 'failed', readonly reply: ErrorReply }
+
+export interface Attempt {
+  readonly outcome: Outcome
+  /** The bytes of the values that the store has sent, if it has sent results. Not the size of the replies: `EXISTS` and `TTL` fetch the whole value too. */
+  readonly fetchedBytes: number | undefined
+}
 
 /** What all batches of a node share. */
 export interface BatchHost {
@@ -70,13 +78,14 @@ export class Batch {
   readonly #composing: ComposingRoom
   readonly #database: number
   readonly #jobs: readonly Job[]
-  readonly #onDone: (outcome: Outcome) => void
+  readonly #onDone: (attempt: Attempt) => void
   /** One for each action of each job. */
   readonly #steps: Step[] = []
   /** The room that was taken for composed values. */
   #heldBytes = 0
+  #fetchedBytes: number | undefined
 
-  constructor ({ store, composing }: BatchHost, database: number, jobs: readonly Job[], done: (outcome: Outcome) => void) {
+  constructor ({ store, composing }: BatchHost, database: number, jobs: readonly Job[], done: (attempt: Attempt) => void) {
     this.#store = store
     this.#composing = composing
     this.#database = database
@@ -92,10 +101,17 @@ export class Batch {
 
   #done (outcome: Outcome): void {
     if (this.#heldBytes > 0) this.#composing.release(this.#heldBytes)
-    this.#onDone(outcome)
+    this.#onDone({ outcome, fetchedBytes: this.#fetchedBytes })
+  }
+
+  #fetched (results: readonly OperationResult[] | undefined): void {
+    let bytes = this.#fetchedBytes ?? 0
+    for (const result of results ?? []) if (result.kind === 'value') bytes += result.value.length
+    this.#fetchedBytes = bytes
   }
 
   #read (): void {
+    this.#fetchedBytes = undefined
     const actions = this.#jobs.flatMap((job) => job.actions)
     if (actions.length > TRANSACTION_OPERATION_COUNT_MAX) return this.#tooLarge('operations', actions.length, TRANSACTION_OPERATION_COUNT_MAX)
     const withholds = withholdsValues(this.#jobs)
@@ -105,16 +121,16 @@ export class Batch {
     this.#store.transact({ database: this.#database, checks: NO_CHECKS, operations, onFailure: 'abort' }, (answer) => {
       if (answer.kind === 'failed') return this.#failed(answer)
       if (answer.kind !== 'committed' || answer.results === undefined) return this.#done(this.#jobs.length > 1 ? this.#half : { kind: 'too-large' })
-      if (this.#hasRoom(actions, answer.results)) this.#compose(new Draft(keys, answer.results, this.#store.timeMs(), withholds))
+      this.#fetched(answer.results)
+      if (this.#hasRoom(actions)) this.#compose(new Draft(keys, answer.results, this.#store.timeMs(), withholds))
     })
   }
 
   /** Whether there is room for the values that the actions may make. If not, the keys are read again once there is. */
-  #hasRoom (actions: readonly Action[], read: readonly OperationResult[]): boolean {
+  #hasRoom (actions: readonly Action[]): boolean {
     const composed = actions.filter(({ plan }) => typeof plan === 'function')
     if (this.#heldBytes > 0 || composed.length === 0) return true
-    let sourceBytes = Math.max(...composed.map(({ paddingBytes = 0 }) => paddingBytes))
-    for (const result of read) if (result.kind === 'value') sourceBytes += result.value.length
+    const sourceBytes = Math.max(...composed.map(({ paddingBytes = 0 }) => paddingBytes)) + (this.#fetchedBytes ?? 0)
     if (sourceBytes <= SMALL_SOURCE_BYTES) return true
     this.#heldBytes = Math.min(TRANSACTION_SIZE_BYTES_MAX, composed.length * sourceBytes)
     return this.#composing.take(this.#heldBytes, () => { this.#read() })
@@ -201,6 +217,7 @@ export class Batch {
   }
 
   #committed (results: readonly OperationResult[] | undefined, isGuarded: boolean): void {
+    this.#fetched(results)
     let [next, at] = [0, 0]
     const replyTo = (action: Action): Reply => {
       const { operations, reply } = this.#steps[next++] as Step
@@ -210,7 +227,7 @@ export class Batch {
       if (typeof reply !== 'function') return reply
       return own !== undefined || operations.length === 0 ? reply(own ?? [], this.#store) : action.isWrite ? ANSWER_LOST : READ_LOST
     }
-    this.#done({ kind: 'replies', replies: this.#jobs.map(({ actions, watched }) => watched === undefined ? replyTo(actions[0] as Action) : actions.map(replyTo)), isGuarded, results })
+    this.#done({ kind: 'replies', replies: this.#jobs.map(({ actions, watched }) => watched === undefined ? replyTo(actions[0] as Action) : actions.map(replyTo)), isGuarded })
   }
 }
 

@@ -1,5 +1,5 @@
 import { latin1 } from '../resp/reply-writer.js'
-import type { Outcome } from './batch.js'
+import type { Attempt } from './batch.js'
 import type { ComposingRoom } from './composing-room.js'
 import { Lane } from './lane.js'
 import type { LaneHost } from './lane.js'
@@ -64,7 +64,7 @@ export class HotKeys implements LaneHost {
     return false
   }
 
-  tried (lane: Lane, outcome: Outcome): void {
+  tried (lane: Lane, { outcome }: Attempt): void {
     const streak = this.#streaks.get(lane.id)
     if (streak === undefined) return
     streak.endedMs = performance.now()

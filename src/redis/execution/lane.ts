@@ -1,9 +1,9 @@
 import { TRANSACTION_OPERATION_COUNT_MAX } from '../../../protocols/kv/index.js'
-import { INVALID, tryAgain } from '../errors.js'
+import { INVALID, isTransient, tryAgain } from '../errors.js'
 import { replyBytes } from '../resp/reply.js'
 import type { ErrorReply, Reply } from '../resp/reply.js'
 import { Batch, isWrite, WITHHELD_BYTES_MAX } from './batch.js'
-import type { BatchHost, Job, Outcome } from './batch.js'
+import type { Attempt, BatchHost, Job } from './batch.js'
 import { spreadJobs } from './spread.js'
 import type { WholeJob } from './spread.js'
 
@@ -21,7 +21,7 @@ export interface LaneHost extends BatchHost {
   /** Whether a reply from a batch that only reads can be kept. If not, the host calls `resume` later, and the remaining keys are read again. */
   keeps (lane: Lane, order: number, replyBytes: number): boolean
   /** An attempt has ended. */
-  tried (lane: Lane, outcome: Outcome): void
+  tried (lane: Lane, attempt: Attempt): void
   /** The lane has no jobs left, and is not used again. */
   emptied (lane: Lane): void
 }
@@ -35,6 +35,8 @@ export class Lane {
   #jobs: WholeJob[]
   /** The most jobs in the next batch. It falls when a batch fails, and doubles when a full one succeeds, or one that read little. */
   #countMax = TRANSACTION_OPERATION_COUNT_MAX
+  /** The first conflict since a batch has succeeded. The time for which a job has only waited for its turn is no reason to give up. */
+  #contendedSinceMs = Infinity
 
   /** The lane does nothing until `resume` is called. */
   constructor (host: LaneHost, database: number, id: number | string, first: WholeJob) {
@@ -53,7 +55,7 @@ export class Lane {
     if (doneCount === this.#jobs.length) return this.#host.emptied(this)
     if (doneCount > 0) this.#jobs.splice(0, doneCount)
     const jobs = this.#jobs.slice(0, this.#batchCount())
-    if (!this.#host.intercepts(this, jobs)) new Batch(this.#host, this.database, jobs, (outcome) => { this.#ended(jobs, outcome) }).begin()
+    if (!this.#host.intercepts(this, jobs)) new Batch(this.#host, this.database, jobs, (attempt) => { this.#ended(jobs, attempt) }).begin()
   }
 
   #batchCount (): number {
@@ -74,26 +76,30 @@ export class Lane {
     return count
   }
 
-  #ended (jobs: readonly WholeJob[], outcome: Outcome): void {
+  #ended (jobs: readonly WholeJob[], attempt: Attempt): void {
+    const { outcome } = attempt
     const first = jobs[0] as WholeJob
-    this.#host.tried(this, outcome)
+    this.#host.tried(this, attempt)
+    for (const job of jobs) job.tried?.(attempt)
     switch (outcome.kind) {
       case 'replies': return this.#answer(jobs, outcome.replies)
       case 'fewer':
         this.#countMax = outcome.count
         return this.resume()
       case 'conflict':
-        if (this.#isOverdue(first)) return this.#fail(0, CONTENDED, CONTENDED)
+        this.#contendedSinceMs = Math.min(this.#contendedSinceMs, performance.now())
+        if (this.#isOverdue(first.sinceMs) && this.#isOverdue(this.#contendedSinceMs)) return this.#fail(0, CONTENDED, CONTENDED)
         // The fewer keys a batch relies on, the better are its chances. A hot key's lane has only one, and gains nothing.
         if (typeof this.id === 'number') this.#countMax = Math.max(1, jobs.length >> 1)
         return this.resume()
       case 'too-large': return this.#spread(first)
-      case 'failed': return this.#fail(jobs.length, outcome.reply, /^(?:TRYAGAIN|UNKNOWN)/.test(outcome.reply.text) ? OVERDUE : undefined)
+      case 'failed': return this.#fail(jobs.length, outcome.reply, isTransient(outcome.reply) ? OVERDUE : undefined)
     }
   }
 
   /** Each read needs room of its own. The first may have some only because it is sent next, while the others have to wait for other lanes. */
   #answer (jobs: readonly Job[], replies: readonly Reply[]): void {
+    this.#contendedSinceMs = Infinity
     const canBePutOff = !jobs.some(isWrite)
     for (let at = 0; at < jobs.length; at++) {
       const job = jobs[at] as Job
@@ -122,14 +128,14 @@ export class Lane {
     let doneCount = 0
     for (const job of this.#jobs) {
       if (doneCount < count) job.done(reply)
-      else if (overdue !== undefined && this.#isOverdue(job)) job.done(overdue)
+      else if (overdue !== undefined && this.#isOverdue(job.sinceMs)) job.done(overdue)
       else break
       doneCount++
     }
     this.resume(doneCount)
   }
 
-  #isOverdue ({ sinceMs }: Job): boolean {
+  #isOverdue (sinceMs: number): boolean {
     return performance.now() - sinceMs >= this.#host.store.timeoutMs
   }
 }

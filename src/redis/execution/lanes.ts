@@ -1,12 +1,12 @@
 import { BUCKET_COUNT } from '../../base/index.js'
 import { bucketOf } from '../../placement/index.js'
 import { TRANSACTION_OPERATION_COUNT_MAX } from '../../../protocols/kv/index.js'
-import { crossSlot } from '../errors.js'
+import { crossSlot, tryAgain } from '../errors.js'
 import { ErrorReply } from '../resp/reply.js'
 import { strayKey } from './action.js'
 import type { Action } from './action.js'
 import { isWrite, needsRead, withholdsValues } from './batch.js'
-import type { Outcome } from './batch.js'
+import type { Attempt } from './batch.js'
 import type { ComposingRoom } from './composing-room.js'
 import type { HotKeys } from './hot-keys.js'
 import { Lane } from './lane.js'
@@ -16,6 +16,11 @@ import { ReadWindow } from './read-window.js'
 import type { ReplyRoom } from './reply-room.js'
 import { spreadJobs } from './spread.js'
 import type { WholeJob } from './spread.js'
+import { WriteWindow } from './write-window.js'
+import type { WriteBudget } from './write-window.js'
+
+/** For jobs that have failed in the lane of a hot key because those before them did. */
+const NOT_TRIED: Attempt = { outcome: { kind: 'failed', reply: tryAgain('others have failed') }, fetchedBytes: undefined }
 
 /** The jobs of one connection, in one lane for each database above 0, and one for each bucket of database 0. Lanes do not wait for each other. */
 export class Lanes implements LaneHost {
@@ -25,9 +30,11 @@ export class Lanes implements LaneHost {
   readonly #room: ReplyRoom
   readonly #lanes = new Map<Lane['id'], Lane>()
   readonly #window = new ReadWindow()
+  readonly #writes: WriteWindow
   #unstarted: Lane[] = []
 
-  constructor (hotKeys: HotKeys, room: ReplyRoom) {
+  constructor (hotKeys: HotKeys, room: ReplyRoom, writes: WriteBudget) {
+    this.#writes = new WriteWindow(writes)
     this.store = hotKeys.store
     this.composing = hotKeys.composing
     this.#hotKeys = hotKeys
@@ -72,18 +79,30 @@ export class Lanes implements LaneHost {
 
   intercepts (lane: Lane, jobs: readonly WholeJob[]): boolean {
     if (!this.#room.isPromised(lane) && !this.keeps(lane, (jobs[0] as WholeJob).order, 0)) return true
-    if (!needsRead(jobs)) return !jobs.some(isWrite) && !this.#window.enters(lane)
+    const [writes, readsFirst] = [jobs.some(isWrite), needsRead(jobs)]
+    if (writes && !this.#writes.admits(lane)) return true
+    if ((readsFirst || !writes) && !this.#window.enters(lane)) return true
+    if (writes) this.#writes.begin(lane, jobs)
+    // In the lane of a hot key, reads could not wait for room.
+    return readsFirst && !withholdsValues(jobs) && this.#passesToHotKey(lane, jobs)
+  }
+
+  /** @returns false if the jobs have several keys */
+  #passesToHotKey (lane: Lane, jobs: readonly WholeJob[]): boolean {
     const keys = keysOf(jobs)
     const first = keys[0] as Uint8Array
-    // In the lane of a hot key, reads could not wait for room.
-    if (withholdsValues(jobs) || keys.some((key) => Buffer.compare(key, first) !== 0)) return false
+    if (keys.some((key) => Buffer.compare(key, first) !== 0)) return false
     this.#room.tried(lane)
     let missingCount = jobs.length
+    let last = NOT_TRIED
+    const tried = (attempt: Attempt): void => { last = attempt }
     this.#hotKeys.run(lane.database, first, jobs.map((job) => ({
-      actions: job.actions, watched: job.watched, order: job.order, sinceMs: job.sinceMs, keep: (part) => job.keep(part),
+      actions: job.actions, watched: job.watched, order: job.order, sinceMs: job.sinceMs, keep: (part) => job.keep(part), tried,
       done: (reply) => {
         job.done(reply)
-        if (--missingCount === 0) lane.resume(jobs.length)
+        if (--missingCount > 0) return
+        this.tried(lane, last)
+        lane.resume(jobs.length)
       }
     })))
     return true
@@ -95,9 +114,10 @@ export class Lanes implements LaneHost {
     return false
   }
 
-  tried (lane: Lane, outcome: Outcome): void {
+  tried (lane: Lane, attempt: Attempt): void {
     this.#room.tried(lane)
-    this.#window.ended(lane, outcome)
+    this.#writes.ended(lane, attempt.outcome)
+    this.#window.ended(lane, attempt)
   }
 
   emptied (lane: Lane): void {

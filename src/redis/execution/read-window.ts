@@ -1,5 +1,4 @@
-import type { OperationResult } from '../../../protocols/kv/index.js'
-import type { Outcome } from './batch.js'
+import type { Attempt } from './batch.js'
 
 /** The reads of one connection that are under way are expected to bring at most this many bytes. */
 const WINDOW_BYTES = 4 * 1024 * 1024
@@ -28,10 +27,10 @@ export class ReadWindow {
   }
 
   /** Ignores a reader that has not entered. A failure opens the window: the others must not wait for their timeouts a few at a time. */
-  ended (reader: Reader, outcome: Outcome): void {
+  ended (reader: Reader, { outcome, fetchedBytes }: Attempt): void {
     if (!this.#underWay.delete(reader)) return
     if (outcome.kind === 'failed') this.#guessBytes = 0
-    else if (outcome.kind === 'replies') this.#guessBytes = Math.max(valueBytes(outcome.results ?? []), this.#guessBytes / 2)
+    else if (fetchedBytes !== undefined) this.#guessBytes = Math.max(fetchedBytes, this.#guessBytes / 2)
     if (this.#isWaking) return
     this.#isWaking = true
     while (this.#isOpen && this.#waiting.length > 0) this.#waiting.shift()?.resume()
@@ -47,6 +46,3 @@ export class ReadWindow {
     return this.#underWay.size * this.#guessBytes < WINDOW_BYTES
   }
 }
-
-/** Not the size of the replies: `EXISTS` and `TTL` fetch the whole value too. */
-const valueBytes = (results: readonly OperationResult[]): number => results.reduce((bytes, result) => bytes + (result.kind === 'value' ? result.value.length : 0), 0)

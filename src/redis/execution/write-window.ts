@@ -1,0 +1,122 @@
+/**
+ * Limits the writes that are under way to what the cluster can finish well before their deadline. That begins only when the store is called, so a write
+ * that waits here loses nothing. Writes are measured by their cost, which is about the number of their keys.
+ */
+import { isTransient } from '../errors.js'
+import type { Job, Outcome } from './batch.js'
+
+/** The limit at first, and the lowest. */
+const COST_MIN = 128
+/** This many bytes of values cost as much as a key. */
+const BYTES_PER_COST = 16 * 1024
+/** A write should take this share of the timeout. After a second, the gateway would send it again, and add to the load. */
+const TIMEOUT_SHARE = 1 / 10
+
+/** A write that is under way. */
+export interface Write {
+  readonly cost: number
+  /** The cost of all that was under way when it began, with its own. */
+  readonly totalCost: number
+  readonly beganMs: number
+}
+
+/** The limit for all connections of a node. Times are those of one monotonic clock. */
+export class WriteBudget {
+  /** How many connections have writes under way. */
+  writerCount = 0
+  readonly #targetMs: number
+  #costMax = COST_MIN
+  #cost = 0
+  #lastEndMs = -Infinity
+
+  constructor (timeoutMs: number) {
+    this.#targetMs = TIMEOUT_SHARE * timeoutMs
+  }
+
+  /**
+   * Whether a connection may begin another write. It may always have one. Below its share it may also exceed the limit, or a deep pipeline would keep
+   * all that it has got.
+   * @param ownCost what it has under way
+   */
+  admits (ownCost: number): boolean {
+    return ownCost === 0 || this.#cost < this.#costMax || (this.#cost < 2 * this.#costMax && ownCost * this.writerCount < this.#costMax)
+  }
+
+  begin (cost: number, nowMs: number): Write {
+    if (this.#cost === 0 && nowMs - this.#lastEndMs > this.#targetMs) this.#costMax = COST_MIN // the cluster may have become slower meanwhile
+    this.#cost += cost
+    return { cost, totalCost: this.#cost, beganMs: nowMs }
+  }
+
+  /** A slow write lowers the limit to what would have taken the target time. A quick one raises it towards that, to at most twice what was under way. */
+  end ({ cost, totalCost, beganMs }: Write, isAnswered: boolean, nowMs: number): void {
+    this.#cost -= cost
+    this.#lastEndMs = nowMs
+    const speed = this.#targetMs / (nowMs - beganMs)
+    if (speed < 1) this.#costMax = Math.max(COST_MIN, Math.min(this.#costMax, totalCost * speed))
+    else if (isAnswered) this.#costMax = Math.max(this.#costMax, totalCost * Math.min(2, speed))
+  }
+}
+
+interface Writer {
+  resume (): void
+}
+
+/** One connection's part of the budget. As it always has a write under way while others wait, nothing else has to wake these. */
+export class WriteWindow {
+  readonly #budget: WriteBudget
+  readonly #underWay = new Map<Writer, Write>()
+  readonly #waiting: Writer[] = []
+  #cost = 0
+  #isWaking = false
+  #isReleasing = false
+
+  constructor (budget: WriteBudget) {
+    this.#budget = budget
+  }
+
+  /** Whether a write may begin now. If not, the writer is resumed later, and asks again. */
+  admits (writer: Writer): boolean {
+    const isOpen = this.#isOpen
+    if (!isOpen) this.#waiting.push(writer)
+    return isOpen
+  }
+
+  /** `ended` must follow. */
+  begin (writer: Writer, jobs: readonly Job[]): void {
+    if (this.#underWay.size === 0) this.#budget.writerCount++
+    const write = this.#budget.begin(costOf(jobs), performance.now())
+    this.#underWay.set(writer, write)
+    this.#cost += write.cost
+  }
+
+  /** Ignores a writer that has not begun. After a failure all that wait begin: without a quorum, they must not wait for their timeouts a few at a time. */
+  ended (writer: Writer, outcome: Outcome): void {
+    const write = this.#underWay.get(writer)
+    if (write === undefined) return
+    this.#underWay.delete(writer)
+    if (this.#underWay.size === 0) this.#budget.writerCount--
+    this.#cost -= write.cost
+    this.#budget.end(write, outcome.kind === 'replies', performance.now())
+    this.#isReleasing ||= outcome.kind === 'failed' && isTransient(outcome.reply)
+    if (this.#isWaking) return
+    this.#isWaking = true
+    while (this.#waiting.length > 0 && this.#isOpen) this.#waiting.shift()?.resume()
+    this.#isWaking = this.#isReleasing = false
+  }
+
+  get #isOpen (): boolean {
+    return this.#isReleasing || this.#budget.admits(this.#cost)
+  }
+}
+
+function costOf (jobs: readonly Job[]): number {
+  let cost = 0
+  for (const { actions } of jobs) {
+    for (const { keys, plan } of actions) {
+      cost += keys.length
+      if (typeof plan !== 'function') for (const each of plan.operations) if (each.op === 'set') cost += Math.floor(each.value.length / BYTES_PER_COST)
+    }
+  }
+  return cost
+}
