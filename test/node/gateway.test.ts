@@ -1,5 +1,6 @@
 import { BUCKET_COUNT, toEpoch, toGeneration, toMemberId, toPartitionId, toRevision } from '../../src/base/index.js'
 import type { PeerId } from '../../src/base/index.js'
+import { bucketOf } from '../../src/placement/index.js'
 import type { KvAnswer, Transport } from '../../src/ports/index.js'
 import { Gateway } from '../../src/node/requests/gateway.js'
 import { Outbox } from '../../src/node/connections/outbox.js'
@@ -58,6 +59,13 @@ class Asked {
     const answers: KvAnswer[] = []
     this.gateway.write({ op: 'set', key: Buffer.from('k'), value: Buffer.from('v') }, { timeoutMs: 5000 }, (answer) => { answers.push(answer) }, 0)
     return { request: this.#forwarded(), answers }
+  }
+
+  getAndDelete (): void {
+    const key = Buffer.from('k')
+    const transaction = { database: 0, checks: [], operations: [{ op: 'get', key }, { op: 'delete', key }], onFailure: 'abort' } as const
+    this.gateway.command(bucketOf(key), { op: 'transaction', transaction }, { timeoutMs: 5000 }, () => {}, 0)
+    this.#forwarded()
   }
 
   #forwarded (): KvRequestMessage {
@@ -139,9 +147,11 @@ suite('a gateway', ({ test }) => {
   for (const [bytesPerMs, resentMs, when] of [
     [0, 1000, 'after a second if nothing arrives'], [500, undefined, 'not while its value may be arriving'], [8000, 4000, 'once more has arrived than can be in front of its value']
   ] as const) {
-    test(`sends an unanswered read again: ${when}`, () => {
+    // The session at the master does not keep a large value, so a transaction that is sent again gets no results.
+    for (const what of ['read', 'transaction that reads and writes']) test(`sends an unanswered ${what} again: ${when}`, () => {
       const asked = new Asked(1)
-      asked.get()
+      if (what === 'read') asked.get()
+      else asked.getAndDelete()
       let nowMs = 0
       while (asked.requests.length === 1 && nowMs < 4900) {
         nowMs += 100

@@ -25,6 +25,9 @@ const RESEND_BYTES_PER_MS = 64
  */
 const BYTES_MAX = 2 * 1024 * 1024
 
+/** A transaction with a `get` counts as a read here. If it is sent again, its results come from the session, which keeps no large values. */
+const fetchesValues = ({ write }: ClientRequest): boolean => write === undefined || (write.op === 'transaction' && write.transaction.operations.some(({ op }) => op === 'get'))
+
 /** The requests that this node has sent to other nodes and that have no answer yet, by the id of the message. */
 export class ForwardedRequests {
   /** In the order in which they were sent. */
@@ -62,7 +65,7 @@ export class ForwardedRequests {
     request.id = id
     request.target = peer
     request.sentAtMs = nowMs
-    request.resendAtMs = nowMs + (request.write === undefined ? READ_CHECK_MS : RESEND_AFTER_MS) + Math.floor(bytes / RESEND_BYTES_PER_MS)
+    request.resendAtMs = nowMs + (fetchesValues(request) ? READ_CHECK_MS : RESEND_AFTER_MS) + Math.floor(bytes / RESEND_BYTES_PER_MS)
     if (request.query?.kind === 'scan') request.resendAtMs += request.attempts * SCAN_PATIENCE_MS
     request.arrived = undefined
     this.#requests.set(id, request)
@@ -81,7 +84,7 @@ export class ForwardedRequests {
     for (const request of this.#requests.values()) {
       if (request.sentAtMs > nowMs - READ_CHECK_MS) break
       if (request.resendAtMs > nowMs) continue
-      if (request.write === undefined && this.#checkArrivals(request)) request.resendAtMs = nowMs + READ_CHECK_MS
+      if (fetchesValues(request) && this.#checkArrivals(request)) request.resendAtMs = nowMs + READ_CHECK_MS
       else resend(request)
     }
   }
