@@ -184,6 +184,26 @@ suite('what a Redis client can keep in memory', ({ test }) => {
     }, 10_000)
   }))
 
+  test('a short ECHO or PING that waits behind a slow command keeps no other input alive', () => withRedis({}, async ({ connect, node, redis }) => {
+    setFlagsFromString('--expose-gc')
+    const collect = runInNewContext('gc') as () => void
+    let chunk: WeakRef<ArrayBufferLike> | undefined
+    node.onCall = (call) => {
+      const operation = call.transaction?.operations[0]
+      if (operation?.op !== 'set') return void node.held.push(call)
+      chunk = new WeakRef(operation.value.buffer)
+      call.answer({ kind: 'set' })
+    }
+    const client = connect().send('GET slow')
+    await until('it waits', () => redis.held.commandCount === 1)
+    client.send('ECHO a', 'PING a', ['SET', 'a', 'x'.repeat(10 * KIB)])
+    await until('the input is gone', () => {
+      const isGone = chunk !== undefined && chunk.deref() === undefined
+      setImmediate(collect) // `deref` keeps its target alive until this task has ended
+      return isGone
+    }, 10_000)
+  }))
+
   test('a few bytes of an unfinished command keep no other input alive', () => {
     const reader = new CommandReader(() => undefined)
     reader.push(Buffer.from(`${'*0\r\n'.repeat(10_000)}*2\r\n$4\r\nECHO\r\n`))

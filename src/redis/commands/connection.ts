@@ -1,5 +1,6 @@
 /** The commands about the connection itself. */
 import { CommandError, SYNTAX, wrongArity } from '../errors.js'
+import { copies } from '../resp/copies.js'
 import { MapReply, OK, Status, TextReply } from '../resp/reply.js'
 import type { Reply } from '../resp/reply.js'
 import { REDIS_VERSION } from '../server-state.js'
@@ -75,9 +76,9 @@ export const CONNECTION_COMMANDS: readonly Command[] = [
   local('AUTH [username] password', -2, 'Answers as Redis does without a password', auth),
   local('PING [message]', -1, 'Answers PONG, or the message', (args) => {
     if (args.length > 1) throw new CommandError(wrongArity('ping'))
-    return args[0] ?? PONG
+    return args.length === 0 ? PONG : required(copies(args)[0])
   }),
-  local('ECHO message', 2, 'Answers the message', ([message]) => required(message)),
+  local('ECHO message', 2, 'Answers the message', (args) => required(copies(args)[0])), // as for PING, a copy keeps no other input alive while it waits
   control('QUIT', -1, 'Closes the connection', (_args, { session }) => {
     session.isEnding = true
     return OK

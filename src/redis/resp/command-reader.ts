@@ -89,6 +89,7 @@ export class CommandReader {
     while (this.hasUnread) {
       const from = this.#at
       const found = this.#step()
+      if (found !== undefined && !this.hasUnread) this.push(NOTHING) // an idle connection does not call again, and would keep its last chunk alive
       if (found !== undefined || this.awaitsRoom) return found
       if (this.#at === from) break
     }
