@@ -86,6 +86,12 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
     await converse(connect(), [['INCR a', /^-ANSWERLOST /], ['GETDEL a', /^-ANSWERLOST /], ['SET a 1', '+OK']])
   }))
 
+  test('a limiter\'s script on a text gets the same error in MULTI as alone', () => withRedis({}, async ({ connect }) => {
+    const script = `EVALSHA ${SUMS.consumePoints} 1 a 1 60`
+    const replies = await connect().pipeline(['SET a text', script, 'MULTI', script, 'EXEC', 'TTL a'])
+    expect.equal([replies[1], replies[4], replies[5]], ['-ERR value is not an integer or out of range', '[-ERR value is not an integer or out of range]', '-1'])
+  }))
+
   test('EXEC is refused after a WATCH that failed, even if another succeeded', () => withRedis({}, async ({ connect, node }) => {
     const client = connect()
     node.onCall = (call) => { call.fail(NO_QUORUM) }

@@ -1,5 +1,6 @@
 /** There is no Lua. The fixed scripts of four libraries are known by the SHA-1 of their text, and have transactions of the same effect. */
 import { createHash } from 'node:crypto'
+import { INTEGER_MAX, INTEGER_MIN, integerOf } from '../../../protocols/kv/index.js'
 import type { Expiry, Operation } from '../../../protocols/kv/index.js'
 import { CommandError, SYNTAX } from '../errors.js'
 import type { Action, Step } from '../execution/action.js'
@@ -23,7 +24,7 @@ const count = (key: Buffer, by: bigint, window: Expiry, ...more: Operation[]): S
  * Both limiters repair a counter that has no expiry. Only that rare case relies on what was read. Otherwise they simply add, so that nodes do not
  * compete for a hot counter. If it loses its expiry between the read and the write, the next call repairs it.
  */
-function limiter (key: Buffer, usual: Step, repair: Step): Action {
+function limiter (key: Buffer, usual: Step, repair: (value: Uint8Array) => Step): Action {
   return {
     keys: [key],
     isWrite: true,
@@ -31,14 +32,14 @@ function limiter (key: Buffer, usual: Step, repair: Step): Action {
       const entry = keys.peek(key)
       if (entry === undefined || entry.expiresAtMs !== undefined) return usual
       keys.get(key)
-      return repair
+      return repair(entry.value)
     }
   }
 }
 
 const countHit: Script = (keys, [ms]) => {
   const [key, window] = [required(keys[0]), positiveExpiry(ms, 'px', 'set')]
-  return limiter(key, count(key, 1n, window), { operations: [setOperation(key, Buffer.from('1'), window)], reply: [1, window.ms] })
+  return limiter(key, count(key, 1n, window), () => ({ operations: [setOperation(key, Buffer.from('1'), window)], reply: [1, window.ms] }))
 }
 
 const readHits: Script = (keys) => {
@@ -48,7 +49,12 @@ const readHits: Script = (keys) => {
 
 const consumePoints: Script = (keys, [points, seconds]) => {
   const [key, by, window] = [required(keys[0]), integer(points), positiveExpiry(seconds, 'ex', 'set')]
-  return limiter(key, count(key, by, window), count(key, by, window, { op: 'expire', key, expiry: window }))
+  const usual = count(key, by, window)
+  return limiter(key, usual, (value) => {
+    const before = integerOf(value)
+    const canAdd = before !== undefined && before + by >= INTEGER_MIN && before + by <= INTEGER_MAX // in `EXEC`, the expiry would be set even if not
+    return canAdd ? count(key, by, window, { op: 'expire', key, expiry: window }) : usual
+  })
 }
 
 /** Gives all keys the token if none exists, or else if all have it already. */
