@@ -203,6 +203,8 @@ export class Dispatcher implements Context {
       let at = 0
       return isList(replies) ? entries.map((entry) => typeof entry === 'function' ? entry() : replies[at++] as Reply) : replies
     }
+    // Commands without keys are carried out when the others are done, and no later command may come before them.
+    if (queued.localCount > 0) this.#exclusive = { pending, begin: undefined }
     if (actions.length + pending.watched.length === 0) pending.done([])
     else this.#lanes.add(watched?.database ?? database, pending)
   }

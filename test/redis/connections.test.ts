@@ -58,6 +58,10 @@ suite('the ports for Redis clients', ({ test }) => {
     expect.match(client.rest, /^\$-1\r\n%7\r\n[^]*\r\n_\r\n\+RESET\r\n\$-1\r\n$/)
   }))
 
+  test('a name that is set in a transaction is set before the commands behind it', () => withRedis({}, async ({ connect }) => {
+    expect.is((await connect().pipeline(['MULTI', 'CLIENT SETNAME first', 'SET a 1', 'EXEC', 'CLIENT GETNAME'])).at(-1), '"first"')
+  }))
+
   test('one client too many is told so', () => withRedis({ connectionsMax: 1 }, async ({ connect, ownPort }) => {
     await connect().ask('PING')
     expect.equal(await connect(ownPort).replies(2), ['-ERR max number of clients reached', CLOSED])
