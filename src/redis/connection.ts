@@ -1,11 +1,12 @@
 import type { Socket } from 'node:net'
-import { Incoming, restOfWriteBytes, writeText } from '../sockets/index.js'
+import { Incoming, restOfWriteBytes, writeDirectly } from '../sockets/index.js'
 import { Dispatcher } from './dispatcher.js'
+import { BURST_COUNT_MAX } from './execution/get-burst.js'
 import { ReadAhead } from './read-ahead.js'
 import { ReplyQueue } from './reply-queue.js'
 import type { ReplyListener } from './reply-queue.js'
 import { CommandReader } from './resp/command-reader.js'
-import type { CommandRoom, Input } from './resp/command-reader.js'
+import type { CommandRoom, GetRun, Input } from './resp/command-reader.js'
 import { ErrorReply } from './resp/reply.js'
 import { ReplyWriter } from './resp/reply-writer.js'
 import type { ServerState } from './server-state.js'
@@ -105,10 +106,7 @@ export class Connection implements ReplyListener {
     const socket = this.#socket
     this.#isChanged = false
     this.#replies.take(socket.writable ? writer : undefined, nowMs)
-    for (const part of writer.take()) {
-      if (typeof part === 'string') writeText(socket, part, this.#onWritten)
-      else socket.write(part, this.#onWritten)
-    }
+    for (const part of writer.take()) writeDirectly(socket, part, this.#onWritten)
     this.#countUnsent()
     this.#replies.room.wake()
     this.#read(nowMs)
@@ -129,7 +127,7 @@ export class Connection implements ReplyListener {
   /** Reads no more commands, and answers all now. */
   giveUp (): void {
     this.#end()
-    this.#replies.giveUp(STOPPED)
+    this.#dispatcher.giveUp(STOPPED)
   }
 
   destroy (): void {
@@ -225,15 +223,27 @@ export class Connection implements ReplyListener {
         slice.wait(this.#onWaited)
         break
       }
-      const input = this.#reader.next()
-      if (input !== undefined) this.#take(input, nowMs)
-      if (this.#reader.awaitsRoom) {
-        this.#isWaiting = true
-        setTimeout(this.#onWaited, RECHECK_MS)
-      } else needsInput = input === undefined || !this.#reader.hasUnread
+      const run = this.#dispatcher.takesBurst ? this.#reader.nextGets(BURST_COUNT_MAX) : undefined
+      needsInput = run === undefined ? this.#takeCommand(nowMs) : this.#takeBurst(run, nowMs)
       nowMs = slice.spend(nowMs)
     }
     return needsInput
+  }
+
+  /** @returns whether the input is used up */
+  #takeBurst ({ keys, sizeBytes }: GetRun, nowMs: number): boolean {
+    if (keys.length > 0) this.#dispatcher.takeBurst(keys, this.#replies.open(nowMs, sizeBytes, keys.length))
+    return keys.length === 0 || !this.#reader.hasUnread
+  }
+
+  /** @returns whether the input is used up */
+  #takeCommand (nowMs: number): boolean {
+    const input = this.#reader.next()
+    if (input !== undefined) this.#take(input, nowMs)
+    if (!this.#reader.awaitsRoom) return input === undefined || !this.#reader.hasUnread
+    this.#isWaiting = true
+    setTimeout(this.#onWaited, RECHECK_MS)
+    return false
   }
 
   /** Whenever this is false, something is under way that calls `changed` in the end. */

@@ -8,6 +8,7 @@ import { COMMANDS } from './commands/table.js'
 import { attempt, CommandError, errorOf, notAtomic, tryAgain, wrongArity } from './errors.js'
 import type { Action } from './execution/action.js'
 import { BURST_BYTES_MAX, GetBurst } from './execution/get-burst.js'
+import type { BurstHost } from './execution/get-burst.js'
 import { Lanes } from './execution/lanes.js'
 import { WINDOW_KEY_COUNT } from './execution/spread.js'
 import type { PendingCommand, ReplyQueue } from './reply-queue.js'
@@ -42,25 +43,37 @@ export class Dispatcher implements Context {
   readonly #lanes: Lanes
   /** The command that has to run alone. `begin` is undefined once it has begun. */
   #exclusive: { readonly pending: PendingCommand, begin: (() => void) | undefined } | undefined
-  /** The `GET`s that are being gathered, and whether a burst of them is under way. */
+  /** The burst of `GET`s that is under way. */
   #burst: GetBurst<PendingCommand> | undefined
-  #isBursting = false
+  readonly #burstHost: BurstHost<PendingCommand>
 
   constructor (server: ServerState, session: Session, replies: ReplyQueue) {
     this.server = server
     this.session = session
     this.#replies = replies
     this.#lanes = new Lanes(server.hotKeys, replies.room, server.writes)
+    this.#burstHost = {
+      room: replies.room,
+      divide: (whole, count) => replies.divide(whole, count),
+      fallBack: (pending, key, database) => {
+        pending.actions = [GET.action([key], database)]
+        this.#lanes.add(database, pending)
+      },
+      ended: () => {
+        this.#burst = undefined
+        this.#lanes.start()
+        replies.changed() // the connection has to go on even if no command has got a reply
+      }
+    }
   }
 
   /** Whether the next command has to wait for one that runs alone, or for a burst. */
   get isBlocked (): boolean {
-    return this.#isBursting || (this.#exclusive !== undefined && this.#exclusive.pending.reply === undefined)
+    return this.#burst !== undefined || (this.#exclusive !== undefined && this.#exclusive.pending.reply === undefined)
   }
 
   /** Begins the work that can begin. To be called after the commands that arrived together were taken, and when a command has got its reply. */
   proceed (): void {
-    this.#beginBurst()
     const exclusive = this.#exclusive
     if (exclusive?.pending.reply !== undefined) this.#exclusive = undefined
     else if (exclusive?.begin !== undefined && this.#replies.unansweredCount === 1) {
@@ -71,12 +84,27 @@ export class Dispatcher implements Context {
     this.#lanes.start()
   }
 
+  /** Whether a run of `GET`s may be given to `takeBurst` now. */
+  get takesBurst (): boolean {
+    return this.session.queued === undefined && this.#lanes.isIdle && this.#replies.room.admits(Infinity, BURST_BYTES_MAX)
+  }
+
+  /** @param whole stands for all the `GET`s */
+  takeBurst (keys: readonly Buffer[], whole: PendingCommand): void {
+    whole.name = GET.name
+    this.#burst = new GetBurst(this.#burstHost, whole, this.session.database, keys)
+    this.#burst.begin(this.server.node)
+  }
+
+  /** Gives this reply to all commands that have none. */
+  giveUp (reply: Reply): void {
+    this.#burst?.divide()
+    this.#replies.giveUp(reply)
+  }
+
   /** @param words the command's name and arguments */
   take (words: Args, pending: PendingCommand): void {
     const { queued } = this.session
-    if (queued === undefined && words.length === 2 && isGet(words[0] as Buffer) && this.#joinsBurst(words[1] as Buffer, pending)) return
-    this.#burst?.dissolve()
-    this.#burst = undefined
     const command = COMMANDS.get(word(words[0]))
     if (command === undefined) return this.#refuse(pending, unknownCommand(words, queued !== undefined))
     pending.name = command.name
@@ -94,37 +122,6 @@ export class Dispatcher implements Context {
     pending.name = COMMANDS.get(name.toLowerCase())?.name ?? ''
     if (pending.name === 'watch') this.session.beginWatching().hasFailed = true
     this.#refuse(pending, SKIPPED[reason])
-  }
-
-  #joinsBurst (key: Buffer, pending: PendingCommand): boolean {
-    if (keyProblem(key) !== undefined) return false
-    if (this.#burst === undefined) {
-      if (!this.#lanes.isIdle || !this.#replies.room.admits(Infinity, BURST_BYTES_MAX)) return false
-      this.#burst = new GetBurst(this.session.database, this.#getByLane)
-    }
-    pending.name = GET.name
-    this.#burst.add(pending, key)
-    return true
-  }
-
-  readonly #getByLane = (pending: PendingCommand, key: Buffer, database: number): void => {
-    pending.actions = [GET.action([key], database)]
-    this.#lanes.add(database, pending)
-  }
-
-  #beginBurst (): void {
-    const burst = this.#burst
-    if (burst === undefined) return
-    this.#burst = undefined
-    this.#isBursting = true
-    burst.begin(this.server.node, this.#replies.room, this.#burstEnded)
-  }
-
-  /** The connection has to go on even if none of the burst's commands has got a reply. */
-  readonly #burstEnded = (): void => {
-    this.#isBursting = false
-    this.#lanes.start()
-    this.#replies.changed()
   }
 
   #run (command: Command, args: Args, pending: PendingCommand): void {
@@ -226,9 +223,6 @@ export class Dispatcher implements Context {
     pending.done(error)
   }
 }
-
-/** Compares the bytes in any case, which is quicker than making a string of them. */
-const isGet = (name: Buffer): boolean => name.length === 3 && ((name[0] as number) | 0x20) === 0x67 && ((name[1] as number) | 0x20) === 0x65 && ((name[2] as number) | 0x20) === 0x74
 
 function keysProblem ({ keys }: Action): string | undefined {
   for (const key of keys) {

@@ -1,3 +1,4 @@
+import { assert } from '../base/index.js'
 import type { Check } from '../../protocols/kv/index.js'
 import { ANSWER_LOST, NO_REPLY_ROOM } from './errors.js'
 import type { Action } from './execution/action.js'
@@ -115,13 +116,22 @@ export class ReplyQueue implements ReplyOrder {
     this.#listener.changed()
   }
 
-  open (sinceMs: number, sizeBytes: number): PendingCommand {
+  /** @param count how many of the client's commands this one stands for */
+  open (sinceMs: number, sizeBytes: number, count = 1): PendingCommand {
     const command = new PendingCommand(this, this.#nextOrder++, sinceMs, sizeBytes)
     command.protocol = this.#session.protocol
     this.#commands.push(command)
-    this.#server.commandCount++
+    this.#server.commandCount += count
     this.count(1, sizeBytes)
     return command
+  }
+
+  /** Divides the newest command, which has stood for `count` commands and has no reply yet. It becomes the first of them. */
+  divide (whole: PendingCommand, count: number): PendingCommand[] {
+    assert(whole === this.#commands.at(-1), 'no command is taken behind one that may be divided')
+    const shareBytes = Math.floor(whole.sizeBytes / count)
+    whole.charge(-shareBytes * (count - 1))
+    return Array.from({ length: count }, (_, at) => at === 0 ? whole : Object.assign(this.open(whole.sinceMs, shareBytes, 0), { name: whole.name }))
   }
 
   answered ({ sizeBytes }: PendingCommand): void {

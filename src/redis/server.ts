@@ -1,7 +1,7 @@
 import { createServer } from 'node:net'
 import type { Server, Socket } from 'node:net'
 import type { Logger } from '../base/index.js'
-import { listen, writeText } from '../sockets/index.js'
+import { listen, writeDirectly } from '../sockets/index.js'
 import type { OtherProtocol } from '../sockets/index.js'
 import { Connection, STALLED_CHECK_COUNT } from './connection.js'
 import { beginsCommand, beginsRedis } from './first-bytes.js'
@@ -101,7 +101,7 @@ export class RedisServer implements OtherProtocol {
   }
 
   #refuse (socket: Socket, error: string): void {
-    writeText(socket, `-${error}\r\n`)
+    writeDirectly(socket, `-${error}\r\n`)
     if (this.#refusedCount === REFUSED_COUNT_MAX) return void socket.destroy()
     this.#refusedCount++
     socket.end()

@@ -67,6 +67,41 @@ suite('bursts of GET', ({ test }) => {
     expect.equal(raws.toSpliced(3, 1), ['$3\r\none\r\n', '$-1\r\n', '$3\r\none\r\n', '_\r\n', '+OK\r\n', '$4\r\nzero\r\n'])
   }))
 
+  test('a run that arrives in pieces stays on the short way, wherever it is cut', () => withRedis({}, async ({ connect, node }) => {
+    const [client, other] = [connect(), connect()]
+    const get = '*2\r\n$3\r\ngEt\r\n$10\r\n0123456789\r\n'
+    for (let cut = 1; cut < get.length; cut++) {
+      for (const piece of [get + get.slice(0, cut), get.slice(cut)]) {
+        client.socket.write(piece)
+        const burst = await node.nextBurst()
+        expect.equal(burst.request.keys.map(String), ['0123456789'])
+        burst.answer([null])
+        expect.equal(await client.replies(1), ['nil'])
+        await seen(other)
+      }
+    }
+  }))
+
+  test('the replies of a run are those of its GETs, in both protocols', () => withRedis({}, async ({ connect, node }) => {
+    const values = [0, 9, 10, 99, 100, 20_000].map((size) => 'v'.repeat(size))
+    for (const [protocol, missing] of [['2', '$-1\r\n'], ['3', '_\r\n']] as const) {
+      const client = connect()
+      await client.pipeline([`HELLO ${protocol}`])
+      client.send('GET none', ...values.map(() => 'GET a'))
+      ;(await node.nextBurst()).answer([null, ...values.map(found)])
+      for (const raw of [missing, ...values.map((value) => `$${value.length}\r\n${value}\r\n`)]) expect.ok((await client.next()).raw === raw)
+    }
+  }))
+
+  test('what only looks like a GET gets its error', () => withRedis({}, async ({ connect }) => {
+    const ends = [['$0\r\n\r\n', 'is empty'], [`$1025\r\n${'k'.repeat(1025)}\r\n`, '1024'], ['$\r\n', 'Protocol'], ['$1\rx', 'Protocol'], ['$1x', 'Protocol'], ['$1\r\nabc', 'Protocol']] as const
+    for (const [end, error] of ends) {
+      const client = connect()
+      client.socket.write(`*2\r\n$3\r\nGET\r\n${end}`)
+      expect.match((await client.next()).raw, error)
+    }
+  }))
+
   test('later commands go on when all keys are left out, and do not wait for those', () => withRedis({}, async ({ connect, node }) => {
     const client = connect().send('GET a')
     const burst = await node.nextBurst()

@@ -3,7 +3,7 @@ import { PIPELINED_REQUESTS_MAX, keepOpen } from '../connections.js'
 import type { Connection } from '../connections.js'
 import type { Answer } from '../base-exchange.js'
 import { FastExchange } from './exchange.js'
-import { Incoming, writeText } from '../../sockets/index.js'
+import { Incoming, writeDirectly } from '../../sockets/index.js'
 import type { OtherProtocol } from '../../sockets/index.js'
 import { asLatin1 } from './answer-text.js'
 import type { HeadWriter } from './answer-text.js'
@@ -238,7 +238,7 @@ export class FastConnection {
     const text = this.#front.headWriter.write(answer, closing, this.record.activeAtMs)
     if ((more || large !== undefined) && !this.#corked) this.#cork()
     if (large === undefined) {
-      writeText(socket, text + asLatin1(body))
+      writeDirectly(socket, text + asLatin1(body))
     } else {
       large.onWriteStart()
       socket.write(text, 'latin1')

@@ -1,5 +1,6 @@
 import { VALUE_BYTES_MAX } from '../../ports/index.js'
 import { copies } from './copies.js'
+import { scanGets } from './get-run.js'
 import { isHttpLine, splitInline } from './inline-command.js'
 
 const [TAB, LF, CR, SPACE, DOLLAR, STAR, MINUS, ZERO, DELETE] = [0x09, 0x0a, 0x0d, 0x20, 0x24, 0x2a, 0x2d, 0x30, 0x7f]
@@ -25,6 +26,12 @@ export type Input =
   /** A well-formed command that was passed over without being kept. `name` is its first word in Latin-1, or empty if that was passed over too. */
   | { readonly kind: 'skipped', readonly reason: SkipReason, readonly name: string }
   | { readonly kind: 'broken', readonly reason: string }
+
+/** The keys of consecutive `GET`s, and about the memory that they take. */
+export interface GetRun {
+  readonly keys: readonly Buffer[]
+  readonly sizeBytes: number
+}
 
 /** One argument is larger than a value may be, there are too many, or `CommandRoom` has refused the command. */
 export type SkipReason = 'argument_too_large' | 'too_many_arguments' | 'command_too_large' | 'no_room'
@@ -70,7 +77,11 @@ export class CommandReader {
 
   /** Whether a command has begun to arrive, and is not complete. */
   get isInCommand (): boolean {
-    return this.hasUnread || this.#missingCount > 0 || this.#missingBytes > 0 || this.#line !== ''
+    return this.hasUnread || this.#hasBegun
+  }
+
+  get #hasBegun (): boolean {
+    return this.#missingCount > 0 || this.#missingBytes > 0 || this.#line !== ''
   }
 
   /** Whether the last call of `next` stopped because it was told to wait for room. */
@@ -93,10 +104,30 @@ export class CommandReader {
       if (found !== undefined || this.awaitsRoom) return found
       if (this.#at === from) break
     }
-    this.#releaseChunk()
-    this.#bytes = this.hasUnread ? Buffer.from(this.#bytes.subarray(this.#at)) : NOTHING // an idle connection keeps no chunk alive
-    this.#at = 0
+    this.#keepOnlyRest()
     return undefined
+  }
+
+  /**
+   * Consumes the next commands if they are `GET`s, and no other command follows within `countMax`. Otherwise returns undefined, and consumes nothing.
+   * A run without keys means that more input is needed.
+   */
+  nextGets (countMax: number): GetRun | undefined {
+    if (this.#hasBegun) return undefined
+    const keys: Buffer[] = []
+    const end = scanGets(this.#bytes, this.#at, countMax, keys)
+    if (end < 0) return undefined
+    const sizeBytes = end - this.#at + keys.length * ARGUMENT_OVERHEAD_BYTES
+    this.#at = end
+    if (keys.length === 0) this.#keepOnlyRest()
+    return { keys, sizeBytes }
+  }
+
+  /** An idle connection keeps no chunk alive. */
+  #keepOnlyRest (): void {
+    this.#releaseChunk()
+    this.#bytes = this.hasUnread ? Buffer.from(this.#bytes.subarray(this.#at)) : NOTHING
+    this.#at = 0
   }
 
   /** Copies the arguments of an unfinished command that would keep far more input alive than they are counted with. */

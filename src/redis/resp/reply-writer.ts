@@ -1,4 +1,4 @@
-import { ErrorReply, isList, MapReply, NO_ARRAY, Status } from './reply.js'
+import { EncodedReply, ErrorReply, isList, MapReply, NO_ARRAY, Status } from './reply.js'
 import type { Protocol, Reply, TextReply } from './reply.js'
 
 /** Values of this size or more are passed on as they are. Smaller ones are copied into the text around them. */
@@ -12,6 +12,7 @@ export class ReplyWriter {
   add (reply: Reply, protocol: Protocol): void {
     if (reply instanceof Status) this.#text += reply.line
     else if (reply instanceof Uint8Array) this.#bulk('$', reply)
+    else if (reply instanceof EncodedReply) this.#pass(reply.bytes)
     else if (reply === null) this.#text += protocol === 3 ? '_\r\n' : '$-1\r\n'
     else if (typeof reply === 'number' || typeof reply === 'bigint') this.#text += `:${reply}\r\n`
     else if (typeof reply === 'string') this.#bulk('$', Buffer.from(reply))
@@ -44,9 +45,16 @@ export class ReplyWriter {
   #bulk (type: string, bytes: Uint8Array): void {
     if (bytes.length < COPIED_BYTES_MAX) this.#text += `${type}${bytes.length}\r\n${latin1(bytes)}\r\n`
     else {
-      this.#parts.push(`${this.#text}${type}${bytes.length}\r\n`, bytes)
+      this.#text += `${type}${bytes.length}\r\n`
+      this.#pass(bytes)
       this.#text = '\r\n'
     }
+  }
+
+  #pass (bytes: Uint8Array): void {
+    if (this.#text !== '') this.#parts.push(this.#text)
+    this.#parts.push(bytes)
+    this.#text = ''
   }
 }
 

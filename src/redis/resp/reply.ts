@@ -39,11 +39,20 @@ export class TextReply {
   }
 }
 
+/** The replies to one or more commands, encoded already. */
+export class EncodedReply {
+  readonly bytes: Uint8Array
+
+  constructor (bytes: Uint8Array) {
+    this.bytes = bytes
+  }
+}
+
 /** RESP2 has a null of its own for arrays. */
 export const NO_ARRAY = Symbol('no array')
 
 /** Numbers are integers. Strings are sent in UTF-8, and like bytes as bulk strings. */
-export type Reply = null | number | bigint | string | Uint8Array | Status | ErrorReply | MapReply | TextReply | typeof NO_ARRAY | readonly Reply[]
+export type Reply = null | number | bigint | string | Uint8Array | Status | ErrorReply | MapReply | TextReply | EncodedReply | typeof NO_ARRAY | readonly Reply[]
 
 export const OK = new Status('OK')
 
@@ -56,6 +65,7 @@ export const isList = (reply: Reply): reply is readonly Reply[] => Array.isArray
 export function replyBytes (reply: Reply): number {
   if (reply instanceof Uint8Array || typeof reply === 'string') return ELEMENT_BYTES + reply.length
   if (reply instanceof ErrorReply || reply instanceof TextReply) return ELEMENT_BYTES + reply.text.length
+  if (reply instanceof EncodedReply) return ELEMENT_BYTES + reply.bytes.length
   if (reply instanceof MapReply) return replyBytes(reply.flat)
   let bytes = ELEMENT_BYTES
   if (isList(reply)) for (const each of reply) bytes += replyBytes(each)

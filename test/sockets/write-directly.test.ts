@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import type { Socket } from 'node:net'
-import { writeText } from '../../src/sockets/index.js'
+import { writeDirectly } from '../../src/sockets/index.js'
 import { expect, suite } from '../harness.js'
 import { eventually } from '../process/processes.js'
 
@@ -14,14 +14,15 @@ async function pair (): Promise<{ client: Socket, accepted: Socket }> {
   return { client, accepted }
 }
 
-suite('text for sockets', ({ test }) => {
-  test('goes past the stream until the kernel is full, and arrives whole and in order', async () => {
+suite('direct writes to sockets', ({ test }) => {
+  for (const asBytes of [false, true]) test(`${asBytes ? 'bytes go' : 'text goes'} past the stream until the kernel is full, and all arrives in order`, async () => {
     const { client, accepted } = await pair()
     const pieces: string[] = []
     let writtenCount = 0
     for (let queuedCount = 0; queuedCount < 3; queuedCount += Number(accepted.writableLength > 0)) {
-      pieces.push(`${pieces.length}\xff`.repeat(9973))
-      writeText(accepted, pieces.at(-1) as string, () => { writtenCount++ })
+      const piece = `${pieces.length}\xff`.repeat(9973)
+      pieces.push(piece)
+      writeDirectly(accepted, asBytes ? Buffer.from(piece, 'latin1') : piece, () => { writtenCount++ })
       if (pieces.length === 1) expect.is(accepted.bytesWritten, 0, `Node.js ${process.version} has changed inside: each answer costs more`)
     }
     accepted.end()
@@ -29,13 +30,13 @@ suite('text for sockets', ({ test }) => {
     expect.ok(writtenCount >= 3 && writtenCount < pieces.length)
   })
 
-  test('makes the socket report a broken connection', async () => {
+  test('make the socket report a broken connection', async () => {
     const { client, accepted } = await pair()
     const errors: unknown[] = []
     accepted.pause().on('error', (error) => errors.push(error))
     client.resetAndDestroy()
     await eventually('the error is reported', () => {
-      if (!accepted.destroyed) writeText(accepted, 'a')
+      if (!accepted.destroyed) writeDirectly(accepted, 'a')
       return errors.length === 1
     })
   })
