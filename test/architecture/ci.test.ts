@@ -43,6 +43,11 @@ suite('.ci/run', ({ test }) => {
     })
   }
 
+  test('repeats the failures of all steps at the end, also of those that ran in the background', () => {
+    const { lines } = runCi('case "$1$2" in test) echo "FAIL one"; exit 1;; runtest:package) echo "no archive"; exit 2;; esac', '')
+    expect.match(lines.slice(lines.indexOf('== summary')).join('\n'), /npm test: exit code 1 .*\n +FAIL one\n[^]*the package: exit code 2 .*\n.*\n +no archive\n/)
+  })
+
   test('installs, tests, lints, runs a soak beside fresh seeds, the long tests and the test of the package, tests network faults and Redis clients, and tests again with Node.js 24', () => {
     const { lines } = runCi(TESTS_PASS, 'echo "1 passed, 0 failed"')
     expect.equal(lines.filter((line) => /^np[mx] /.test(line)), ['npm ci', 'npm test', 'npm run lint', 'npm run soak -- --minutes 10', 'npm run --ignore-scripts sim -- --fresh ', 'npm run --ignore-scripts sim -- --scalin', 'npm run --ignore-scripts sim -- --losses', 'npm run --ignore-scripts sim -- --edits ', 'npm run --ignore-scripts sim -- --store ', 'npm run test:long --ignore-scripts', 'npm run test:package', 'npm run test:network', 'npm run test:redis', 'npx -y -p node@24 node dist/test/run.js '])
