@@ -294,12 +294,7 @@ export class Leadership {
     progress.answeredMs = nowMs
     progress.hasAnswered = true
     progress.hasLostLog = false
-    progress.wantsSnapshot = reply.snapshotWanted
-    progress.hasLog = reply.index > 0
-    progress.isUnfit = reply.unfit || reply.room !== 'ample'
-    if (reply.room === 'ample' && progress.room !== 'ample') progress.snapshots.retry()
-    progress.room = reply.room
-    progress.isLogFull = reply.logFull
+    progress.takeCondition(reply)
     if (reply.round > progress.echoedRound) {
       progress.echoedRound = reply.round
       progress.echoedMs = nowMs

@@ -1,6 +1,6 @@
 import { assert, toLogIndex } from '../base/index.js'
 import type { LogIndex, MemberId } from '../base/index.js'
-import type { DiskRoom } from '../../protocols/replication/index.js'
+import type { DiskRoom, ReplicationMessage } from '../../protocols/replication/index.js'
 import { SnapshotSchedule } from './snapshot-schedule.js'
 import { InflightWindow } from './inflight.js'
 import type { GroupOptions } from './options.js'
@@ -122,6 +122,20 @@ export class Progress {
   /** Whether the follower has no room for more entries, on its disk or in its log. */
   get isFull (): boolean {
     return this.room === 'none' || this.isLogFull
+  }
+
+  /**
+   * Records what an answer says about the follower itself, unless a later round was answered already. Answers can overtake each other, and in a
+   * quiescent group no further one would correct an outdated report.
+   */
+  takeCondition ({ round, index, snapshotWanted, unfit, room, logFull }: ReplicationMessage & { readonly kind: 'append-reply' }): void {
+    if (round < this.echoedRound) return
+    this.wantsSnapshot = snapshotWanted
+    this.hasLog = index > 0
+    this.isUnfit = unfit || room !== 'ample'
+    if (room === 'ample' && this.room !== 'ample') this.snapshots.retry()
+    this.room = room
+    this.isLogFull = logFull
   }
 
   /**

@@ -23,6 +23,19 @@ suite('free space on the disks of a group', ({ test }) => {
     expect.is(bench.group.hasRoom, false, 'a leader needs space itself')
   })
 
+  test('an answer that a later one has overtaken does not bring the lack of space back', () => {
+    const bench = new Bench().leadReady()
+    bench.pass(100)
+    bench.group.read(1, bench.nowMs)
+    const round = Math.max(...bench.takeSent('append').map((each) => each.round))
+    for (const from of [2, 3]) {
+      bench.step(from, accepted(1, bench.group.lastIndex, round))
+      bench.step(from, { ...accepted(1, bench.group.lastIndex, round - 1, true), room: 'none', unfit: true, logFull: true })
+    }
+    expect.equal([bench.group.hasRoom, bench.group.needsFullLog], [true, false])
+    expect.ok(bench.group.followers.every(({ isUnfit, hasState }) => !isUnfit && hasState))
+  })
+
   test('a follower without space is sent no entries while the others are a quorum, and gets them as soon as it has space', () => {
     const bench = new Bench().leadReady()
     say(bench, 3, 'none')
