@@ -213,6 +213,23 @@ suite('what a Redis client can keep in memory', ({ test }) => {
     expect.equal(input?.kind === 'command' && [String(input.args[0]), input.args[0]?.buffer.byteLength], ['ECHO', 4])
   })
 
+  test('the reader keeps no input alive after a run of GETs', async () => {
+    setFlagsFromString('--expose-gc')
+    const collect = runInNewContext('gc') as () => void
+    const reader = new CommandReader(() => undefined)
+    const pushed = (bytes: Buffer): WeakRef<Buffer> => {
+      reader.push(bytes)
+      return new WeakRef(bytes)
+    }
+    const chunk = pushed(Buffer.from('*2\r\n$3\r\nGET\r\n$1\r\na\r\n'))
+    expect.is(reader.nextGets(8)?.keys.length, 1)
+    await until('the input is gone', () => {
+      setImmediate(collect)
+      return chunk.deref() === undefined
+    }, 10_000)
+    expect.is(reader.hasUnread, false)
+  })
+
   test('a read does not wait without end for a client that reads nothing', () => withRedis({ repliesBytesMax: 32 * MIB, timeoutMs: 200 }, async ({ connect, redis }) => {
     const client = connect()
     await converse(client, [[['SET', 'a', 'x'.repeat(MIB)], '+OK']])

@@ -119,7 +119,7 @@ export class CommandReader {
     if (end < 0) return undefined
     const sizeBytes = end - this.#at + keys.length * ARGUMENT_OVERHEAD_BYTES
     this.#at = end
-    if (keys.length === 0) this.#keepOnlyRest()
+    if (keys.length === 0 || !this.hasUnread) this.#keepOnlyRest()
     return { keys, sizeBytes }
   }
 
