@@ -213,6 +213,16 @@ suite('what a Redis client can keep in memory', ({ test }) => {
     expect.equal(input?.kind === 'command' && [String(input.args[0]), input.args[0]?.buffer.byteLength], ['ECHO', 4])
   })
 
+  test('a short command in a large chunk does not keep that chunk alive while it waits', () => {
+    const reader = new CommandReader(() => undefined)
+    const keptBytes = (args: readonly Buffer[] | undefined): number | undefined => args?.at(-1)?.buffer.byteLength
+    reader.push(Buffer.from(`*2\r\n$4\r\nINCR\r\n$1\r\na\r\n${'*0\r\n'.repeat(15_000)}*1\r\n$4\r\nPING\r\n*2\r\n$3\r\nGET\r\n$1\r\nb\r\n`))
+    const input = reader.next()
+    expect.is(keptBytes(input?.kind === 'command' ? input.args : undefined), 'INCRa'.length)
+    reader.next()
+    expect.is(keptBytes(reader.nextGets(8)?.keys), 'b'.length)
+  })
+
   test('the reader keeps no input alive after a run of GETs', async () => {
     setFlagsFromString('--expose-gc')
     const collect = runInNewContext('gc') as () => void

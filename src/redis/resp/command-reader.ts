@@ -16,6 +16,8 @@ export const KEPT_ARGUMENT_COUNT_MAX = 100_000
 const HEADER_BYTES_MAX = 21
 /** What each argument is assumed to take in memory besides its bytes. */
 const ARGUMENT_OVERHEAD_BYTES = 100
+/** A command may keep a chunk of this size alive, however small it is itself: that is a slab of `Incoming`. It may also keep four times its own size. */
+const SMALL_CHUNK_BYTES_MAX = 16 * 1024
 /** No command has a longer name. */
 const NAME_BYTES_MAX = 28
 
@@ -119,8 +121,13 @@ export class CommandReader {
     if (end < 0) return undefined
     const sizeBytes = end - this.#at + keys.length * ARGUMENT_OVERHEAD_BYTES
     this.#at = end
+    const run = { keys: keys.length > 0 && this.#isChunkTooLargeFor(sizeBytes) ? copies(keys) : keys, sizeBytes }
     if (keys.length === 0 || !this.hasUnread) this.#keepOnlyRest()
-    return { keys, sizeBytes }
+    return run
+  }
+
+  #isChunkTooLargeFor (commandBytes: number): boolean {
+    return this.#bytes.buffer.byteLength > Math.max(SMALL_CHUNK_BYTES_MAX, 4 * commandBytes)
   }
 
   /** An idle connection keeps no chunk alive. */
@@ -130,7 +137,7 @@ export class CommandReader {
     this.#at = 0
   }
 
-  /** Copies the arguments of an unfinished command that would keep far more input alive than they are counted with. */
+  /** Copies the arguments of the present command if they would keep far more input alive than they are counted with. */
   #releaseChunk (): void {
     const [args, { buffer }] = [this.#args, this.#bytes]
     let [from, bytes] = [args.length, 0]
@@ -229,6 +236,7 @@ export class CommandReader {
 
   #endArgument (): Input | undefined {
     if (--this.#missingCount > 0) return undefined
+    if (this.#isChunkTooLargeFor(0)) this.#releaseChunk()
     const reason = this.#skipReason
     const found: Input = reason === undefined ? { kind: 'command', args: this.#args, sizeBytes: this.#sizeBytes } : { kind: 'skipped', reason, name: this.#skippedName }
     this.#args = []
