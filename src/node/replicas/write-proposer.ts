@@ -1,4 +1,4 @@
-import type { Bucket, Generation, PeerId } from '../../base/index.js'
+import type { Bucket, Generation, MemberId, PeerId } from '../../base/index.js'
 import { DecodeError } from '../../base/index.js'
 import { placeOf, valueBytesOf } from '../../kv/index.js'
 import type { AppliedCommand } from '../../kv/index.js'
@@ -106,7 +106,7 @@ export class WriteProposer {
     if (this.#writes.length === 0) return
     const { replica } = this.#queue
     if (!replica.isMaster) {
-      for (const work of this.takeWaiting()) work.settle(failed('not_master', 'this replica is not the master', replica.master))
+      for (const work of this.takeWaiting()) work.settle(notMaster(replica.master))
       return
     }
     this.#inheritedIndex ??= replica.group.lastIndex
@@ -166,7 +166,7 @@ export class WriteProposer {
         this.#writes.splice(0, used)
         const answer = proposal.reason === 'overloaded'
           ? failed('overloaded', 'too many bytes wait for a quorum')
-          : failed('not_master', 'this replica is not the master', replica.master)
+          : notMaster(replica.master)
         for (const work of taken) work.settle(answer)
         return true
       }
@@ -318,4 +318,9 @@ export class WriteProposer {
     this.#inheritedIndex = undefined
     this.#proposed.settleAll(answer)
   }
+}
+
+/** The reason is what a client reads if its deadline passes before there is a master. */
+function notMaster (master: MemberId | undefined): RequestResult {
+  return failed('not_master', master === undefined ? 'the partition has no master at the moment' : 'the replica that was asked is not the master', master)
 }
