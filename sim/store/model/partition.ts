@@ -63,17 +63,17 @@ export class Partition implements Position {
     const right = new Partition(id, { first: at, last: this.last })
     this.last = at - 1
     right.mapEpoch = this.mapEpoch
+    right.loggedUs = this.loggedUs
     right.inherit(this)
     right.passed(1)
     return right
   }
 
-  /** Goes on from the greater of the two partitions' counters, times and floors. */
+  /** Goes on from the greater of the two partitions' counters, times and floors. Not from `loggedUs`: a sealed log may grow after it was absorbed. */
   inherit (other: Partition): void {
     this.step = Math.max(this.step, other.step)
     this.revision = Math.max(this.revision, other.revision)
     this.timeMs = Math.max(this.timeMs, other.timeMs)
-    this.loggedUs = Math.max(this.loggedUs, other.loggedUs)
     for (const [peer, door] of other.#doors) this.admit(peer, door)
   }
 }
