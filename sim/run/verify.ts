@@ -62,6 +62,7 @@ const RECONNECT_MS = 15_000
 export async function verify (context: VerifyContext): Promise<Linearizations> {
   const { world, scenario, clients, lost } = context
   const { expect } = scenario
+  const beginUs = world.events.nowUs
   if (expect.heals) {
     await checkWrites(context)
     await checkSettings(context)
@@ -72,6 +73,7 @@ export async function verify (context: VerifyContext): Promise<Linearizations> {
     const disagreement = await findReunionProblem(context)
     if (disagreement !== undefined) context.violate('membership', disagreement)
     await context.store?.verify(lost)
+    addLateClears(context, beginUs)
     const partitions = world.running().find((node) => !lost.has(node.name))?.driver?.partitions().length ?? scenario.partitions
     for (const partition of [...Array.from({ length: partitions }).keys(), SYSTEM_PARTITION]) {
       if (!await settles(world, () => lag(world, partition, lost) === undefined, CATCH_UP_MS)) {
@@ -104,6 +106,18 @@ export async function verify (context: VerifyContext): Promise<Linearizations> {
   const tooOld = clients.history.ageProblem()
   if (tooOld !== undefined && !clocksAreWild(scenario) && !replaysReplication(scenario)) context.violate('stated-age', tooOld)
   return linearizable(context)
+}
+
+/**
+ * A clear whose outcome is unknown may take effect after its client has given up, and delete the keys of `checkWrites`. The history gets a delete for
+ * each such key. Whether the clear was allowed is checked with the store's other answers.
+ */
+function addLateClears ({ store, clients: { history } }: VerifyContext, sinceUs: number): void {
+  for (const key of history.keys()) {
+    for (const atUs of store?.clearedUs(key).filter((each) => each >= sinceUs) ?? []) {
+      history.lost(history.call({ kind: 'delete', key, value: undefined, through: 'a late clear', timeoutUs: 0, consistency: 'linearizable' }, atUs))
+    }
+  }
 }
 
 /** Whether a clock drifts so much that reported ages mean nothing, because nodes measure them with their own clocks. */

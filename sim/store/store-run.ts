@@ -11,7 +11,7 @@ import { TimeRules } from './checks/time.js'
 import { checkWatch } from './checks/watches.js'
 import { StoreClients } from './clients.js'
 import { Logs, needsLevelTwo } from './logs.js'
-import { Model } from './model/model.js'
+import { bucketFor, Model } from './model/model.js'
 import { show } from './text.js'
 import { Totals } from './totals.js'
 import type { Stage } from './workloads/actor.js'
@@ -161,6 +161,12 @@ export class StoreRun {
     await this.#checkWatches(isHealed)
     for (const watcher of this.#watchers) watcher.stop()
     checkAnswers({ model: this.#model, report: this.#report, totals: this.totals, isOverdue: time.isOverdue }, stage.clients, this.#scans)
+  }
+
+  /** When clears were logged that emptied this key's bucket of database 0, in virtual µs. To be called after `verify`. */
+  clearedUs (key: string): number[] {
+    const bucket = bucketFor(0, key)
+    return this.#model.clears.filter(({ emptied, first, last }) => emptied.includes(0) && bucket >= first && bucket <= last).map(({ loggedUs }) => loggedUs)
   }
 
   /** Compares the disks, as they were during the run and as they are now, with the model. To be called last. */
