@@ -79,6 +79,16 @@ network:
   #   How long a stopping node keeps serving while /readyz answers 503, so that load balancers notice in time: 0 to 10m,
   #   with a unit (3s, 500ms). Default 3s, or 0 if it runs at a terminal. For the load balancer's settings see
   #   docs/behind-a-proxy.md.
+  # tls:
+  #   cert: ./tls/cert.pem
+  #   key: ./tls/key.pem
+  #     PEM files with the certificate (followed by those of its issuers) and its private key, relative to the working
+  #     directory. With them, the ports for HTTP and Redis clients speak TLS, and only clients on the same machine may
+  #     do without. Changed files are used within seconds. "gokeydb tls self-signed" makes a pair; see docs/tls.md.
+  #     Default: none, so nothing is encrypted between clients and nodes.
+  #   ca: ./tls/clients-ca.pem
+  #     A PEM file with the certificate authorities whose certificates clients may present; they need not present one.
+  #     Default: none.
   # origins: ["https://shop.example", "http://localhost:3000"]
   #   Origins of web pages that may use the nodes from a browser; "*" allows every page. Browsers may also reach the
   #   nodes by the host names in this list. Pages inside an app have an origin too, such as capacitor://localhost.

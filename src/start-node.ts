@@ -12,6 +12,7 @@ import type { NodePorts } from './node/index.js'
 import { RedisServer, redisOptionsDefault } from './redis/index.js'
 import type { RedisOptions } from './redis/index.js'
 import { createScheduler, descriptorsMax, nowMs, randomSeed, shareDescriptors, wallClock } from './runtime/index.js'
+import { TlsGate } from './sockets/index.js'
 import { createSignatures, createTransport, transportLimits } from './transport/index.js'
 import { VERSION } from './version.js'
 
@@ -36,7 +37,7 @@ export interface RunningNode {
   readonly isNew: boolean
   /** For programs that embed a node: the same requests as over HTTP. */
   readonly api: NodeApi
-  /** `http://HOST:PORT`, at which clients reach this node. */
+  /** `http://HOST:PORT`, or with TLS `https://HOST:PORT`, at which clients reach this node. */
   readonly http: string
   readonly multiaddrs: readonly Multiaddr[]
   /** Reports the node as not ready, and makes clients reconnect to other nodes. The node answers all requests until it is stopped. */
@@ -81,7 +82,7 @@ async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 
   const connections = connectionLimits(budgets, log)
   const timeMs = (): number => driver?.timeMs(nowMs()) ?? Math.round(nowMs() + wallClock.offsetMs())
   const redis = new RedisServer({ ...api, timeMs }, redisOptionsOf(settings, connections.clients, budgets), log)
-  const httpServer = createHttpServer(api, { ...httpOptionsOf(settings, connections.clients, budgets), timeMs }, log, middlewareOf(settings, log), redis)
+  const httpServer = createHttpServer(api, { ...httpOptionsOf(settings, connections.clients, budgets), timeMs, tls: tlsGateOf(settings, log, undo) }, log, middlewareOf(settings, log), redis)
   const http = await listen(settings, httpServer, redis, undo)
   const transport = await createTransport({
     privateKey: identity.privateKey,
@@ -131,12 +132,19 @@ async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 
   }
 }
 
+function tlsGateOf ({ tls }: StartSettings, log: Logger, undo: Array<() => Promise<void>>): TlsGate | undefined {
+  if (tls === undefined) return undefined
+  const gate = new TlsGate(tls, log)
+  undo.push(() => { gate.stop(); return Promise.resolve() })
+  return gate
+}
+
 /** Opens the ports for clients. @returns the node's HTTP address */
 async function listen (settings: StartSettings, http: HttpServer, redis: RedisServer, undo: Array<() => Promise<void>>): Promise<string> {
   const { port } = await http.listen(settings.httpHost, settings.httpPort)
   undo.push(() => http.stop(0), () => redis.stop(0))
-  if (settings.redisPort !== undefined) await redis.listen(settings.httpHost, settings.redisPort, () => http.makeRoom())
-  return `http://${formatHost(settings.advertisedHost)}:${port}`
+  if (settings.redisPort !== undefined) await redis.listen(settings.httpHost, settings.redisPort, (socket, to) => { http.admit(socket, to) })
+  return `${settings.tls === undefined ? 'http' : 'https'}://${formatHost(settings.advertisedHost)}:${port}`
 }
 
 /** Warns if the cluster is not private, or if a change of its secret is not finished. */

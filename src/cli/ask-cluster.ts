@@ -1,4 +1,4 @@
-import { NodeClient, refusalOf } from './ask-node.js'
+import { NodeClient, plainIfLocal, refusalOf } from './ask-node.js'
 import type { NodeAnswer } from './ask-node.js'
 
 /** How long a command retries without any answer before it gives up, in ms. Elections and restarts take much less. */
@@ -27,6 +27,8 @@ export class ClusterClient {
   readonly #command: string
   readonly #flags: readonly string[]
   readonly #io: CommandIo
+  /** A command that began with TLS never goes on without. */
+  readonly #needsTls: boolean
   /** The known nodes; the first is asked next. */
   #urls: string[]
   #nextUpdateMs = -Infinity
@@ -34,6 +36,7 @@ export class ClusterClient {
   /** `command` and `flags` are passed on to `NodeClient`, which suggests them if no node answers. */
   constructor (url: string, command: string, flags: readonly string[], io: CommandIo) {
     this.#urls = [url]
+    this.#needsTls = url.startsWith('https:')
     this.#command = command
     this.#flags = flags
     this.#io = io
@@ -77,6 +80,7 @@ export class ClusterClient {
     const members = await node.members<Member>()
     this.#nextUpdateMs = nowMs + MEMBER_LIST_INTERVAL_MS
     const others = members.filter(({ http, health }) => http !== '' && health !== 'left').map(({ http }) => http)
-    this.#urls = [...new Set([this.#urls[0] as string, ...others])]
+    const usable = this.#needsTls ? others.filter((url) => url.startsWith('https:')) : others.map(plainIfLocal)
+    this.#urls = [...new Set([this.#urls[0] as string, ...usable])]
   }
 }

@@ -1,3 +1,5 @@
+import { tlsProblemOf } from '../client/index.js'
+
 /** Milliseconds to wait for one answer of a node. */
 const TIMEOUT_MS = 10_000
 
@@ -14,7 +16,7 @@ export class NodeClient {
   readonly #flags: readonly string[]
 
   /**
-   * @param url `http://HOST:PORT`
+   * @param url `http://HOST:PORT` or `https://HOST:PORT`
    * @param command the command's name. If the node does not answer, the error message suggests running this command with another address
    * @param flags flags to include in that suggestion, so that the command has the same effect at the other address
    */
@@ -33,6 +35,8 @@ export class NodeClient {
       const response = await fetch(`${this.#url}${path}`, { method, signal: AbortSignal.timeout(timeoutMs) })
       return { status: response.status, body: await response.json().catch(() => undefined) }
     } catch (error) {
+      const tlsProblem = error instanceof Error ? tlsProblemOf(this.#url, error.cause) : undefined
+      if (tlsProblem !== undefined) throw new Error(tlsProblem, { cause: error })
       const cause = error instanceof Error && error.cause instanceof Error ? error.cause.message : String(error)
       const command = ['gokeydb', this.#command, 'HOST:PORT', ...this.#flags].join(' ')
       throw new Error(`no node answers at ${this.#url} (${cause}); give the HTTP address of a running node: ${command}`, { cause: error })
@@ -46,7 +50,7 @@ export class NodeClient {
    */
   async members<Member> (query: '' | '?verbose' = ''): Promise<readonly Member[]> {
     const { status, body } = await this.ask(`/v1/members${query}`)
-    if (status !== 200 || !isObject(body) || !Array.isArray(body['members'])) throw this.unexpectedAnswer(status)
+    if (status !== 200 || !isObject(body) || !Array.isArray(body['members'])) throw (status === 400 ? refusalOf(body) : undefined) ?? this.unexpectedAnswer(status)
     return body['members'] as readonly Member[]
   }
 
@@ -55,6 +59,9 @@ export class NodeClient {
     return new Error(`${this.#url} does not answer like a GoKeyDB node (HTTP ${status}); check the address`)
   }
 }
+
+/** A node with TLS also serves plain connections on the loopback address, for which nobody has to trust its certificate. */
+export const plainIfLocal = (url: string): string => url.replace(/^https(?=:\/\/(127\.[\d.]+|\[::1\]|localhost):)/, 'http')
 
 export const isObject = (value: unknown): value is Readonly<Record<string, unknown>> => typeof value === 'object' && value !== null
 

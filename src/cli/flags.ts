@@ -48,6 +48,9 @@ export const FLAGS = {
   announce: { commands: ['start'], value: 'MULTIADDR', key: 'network.announce', help: 'the address told to other nodes, if not where libp2p listens; repeatable' },
   partitions: { commands: NODE_COMMANDS, value: 'COUNT', key: 'cluster.nodes', help: `a power of two, for a new cluster (${SETTINGS['cluster.nodes'].default}); with --config, a change scales the cluster` },
   'secret-file': { commands: NODE_COMMANDS, value: 'FILE', key: 'cluster.secret_file', help: 'the file with the cluster\'s secret; without one, any node may join' },
+  'tls-cert': { commands: NODE_COMMANDS, value: 'FILE', key: 'network.tls.cert', help: 'the certificate (PEM) with which the ports for clients speak TLS' },
+  'tls-key': { commands: NODE_COMMANDS, value: 'FILE', key: 'network.tls.key', help: 'the private key (PEM) of that certificate' },
+  'tls-ca': { commands: NODE_COMMANDS, value: 'FILE', key: 'network.tls.ca', help: 'the authorities (PEM) whose certificates clients may present' },
   origin: { commands: ['start'], value: 'ORIGIN', key: 'network.origins', help: 'lets web pages of this origin (https://shop.example) use the node; repeatable' },
   drain: { commands: ['start'], value: 'TIME', key: 'network.drain', help: `how long a stopping node still serves while /readyz says 503 (${SETTINGS['network.drain'].default / 1000}s; at a terminal 0)` },
   leave: { commands: ['start'], variable: 'GOKEYDB_LEAVE', help: 'when stopped, this node first hands over its data and leaves its cluster for good' },
@@ -102,7 +105,7 @@ export const flagsOf = (command: CommandName): ReadonlyArray<readonly [string, F
 export const helpOf = ({ help, helpFor }: Flag, command: CommandName): string => helpFor?.[command] ?? help
 
 /** The environment variable of a key; for example, `GOKEYDB_STORAGE_PATH` sets `storage.path`. */
-export const variableOf = (key: string): string => `GOKEYDB_${key.toUpperCase().replace('.', '_')}`
+export const variableOf = (key: string): string => `GOKEYDB_${key.toUpperCase().replaceAll('.', '_')}`
 
 export const overridableKeys: ReadonlyArray<{ readonly key: string, readonly variable: string, readonly list: boolean }> =
   Object.entries(OVERRIDABLE_KEYS).map(([key, form]) => ({ key, variable: variableOf(key), list: form === 'list' }))

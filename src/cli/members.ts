@@ -32,11 +32,11 @@ interface Member {
 const ADDRESS_DEFAULT = `${SETTINGS['network.bind_ip'].default}:${SETTINGS['network.port'].default}`
 const COLUMN_NAMES = ['NAME', 'STATE', 'SINCE', 'VERSION', 'READY', 'DISK FREE', 'GEN.INC', 'RTT MS', 'HEALTH', 'HTTP', 'ADDRESS', 'PEER'] as const
 
-/** Turns `HOST:PORT`, `PORT` or a URL into `http://HOST:PORT`. Returns undefined if the address is none of these. */
+/** Turns `HOST:PORT`, `PORT` or a URL into `http://HOST:PORT`; `https://` is kept. Returns undefined if the address is none of these. */
 export function nodeUrl (address = ADDRESS_DEFAULT): string | undefined {
   const text = /^\d+$/.test(address) ? `http://127.0.0.1:${address}` : address.includes('://') ? address : `http://${address}`
   const url = URL.canParse(text) ? new URL(text) : undefined
-  return url === undefined || url.protocol !== 'http:' || url.hostname === '' || url.pathname !== '/' ? undefined : url.origin
+  return url === undefined || !['http:', 'https:'].includes(url.protocol) || url.hostname === '' || url.pathname !== '/' ? undefined : url.origin
 }
 
 /**

@@ -1,7 +1,8 @@
 import { didYouMean, isNodeName, toNodeName } from '../base/index.js'
 import type { NodeName } from '../base/index.js'
+import type { Credentials } from '../certificates/index.js'
 import {
-  checkOwnPorts, gatherProblems, nodeSettings, originOf, parseConfig, readNodeOverrides, readSecret, standaloneSettings
+  checkOwnPorts, gatherProblems, nodeSettings, originOf, parseConfig, readNodeOverrides, readSecret, readTls, standaloneSettings
 } from '../config/index.js'
 import type { ConfigProblem, Fallback, NodeNames, NodeSettings, Report } from '../config/index.js'
 import type { GivenValue, Options } from './command-line.js'
@@ -12,9 +13,10 @@ export type LogLevel = typeof LOG_LEVELS[number]
 export const LOG_LEVEL_DEFAULT: LogLevel = 'info'
 
 /** Everything that a node needs to start, checked. */
-export interface StartSettings extends Omit<NodeSettings, 'secret' | 'fallback'> {
+export interface StartSettings extends Omit<NodeSettings, 'secret' | 'fallback' | 'tls'> {
   readonly secret: string | undefined
   readonly fallback: Fallback<string> | undefined
+  readonly tls: Credentials | undefined
   readonly logLevel: LogLevel
   /** Whether the node leaves its cluster permanently, instead of staying a member, when a signal stops it. */
   readonly leave: boolean
@@ -48,8 +50,9 @@ export function resolveStart (options: Options, readFile: ReadFile): StartResult
   if (settings !== undefined) checkOwnPorts(settings, report)
   const secret = readSecret(settings?.secret, readFile, report)
   const fallback = settings?.fallback && { secret: readSecret(settings.fallback.secret, readFile, report) }
+  const tls = readTls(settings?.tls, readFile, report)
   if (problems().length > 0 || settings === undefined) return { ok: false, problems: problems() }
-  return { ok: true, settings: { ...settings, secret, fallback, logLevel, leave } }
+  return { ok: true, settings: { ...settings, secret, fallback, tls, logLevel, leave } }
 }
 
 function readLogLevel (given: GivenValue | undefined, report: Report): LogLevel {

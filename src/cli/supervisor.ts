@@ -1,3 +1,4 @@
+import { plainIfLocal } from './ask-node.js'
 import { relative } from 'node:path'
 import type { LocalNode } from './local.js'
 import type { LogFile } from './log-file.js'
@@ -101,7 +102,7 @@ export class Supervisor {
   }
 
   #onOutput (run: Run, line: string): void {
-    const [, word, http] = /^(listening|ready) \S+ (http:\/\/\S+)( \/\S+)*$/.exec(line) ?? []
+    const [, word, http] = /^(listening|ready) \S+ (https?:\/\/\S+)( \/\S+)*$/.exec(line) ?? []
     if (word === undefined || run.state === 'ready') {
       run.log.append(line)
       return
@@ -146,8 +147,8 @@ export class Supervisor {
     this.#summarised = true
     const first = ready[0]
     this.#io.say(`${ready.length} of ${this.#runs.length} nodes are running. Logs: ${first === undefined ? '' : logPath(first)} and so on. Ctrl-C stops them.`)
-    this.#io.say(`try: curl -X POST ${first?.http ?? ''}/set -d 'key=mykey&value=myvalue'`)
-    this.#io.say(`     curl '${ready.at(-1)?.http ?? ''}/get?key=mykey'`)
+    this.#io.say(`try: curl -X POST ${plainIfLocal(first?.http ?? '')}/set -d 'key=mykey&value=myvalue'`)
+    this.#io.say(`     curl '${plainIfLocal(ready.at(-1)?.http ?? '')}/get?key=mykey'`)
   }
 
   #warnUnreadyNodes (): void {

@@ -8,7 +8,7 @@ import { watch } from './watch.js'
 import type { WatchEvent, WatchRequest } from './watch.js'
 
 export interface ClientOptions {
-  /** `http://HOST:PORT` of one or more nodes of one cluster. */
+  /** `http://HOST:PORT` or `https://HOST:PORT` of one or more nodes of one cluster. `NODE_EXTRA_CA_CERTS` adds certificates to trust. */
   readonly urls: readonly string[]
   /** For how long each request is tried, in ms. Default 15 s. */
   readonly timeoutMs?: number | undefined

@@ -1,8 +1,9 @@
 import type { Outcome } from '../base/index.js'
 
 /**
- * A request has failed. `code` is that of the node's answer (`README.md`, "HTTP"), or `unreachable` if no node answered, or `unexpected_answer` if the
- * answer is not that of a GoKeyDB node. `outcome` covers all attempts: it is `unknown` if any of them may have changed something.
+ * A request has failed. `code` is that of the node's answer (`README.md`, "HTTP"), or `unreachable` if no node answered, `tls_failed` if a node's
+ * certificate is not trusted or it speaks no TLS, or `unexpected_answer` if the answer is not that of a GoKeyDB node.
+ * `outcome` covers all attempts: it is `unknown` if any of them may have changed something.
  */
 export class ClientError extends Error {
   override readonly name = 'ClientError'
@@ -18,7 +19,7 @@ export class ClientError extends Error {
 
 /** Codes after which the same request may succeed a little later, or at another node. */
 const TEMPORARY_CODES: ReadonlySet<string> = new Set([
-  'unreachable', 'overloaded', 'no_quorum', 'not_ready', 'stopping', 'storage_failed', 'write_unknown', 'read_timeout', 'reader_too_slow'
+  'unreachable', 'tls_failed', 'overloaded', 'no_quorum', 'not_ready', 'stopping', 'storage_failed', 'write_unknown', 'read_timeout', 'reader_too_slow'
 ])
 
 export const isTemporary = (error: unknown): error is ClientError => error instanceof ClientError && TEMPORARY_CODES.has(error.code)
@@ -46,3 +47,16 @@ export function errorIn (body: JsonObject | undefined): ClientError | undefined 
 
 export const unexpectedAnswer = (what: string, outcome: Outcome): ClientError =>
   new ClientError(`the answer is not that of a GoKeyDB node (${what}); check the address`, { code: 'unexpected_answer', outcome })
+
+/** Why no TLS connection to `url` came about, and what to do. Undefined if the error of Node.js has another reason. */
+export function tlsProblemOf (url: string, error: unknown): string | undefined {
+  if (!(error instanceof Error)) return undefined
+  const { code = '', message } = error as NodeJS.ErrnoException
+  const refused = `the certificate of ${url} is not trusted (${message.split(';')[0]?.trim() ?? ''})`
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return `${refused}; use a name or address that it lists, or give the node a certificate for this one`
+  if (code === 'CERT_HAS_EXPIRED' || code === 'CERT_NOT_YET_VALID') return `${refused}; give the node a new one, or check this machine's clock`
+  if (/^(CERT_|UNABLE_TO_|INVALID_(CA|PURPOSE)$)|SELF_SIGNED/.test(code)) {
+    return `${refused}; set NODE_EXTRA_CA_CERTS to the PEM file with that certificate, or with that of its authority`
+  }
+  return /wrong version number|packet length too long/.test(message) ? `${url} does not speak TLS; use http://, or set network.tls on that node` : undefined
+}

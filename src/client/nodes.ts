@@ -1,7 +1,8 @@
 import { Agent, request as httpRequest } from 'node:http'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
+import { Agent as TlsAgent, request as httpsRequest } from 'node:https'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { ClientError, errorIn, isTemporary, parseObject, unexpectedAnswer } from './errors.js'
+import { ClientError, errorIn, isTemporary, parseObject, tlsProblemOf, unexpectedAnswer } from './errors.js'
 
 /** The default of `timeoutMs`: three attempts with the nodes' own default deadline. */
 export const TIMEOUT_MS_DEFAULT = 15_000
@@ -55,10 +56,11 @@ export class Nodes {
   readonly #urls: readonly string[]
   readonly #timeoutMs: number
   readonly #agent = new Agent({ keepAlive: true, timeout: IDLE_MS_MAX })
+  readonly #tlsAgent = new TlsAgent({ keepAlive: true, timeout: IDLE_MS_MAX })
   #current = 0
   #hasAnswered = false
 
-  /** @param urls at least one `http://HOST:PORT` */
+  /** @param urls at least one `http://HOST:PORT` or `https://HOST:PORT` */
   constructor (urls: readonly string[], timeoutMs = TIMEOUT_MS_DEFAULT) {
     if (urls.length === 0) throw new TypeError('the address of at least one node is needed')
     this.#urls = urls.map((url) => new URL(url).origin)
@@ -86,6 +88,7 @@ export class Nodes {
   /** Closes all connections, also those in use. */
   close (): void {
     this.#agent.destroy()
+    this.#tlsAgent.destroy()
   }
 
   async #failOver<Result> (request: Request, options: CallOptions, read: (response: IncomingMessage, url: string) => Promise<Result>): Promise<Result> {
@@ -122,8 +125,9 @@ export class Nodes {
     const { method, path, headers, body, waitMs = 0, deadlineMs = attemptMs } = request
     return new Promise((resolve, reject) => {
       let isConnected = false
-      const sent = httpRequest(url, {
-        method, headers, signal, agent: this.#agent,
+      const isTls = url.startsWith('https:')
+      const sent = (isTls ? httpsRequest : httpRequest)(url, {
+        method, headers, signal, agent: isTls ? this.#tlsAgent : this.#agent,
         path: deadlineMs === 'none' ? path : `${path}${path.includes('?') ? '&' : '?'}timeout=${deadlineMs}`,
         timeout: waitMs + (deadlineMs === 'none' ? attemptMs : deadlineMs) * SILENCE_FACTOR
       }, (response) => {
@@ -131,7 +135,7 @@ export class Nodes {
         resolve(response)
       })
       sent.on('socket', (socket) => {
-        if (socket.connecting) socket.once('connect', () => { isConnected = true })
+        if (socket.connecting) socket.once(isTls ? 'secureConnect' : 'connect', () => { isConnected = true })
         else isConnected = true
       })
       sent.on('timeout', () => { sent.destroy(new Error('it is silent')) })
@@ -145,6 +149,8 @@ export class Nodes {
 export const pauseMs = (rounds: number): number => Math.min(PAUSE_MS_MAX, PAUSE_MS_MIN * 2 ** (rounds - 1)) * (1 + Math.random()) / 2
 
 function unreachable (url: string, cause: unknown, wasConnected: boolean): ClientError {
+  const tlsProblem = wasConnected ? undefined : tlsProblemOf(url, cause)
+  if (tlsProblem !== undefined) return new ClientError(tlsProblem, { code: 'tls_failed', outcome: 'unchanged', cause })
   const { code, message } = cause as NodeJS.ErrnoException
   return new ClientError(`no answer from ${url} (${code ?? message})`, { code: 'unreachable', outcome: wasConnected ? 'unknown' : 'unchanged', cause })
 }

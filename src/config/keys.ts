@@ -10,6 +10,8 @@ import { MappingReader } from './reader.js'
 import type { Field, KeyOverride } from './reader.js'
 import { SETTINGS } from './settings.js'
 import type { GivenSettings } from './settings.js'
+import { chooseTls } from './tls.js'
+import type { TlsPaths } from './tls.js'
 import { readTuning } from './tuning.js'
 
 /** The value of every key of the configuration file, each validated on its own. A value is undefined if it was not given or is invalid. */
@@ -18,6 +20,7 @@ export interface ConfigKeys extends GivenSettings {
   readonly partitionsGiven: boolean
   readonly secret: Field<SecretSource> | undefined
   readonly fallback: Fallback<Field<SecretSource>> | undefined
+  readonly tls: TlsPaths | undefined
   readonly groups: GroupsRead | undefined
   readonly hosts: HostsRead | undefined
   readonly tuning: Tuning
@@ -49,7 +52,9 @@ export function readKeys (root: Located, overrides: readonly KeyOverride[], repo
   const section = (name: string, to = report): MappingReader =>
     new MappingReader(name, file.located(name) ?? { kind: 'scalar', at: file.at, value: null }, to, overrides)
   const cluster = section('cluster')
-  const sections = new Map([['cluster', cluster], ['storage', section('storage')], ['network', section('network', networkReport)]])
+  const network = section('network', networkReport)
+  const tls = new MappingReader('network.tls', network.located('tls') ?? { kind: 'scalar', at: network.at, value: null }, report, overrides)
+  const sections = new Map([['cluster', cluster], ['storage', section('storage')], ['network', network], ['network.tls', tls]])
   const tuning = section('tuning')
   file.finish()
 
@@ -61,6 +66,7 @@ export function readKeys (root: Located, overrides: readonly KeyOverride[], repo
     partitionsGiven: cluster.located('nodes') !== undefined || overrides.some(({ key }) => key === 'cluster.nodes'),
     secret: chooseSecret(given, 'cluster.secret', report),
     fallback: chooseFallback(given, report),
+    tls: chooseTls(given, network.located('tls') && network.keyAt('tls'), report),
     groups: groups === undefined ? undefined : readGroups(groups, report),
     hosts: hosts === undefined ? undefined : readHosts(hosts, networkReport),
     tuning: readTuning(tuning, report),
@@ -72,7 +78,7 @@ export function readKeys (root: Located, overrides: readonly KeyOverride[], repo
 /** Reads the keys that have a row in `SETTINGS`, and reports all others. */
 function readSettings (sections: ReadonlyMap<string, MappingReader>): GivenSettings {
   const given = Object.entries(SETTINGS).map(([path, { read }]) => {
-    const [name = '', key = ''] = path.split('.')
+    const [name = '', key = ''] = path.split(/\.(?=\w+$)/)
     const section = sections.get(name)
     assert(section !== undefined, `"${name}" is a section`)
     return [path, read(section, key)]

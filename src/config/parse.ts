@@ -14,6 +14,7 @@ import type { ConfigProblem, Origin, Report } from './problem.js'
 import type { Field, KeyOverride } from './reader.js'
 import { NODES_MAX } from './schema.js'
 import { SETTINGS } from './settings.js'
+import type { TlsPaths } from './tls.js'
 
 /** Settings that are the same for every node, with or without a configuration file. */
 export interface CommonSettings {
@@ -27,6 +28,8 @@ export interface CommonSettings {
    * introduced, changed or removed.
    */
   readonly fallback: Fallback<Field<SecretSource>> | undefined
+  /** Undefined if the ports for clients do not speak TLS. */
+  readonly tls: TlsPaths | undefined
   /** Nodes of an existing cluster. If any are given, the node never founds a cluster. */
   readonly join: readonly Multiaddr[]
   /** How long a stopping node keeps serving while it reports "not ready", in ms. Undefined if not given. */
@@ -98,6 +101,7 @@ export function commonSettings (keys: ConfigKeys): CommonSettings {
     clusterName: keys['cluster.name']?.value ?? SETTINGS['cluster.name'].default,
     secret: keys.secret,
     fallback: keys.fallback,
+    tls: keys.tls,
     join: keys['network.join']?.value.map(({ value }) => formatTcpAddress(value)) ?? [],
     drainMs: keys['network.drain']?.value,
     origins: keys['network.origins']?.value.map(({ value }) => value) ?? [],

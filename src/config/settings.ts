@@ -160,6 +160,21 @@ export const SETTINGS = {
     default: DRAIN_SECONDS * 1000,
     comment: `How long a stopping node keeps serving while /readyz answers 503, so that load balancers notice in time: 0 to ${DRAIN_MINUTES_MAX}m, with a unit (3s, 500ms). Default ${DRAIN_SECONDS}s, or 0 if it runs at a terminal. For the load balancer's settings see docs/behind-a-proxy.md.`
   },
+  'network.tls.cert': {
+    usedIn: 'src/start-node.ts', usedAs: 'tls',
+    ...text(textSchema),
+    comment: '' // described together with the next key
+  },
+  'network.tls.key': {
+    usedIn: 'src/start-node.ts', usedAs: 'tls',
+    ...text(textSchema),
+    comment: 'PEM files with the certificate (followed by those of its issuers) and its private key, relative to the working directory. With them, the ports for HTTP and Redis clients speak TLS, and only clients on the same machine may do without. Changed files are used within seconds. "gokeydb tls self-signed" makes a pair; see docs/tls.md. Default: none, so nothing is encrypted between clients and nodes.'
+  },
+  'network.tls.ca': {
+    usedIn: 'src/start-node.ts', usedAs: 'tls',
+    ...text(textSchema),
+    comment: 'A PEM file with the certificate authorities whose certificates clients may present; they need not present one. Default: none.'
+  },
   'network.origins': {
     usedIn: 'src/http/middleware/web-pages.ts', usedAs: 'origins',
     ...list(originSchema),

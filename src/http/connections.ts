@@ -105,6 +105,13 @@ export class Connections {
     return connection
   }
 
+  /** Registers a connection that has yet to pass the TLS gate. It counts as idle while it is silent, and once its handshake is overdue. */
+  openAtGate (socket: Socket): Connection {
+    const connection = this.open(socket)
+    connection.isIdle = () => this.of(socket) === connection && (socket.bytesRead === 0 || performance.now() - connection.activeAtMs > FIRST_REQUEST_MS)
+    return connection
+  }
+
   /** The connection is closed, or belongs to another protocol from now on. */
   forget (connection: Connection): void {
     this.#bySocket.delete(connection.socket)

@@ -1,5 +1,6 @@
 import { assert } from '../base/index.js'
 import { TUNING } from '../ports/index.js'
+import type { TlsGate } from '../sockets/index.js'
 
 /** Limits and times of the HTTP front end. Start from `httpOptionsDefault`. */
 export interface HttpOptions {
@@ -67,6 +68,8 @@ export interface HttpOptions {
   readonly timeoutMsDefault: number
   /** The node's estimate of the cluster's time, in ms since 1970. Without it, a waiting read learns of its key's end only from its watch. */
   readonly timeMs?: () => number
+  /** Set if clients on other machines have to use TLS (`network.tls`). */
+  readonly tls?: TlsGate | undefined
 }
 
 export const httpOptionsDefault: HttpOptions = {
@@ -84,7 +87,7 @@ export const httpOptionsDefault: HttpOptions = {
 }
 
 /** Asserts that the options fit together. The caller has checked the configuration, so a violation is a bug. */
-export function assertHttpOptions ({ timeMs: _clock, ...options }: HttpOptions): void {
+export function assertHttpOptions ({ timeMs: _clock, tls: _tls, ...options }: HttpOptions): void {
   for (const [name, value] of Object.entries(options)) {
     assert(Number.isSafeInteger(value) && value > 0, `http option ${name} must be a positive integer, got ${value}`)
   }

@@ -21,7 +21,7 @@ export function status (exchange: Exchange): void {
   const answer = (rechecks: number): void => {
     const report = exchange.shared.api.status()
     if (report === undefined) exchange.fail({ code: 'not_ready', reason: 'it is still starting' })
-    else if (report.failureTolerance !== undefined || rechecks === 0) exchange.succeedJson(toJson({ ...report, routes: exchange.shared.counts.report() }))
+    else if (report.failureTolerance !== undefined || rechecks === 0) exchange.succeedJson(toJson({ ...report, tls: exchange.shared.options.tls?.report(), routes: exchange.shared.counts.report() }))
     else setTimeout(() => { answer(rechecks - 1) }, RECHECK_EVERY_MS)
   }
   answer(RECHECKS_MAX)

@@ -2,7 +2,7 @@ import { type IncomingMessage, type Server, type ServerResponse, createServer } 
 import type { Socket } from 'node:net'
 import type { Logger } from '../base/index.js'
 import type { NodeApi } from '../ports/index.js'
-import { type ListenAddress, type OtherProtocol, listen } from '../sockets/index.js'
+import { type Destination, type ListenAddress, type OtherProtocol, listen } from '../sockets/index.js'
 import { BodyQueue } from './body-queue.js'
 import { ByteBudget } from './budget.js'
 import { Connections } from './connections.js'
@@ -12,7 +12,7 @@ import { LastingRequests } from './lasting-requests.js'
 import { type HttpOptions, assertHttpOptions } from './options.js'
 import { paths, route } from './router.js'
 import type { HttpShared } from './shared.js'
-import { answerSocketError, endWithError } from './socket-errors.js'
+import { answerSocketError, endWithError, plainRefusal } from './socket-errors.js'
 import { type Middleware, MiddlewareChain } from './middleware/hooks.js'
 import { RequestCounts } from './middleware/request-counts.js'
 import { WebPages } from './middleware/web-pages.js'
@@ -31,6 +31,7 @@ const STRAY_BYTES_MS = 500
 const LAST_ANSWERS_MS = 50
 /** How often a stopping server looks for idle connections, in ms. */
 const IDLE_CHECK_INTERVAL_MS = 50
+const NOTHING = Buffer.alloc(0)
 
 /** The HTTP front end of a node (`README.md`, "HTTP"). Listens once, stops once. */
 export class HttpServer {
@@ -90,10 +91,11 @@ export class HttpServer {
     this.#front = new FastFront(shared, other, (socket) => {
       for (const listener of listeners) Reflect.apply(listener, server, [socket])
     })
-    server.on('connection', (socket) => {
-      if (this.makeRoom()) this.#front.open(shared.connections.open(socket))
-      else socket.destroy()
-    })
+    const destination: Destination = {
+      open: (socket, unread) => { this.#front.open(shared.connections.open(socket), unread) },
+      plainRefusal: (bytes) => plainRefusal(bytes, other)
+    }
+    server.on('connection', (socket) => { this.admit(socket, destination) })
     server.on('request', handle)
     server.on('checkContinue', handle) // `Exchange.continueBody` sends the `100 Continue`
     server.on('checkExpectation', (request) => {
@@ -160,6 +162,7 @@ export class HttpServer {
         server.close(() => {
           clearTimeout(end)
           clearInterval(idle)
+          connections.destroyAll() // handshakes on the other protocol's own port
           resolve()
         })
       })
@@ -167,8 +170,26 @@ export class HttpServer {
     return this.#stopped
   }
 
-  /** Closes idle connections to make room for a new one, of this server or of the other protocol. @returns false if that has to be closed instead */
-  makeRoom (): boolean {
+  /**
+   * Passes a new connection on, of this port or of the other protocol's own, or closes it if there is no room. During a TLS handshake it counts as
+   * one of this server's connections, so it is closed like them to make room, or when the server stops.
+   */
+  admit (socket: Socket, destination: Destination): void {
+    const { connections, options: { tls } } = this.#shared
+    if (!this.#makeRoom()) return void socket.destroy()
+    if (tls === undefined) return destination.open(socket, NOTHING)
+    const arriving = connections.openAtGate(socket)
+    tls.admit(socket, {
+      open: (passed, unread) => {
+        connections.forget(arriving)
+        destination.open(passed, unread)
+      },
+      plainRefusal: (bytes) => destination.plainRefusal(bytes)
+    })
+  }
+
+  /** Closes idle connections to make room for a new one. @returns false if that has to be closed instead */
+  #makeRoom (): boolean {
     const { connections, options } = this.#shared
     const countMax = options.connectionsMax - (this.#front.other?.connectionCount ?? 0)
     const closed = connections.makeRoom(countMax)

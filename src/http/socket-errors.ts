@@ -1,5 +1,6 @@
 import { STATUS_CODES } from 'node:http'
 import type { Duplex } from 'node:stream'
+import type { OtherProtocol } from '../sockets/index.js'
 import type { Connection } from './connections.js'
 import { errorText } from './error-status.js'
 import type { HttpShared } from './shared.js'
@@ -74,9 +75,19 @@ export function endWithError (socket: Duplex, { status, field, reason }: SocketE
     // If the error is in the body, the request already has an `Exchange`, which reports it to the middleware. Otherwise it is reported here.
     if (unfinished === undefined) shared.middleware.answered({ method: '', path: '', clientAddress: connection.socket.remoteAddress, status, bodyBytes: 0, answerBytes: sizeBytes, durationMs: 0 })
     else unfinished.abandon(status)
-    socket.end(`HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nContent-Type: application/json\r\n` +
-      `Content-Length: ${sizeBytes}\r\nCache-Control: no-store\r\nConnection: close\r\n\r\n${body}`)
+    socket.end(lastAnswer(status, body))
   })
+}
+
+const lastAnswer = (status: number, json: string): string => `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nContent-Type: application/json\r\n` +
+  `Content-Length: ${Buffer.byteLength(json)}\r\nCache-Control: no-store\r\nConnection: close\r\n\r\n${json}`
+
+/** The error for a client that should have used TLS, in the protocol of its first bytes. Undefined if they do not tell yet. */
+export function plainRefusal (bytes: Buffer, other: OtherProtocol | undefined): string | undefined {
+  const isOther = other === undefined ? false : other.claims(bytes)
+  if (isOther === undefined) return undefined
+  const reason = 'is not encrypted, but this port speaks TLS; use https:// (only clients on the same machine may do without)'
+  return isOther ? other?.plainRefusal() : lastAnswer(400, errorText({ code: 'bad_request', field: 'request', reason }))
 }
 
 /**

@@ -2,7 +2,7 @@ import { createServer } from 'node:net'
 import type { Server, Socket } from 'node:net'
 import type { Logger } from '../base/index.js'
 import { listen, writeDirectly } from '../sockets/index.js'
-import type { OtherProtocol } from '../sockets/index.js'
+import type { Destination, OtherProtocol } from '../sockets/index.js'
 import { Connection, STALLED_CHECK_COUNT } from './connection.js'
 import { beginsCommand, beginsRedis } from './first-bytes.js'
 import type { RedisNode, RedisOptions } from './options.js'
@@ -62,17 +62,18 @@ export class RedisServer implements OtherProtocol {
     this.#checkTimer ??= setInterval(() => { this.#closeStalled() }, options.stalledMsMax / STALLED_CHECK_COUNT).unref()
   }
 
+  plainRefusal (): string {
+    return '-ERR this port speaks TLS; connect with rediss:// or redis-cli --tls (only clients on the same machine may do without)\r\n'
+  }
+
   /**
    * Opens a port for Redis clients alone.
-   * @param makeRoom says whether the node, with its HTTP clients, can have one more connection
+   * @param admit passes a new connection on, after its TLS handshake, unless the node has too many together with those of its HTTP clients
    * @returns the port's number
    * @throws {ListenError}
    */
-  async listen (host: string, port: number, makeRoom: () => boolean = () => true): Promise<number> {
-    this.#listener = createServer({ allowHalfOpen: true }, (socket) => {
-      if (makeRoom()) this.open(socket, NOTHING)
-      else socket.destroy()
-    })
+  async listen (host: string, port: number, admit = (socket: Socket, to: Destination): void => { to.open(socket, NOTHING) }): Promise<number> {
+    this.#listener = createServer({ allowHalfOpen: true }, (socket) => { admit(socket, this) })
     return (await listen(this.#listener, 'Redis clients', { host, port }, this.#log)).port
   }
 

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net'
+import { plainHandleOf } from './handle.js'
 
 /** Size of the buffer for reading. libuv reads at most 64 KiB at a time. */
 const BUFFER_BYTES = 64 * 1024
@@ -30,7 +31,7 @@ function copyOf (buffer: Buffer, size: number): Buffer {
 /**
  * Reads an accepted socket without 'data' events. For each such event, `net` allocates a 64 KiB buffer and then shrinks it, which accounts for a
  * tenth of the cost of a small request. The socket option `onread` avoids that, but a server cannot set this option for the sockets that it accepts.
- * So this class sets the socket's internal fields directly. If a version of Node.js lacks those fields, it falls back to 'data' events.
+ * So this class sets the socket's internal fields directly. With TLS, or if Node.js lacks those fields, it falls back to 'data' events.
  */
 export class Incoming {
   readonly #socket: Socket
@@ -59,10 +60,11 @@ export class Incoming {
 
   /** Sets the same fields as the option `onread: { buffer, callback }` of `net.Socket`. */
   #share (socket: Socket): boolean {
+    const handle = plainHandleOf(socket)
+    if (typeof handle?.useUserBuffer !== 'function') return false
     fields ??= fieldsOf(socket)
     const { buffer, callback } = fields
-    const handle: unknown = Reflect.get(socket, '_handle')
-    if (buffer === undefined || callback === undefined || !canShare(handle)) return false
+    if (buffer === undefined || callback === undefined) return false
     shared ??= Buffer.allocUnsafeSlow(BUFFER_BYTES)
     Reflect.set(socket, buffer, shared)
     Reflect.set(socket, callback, this.#onread)
@@ -87,6 +89,3 @@ function fieldsOf (socket: Socket): { readonly buffer: symbol | undefined, reado
   const named = (name: string): symbol | undefined => symbols.find(({ description }) => description === name)
   return { buffer: named('kBuffer'), callback: named('kBufferCb') }
 }
-
-const canShare = (handle: unknown): handle is { useUserBuffer: (buffer: Buffer) => void } =>
-  typeof handle === 'object' && handle !== null && typeof Reflect.get(handle, 'useUserBuffer') === 'function'

@@ -11,4 +11,6 @@ export interface OtherProtocol {
   claims (bytes: Buffer): boolean | undefined
   /** Takes the socket over, with the input that was read from it. */
   open (socket: Socket, unread: Buffer): void
+  /** This protocol's error for a client that should have used TLS. */
+  plainRefusal (): string
 }

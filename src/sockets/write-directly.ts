@@ -1,28 +1,21 @@
 import { writeSync } from 'node:fs'
 import type { Socket } from 'node:net'
+import { plainHandleOf } from './handle.js'
 
 /** Longer data is left to the stream. It rarely fits into the kernel's buffer at once, and the stream's work is small beside copying it. */
 const DIRECT_LENGTH_MAX = 64 * 1024
 
-/** The fields in which `net` keeps a socket's file descriptor, which is negative on Windows, and the rest of the write that is under way. */
-interface WithHandle {
-  readonly _handle?: { readonly fd?: number, readonly writeQueueSize?: number } | null
-}
-
 /**
  * Writes bytes or Latin-1 text. If nothing is queued before it, the data goes straight to the file descriptor, which never blocks. That saves the objects
  * and the callback that a stream has for each write. What the kernel does not take is left to the stream, which also reports errors.
- * @param socket a plain TCP socket. With TLS, the data would bypass the encryption
+ * With TLS there is no descriptor to be had (`handle.ts`), so all goes through the stream.
  * @param onWritten is only called if some of the data had to be left to the stream, once that is written or has failed
  */
 export function writeDirectly (socket: Socket, data: string | Uint8Array, onWritten?: () => void): void {
   const isFree = data.length <= DIRECT_LENGTH_MAX && socket.writableLength === 0 && socket.writableCorked === 0 && socket.writable
-  const writtenBytes = isFree ? writeAtOnce((socket as WithHandle)._handle?.fd ?? -1, data) : 0
+  const writtenBytes = isFree ? writeAtOnce(plainHandleOf(socket)?.fd ?? -1, data) : 0
   if (writtenBytes < data.length) socket.write(typeof data === 'string' ? data.slice(writtenBytes) : data.subarray(writtenBytes), 'latin1', onWritten)
 }
-
-/** The bytes of the write under way that the kernel has not taken. `writableLength` falls only at its end, and one write may have all that was queued. */
-export const restOfWriteBytes = (socket: Socket): number => (socket as WithHandle)._handle?.writeQueueSize ?? 0
 
 function writeAtOnce (descriptor: number, data: string | Uint8Array): number {
   try {

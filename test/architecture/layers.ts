@@ -23,7 +23,7 @@ const POLYFILL = 'src/runtime/polyfill.ts'
 
 const core: RoomRules = { rooms: ['base', 'protocols'], packages: PURE_MODULES, pure: true }
 const adapter: RoomRules = { rooms: ['base', 'protocols', 'ports'], packages: ['node:'], pure: false }
-const ROOMS = ['base', 'protocols', 'ports', ...CORES, 'node', 'storage', 'transport', 'runtime', 'sockets', 'http', 'redis', 'config', 'client', 'cli']
+const ROOMS = ['base', 'protocols', 'ports', ...CORES, 'node', 'storage', 'transport', 'runtime', 'certificates', 'sockets', 'http', 'redis', 'config', 'client', 'cli']
 
 /** Imports go only downward (`README.md`, "The rooms"). Most npm packages may be used in only one room. */
 export const RULES: Readonly<Record<string, RoomRules>> = {
@@ -35,14 +35,15 @@ export const RULES: Readonly<Record<string, RoomRules>> = {
   runtime: adapter,
   storage: { ...adapter, packages: ['node:', 'level', 'classic-level'] },
   transport: { ...adapter, packages: ['node:', ...LIBP2P], files: [POLYFILL] },
-  sockets: adapter,
+  certificates: { rooms: ['base'], packages: ['node:'], pure: false },
+  sockets: { ...adapter, rooms: [...adapter.rooms, 'certificates'] },
   http: { ...adapter, rooms: [...adapter.rooms, 'sockets'], packages: ['node:', '@remix-run/multipart-parser'] },
   redis: { ...adapter, rooms: [...adapter.rooms, 'sockets', 'placement'] },
-  config: { rooms: ['base', 'protocols', 'ports'], packages: ['node:', 'yaml', 'valibot', '@multiformats/multiaddr'], pure: false },
+  config: { rooms: ['base', 'protocols', 'ports', 'certificates'], packages: ['node:', 'yaml', 'valibot', '@multiformats/multiaddr'], pure: false },
   // a client speaks only HTTP, and knows nothing of a node's inside
   client: { rooms: ['base'], packages: ['node:'], pure: false },
   level: { rooms: ['client'], packages: ['abstract-level'], pure: false },
-  cli: { rooms: ['base', 'protocols', 'config', 'client'], packages: ['node:'], pure: false },
+  cli: { rooms: ['base', 'protocols', 'certificates', 'config', 'client'], packages: ['node:'], pure: false },
   // the files directly in src: the program and the entry point for embedding. Only they create adapters.
   program: { rooms: ROOMS, packages: ['node:'], pure: false },
   // the simulator runs the real main loop of a node in a virtual world, without real adapters or a command line
@@ -63,9 +64,12 @@ export const IMPURE_EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
 
 /**
  * The files that may read the time of day: to show it to people, and to detect that the machine was suspended. The time of day jumps
- * when the clock is set, so no decision may depend on it.
+ * when the clock is set, so no decision may depend on it, except whether a certificate is valid: that is written in dates.
  */
-export const WALL_CLOCK_FILES: ReadonlySet<string> = new Set(['src/runtime/clock.ts', 'src/runtime/logger.ts', 'src/http/fast/answer-text.ts', 'src/cli/data/listings.ts'])
+export const WALL_CLOCK_FILES: ReadonlySet<string> = new Set([
+  'src/runtime/clock.ts', 'src/runtime/logger.ts', 'src/http/fast/answer-text.ts', 'src/cli/data/listings.ts',
+  'src/certificates/watcher.ts', 'src/sockets/certified-names.ts'
+])
 
 /** The rooms inside src/node, the lowest first: each may import the ones before it. The files directly in src/node are above all of them. */
 export const NODE_ROOMS: readonly string[] = [

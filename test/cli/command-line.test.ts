@@ -153,7 +153,7 @@ suite('the help', ({ test }) => {
       expect.ok(new RegExp(`^  --${name}\\b`, 'm').test(text), name)
     }
     for (const key of Object.keys(OVERRIDABLE_KEYS)) {
-      expect.ok(text.includes(`GOKEYDB_${key.toUpperCase().replace('.', '_')}`), key)
+      expect.ok(text.includes(`GOKEYDB_${key.toUpperCase().replaceAll('.', '_')}`), key)
     }
     for (const other of ['GOKEYDB_NODE', 'GOKEYDB_NAME', 'GOKEYDB_LOG_LEVEL', 'GOKEYDB_LEAVE']) expect.ok(text.includes(`[${other}]`), other)
   })

@@ -29,15 +29,19 @@ const SAMPLES: Readonly<Record<SettingKey, unknown>> = {
   'network.join': ['/ip4/10.0.0.1/tcp/7000'],
   'network.announce': ['/ip4/10.0.0.1/tcp/7000'],
   'network.drain': '7s',
+  'network.tls.cert': 'cert.pem',
+  'network.tls.key': 'key.pem',
+  'network.tls.ca': 'ca.pem',
   'network.origins': ['https://shop.example']
 }
 
 /** The settings of node1 if its file has two partitions and these keys. */
 function settingsWith (...keys: readonly string[]): Readonly<Record<string, unknown>> {
-  const file: Record<string, object> = { cluster: { nodes: 2 } }
+  const file: Record<string, Record<string, unknown>> = { cluster: { nodes: 2 } }
   for (const key of keys) {
-    const [section = '', name = ''] = key.split('.')
-    file[section] = { ...file[section], [name]: SAMPLES[key as SettingKey] }
+    const [section = '', name = '', inner] = key.split('.')
+    const value = SAMPLES[key as SettingKey]
+    file[section] = { ...file[section], [name]: inner === undefined ? value : { ...file[section]?.[name] as object, [inner]: value } }
   }
   const parsed = parseConfig(JSON.stringify(file), 'sample.yaml')
   if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems))
@@ -54,7 +58,9 @@ suite('the row of a setting', ({ test }) => {
   for (const [key, { usedIn, usedAs }] of Object.entries(SETTINGS)) {
     test(`says where ${key} is used`, () => {
       const needed = key.startsWith('cluster.fallback') ? ['cluster.secret'] : []
-      expect.ok(!isDeepStrictEqual(settingsWith(...needed, key)[usedAs], settingsWith(...needed)[usedAs]), `${key} changes ${usedAs}`)
+      const pair = key.startsWith('network.tls') ? ['network.tls.cert', 'network.tls.key'] : []
+      const without = pair.includes(key) ? [] : [...needed, ...pair]
+      expect.ok(!isDeepStrictEqual(settingsWith(...needed, ...pair, key)[usedAs], settingsWith(...without)[usedAs]), `${key} changes ${usedAs}`)
       expect.ok(uses(readFileSync(usedIn, 'utf8'), usedAs), `${usedIn} reads ${usedAs}`)
     })
   }

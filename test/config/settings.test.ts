@@ -26,7 +26,8 @@ function describedKeys (text: string): ReadonlyMap<string, string> {
   let key = ''
   for (const line of text.split('\n')) {
     const bare = line.replace(/^( *)# /, '$1') // a commented-out key counts as well
-    const [, name, inner] = /^([a-z]+):$|^ {2}([a-z0-9_]+):/.exec(bare) ?? []
+    if (bare === '  tls:') continue // the only section within a section
+    const [, name, inner] = /^([a-z]+):$|^ {2}([a-z0-9_.]+):/.exec(bare.replace(/^ {4}(?=(cert|key|ca):)/, '  tls.')) ?? []
     if (name !== undefined) section = name
     if (inner !== undefined) key = `${section}.${inner}`
     const comment = name === undefined && inner === undefined && bare !== line ? bare.trim() : / # (.*)$/.exec(bare)?.[1]

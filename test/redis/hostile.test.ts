@@ -61,7 +61,7 @@ suite('Redis clients while others hold the room for commands', ({ test }) => {
     try {
       const idle = connect((await http.listen('127.0.0.1', 0)).port).write('GET /get?key=a HTTP/1.1\r\nHost: localhost\r\n\r\n')
       await until('the request is answered', () => idle.rest !== '')
-      await converse(connect(await redis.listen('127.0.0.1', 0, () => http.makeRoom())), [['QUIT', '+OK']])
+      await converse(connect(await redis.listen('127.0.0.1', 0, (socket, to) => { http.admit(socket, to) })), [['QUIT', '+OK']])
       await idle.closed
     } finally {
       await Promise.all([redis.stop(0), http.stop(0)])

@@ -85,6 +85,11 @@ export class FastConnection {
     return this.#exchanges.length === 0 && this.#unread === undefined && this.#socket.writableLength === 0
   }
 
+  /** Takes the input that was read before this object had the socket. */
+  begin (unread: Buffer): void {
+    this.#onData(unread)
+  }
+
   /** Called every `checkIntervalMs`. Hands slow requests over to node:http, and closes connections that have been idle for too long. */
   tick (): void {
     keepOpen(this.record)
@@ -203,9 +208,12 @@ export class FastConnection {
   }
 
   #pause (unread: Buffer): void {
-    this.#unread = unread
+    // A TLS socket reports the end of its input even while paused, unless it holds bytes. After the end, node:http could not take the connection.
+    const givesBack = !this.#incoming.isShared && !this.#isHalfClosed
+    this.#unread = givesBack ? NOTHING : unread
     this.#paused = true
     this.#socket.pause()
+    if (givesBack) this.#socket.unshift(unread)
   }
 
   #resume (): void {

@@ -36,12 +36,14 @@ export class FastFront implements FastConnections {
     this.headWriter = new HeadWriter(shared.options.keepAliveTimeoutMs)
   }
 
-  /** Starts to read a connection that was just accepted. */
-  open (record: Connection): void {
+  /** Starts to read a connection that was just accepted. `unread` is the input that was read from it already. */
+  open (record: Connection, unread: Buffer): void {
     if (this.#checkTimer === undefined) {
       this.#checkTimer = setInterval(() => { this.#tick() }, this.shared.options.checkIntervalMs).unref()
     }
-    this.#connections.add(new FastConnection(record, this))
+    const connection = new FastConnection(record, this)
+    this.#connections.add(connection)
+    if (unread.length > 0) connection.begin(unread)
   }
 
   forget (connection: FastConnection): void {

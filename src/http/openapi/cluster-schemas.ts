@@ -26,6 +26,10 @@ export const clusterSchemas: Readonly<Record<string, Schema>> = {
     remembered: object({ underWay: mapOf(whole()), perPeer: mapOf(whole()), peers: whole() }),
     storage: object({ healthy: flag(), durableBatch: whole(), freeBytes: orNull(number()), room, unstoredBytes: whole(), logBytes: whole() }),
     partitions: object({ count: whole(), replicas: whole(), masters: whole(), masterless: whole() }),
+    tls: orNull(object({
+      expiresAtMs: whole('In ms since 1970.'), fingerprint: text('SHA-256.'), clientCertificates: flag('Whether clients are asked for certificates.'),
+      warning: orNull(text('Set if the certificate is not valid now, or ends soon.')), reloadProblem: orNull(text('Why changed files are not used.'))
+    }, 'The certificate that new connections get.')),
     routes: mapOf(object({ '2xx': whole('With 304.'), '4xx': whole(), '5xx': whole(), answerBytes: whole(), totalMs: whole() }))
   }),
   Member: object({

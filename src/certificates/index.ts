@@ -1,0 +1,3 @@
+/** The certificates of a node's ports for clients: checking them, and following their files (`docs/tls.md`). */
+export { checkCredentials, type Credentials, type TlsFileKind, type TlsFiles } from './credentials.js'
+export { type CertificateReport, CredentialsWatcher } from './watcher.js'

@@ -1,0 +1,38 @@
+import type { Socket } from 'node:net'
+import type { TLSSocket } from 'node:tls'
+
+const certified = new WeakMap<Socket, { readonly name: string, readonly expiresAtMs: number }>()
+
+/**
+ * The common name (CN) in the client's certificate, if an authority of `network.tls.ca` has signed that. Undefined for a plain connection, for a
+ * client without such a certificate, for a subject with no CN or several, and from the moment at which the certificate expires.
+ * If an authority is taken out of `ca`, the connections with a name lose it and are closed.
+ */
+export function certifiedName (socket: Socket): string | undefined {
+  const found = certified.get(socket)
+  return found !== undefined && Date.now() <= found.expiresAtMs ? found.name : undefined
+}
+
+/** The open connections that have a certified name. */
+export class CertifiedSockets {
+  readonly #sockets = new Set<Socket>()
+
+  /** Notes the name of a client whose handshake has just ended, if it has one. */
+  add (socket: TLSSocket): void {
+    // `authorized` alone proves nothing: it is also true for a resumed TLS 1.3 session that never had a certificate.
+    const certificate = socket.authorized ? socket.getPeerCertificate() : undefined
+    const name: unknown = certificate?.subject?.CN
+    if (certificate === undefined || typeof name !== 'string') return
+    certified.set(socket, { name, expiresAtMs: Date.parse(certificate.valid_to) })
+    this.#sockets.add(socket)
+    socket.once('close', () => { this.#sockets.delete(socket) })
+  }
+
+  /** Closes them all. Node.js does not tell which authority has vouched for a client, so each has to prove its name again. */
+  revokeAll (): void {
+    for (const socket of this.#sockets) {
+      certified.delete(socket)
+      socket.destroy()
+    }
+  }
+}

@@ -1,0 +1,42 @@
+/**
+ * The only file that reaches beneath a socket's stream. A TLS socket has a handle too, with the file descriptor of its TCP connection, and what is
+ * written there is not encrypted. So handles are given out only for sockets that are known to be plain.
+ */
+import { Socket } from 'node:net'
+
+/** What `net` keeps in a socket. Any field may be missing in another version of Node.js. */
+interface Handle {
+  /** Negative on Windows. */
+  readonly fd?: number
+  readonly writeQueueSize?: number
+  readonly useUserBuffer?: (buffer: Buffer) => void
+}
+
+const CARRIES_TLS = Symbol('carries TLS')
+const CARRIER = Symbol('carrier')
+
+interface Inside extends Socket {
+  readonly _handle?: Handle | null
+  [CARRIES_TLS]?: true
+  [CARRIER]?: Inside
+}
+
+/** The handle of an open TCP socket. Undefined for any subclass, such as a TLS socket, and for the TCP socket beneath one. */
+export const plainHandleOf = (socket: Inside): Handle | undefined =>
+  Object.getPrototypeOf(socket) === Socket.prototype && socket[CARRIES_TLS] === undefined ? socket._handle ?? undefined : undefined
+
+/** From now on a TCP socket carries TLS, and has no plain handle. */
+export function reserveForTls (carrier: Inside): void {
+  carrier[CARRIES_TLS] = true
+}
+
+/** Notes the TCP socket beneath a TLS socket, for `restOfWriteBytes`. */
+export function setCarrier (secure: Inside, carrier: Socket): void {
+  secure[CARRIER] = carrier
+}
+
+/**
+ * A measure of the write under way, in bytes, which changes whenever the kernel takes a part of it. `writableLength` falls only at its end, and one
+ * write may have all that was queued. TLS counts large pieces until they are wholly written, so the rest of the present piece is added.
+ */
+export const restOfWriteBytes = (socket: Inside): number => (socket._handle?.writeQueueSize ?? 0) + (socket[CARRIER]?._handle?.writeQueueSize ?? 0)
