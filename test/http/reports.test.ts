@@ -18,7 +18,7 @@ suite('reports', ({ test, before, after }) => {
     const status = await read('/status')
     expect.equal(status['limits'], { keyBytesMax: 1024, valueBytesMax: 1048576, timeoutMsMax: 60_000, requestsMax: 10, memoryBytes: null })
     expect.is(status['memberId'], null)
-    expect.equal(Object.keys(status).sort(), [...Object.keys(fixture.node.status()), 'routes'].sort())
+    expect.equal(Object.keys(status).sort(), [...Object.keys(fixture.node.status()), 'routes', 'tls'].sort())
   })
 
   test('the status waits a moment for facts that the node has to request from others, but not for ever', async () => {
