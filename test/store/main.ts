@@ -45,8 +45,8 @@ try {
       console.log(`ok      ${claim}: ${await run()}`)
     } catch (error) {
       failed++
-      const { stack, details = '' } = error as Error & { details?: string }
-      console.log(`FAILED  ${claim}: ${stack}\n${details.split('\n').filter((line) => !line.includes('··')).slice(0, 40).join('\n')}`)
+      const { stack, details = '' } = error as Error & { details?: unknown }
+      console.log(`FAILED  ${claim}: ${stack}\n${String(details).split('\n').filter((line) => !line.includes('··')).slice(0, 40).join('\n')}`)
     }
   }
   console.log(`${checks.length - failed} passed, ${failed} failed`)
