@@ -260,6 +260,12 @@ function lateApi (driver: () => NodeDriver | undefined): NodeApi {
       if (found === undefined) answer(refusal.detail)
       else found.cancelPlan(options, answer)
     },
+    changeTokens: (change, options, answer) => {
+      const found = driver()
+      if (found === undefined) answer(refusal.detail)
+      else found.changeTokens(change, options, answer)
+    },
+    accessList: () => driver()?.accessList(),
     status: () => driver()?.status(),
     members: () => driver()?.members() ?? [],
     partitions: () => driver()?.partitions() ?? [],

@@ -51,6 +51,13 @@ export const SETTING_VALUE_SIZE_BYTES_MAX = 256
  */
 export const SETTING_NAME_COUNT_MAX = 16
 
+/** Tokens of clients in the map. With the limits below, they take at most 336 KiB. */
+export const TOKEN_COUNT_MAX = 256
+/** Keys and prefixes in the rights of one token, their bytes together, and the databases to which it is limited. */
+export const TOKEN_PATTERN_COUNT_MAX = 32
+export const TOKEN_PATTERNS_SIZE_BYTES_MAX = KIB
+export const TOKEN_DATABASE_COUNT_MAX = 16
+
 /**
  * Partitions in each of the lists `mastered` and `reported` of a `SurveyReply`, in which a node tells another about the leaders of partitions.
  * A node only reports on the partitions in its map.
@@ -71,8 +78,9 @@ export const MAP_CHANGE_COUNT_MAX = 1024
 export const MAP_CHANGES_SIZE_BYTES_MAX = 256 * KIB
 
 /**
- * Bytes of a frame: more than twice the size of the largest messages. A plan with 4096 steps takes 362 KiB. A map with 512 members and 1024
- * partitions takes 281 KiB if it also contains a plan that changes the placement from 1024 groups to 1024 others.
+ * Bytes of a frame: well above the size of the largest messages. A plan with 4096 steps takes 362 KiB. A map with 512 members and 1024
+ * partitions takes 281 KiB if it also contains a plan that changes the placement from 1024 groups to 1024 others, and 695 KiB with all
+ * requests and tokens.
  */
 export const CLUSTER_FRAME_SIZE_BYTES_MAX = 1024 * KIB
 /** A batch of messages with more bytes than this is spread over several frames. Only a frame with a single message may be larger. */

@@ -1,6 +1,7 @@
 import { isPartitionCount } from '../types/index.js'
 import { MAP_GROUP_COUNT_MAX, MAP_MEMBER_COUNT_MAX, PARTITION_REPLICA_COUNT_MAX, PLACED_BY_FILE } from './limits.js'
 import type { ConfiguredPlacement, MapCommand } from './messages.js'
+import { revocationProblem, tokenProblem } from './tokens.js'
 
 /**
  * Returns why a command is invalid, or undefined if it is valid. The checks do not depend on the contents of the cluster map. Every replica of the
@@ -15,6 +16,8 @@ export function mapCommandProblem (command: MapCommand): string | undefined {
     case 'finish':
     case 'unseal':
     case 'merged': return epochProblem(command.epoch)
+    case 'add-token': return tokenProblem(command.token)?.join(' ')
+    case 'revoke-token': return revocationProblem(command)
     default: return undefined
   }
 }

@@ -10,10 +10,12 @@ import { readSealPosition, writeSealPosition } from './map.js'
 import { readGroup, readMembers, writeGroup, writeMembers } from './members.js'
 import { isReasonOfOperator } from './plan.js'
 import { readRecover, writeRecover } from './recovery.js'
+import { readAddToken, readRevokeToken, writeToken } from './tokens.js'
 import type { ConfiguredPlacement, MapCommand, SealPosition } from './messages.js'
 
 const fieldByCommand = {
-  bind: 1, admit: 2, place: 3, leave: 4, stay: 5, remove: 6, scale: 7, cancel: 8, finish: 9, split: 10, seal: 11, 'commit-merge': 12, unseal: 13, merged: 14, lose: 15, recover: 16, raise: 17
+  bind: 1, admit: 2, place: 3, leave: 4, stay: 5, remove: 6, scale: 7, cancel: 8, finish: 9, split: 10, seal: 11, 'commit-merge': 12, unseal: 13, merged: 14, lose: 15, recover: 16, raise: 17,
+  'add-token': 18, 'revoke-token': 19
 } as const satisfies Record<MapCommand['kind'], number>
 
 /** Writes a `MapCommand` (a change to the cluster map) as a oneof: one field, whose number gives the kind. Asserts that the command is valid. */
@@ -62,6 +64,11 @@ export function writeMapCommand (writer: Writer, command: MapCommand): void {
       writer.uint(1, command.partition).uint(2, command.epoch)
       break
     case 'raise': writer.uint(1, command.level).uint(2, command.epoch); break
+    case 'add-token':
+      writeToken(writer, 1, command.token)
+      writer.uint(2, command.epoch)
+      break
+    case 'revoke-token': writer.string(1, command.name).string(2, command.hash); break
     case 'recover': writeRecover(writer, command)
   }
   writer.end(begun)
@@ -258,5 +265,5 @@ const readBinding = (kind: 'bind' | 'admit') => (reader: Reader): MapCommand => 
 const commandDecoders = [
   undefined, readBinding('bind'), readBinding('admit'), readPlacing, readLeaving, readMembership('stay'), readMembership('remove'),
   readScale, readCancel, readFinish, readSplit, readSeal, readCommitMerge, readAttempt('unseal'), readAttempt('merged'),
-  readMembership('lose'), readRecover, readRaise
+  readMembership('lose'), readRecover, readRaise, readAddToken, readRevokeToken
 ]

@@ -2,10 +2,11 @@ import { BUCKET_COUNT, isPartitionCount, SYSTEM_PARTITION } from '../types/index
 import type { MemberId, PartitionId } from '../types/index.js'
 import {
   CLUSTER_NAME_SIZE_BYTES_MAX, MAP_MEMBER_COUNT_MAX, MAP_PARTITION_COUNT_MAX, PARTITION_REPLICA_COUNT_MAX,
-  SYSTEM_VOTER_COUNT_MAX
+  SYSTEM_VOTER_COUNT_MAX, TOKEN_COUNT_MAX
 } from './limits.js'
 import { groupsProblem } from './map-command-problem.js'
 import type { ClusterMap, ClusterShape, MapMember, MapPartition } from './messages.js'
+import { tokenProblem } from './tokens.js'
 
 /**
  * Returns the first rule that a cluster map breaks, as a sentence, or undefined if the map is valid. The rules:
@@ -14,6 +15,7 @@ import type { ClusterMap, ClusterShape, MapMember, MapPartition } from './messag
  * - The partitions cover all buckets (the fixed parts of the key space), and have 1 to 7 replicas each.
  * - All partitions have the same size, except while a plan (a change of the number of partitions) runs or is being cancelled.
  * - No member is listed twice in a Raft group. The voters that a group started with must once have been members, but need not be any more.
+ * - There are at most 256 tokens, each valid, with unique names and hashes.
  * - The desired number of replicas per partition is 0 to 7.
  * - A partition is merged only while a plan runs or is being cancelled, and only into its left neighbour. The two have the same size, and their
  *   replicas are on the same members.
@@ -24,7 +26,7 @@ export function clusterMapProblem (map: ClusterMap): string | undefined {
   if (map.level !== undefined && map.level < 2) return 'a cluster map names its level only from level 2 on'
   if (Buffer.byteLength(map.clusterName) > CLUSTER_NAME_SIZE_BYTES_MAX) return 'the name of the cluster is too long'
   if (members.length > MAP_MEMBER_COUNT_MAX) return 'the cluster map has too many members'
-  const misplaced = bucketRangesProblem(map) ?? mergesProblem(map) ?? planProblem(map)
+  const misplaced = bucketRangesProblem(map) ?? mergesProblem(map) ?? planProblem(map) ?? tokensProblem(map)
   if (misplaced !== undefined) return misplaced
   const ids = new Set<MemberId>()
   const problem = membersProblem(members, ids) ?? groupProblem(systemVoters, ids, SYSTEM_VOTER_COUNT_MAX, 'the system partition')
@@ -130,4 +132,11 @@ function groupProblem (replicas: readonly MemberId[], ids: ReadonlySet<MemberId>
   if (unknown !== undefined) return `${subject} has a replica on member ${unknown}, which is not in the map`
   const twice = replicas.find((replica, place) => replicas.indexOf(replica) !== place)
   return twice === undefined ? undefined : `${subject} has two replicas on member ${twice}`
+}
+
+function tokensProblem ({ tokens = [] }: ClusterMap): string | undefined {
+  if (tokens.length > TOKEN_COUNT_MAX) return 'the cluster map has too many tokens'
+  const isUnique = (field: 'name' | 'hash'): boolean => new Set(tokens.map((token) => token[field])).size === tokens.length
+  if (!isUnique('name') || !isUnique('hash')) return 'two tokens have the same name or hash'
+  return tokens.map(tokenProblem).find((problem) => problem !== undefined)?.join(' ')
 }

@@ -5,18 +5,19 @@ import {
 } from '../fields.js'
 import {
   CLUSTER_NAME_SIZE_BYTES_MAX, MAP_MEMBER_COUNT_MAX, MAP_PARTITION_COUNT_MAX, PARTITION_REPLICA_COUNT_MAX,
-  SYSTEM_VOTER_COUNT_MAX
+  SYSTEM_VOTER_COUNT_MAX, TOKEN_COUNT_MAX
 } from './limits.js'
 import { clusterMapProblem } from './map-problem.js'
 import { readMembers, writeMembers } from './members.js'
-import type { ClusterMap, GroupRecovery, MapMember, MapPartition, PartitionMerge, ScalePlan, SealPosition, SettingRequest } from './messages.js'
+import type { ClusterMap, GroupRecovery, MapMember, MapPartition, MapToken, PartitionMerge, ScalePlan, SealPosition, SettingRequest } from './messages.js'
 import { readScalePlan, writeScalePlan } from './plan.js'
 import { readRecovery, writeRecovery } from './recovery.js'
 import { readSettingRequest, requestsSizeGuess, writeSettingRequests } from './setting-requests.js'
+import { readToken, TOKEN_SIZE_BYTES_MAX, writeToken } from './tokens.js'
 
 /** An upper bound on the size of an encoded cluster map, in bytes. */
 export function mapSizeGuess (map: ClusterMap): number {
-  let size = 420 + requestsSizeGuess(map.requests ?? []) + (map.systemVoters.length + map.systemInitialVoters.length) * 5
+  let size = 430 + (map.tokens?.length ?? 0) * TOKEN_SIZE_BYTES_MAX + requestsSizeGuess(map.requests ?? []) + (map.systemVoters.length + map.systemInitialVoters.length) * 5
   for (const member of map.members) size += 28 + member.name.length + (member.peer === undefined ? 0 : member.peer.length)
   for (const partition of map.partitions) size += (partition.recovery === undefined ? 48 : 68) + (partition.replicas.length + partition.initialVoters.length) * 5
   return size + (map.plan === undefined ? 0 : 1100 + 50 * (map.plan.from.groups.length + map.plan.to.groups.length))
@@ -59,6 +60,8 @@ export function writeMap (writer: Writer, map: ClusterMap): void {
   }
   writeSettingRequests(writer, 13, map.requests ?? [])
   if (map.level !== undefined) writer.uint(14, map.level)
+  for (const token of map.tokens ?? []) writeToken(writer, 15, token)
+  if (map.tokenRevokedEpoch !== undefined) writer.uint(16, map.tokenRevokedEpoch)
 }
 
 function writeMerge (writer: Writer, field: number, { epoch, sealedAt }: PartitionMerge): void {
@@ -88,6 +91,7 @@ export function readMap (reader: Reader): ClusterMap {
   const members: MapMember[] = []
   const found: FoundPartition[] = []
   const requests: SettingRequest[] = []
+  const tokens: MapToken[] = []
   let seen = 0
   let clusterId: ClusterId | undefined
   let clusterName = ''
@@ -100,6 +104,7 @@ export function readMap (reader: Reader): ClusterMap {
   let foundingPartitionCount: number | undefined
   let plan: ScalePlan | undefined
   let level: number | undefined
+  let revoked = 0
   for (;;) {
     const field = reader.field()
     switch (field) {
@@ -110,7 +115,8 @@ export function readMap (reader: Reader): ClusterMap {
           clusterId, clusterName, epoch: epochFrom(epoch), members, memberIdMax: memberFrom(memberIdMax > 0 ? memberIdMax : Math.max(1, ...members.map(({ id }) => id))),
           systemVoters, systemInitialVoters: systemInitialVoters ?? systemVoters, replicaCount, partitions: arrange(found),
           partitionIdMax: partitionFrom(partitionIdMax ?? Math.max(0, found.length - 1)), foundingPartitionCount: foundingPartitionCount ?? found.length, plan,
-          ...(requests.length === 0 ? {} : { requests }), ...(level === undefined ? {} : { level })
+          ...(requests.length === 0 ? {} : { requests }), ...(level === undefined ? {} : { level }),
+          ...(tokens.length === 0 ? {} : { tokens }), ...(revoked === 0 ? {} : { tokenRevokedEpoch: epochFrom(revoked) })
         }
         const problem = clusterMapProblem(map)
         if (problem !== undefined) throw new DecodeError(problem)
@@ -136,6 +142,10 @@ export function readMap (reader: Reader): ClusterMap {
       case 12: plan = readScalePlan(reader.message()); break
       case 13: readSettingRequest(reader.message(), requests); continue
       case 14: level = reader.uint(); break
+      case 15:
+        if (tokens.push(readToken(reader.message())) > TOKEN_COUNT_MAX) throw new DecodeError('too many tokens in a cluster map')
+        continue
+      case 16: revoked = reader.uint(); break
       default: reader.skip(); continue
     }
     seen = markSeen(seen, field)

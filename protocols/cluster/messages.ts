@@ -115,6 +115,27 @@ export interface ClusterMap {
   readonly requests?: readonly SettingRequest[]
   /** The level of commands that all members know and that logs may contain (`COMMAND_LEVEL`). It never falls. Absent at level 1. */
   readonly level?: number
+  /** The tokens of clients, oldest first, with unique names and hashes. Absent if there are none. */
+  readonly tokens?: readonly MapToken[]
+  /** The last epoch in which a token was revoked. Absent if none ever was. */
+  readonly tokenRevokedEpoch?: Epoch
+}
+
+/** What the cluster knows about a client's token. The secret itself is stored nowhere. */
+export interface MapToken {
+  readonly name: string
+  /** The SHA-256 of the secret, in hexadecimal. */
+  readonly hash: string
+  /** In ms since 1970, by the cluster's time. */
+  readonly createdAtMs: number
+  readonly expiresAtMs: number | undefined
+  /** An administrator may do everything. The three lists are then empty. */
+  readonly isAdmin: boolean
+  /** The keys that may be read, and those that may be written and read. One that ends with `*` stands for all keys with that prefix. */
+  readonly read: readonly string[]
+  readonly write: readonly string[]
+  /** The databases in which `read` and `write` hold. Empty for all. */
+  readonly databases: readonly number[]
 }
 
 /** A change of the map, one log entry of the system partition. */
@@ -176,6 +197,10 @@ export type MapCommand =
   | { readonly kind: 'merged', readonly partition: PartitionId, readonly epoch: Epoch }
   /** Raises `ClusterMap.level`. All members of the map with this `epoch` have promised the level, so any other map refuses the command. */
   | { readonly kind: 'raise', readonly level: number, readonly epoch: Epoch }
+  /** `epoch` is that of the asking node's map. The command is refused if a token was revoked since, so that a late copy brings none back. */
+  | { readonly kind: 'add-token', readonly token: MapToken, readonly epoch: Epoch }
+  /** The hash says which token, so that a late copy of the command spares a newer token of the same name. */
+  | { readonly kind: 'revoke-token', readonly name: string, readonly hash: string }
   /**
    * Removes permanently lost members from the map. `groups` are the groups that have no quorum without these members, and continue from remaining
    * copies. In a request, `groups` is empty: only the coordinator can fill it in.

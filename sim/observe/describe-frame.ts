@@ -143,6 +143,8 @@ function describeMapCommand (command: MapCommand): string {
     case 'split': return `${command.kind} to ${command.partitionCount} partitions`
     case 'cancel': return `cancel the plan${command.epoch === undefined ? '' : ` of epoch ${command.epoch}`}`
     case 'raise': return `raise the level to ${command.level}`
+    case 'add-token': return `add the token ${command.token.name} as of epoch ${command.epoch}`
+    case 'revoke-token': return `revoke the token ${command.name}`
     case 'finish': return `finish the plan of epoch ${command.epoch}`
     case 'seal': return `seal ${command.partition}`
     case 'commit-merge':

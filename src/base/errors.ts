@@ -37,6 +37,11 @@ export type KvErrorDetail =
   /** `origin` is undefined if the web page hides its origin. */
   | { readonly code: 'origin_refused', readonly origin: string | undefined }
   | { readonly code: 'host_unknown', readonly host: string }
+  /** The client has no valid token, and needs one. */
+  | { readonly code: 'unauthorized', readonly reason: string }
+  /** `who` is the token's name, and `what` is a verb with its object. */
+  | { readonly code: 'forbidden', readonly who: string, readonly what: string }
+  | { readonly code: 'token_unknown' }
   | { readonly code: 'internal', readonly reason: string }
 
 export type KvErrorCode = KvErrorDetail['code']
@@ -73,6 +78,9 @@ export const outcomeByCode = {
   storage_failed: 'unchanged',
   origin_refused: 'unchanged',
   host_unknown: 'unchanged',
+  unauthorized: 'unchanged',
+  forbidden: 'unchanged',
+  token_unknown: 'unchanged',
   internal: 'unknown'
 } as const satisfies Record<KvErrorCode, Outcome>
 
@@ -127,6 +135,9 @@ export function describeKvError (detail: KvErrorDetail): string {
         ? 'web pages that hide their origin (local files, sandboxed pages, Referrer-Policy: no-referrer) may not use this node; only "*" in network.origins in the node\'s configuration allows them'
         : `web pages of ${detail.origin} may not use this node; to allow them, add their origin to network.origins in the node's configuration, or start the node with --origin`
     case 'host_unknown': return `browsers may not use the host name "${detail.host}" for this node; use its IP address, or add http://${detail.host} to network.origins in the node's configuration, or start the node with --origin`
+    case 'unauthorized': return detail.reason
+    case 'forbidden': return `the token ${detail.who} may not ${detail.what}; "gokeydb token list" shows its rights`
+    case 'token_unknown': return 'the cluster has no token of that name; "gokeydb token list" shows them'
     case 'internal': return `an internal error: ${detail.reason}`
   }
 }

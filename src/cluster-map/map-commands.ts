@@ -7,6 +7,7 @@ import { changed, refuse, unchanged, type MapStep } from './map-step.js'
 import { leavingMember, MEMBER_ID_MAX, stayingMember, stayingMembers, withMember } from './member-steps.js'
 import { applyCancel, applyFinish, applyScale } from './plan-commands.js'
 import { applyDecision, applyMerged, applySeal, applySplit, isMerging } from './slice-commands.js'
+import { applyAddToken, applyRevokeToken } from './token-commands.js'
 
 const NAME_LENGTH_MAX = 64
 
@@ -34,6 +35,8 @@ export function applyMapCommand (map: ClusterMap, command: MapCommand): MapStep 
     case 'merged': return applyMerged(map, command.partition, command.epoch)
     case 'recover': return applyRecover(map, command)
     case 'raise': return applyRaise(map, command.level, command.epoch)
+    case 'add-token': return applyAddToken(map, command)
+    case 'revoke-token': return applyRevokeToken(map, command.hash)
   }
 }
 

@@ -4,6 +4,9 @@ import { type KvErrorCode, type KvErrorDetail, describeKvError, outcomeByCode } 
 export const statusByCode = {
   bad_request: 400,
   keys_apart: 400,
+  unauthorized: 401,
+  forbidden: 403,
+  token_unknown: 404,
   key_missing: 404,
   route_unknown: 404,
   member_unknown: 404,

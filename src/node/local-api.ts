@@ -1,8 +1,9 @@
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import { storeApiOf } from '../ports/index.js'
-import type { AdminRequest, AnswerCallback, ChangeCallback, ChangeMemberOptions, MapCallback, MapReport, MemberReport, NearbyRequest, NearbyValue, NodeApi, NodeCounts, NodeInput, PartitionReport, PlanCallback, ReadinessReport, SettingsCallback, StatusReport, SurveyedMember, SurveyedPartition } from '../ports/index.js'
+import type { AdminRequest, AnswerCallback, ChangeCallback, ChangeMemberOptions, AccessList, MapCallback, MapReport, MemberReport, NearbyRequest, NearbyValue, NodeApi, NodeCounts, NodeInput, PartitionReport, PlanCallback, ReadinessReport, SettingsCallback, StatusReport, SurveyedMember, SurveyedPartition, TokenChange } from '../ports/index.js'
 import type { NodeParts } from './assembly.js'
 import type { SurveyAnswer, SurveySource } from './coordination/survey.js'
+import { changeTokens } from './coordination/token-changes.js'
 import { readinessReport } from './status/readiness.js'
 import { memberReports, partitionReports } from './status/reports.js'
 import type { NodeView } from './status/reports.js'
@@ -56,6 +57,14 @@ export abstract class LocalApi implements NodeApi, SurveySource {
     this.input({ kind: 'cancel-plan', timeoutMs, answer })
   }
 
+  changeTokens (change: TokenChange, { timeoutMs }: { readonly timeoutMs: number }, answer: ChangeCallback): void {
+    this.input({ kind: 'change-tokens', change, timeoutMs, answer })
+  }
+
+  accessList (): AccessList | undefined {
+    return this.parts.cluster.map
+  }
+
   settings ({ timeoutMs }: { readonly timeoutMs: number }, answer: SettingsCallback): void {
     this.input({ kind: 'settings', timeoutMs, answer })
   }
@@ -84,13 +93,14 @@ export abstract class LocalApi implements NodeApi, SurveySource {
 
   /** Handles a queued request that does not read or write a key. */
   protected administer (request: AdminRequest, nowMs: number): void {
-    const { rebalancer: { client, surveys }, watches } = this.parts
+    const { rebalancer: { client, surveys }, cluster, watches } = this.parts
     switch (request.kind) {
       case 'change-member': client.changeMember(request.name, request.change, request.options, nowMs, request.answer); return
       case 'recover': client.recover(request.lost, request.timeoutMs, nowMs, request.answer); return
       case 'plan': client.plan(request.partitions, request.timeoutMs, nowMs, request.answer); return
       case 'scale': client.scale(request.partitions, request.timeoutMs, nowMs, request.answer); return
       case 'cancel-plan': client.cancelPlan(request.timeoutMs, nowMs, request.answer); return
+      case 'change-tokens': changeTokens({ cluster, client, watches }, request.change, request.timeoutMs, nowMs, request.answer); return
       case 'settings': this.#reportSettings(request.timeoutMs, nowMs, request.answer); return
       case 'survey-members': surveys.ask('members', nowMs, (findings) => { request.answer(surveyedMembers(this.view(), findings)) }); return
       case 'survey-partitions': surveys.ask('partitions', nowMs, (findings) => { request.answer(surveyedPartitions(this.view(), findings)) }); return

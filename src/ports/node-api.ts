@@ -1,5 +1,5 @@
 import type { KvErrorDetail, PartitionId, Revision } from '../base/index.js'
-import type { PlanStage, PlanState, PlanStepKind } from '../../protocols/cluster/messages.js'
+import type { ClusterMap, MapToken, PlanStage, PlanState, PlanStepKind } from '../../protocols/cluster/messages.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import type { DiskRoom } from '../../protocols/replication/messages.js'
 import type { Counters } from './counters.js'
@@ -335,6 +335,8 @@ export type MapChange = { readonly epoch: number } & (
   | { readonly kind: 'recover', readonly lost: readonly string[] }
   /** The cluster's level of commands rose. */
   | { readonly kind: 'raise', readonly level: number }
+  /** `token` is the token's name. */
+  | { readonly kind: 'add-token' | 'revoke-token', readonly token: string }
 )
 
 export type MapAnswer =
@@ -351,6 +353,11 @@ export interface ChangeMemberOptions {
   /** If true, the request to leave is only valid while this process runs. If the process exits before the node has left, the node stays a member. */
   readonly whileRunning?: boolean
 }
+
+export type TokenChange = { readonly kind: 'add', readonly token: MapToken } | { readonly kind: 'revoke', readonly name: string }
+
+/** What tells who a client is: the tokens, and the members, whose keys make their holders administrators. */
+export type AccessList = Pick<ClusterMap, 'tokens' | 'members'>
 
 /** The requests that the HTTP server and embedding programs make to a node. Callbacks are called exactly once, possibly before the call returns. */
 export interface NodeApi {
@@ -384,6 +391,10 @@ export interface NodeApi {
   scale (partitions: number, options: { readonly timeoutMs: number }, answer: ChangeCallback): void
   /** Cancels the current plan and reverts what it has done. */
   cancelPlan (options: { readonly timeoutMs: number }, answer: ChangeCallback): void
+  /** Adds or revokes a client's token. `answer` is called as for `changeMember`. The other nodes follow as they get the map. */
+  changeTokens (change: TokenChange, options: { readonly timeoutMs: number }, answer: ChangeCallback): void
+  /** From this node's map, at no cost: it is the same object until the map changes. Undefined if the node does not belong to a cluster yet. */
+  accessList (): AccessList | undefined
   /** Asks the coordinator which settings the cluster follows, and where they came from. */
   settings (options: { readonly timeoutMs: number }, answer: SettingsCallback): void
   /** This node's copy of the cluster map, or undefined if the node does not belong to a cluster yet. */

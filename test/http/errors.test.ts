@@ -7,6 +7,9 @@ import { type Fixture, RawClient, errorOf, post, startFixture, withFixture } fro
 const details: { readonly [Code in KvErrorDetail['code']]: Extract<KvErrorDetail, { code: Code }> } = {
   bad_request: { code: 'bad_request', field: 'key', reason: 'is odd' },
   key_missing: { code: 'key_missing' },
+  unauthorized: { code: 'unauthorized', reason: 'the token is wrong' },
+  forbidden: { code: 'forbidden', who: 'web', what: 'write anything' },
+  token_unknown: { code: 'token_unknown' },
   batch_too_large: { code: 'batch_too_large', what: 'operations', count: 129, countMax: 128 },
   keys_apart: { code: 'keys_apart', keys: ['"a"', '"b"'] },
   idempotency_key_reused: { code: 'idempotency_key_reused' },

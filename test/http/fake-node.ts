@@ -1,5 +1,5 @@
 import { type KvErrorDetail, toPartitionId, toRevision } from '../../src/base/index.js'
-import type { AnswerCallback, ChangeCallback, KvAnswer, MapAnswer, MapCallback, MapReport, MemberReport, NodeApi, PartitionReport, PlanCallback, PlanReport, ReadinessReport, SettingsCallback, StatusReport, SurveyedMember, SurveyedPartition } from '../../src/ports/index.js'
+import type { AnswerCallback, ChangeCallback, AccessList, TokenChange, KvAnswer, MapAnswer, MapCallback, MapReport, MemberReport, NodeApi, PartitionReport, PlanCallback, PlanReport, ReadinessReport, SettingsCallback, StatusReport, SurveyedMember, SurveyedPartition } from '../../src/ports/index.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import { ScriptedStore } from './scripted-store.js'
 
@@ -100,6 +100,14 @@ export class FakeNode implements NodeApi {
   cancelPlan ({ timeoutMs }: { readonly timeoutMs: number }, answer: ChangeCallback): void {
     this.calls.push({ kind: 'cancel', timeoutMs })
     answer(this.mode.kind === 'fails' ? this.mode.detail : undefined)
+  }
+
+  changeTokens (_change: TokenChange, _options: { readonly timeoutMs: number }, answer: ChangeCallback): void {
+    answer(this.mode.kind === 'fails' ? this.mode.detail : undefined)
+  }
+
+  accessList (): AccessList {
+    return { members: [] }
   }
 
   map_: MapReport | undefined = {

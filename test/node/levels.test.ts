@@ -3,6 +3,7 @@ import type { Logger } from '../../src/base/index.js'
 import { applyMapCommand } from '../../src/cluster-map/index.js'
 import { levelKey } from '../../src/disk-format/index.js'
 import type { LevelReport, NodeOrigin } from '../../src/ports/index.js'
+import { COMMAND_LEVEL_KNOWN as KNOWN } from '../../protocols/kv/index.js'
 import { addressAt } from '../../sim/world/identities.js'
 import { World } from '../../sim/world/world.js'
 import type { WorldOptions } from '../../sim/world/world.js'
@@ -11,7 +12,7 @@ import { isReady, mapOn } from './scaling-world.js'
 
 const levelAt = (world: World, name: string): LevelReport | undefined => world.node(name).driver?.status().level
 const hasPromised = (world: World, name: string): boolean => world.node(name).disk.get(levelKey()) !== undefined
-const hasRisen = (world: World): boolean => world.running().every(({ name }) => levelAt(world, name)?.cluster === 2)
+const hasRisen = (world: World): boolean => world.running().every(({ name }) => levelAt(world, name)?.cluster === KNOWN)
 const reasonsAt = (world: World, name: string): string => world.node(name).driver?.status().reasons.join('; ') ?? ''
 
 function join (world: World, name: string, commandLevel: number | undefined, through = 'a'): void {
@@ -50,13 +51,13 @@ function startFile (seed: string, names: string, started: string): World {
 }
 
 suite('the level of a new cluster', ({ test }) => {
-  test('is 2 in the first map of a lone node, and of a file whose nodes have not all started', async () => {
+  test('is the highest known in the first map of a lone node, and of a file whose nodes have not all started', async () => {
     const lone = new World({ seed: 'lone' })
     lone.add('a', { kind: 'lone', partitions: 1, replicas: 1 })
     lone.start('a')
     for (const world of [lone, startFile('file', 'abcd', 'abc')]) {
       expect.ok(await world.until(() => world.node('a').driver?.status().clusterId !== undefined, 10_000))
-      expect.equal([world.node('a').driver?.status().epoch, levelAt(world, 'a')], [1, { cluster: 2, known: 2, heldBackBy: [], advice: undefined }])
+      expect.equal([world.node('a').driver?.status().epoch, levelAt(world, 'a')], [1, { cluster: KNOWN, known: KNOWN, heldBackBy: [], advice: undefined }])
       expect.ok(hasPromised(world, 'a'))
     }
   })
@@ -89,7 +90,7 @@ suite('the level in an upgrade', ({ test }) => {
     await restart(world, 'a', undefined)
     await restart(world, 'b', undefined)
     await world.run(5000)
-    expect.equal(levelAt(world, 'a'), { cluster: 1, known: 2, heldBackBy: [{ name: 'c', reason: 'older' }], advice: 'c runs an older version: upgrade it (docs/upgrade.md)' })
+    expect.equal(levelAt(world, 'a'), { cluster: 1, known: KNOWN, heldBackBy: [{ name: 'c', reason: 'older' }], advice: 'c runs an older version: upgrade it (docs/upgrade.md)' })
     await restart(world, 'b', 1)
     await restart(world, 'c', undefined)
     await world.run(5000)
@@ -101,7 +102,7 @@ suite('the level in an upgrade', ({ test }) => {
     world.crash('b')
     world.node('b').commandLevel = 1
     world.start('b')
-    expect.match(world.node('b').fatal ?? '', /uses commands of level 2, and this version knows only level 1/)
+    expect.match(world.node('b').fatal ?? '', /uses commands of level 3, and this version knows only level 1/)
   })
 
   test('waits for an absent member, until it is removed', async () => {
@@ -155,21 +156,21 @@ suite('the level in an upgrade', ({ test }) => {
       join(world, 'x', 1)
       await world.run(8000)
       const isMember = mapOn(world, 'a').members.some(({ name }) => name === 'x')
-      expect.is(levelAt(world, 'a')?.cluster, isMember ? 1 : 2)
+      expect.is(levelAt(world, 'a')?.cluster, isMember ? 1 : KNOWN)
       if (!isMember) expect.match(reasonsAt(world, 'x'), /upgrade (x|this node)/)
       outcomes.add(isMember ? 'admitted' : 'refused')
     }
     expect.is(outcomes.size, 2, 'both sides of the race were seen')
   })
 
-  test('rises in a cluster whose members are not all connected, and logs it once on each node', async () => {
+  test('rises in a cluster whose members are not all connected, and logs each step once on each node', async () => {
     const risen: string[] = []
     const log = (node: string): Logger => ({ ...silentLogger, info: (message) => { if (message.includes('level of the cluster has risen')) risen.push(node) } })
     const names = 'abcdefghij'
     const world = await oldCluster('overlay', names, { tuning: { meshMembersMax: 3 }, log })
     for (const name of names) await restart(world, name, undefined)
     expect.ok(await world.until(() => hasRisen(world), 60_000))
-    expect.is(risen.sort().join(''), names)
+    expect.is(risen.sort().join(''), names.replace(/./g, '$&'.repeat(KNOWN - 1)))
   })
 
   test('is raised only in the map whose members have promised it, and never lowered', async () => {

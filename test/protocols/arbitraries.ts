@@ -6,7 +6,7 @@ import {
 import type { BucketRange, Lineage, LogIndex, MemberId, Multiaddr, Term } from '../../src/base/index.js'
 import type {
   ChangeOutcome, ClusterMap, ClusterMessage, ClusterShape, Command, CommandEntry, Configuration, ConfiguredPlacement, EntryKind, ForwardableMessage, GroupCopy,
-  GroupPlacement, GroupRecovery, HardState, KvMessage, KvResponseMessage, LogEntry, MapCommand, MapMember, MapPartition, MemberRecord,
+  GroupPlacement, GroupRecovery, HardState, KvMessage, KvResponseMessage, LogEntry, MapCommand, MapMember, MapPartition, MapToken, MemberRecord,
   MembershipMessage, MemberVersion, NodeHeartbeat, OriginCommands, PlanStep, PlanView, ProbeHeader, ReplicationMessage, ScalePlan, SealPosition,
   SliceCommand, SliceReport, SnapshotFrame, SnapshotRecord
 } from '../../protocols/index.js'
@@ -256,6 +256,12 @@ const recovery: fc.Arbitrary<GroupRecovery> = fc.record({ member, term: term.map
 const shapeOf = (group: fc.Arbitrary<MemberId[]>): fc.Arbitrary<ClusterShape> => fc.tuple(fc.nat(10), fc.nat(7), fc.array(group, { minLength: 1, maxLength: 5 }))
   .map(([power, replicaCount, groups]) => ({ partitionCount: 2 ** power, replicaCount, groups: replicaCount === 0 ? groups : [] }))
 
+const pattern = fc.stringMatching(/^[a-zé:{}]{1,8}\*?$/)
+const mapToken: fc.Arbitrary<MapToken> = fc.tuple(
+  fc.record({ name: fc.stringMatching(/^[a-z][a-z0-9.-]{0,20}$/), hash: fc.stringMatching(/^[0-9a-f]{64}$/), createdAtMs: count, expiresAtMs: fc.option(count, { nil: undefined }) }),
+  fc.option(fc.record({ read: fc.array(pattern, { maxLength: 3 }), write: fc.array(pattern, { minLength: 1, maxLength: 3 }), databases: fc.array(fc.nat(65_535), { maxLength: 3 }) }))
+).map(([token, rights]) => ({ ...token, isAdmin: rights === null, read: [], write: [], databases: [], ...rights }))
+
 export const clusterMap: fc.Arbitrary<ClusterMap> = mapMembers.chain((members) => {
   const group = (maxLength: number): fc.Arbitrary<MemberId[]> =>
     fc.shuffledSubarray(members.map(({ id }) => id), { minLength: 1, maxLength: Math.min(maxLength, members.length) })
@@ -287,7 +293,8 @@ export const clusterMap: fc.Arbitrary<ClusterMap> = mapMembers.chain((members) =
     systemVoters: group(5),
     systemInitialVoters: group(5),
     replicaCount: fc.nat(7)
-  }), fc.nat(3)).map(([shared, rest, level]) => ({ ...rest, ...shared, ...level > 1 ? { level } : {} }))
+  }), fc.nat(3), fc.option(mapToken, { freq: 2 })).map(([shared, rest, level, token]) =>
+    ({ ...rest, ...shared, ...level > 1 ? { level } : {}, ...token === null ? {} : { tokens: [token], tokenRevokedEpoch: rest.epoch } }))
 })
 
 const placement: fc.Arbitrary<ConfiguredPlacement> = fc.uniqueArray(nodeName, { minLength: 1, maxLength: 9 }).chain((names) => fc.record({
@@ -305,6 +312,8 @@ export const mapCommand: fc.Arbitrary<MapCommand> = fc.oneof(
   fc.record({ kind: fc.constant('scale' as const), partitionCount, stepCount: count, sizeBytes: count, placement: fc.option(placement, { nil: undefined }), keepsPartitionCount: fc.constant(true as const) }, { requiredKeys: ['kind', 'partitionCount', 'stepCount', 'sizeBytes', 'placement'] }),
   fc.record({ kind: fc.constant('cancel' as const), epoch: fc.option(mapEpoch, { nil: undefined }), reason: text(200), byOperator: fc.constant(true as const) }, { requiredKeys: ['kind', 'epoch', 'reason'] }),
   fc.record({ kind: fc.constant('raise' as const), level: count, epoch }),
+  fc.record({ kind: fc.constant('add-token' as const), token: mapToken, epoch }),
+  mapToken.map(({ name, hash }) => ({ kind: 'revoke-token' as const, name, hash })),
   fc.record({ kind: fc.constant('finish' as const), epoch: mapEpoch }),
   fc.record({ kind: fc.constant('split' as const), partitionCount }),
   fc.record({ kind: fc.constant('seal' as const), partition }),

@@ -166,7 +166,7 @@ const steps: Readonly<Record<string, () => Promise<void>>> = {
   },
   'with all nodes upgraded, they are accepted': async () => {
     await restart('c', MAIN)
-    await eventually('the level has risen', async () => (await Promise.all(MEMBERS.map(statusOf))).every(({ level }) => level.cluster === 2), 20_000)
+    await eventually('the level has risen', async () => (await Promise.all(MEMBERS.map(statusOf))).every(({ level }) => level.cluster === level.known), 20_000)
     for (const name of MEMBERS) strictEqual((await newOperation(name)).status, 200)
   },
   'the old version does not start on an upgraded node': async () => {

@@ -23,7 +23,7 @@ suite('a data directory of the version before levels', ({ test }) => {
     const { keys } = unpackOldData(directory)
     const node = new NodeProcess(loneFlags(directory))
     const { http } = await node.ready()
-    await eventually('the level has risen', async () => (await json(http, '/status') as StatusReport).level.cluster === 2)
+    await eventually('the level has risen', async () => (await json(http, '/status') as StatusReport).level.cluster >= 2)
     await each(Object.entries(keys), 8, async ([key, { value, revision }]) => {
       const { status, body, headers } = await getKey(http, key, '&timeout=20000')
       expect.equal(value === null ? status : [status, body, headers['etag']], value === null ? 404 : [200, value, `"${revision}"`], key)

@@ -60,6 +60,8 @@ export function mapChange (epoch: Epoch, command: MapCommand, nameOf: NameOf): M
     case 'unseal':
     case 'merged': return { epoch, kind: command.kind, id: command.partition }
     case 'raise': return { epoch, kind: command.kind, level: command.level }
+    case 'add-token': return { epoch, kind: command.kind, token: command.token.name }
+    case 'revoke-token': return { epoch, kind: command.kind, token: command.name }
     case 'recover': return { epoch, kind: command.kind, lost: command.lost.map(nameOf) }
     default: return unreachable(command)
   }

@@ -81,12 +81,12 @@ export class CoordinatorClient {
   scale (partitionCount: number, timeoutMs: number, nowMs: number, answer: ChangeCallback): void {
     const problem = partitionCountProblem(partitionCount)
     if (problem !== undefined) answer({ code: 'bad_request', field: 'partitions', reason: problem })
-    else this.#change({ kind: 'scale', partitionCount, placement: undefined, stepCount: 0, sizeBytes: 0 }, timeoutMs, nowMs, answer)
+    else this.change({ kind: 'scale', partitionCount, placement: undefined, stepCount: 0, sizeBytes: 0 }, timeoutMs, nowMs, answer)
   }
 
   /** Requests that the running plan is cancelled. */
   cancelPlan (timeoutMs: number, nowMs: number, answer: ChangeCallback): void {
-    this.#change({ kind: 'cancel', epoch: undefined, reason: CANCELLED_BY_OPERATOR, byOperator: true }, timeoutMs, nowMs, answer)
+    this.change({ kind: 'cancel', epoch: undefined, reason: CANCELLED_BY_OPERATOR, byOperator: true }, timeoutMs, nowMs, answer)
   }
 
   /** Forwards a peer's request for admission to the coordinator, which the peer may be unable to reach. */
@@ -98,7 +98,8 @@ export class CoordinatorClient {
     })
   }
 
-  #change (command: MapCommand, timeoutMs: number, nowMs: number, answer: ChangeCallback): void {
+  /** Requests any change that clients may ask for. */
+  change (command: MapCommand, timeoutMs: number, nowMs: number, answer: ChangeCallback): void {
     if (this.#parts.cluster.map === undefined) answer(NO_CLUSTER)
     else this.#parts.changes.ask(command, timeoutMs, nowMs, (given) => { answer(this.#failureOf(given)) })
   }
