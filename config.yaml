@@ -62,6 +62,13 @@ network:
   #   The database in which a Redis connection begins: 0 to 65535, default 0. Database 0 is spread over all partitions,
   #   so the keys of a transaction need a common hash tag. Each other database lies in one partition and needs no tags.
   #   Give all nodes the same number.
+  # require_token: true
+  #   With true, clients on the node's own machine need a token too. Default false: only those on other machines do, and
+  #   those whose requests a proxy has marked as forwarded. Set it if others can log in there, or if a tunnel, a TCP
+  #   proxy or a sidecar makes strangers look local (docs/security.md).
+  # access_log: true
+  #   With true, each HTTP request and Redis command is logged, with its client and outcome, but without keys and
+  #   values. That costs speed. Default false. Administrative acts are logged in any case.
   # hosts: {node1: 10.0.0.1, node2: 10.0.0.2, node3: db3.example.org, node4: /ip4/10.0.0.4/tcp/9999}
   #   Places nodes on different machines: an IP address, a host name or a multiaddr for each node, for all nodes or
   #   none. On each machine, ports are counted up from `port` and `p2p_port`; a multiaddr with a port sets the libp2p

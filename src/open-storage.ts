@@ -9,7 +9,7 @@ import type { Disk, DiskEntry, DiskOperation, MemoryBudgets, NodeTuning } from '
 import { randomMark } from './runtime/index.js'
 import { damaged, openLevelDisk } from './storage/index.js'
 import type { LevelDisk } from './storage/index.js'
-import { loadOrCreateIdentity } from './transport/index.js'
+import { IDENTITY_FILE, loadOrCreateIdentity } from './transport/index.js'
 import type { Identity } from './transport/index.js'
 
 /** How long startup waits for free disk space before it fails, in ms. */
@@ -54,7 +54,7 @@ export async function openDataDirectory (directory: string, claim: DirectoryClai
   const disk = await openLevelDisk(directory, {}, claim.budgets)
   try {
     const loaded = loadBoot(await readRecords(disk, directory))
-    const identity = await loadOrCreateIdentity(join(directory, 'identity.key'), log)
+    const identity = await loadOrCreateIdentity(join(directory, IDENTITY_FILE), log)
     if (!identity.created && loaded.node === undefined) throw lost(directory)
     if (loaded.node !== undefined && identity.created && loaded.node.peer !== identity.peer) throw withoutIdentity(directory)
     const name = nameOf(claim, loaded, identity)

@@ -3,8 +3,8 @@ import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { isatty } from 'node:tty'
-import { completionScript, configText, DECISION_MS_MAX, drainMsOf, firstWords, STOP_SIGNALS, StopSignals, helpText, leaveCluster, membersText, onSupervisorGone, parseCommandLine, partitionsText, printStartLines, recoverCluster, resolveStart, runDataCommand, runLocal, scaleCluster, surviveClosedOutput, Terminal } from './cli/index.js'
-import type { Options, ScaleAction, StartSettings, StopSignal } from './cli/index.js'
+import { completionScript, configText, DECISION_MS_MAX, drainMsOf, firstWords, STOP_SIGNALS, StopSignals, helpText, leaveCluster, membersText, onSupervisorGone, parseCommandLine, partitionsText, printStartLines, recoverCluster, resolveStart, runDataCommand, runLocal, scaleCluster, surviveClosedOutput, Terminal, tokenText } from './cli/index.js'
+import type { Access, Command, Options, ScaleAction, StartSettings, StopSignal, WithToken } from './cli/index.js'
 import type { Logger } from './base/index.js'
 import { chooseMemory, formatProblem } from './config/index.js'
 import { DEPARTED_MS, liveBytesMaxOf, memoryBudgetsOf } from './ports/index.js'
@@ -17,6 +17,8 @@ import { VERSION } from './version.js'
 const STOPPED = 0
 const FAILED = 1
 const BAD_USAGE = 2
+
+type ClientCommand = Extract<Command, { readonly url: string } | { readonly kind: 'data' }> & { readonly access?: Access }
 
 /**
  * The whole `gokeydb` command, from its arguments to its exit code.
@@ -42,41 +44,46 @@ export async function run (main: string): Promise<void> {
     case 'local':
       process.exit(await runLocal(command.options, main, containerMemoryBytes()))
       return
-    case 'data':
-      process.exitCode = await runDataCommand(command, process)
-      return
-    case 'members':
-      process.exitCode = await runCommand(async () => { process.stdout.write(await membersText(command.url, command)) })
-      return
-    case 'partitions':
-      process.exitCode = await runCommand(async () => { process.stdout.write(await partitionsText(command.url, command)) })
-      return
-    case 'config':
-      process.exitCode = await runCommand(async () => { process.stdout.write(await configText(command.url, command)) })
-      return
-    case 'leave':
-      process.exitCode = await runCommand((terminal) => leaveCluster(command.url, command.member, terminal))
-      return
-    case 'recover':
-      process.exitCode = await runCommand((terminal) => recoverCluster(command.url, command.lost, terminal))
-      return
-    case 'scale':
-      process.exitCode = await runCommand((terminal) => scale(command.url, command.action, terminal))
-      return
     case 'sim':
       process.exitCode = await runSimulator(join(dirname(main), '../sim/main.js'), command.args)
       return
     case 'start':
       await start(command.options)
+      return
+    default:
+      process.exitCode = await runCommand((terminal) => askNodes(command, terminal))
   }
 }
 
+/** Runs a command that asks running nodes, and returns its exit code. */
+async function askNodes (command: ClientCommand, terminal: Terminal): Promise<number> {
+  const token = await tokenOf(command.access)
+  const io = Object.assign(terminal, { token })
+  switch (command.kind) {
+    case 'data': return await runDataCommand(command, process, token)
+    case 'members': process.stdout.write(await membersText(command.url, { ...command, token })); break
+    case 'partitions': process.stdout.write(await partitionsText(command.url, { ...command, token })); break
+    case 'config': process.stdout.write(await configText(command.url, { ...command, token })); break
+    case 'token': process.stdout.write(await tokenText(command.url, command.action, { ...command, token })); break
+    case 'leave': await leaveCluster(command.url, command.member, io); break
+    case 'recover': await recoverCluster(command.url, command.lost, io); break
+    case 'scale': await scale(command.url, command.action, io)
+  }
+  return STOPPED
+}
+
+async function tokenOf (access: Access | undefined): Promise<WithToken['token']> {
+  if (access === undefined) return undefined
+  if ('token' in access) return () => access.token
+  const { keyProofs } = await import('./key-proof.js') // loads libp2p
+  return await keyProofs(access.directory)
+}
+
 /** Runs a command that sends requests to a node, and returns the exit code. If the command fails, the error message is printed. */
-async function runCommand (command: (terminal: Terminal) => Promise<void>): Promise<number> {
+async function runCommand (command: (terminal: Terminal) => Promise<number>): Promise<number> {
   const terminal = new Terminal(process.stdout)
   try {
-    await command(terminal)
-    return STOPPED
+    return await command(terminal)
   } catch (error) {
     terminal.end()
     process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`)

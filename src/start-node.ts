@@ -1,4 +1,5 @@
 import './runtime/polyfill.js'
+import { Gate } from './access/index.js'
 import { toClusterId } from './base/index.js'
 import type { Logger, Multiaddr, NodeName, PeerId } from './base/index.js'
 import type { StartSettings } from './cli/index.js'
@@ -81,8 +82,10 @@ async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 
   const api = lateApi(() => driver)
   const connections = connectionLimits(budgets, log)
   const timeMs = (): number => driver?.timeMs(nowMs()) ?? Math.round(nowMs() + wallClock.offsetMs())
-  const redis = new RedisServer({ ...api, timeMs }, redisOptionsOf(settings, connections.clients, budgets), log)
-  const httpServer = createHttpServer(api, { ...httpOptionsOf(settings, connections.clients, budgets), timeMs, tls: tlsGateOf(settings, log, undo) }, log, middlewareOf(settings, log), redis)
+  const signatures = createSignatures(identity.privateKey)
+  const gate = new Gate(api, log, { trusts: settings.isInsecure ? 'anybody' : settings.requiresToken ? 'nobody' : 'local', timeMs, verify: signatures.verify })
+  const redis = new RedisServer({ ...api, timeMs }, redisOptionsOf(settings, connections.clients, budgets), log, gate)
+  const httpServer = createHttpServer(api, { ...httpOptionsOf(settings, connections.clients, budgets), timeMs, tls: tlsGateOf(settings, log, undo) }, log, middlewareOf(settings, log), redis, gate)
   const http = await listen(settings, httpServer, redis, undo)
   const transport = await createTransport({
     privateKey: identity.privateKey,
@@ -96,13 +99,13 @@ async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 
     logger: log
   }, input)
   undo.push(() => transport.stop())
-  warnAboutSecret(settings, log)
+  warnIfOpen(settings, log)
 
   const options = nodeOptionsOf(settings, { peer: identity.peer, name, http, tuning, origin: originOf(settings, configurationBefore) })
   const scheduler = createScheduler(() => { driver?.turn(nowMs()) })
   undo.push(() => { scheduler.stop(); return Promise.resolve() })
   const effects = new EffectRunner({ disk, transport }, (result) => { started.input(result) })
-  const started: NodeDriver = new NodeDriver(options, boot, { disk, transport, effects, scheduler, wallClock, log, memory: settings.memory, signatures: createSignatures(identity.privateKey), fatal: ends.fatal, departed: ends.departed }, nowMs())
+  const started: NodeDriver = new NodeDriver(options, boot, { disk, transport, effects, scheduler, wallClock, log, memory: settings.memory, signatures, fatal: ends.fatal, departed: ends.departed }, nowMs())
   driver = started
   for (const each of early) started.input(each)
   disk.reclaim(() => started.diskUses)
@@ -147,11 +150,11 @@ async function listen (settings: StartSettings, http: HttpServer, redis: RedisSe
   return `${settings.tls === undefined ? 'http' : 'https'}://${formatHost(settings.advertisedHost)}:${port}`
 }
 
-/** Warns if the cluster is not private, or if a change of its secret is not finished. */
-function warnAboutSecret ({ secret, fallback }: StartSettings, log: Logger): void {
+/** Warns if the cluster is open to outsiders, or if a change of its secret is not finished. */
+function warnIfOpen ({ secret, fallback, isInsecure }: StartSettings, log: Logger): void {
+  if (isInsecure) log.warn('--insecure is set: ANYONE who can reach this node\'s port for clients can read, write and administer everything, without a token (docs/security.md)')
   if (secret === undefined) {
-    log.warn('no cluster.secret is set: anyone who can reach this node\'s peer port can read and write; set one wherever the network is not trusted ' +
-      '(it does not protect the ports for HTTP and Redis clients)')
+    log.warn('no cluster.secret is set: anyone who can reach this node\'s peer port can read and write, and tokens do not prevent that; set one wherever the network is not trusted')
   } else if (fallback !== undefined) {
     log.warn(fallback.secret === undefined
       ? 'cluster.fallback_without_secret is set: this node still connects to nodes without a secret, so the cluster is not private; finish the change as docs/the-secret.md describes'
@@ -181,8 +184,8 @@ function httpOptionsOf ({ tuning }: StartSettings, connectionsMax: number, budge
 }
 
 /** Redis clients keep their connections, so an eighth of the node's is reserved for HTTP. */
-function redisOptionsOf ({ tuning, redisDatabase }: StartSettings, connectionsMax: number, budgets: MemoryBudgets | undefined): RedisOptions {
-  const options = { ...redisOptionsDefault, database: redisDatabase, connectionsMax: Math.floor(connectionsMax * 7 / 8), timeoutMs: tuning.timeoutMsDefault }
+function redisOptionsOf ({ tuning, redisDatabase, hasAccessLog }: StartSettings, connectionsMax: number, budgets: MemoryBudgets | undefined): RedisOptions {
+  const options = { ...redisOptionsDefault, database: redisDatabase, hasAccessLog, connectionsMax: Math.floor(connectionsMax * 7 / 8), timeoutMs: tuning.timeoutMsDefault }
   if (budgets === undefined) return options
   return { ...options, commandsMax: budgets.requestsMax >> 1, commandsBytesMax: budgets.bodiesBytesMax, repliesBytesMax: budgets.answersBytesMax }
 }

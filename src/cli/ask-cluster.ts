@@ -1,5 +1,5 @@
-import { NodeClient, plainIfLocal, refusalOf } from './ask-node.js'
-import type { NodeAnswer } from './ask-node.js'
+import { AccessDenied, NodeClient, plainIfLocal, refusalOf } from './ask-node.js'
+import type { NodeAnswer, WithToken } from './ask-node.js'
 
 /** How long a command retries without any answer before it gives up, in ms. Elections and restarts take much less. */
 export const PATIENCE_MS = 60_000
@@ -16,7 +16,7 @@ interface Member {
 }
 
 /** The output and clock of a long-running command. They are injected so that tests do not have to wait in real time. */
-export interface CommandIo {
+export interface CommandIo extends WithToken {
   say (line: string): void
   nowMs (): number
   wait (ms: number): Promise<void>
@@ -62,13 +62,15 @@ export class ClusterClient {
   }
 
   async #try (url: string, path: string, method: 'GET' | 'POST'): Promise<NodeAnswer | Error> {
-    const node = new NodeClient(url, this.#command, this.#flags)
+    const node = new NodeClient(url, this.#command, this.#flags, this.#io.token)
     try {
       await this.#updateUrls(node)
       const answer = await node.ask(path, method)
       return TEMPORARY_STATUSES.includes(answer.status) ? refusalOf(answer.body) ?? node.unexpectedAnswer(answer.status) : answer
     } catch (error) {
       if (this.#nextUpdateMs === -Infinity) throw error
+      // A command on a member's machine needs no token there, but at the other nodes. It waits for its own node to come back.
+      if (error instanceof AccessDenied && this.#io.token !== undefined) throw error
       return new Error(`${url} no longer answers`, { cause: error })
     }
   }

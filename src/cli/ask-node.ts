@@ -9,18 +9,30 @@ export interface NodeAnswer {
   readonly body: unknown
 }
 
+export interface WithToken {
+  /** Gives what each request presents. Undefined if the command was given no token. */
+  readonly token?: (() => string) | undefined
+}
+
+/** The node has refused the client for who it is. Asking again, or asking another node, does not help. */
+export class AccessDenied extends Error {
+  override readonly name = 'AccessDenied'
+}
+
 /** HTTP client for one running node. */
 export class NodeClient {
   readonly #url: string
   readonly #command: string
   readonly #flags: readonly string[]
+  readonly #token: WithToken['token']
 
   /**
    * @param url `http://HOST:PORT` or `https://HOST:PORT`
    * @param command the command's name. If the node does not answer, the error message suggests running this command with another address
    * @param flags flags to include in that suggestion, so that the command has the same effect at the other address
    */
-  constructor (url: string, command: string, flags: readonly string[] = []) {
+  constructor (url: string, command: string, flags: readonly string[], token: WithToken['token']) {
+    this.#token = token
     this.#url = url
     this.#command = command
     this.#flags = flags
@@ -28,11 +40,23 @@ export class NodeClient {
 
   /**
    * @param timeoutMs how long to wait for the answer
-   * @throws {Error} if there is no answer; the message says what to do
+   * @throws {Error} if there is no answer, and {AccessDenied}; the message says what to do
    */
-  async ask (path: string, method: 'GET' | 'POST' = 'GET', timeoutMs = TIMEOUT_MS): Promise<NodeAnswer> {
+  async ask (path: string, method: 'GET' | 'POST' | 'DELETE' = 'GET', timeoutMs = TIMEOUT_MS, json?: object): Promise<NodeAnswer> {
+    const answer = await this.#send(path, { method, signal: AbortSignal.timeout(timeoutMs), body: json === undefined ? null : JSON.stringify(json) })
+    const denial = answer.status === 401 || answer.status === 403 ? refusalOf(answer.body) : undefined
+    if (denial !== undefined) throw new AccessDenied(`${this.#url}: ${denial.message}`)
+    return answer
+  }
+
+  /** Like `ask`, with a body. */
+  post (path: string, json: object): Promise<NodeAnswer> {
+    return this.ask(path, 'POST', TIMEOUT_MS, json)
+  }
+
+  async #send (path: string, request: RequestInit): Promise<NodeAnswer> {
     try {
-      const response = await fetch(`${this.#url}${path}`, { method, signal: AbortSignal.timeout(timeoutMs) })
+      const response = await fetch(`${this.#url}${path}`, { ...request, headers: this.#token === undefined ? {} : { authorization: `Bearer ${this.#token()}` } })
       return { status: response.status, body: await response.json().catch(() => undefined) }
     } catch (error) {
       const tlsProblem = error instanceof Error ? tlsProblemOf(this.#url, error.cause) : undefined

@@ -2,7 +2,7 @@ import { parseArgs } from 'node:util'
 import { closest, didYouMean, partitionCountProblem } from '../base/index.js'
 import { originOf } from '../config/index.js'
 import type { ConfigProblem, KeyOverride } from '../config/index.js'
-import { COMMAND_DEFAULT, COMMAND_NAMES, commandInfo, isCommandName, isDataCommand, SHELLS } from './commands.js'
+import { CLIENT_COMMANDS, COMMAND_DEFAULT, COMMAND_NAMES, commandInfo, isCommandName, isDataCommand, SHELLS } from './commands.js'
 import type { CommandName, DataCommandName, Shell } from './commands.js'
 import { Arguments } from './data/arguments.js'
 import { readDataCommand } from './data/read-command.js'
@@ -12,6 +12,8 @@ import type { Environment, FlagName, GivenFlags } from './flags.js'
 import { nodeUrl } from './members.js'
 import type { ScaleAction } from './scale.js'
 import { listText } from './text.js'
+import { readTokenAction } from './token.js'
+import type { TokenAction } from './token.js'
 
 /** A value and the flag or environment variable that gave it. */
 export interface GivenValue {
@@ -27,6 +29,7 @@ export interface Options {
   readonly logLevel: GivenValue | undefined
   /** The value is `1` if `--leave` was given, because this flag takes no value. */
   readonly leave: GivenValue | undefined
+  readonly insecure: GivenValue | undefined
   /** Keys of the configuration file that environment variables set. */
   readonly environment: readonly KeyOverride[]
   /** Keys of the configuration file that flags set. */
@@ -45,12 +48,16 @@ export type Command =
   | { readonly kind: 'scale', readonly url: string, readonly action: ScaleAction }
   /** `url` is the HTTP address of the node to ask, and `lost` contains the names of the lost nodes. */
   | { readonly kind: 'recover', readonly url: string, readonly lost: readonly string[] }
+  | { readonly kind: 'token', readonly url: string, readonly action: TokenAction, readonly json: boolean }
   /** The simulator parses everything after `sim` itself. */
   | { readonly kind: 'sim', readonly args: readonly string[] }
   | { readonly kind: 'completion', readonly shell: Shell }
   /** Without a command, the help is about the whole program. */
   | { readonly kind: 'help', readonly command: CommandName | undefined }
   | { readonly kind: 'version' }
+
+/** What a command presents to the nodes: the value of `GOKEYDB_TOKEN`, or with `--data` a proof of the key in that directory. */
+export type Access = { readonly token: string } | { readonly directory: string }
 
 /** The command line is invalid: show the problems and exit with 2. */
 export interface UsageError {
@@ -73,12 +80,13 @@ const READERS: Readonly<Record<Exclude<CommandName, DataCommandName>, Reader>> =
   scale: readScale,
   leave: readLeave,
   recover: readRecover,
+  token: readToken,
   sim: (_given, _words, problems) => usageError([...problems, problem('sim', 'comes first: gokeydb sim [options]')]),
   completion: readCompletion
 }
 
 /** Parses the command line, and reads the environment variables for its options. @param argv the arguments after the program's name */
-export function parseCommandLine (argv: readonly string[], env: Environment): Command | UsageError {
+export function parseCommandLine (argv: readonly string[], env: Environment): (Command & { readonly access?: Access }) | UsageError {
   if (argv[0] === 'sim') return { kind: 'sim', args: argv.slice(1) }
   const problems: ConfigProblem[] = []
   const { given, words: [first, ...words] } = readTokens(argv, problems)
@@ -90,10 +98,21 @@ export function parseCommandLine (argv: readonly string[], env: Environment): Co
   // If a flag was unknown, `command` may really be that flag's value. So an unknown command is only reported if there is no other problem.
   if (!isCommandName(command)) return usageError(problems.length > 0 ? problems : [unknownCommand(command)])
   if (command !== 'sim') problems.push(...foreignFlags(command, given))
-  if (!isDataCommand(command)) return READERS[command](given, words, problems, env)
+  const access = CLIENT_COMMANDS.includes(command) ? readAccess(given, env, problems) : {}
+  if (!isDataCommand(command)) return { ...READERS[command](given, words, problems, env), ...access }
   if (problems.length > 0) return usageError(problems) // the value of an unknown flag would be reported as one more mistake
   const data = readDataCommand(command, new Arguments(given, env, problems), words)
-  return problems.length > 0 ? usageError(problems) : data
+  return problems.length > 0 ? usageError(problems) : { ...data, ...access }
+}
+
+/** There is no flag for the token, because other users of the machine can see a command line. */
+function readAccess (given: GivenFlags, env: Environment, problems: ConfigProblem[]): { readonly access?: Access } {
+  const [directory] = given.get('data') ?? []
+  if (directory !== undefined) return { access: { directory } }
+  const token = env['GOKEYDB_TOKEN']?.trim() ?? ''
+  if (token === '') return {}
+  if (!/^gkdb_[\w.-]+$/.test(token)) problems.push(problem('GOKEYDB_TOKEN', 'is not what "gokeydb token create" has printed, which begins with gkdb_'))
+  return { access: { token } }
 }
 
 /** In `set KEY -v` and `set KEY -h`, the flag may be meant as the value. A script would take exit code 0 for a write that was done. */
@@ -199,6 +218,16 @@ function readRecover (given: GivenFlags, [address, ...extra]: readonly string[],
   return problems.length > 0 || url === undefined ? usageError(problems) : { kind: 'recover', url, lost }
 }
 
+/** `token create NAME`, `token list` or `token revoke NAME`, each with `[HOST:PORT]`. */
+function readToken (given: GivenFlags, words: readonly string[], problems: ConfigProblem[], env: Environment): Command | UsageError {
+  const rest = [...words]
+  const action = readTokenAction(new Arguments(given, env, problems), rest)
+  if (action === undefined) return usageError(problems)
+  for (const word of rest.slice(1)) problems.push(problem(word, '"token" takes one address; put quotes around a * so that the shell leaves it alone'))
+  const url = readUrl(rest[0], problems)
+  return problems.length > 0 || url === undefined ? usageError(problems) : { kind: 'token', url, action, json: given.has('json') }
+}
+
 /** `scale [COUNT|cancel] [HOST:PORT] [--dry-run]`. */
 function readScale (given: GivenFlags, words: readonly string[], problems: ConfigProblem[]): Command | UsageError {
   const [first = ''] = words
@@ -246,7 +275,7 @@ function readOptions (given: GivenFlags, env: Environment): Options {
     const key = flagTable.get(name)?.key
     return key === undefined ? [] : [{ key, source: `--${name}`, rank: 2, texts }]
   })
-  return { config: one('config')?.value, node: one('node'), name: one('name'), logLevel: one('log-level'), leave: one('leave'), environment, flags }
+  return { config: one('config')?.value, node: one('node'), name: one('name'), logLevel: one('log-level'), leave: one('leave'), insecure: one('insecure'), environment, flags }
 }
 
 const problem = (source: string, message: string): ConfigProblem => ({ ...originOf(source), message })

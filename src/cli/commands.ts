@@ -117,6 +117,16 @@ HEALTH is 0 if all is well; a higher number suggests that the member itself is s
     details: `Use it if the named nodes are lost with their disks, and too few copies are left for a majority.
 The cluster continues with the remaining copies; the newest writes may be missing.`
   },
+  token: {
+    usage: 'token create|list|revoke [NAME] [HOST:PORT]',
+    summary: 'manages the tokens with which clients on other machines are admitted',
+    details: `  gokeydb token create web --write 'session:*' --read 'config:*' --ttl 90d     prints the token, which is never shown again
+  gokeydb token create ops --admin
+  gokeydb token revoke web                                                     ends its requests and watches on every node
+
+A client sends it as "Authorization: Bearer TOKEN", with Redis' AUTH, or has it in GOKEYDB_TOKEN. See docs/security.md.`,
+    words: ['create', 'list', 'revoke']
+  },
   sim: {
     usage: 'sim [options]',
     summary: 'tests this code under crashes, network cuts and disk faults in virtual time',
@@ -139,6 +149,9 @@ export const DATA_COMMANDS = ['get', 'set', 'del', 'incr', 'scan', 'watch', 'bat
 export type DataCommandName = typeof DATA_COMMANDS[number]
 
 export const isDataCommand = (name: CommandName): name is DataCommandName => DATA_COMMANDS.some((each) => each === name)
+
+/** The commands that ask a running node, and so may need a token. */
+export const CLIENT_COMMANDS: readonly CommandName[] = [...DATA_COMMANDS, 'members', 'partitions', 'config', 'scale', 'leave', 'recover', 'token']
 
 /** The command that is meant if the command line has none. */
 export const COMMAND_DEFAULT: CommandName = 'start'

@@ -1,7 +1,7 @@
 import { TIMEOUT_MS_DEFAULT } from '../client/index.js'
 import { OVERRIDABLE_KEYS, SETTINGS } from '../config/index.js'
 import type { SettingKey } from '../config/index.js'
-import { COMMAND_NAMES, DATA_COMMANDS, isDataCommand } from './commands.js'
+import { CLIENT_COMMANDS, COMMAND_NAMES, DATA_COMMANDS, isDataCommand } from './commands.js'
 import type { CommandName } from './commands.js'
 
 export const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const
@@ -37,7 +37,10 @@ export const FLAGS = {
   config: { commands: NODE_COMMANDS, value: 'FILE', help: 'the configuration file of a cluster; without it, one node starts alone or joins a cluster (--join)', helpFor: { local: 'the configuration file of the cluster' } },
   node: { commands: ['start', 'leave'], value: 'NAME', variable: 'GOKEYDB_NODE', help: 'which of the file\'s nodes this is (with --config)', helpFor: { leave: 'the member that should leave (default: the node that this command connects to)' } },
   name: { commands: ['start'], value: 'NAME', variable: 'GOKEYDB_NAME', help: 'this node\'s name (without --config); "node-" and the end of its peer id if left out' },
-  data: { commands: NODE_COMMANDS, value: 'DIR', key: 'storage.path', help: `where data is stored; with --config in DIR/<node> (${SETTINGS['storage.path'].default})` },
+  data: {
+    commands: [...NODE_COMMANDS, ...CLIENT_COMMANDS], value: 'DIR', key: 'storage.path', help: `where data is stored; with --config in DIR/<node> (${SETTINGS['storage.path'].default})`,
+    helpFor: Object.fromEntries(CLIENT_COMMANDS.map((name) => [name, 'a member\'s data directory, whose key makes you an administrator; or else set GOKEYDB_TOKEN']))
+  },
   memory: { commands: NODE_COMMANDS, value: 'SIZE', key: 'storage.memory', help: 'the memory that a node may use, such as 256MiB (default: its container\'s limit)' },
   port: { commands: ['start'], value: 'PORT', key: 'network.port', help: `the HTTP port; 0 lets the system choose (${SETTINGS['network.port'].default})` },
   'redis-port': { commands: ['start'], value: 'PORT', key: 'network.redis_port', help: 'a port for Redis clients only; they can always use the HTTP port (none)' },
@@ -54,14 +57,18 @@ export const FLAGS = {
   origin: { commands: ['start'], value: 'ORIGIN', key: 'network.origins', help: 'lets web pages of this origin (https://shop.example) use the node; repeatable' },
   drain: { commands: ['start'], value: 'TIME', key: 'network.drain', help: `how long a stopping node still serves while /readyz says 503 (${SETTINGS['network.drain'].default / 1000}s; at a terminal 0)` },
   leave: { commands: ['start'], variable: 'GOKEYDB_LEAVE', help: 'when stopped, this node first hands over its data and leaves its cluster for good' },
+  insecure: { commands: NODE_COMMANDS, variable: 'GOKEYDB_INSECURE', help: 'ANYONE who reaches the node may read, write and administer without a token' },
   'log-level': { commands: NODE_COMMANDS, value: 'LEVEL', choices: LOG_LEVELS, variable: 'GOKEYDB_LOG_LEVEL', help: 'debug, info, warn, error or silent (info)' },
   lost: { commands: ['recover'], value: 'NAMES', help: 'the nodes that are lost for good, with their disks, separated by commas' },
   url: { commands: DATA_COMMANDS, value: 'HOST:PORT', repeatable: true, help: 'a node to ask; repeatable: if one fails, the next is asked [GOKEYDB_URL, with commas]' },
-  db: { commands: DATA_COMMANDS, value: 'NUMBER', help: 'the database, from 0 to 65535 (0)' },
+  read: { commands: ['token'], value: 'KEYS', repeatable: true, help: 'the token may read this key, or with * at the end all keys with this prefix; repeatable' },
+  write: { commands: ['token'], value: 'KEYS', repeatable: true, help: 'the token may write and read these keys; repeatable' },
+  admin: { commands: ['token'], help: 'the token may do everything, also make tokens and change the cluster' },
+  db: { commands: [...DATA_COMMANDS, 'token'], value: 'NUMBER', help: 'the database, from 0 to 65535 (0)', helpFor: { token: 'the token holds only in these databases, with commas between them (in all)' } },
   file: { commands: ['set'], value: 'FILE', help: 'takes the value from this file' },
   ttl: {
-    commands: ['set', 'incr', 'lock'], value: 'TIME', help: 'the key ends after this time, such as 30 (seconds), 500ms, 5m or 7d, or as before with "keep" (never)',
-    helpFor: { incr: 'if the key is new, it ends after this time, such as 30 (seconds), 5m or 2h (never)', lock: 'the lock ends this long after its last renewal, if this process dies (15s)' }
+    commands: ['set', 'incr', 'lock', 'token'], value: 'TIME', help: 'the key ends after this time, such as 30 (seconds), 500ms, 5m or 7d, or as before with "keep" (never)',
+    helpFor: { token: 'the token expires after this time, such as 12h or 90d (never)', incr: 'if the key is new, it ends after this time, such as 30 (seconds), 5m or 2h (never)', lock: 'the lock ends this long after its last renewal, if this process dies (15s)' }
   },
   wait: { commands: ['lock'], value: 'TIME', help: 'gives up if another still has the lock after this time; 0 does not wait (for ever)' },
   'if-absent': { commands: ['set', 'incr'], help: 'only if the key does not exist' },
@@ -85,7 +92,7 @@ export const FLAGS = {
   escaped: { commands: [...KEY_WRITES, 'get', 'scan', 'watch'], help: 'keys and values in arguments have escapes, as in tables: \\xNN for any byte, \\n, \\r, \\t and \\\\' },
   timeout: { commands: DATA_COMMANDS, value: 'TIME', help: `for how long a request is tried while nodes fail (${TIMEOUT_MS_DEFAULT / 1000}s)` },
   json: {
-    commands: ['get', ...KEY_WRITES, 'scan', 'watch', 'batch', 'members', 'partitions', 'config'], help: 'prints JSON, for programs',
+    commands: ['get', ...KEY_WRITES, 'scan', 'watch', 'batch', 'members', 'partitions', 'config', 'token'], help: 'prints JSON, for programs',
     helpFor: { get: 'prints JSON with the value, its revision and its expiry', scan: 'prints a line of JSON for each key', watch: 'prints a line of JSON for each change and each mark' }
   },
   'dry-run': { commands: ['scale'], help: 'shows every split, merge and move that would be needed, and changes nothing' },

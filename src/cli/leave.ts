@@ -1,5 +1,6 @@
 import { isUnreachable, MEMBERS_TO_LOSE_ONE, OTHER_NAME_ADVICE } from './advice.js'
 import { NodeClient, isObject, refusalOf } from './ask-node.js'
+import type { WithToken } from './ask-node.js'
 
 /** Milliseconds between two checks of a leaving member's progress. */
 const POLL_INTERVAL_MS = 500
@@ -29,7 +30,7 @@ interface Member {
 }
 
 /** Output and clock of `gokeydb leave`, so that tests need no real time. */
-export interface LeaveIo {
+export interface LeaveIo extends WithToken {
   say (line: string): void
   wait (ms: number): Promise<void>
 }
@@ -39,7 +40,7 @@ export interface LeaveIo {
  * @throws {Error} if it cannot leave; the message says why, and what to do
  */
 export async function leaveCluster (url: string, name: string | undefined, io: LeaveIo): Promise<void> {
-  let node = clientFor(url, name ?? 'NAME')
+  let node = clientFor(url, name ?? 'NAME', io)
   const listed = await node.members<Member>()
   if (name === undefined) checkAdmitted(listed, url.replace('http://', ''))
   const leavingMemberId = listed.filter(isAdmitted).find((each) => name === undefined ? each.self === true : each.name === name)?.memberId
@@ -47,7 +48,7 @@ export async function leaveCluster (url: string, name: string | undefined, io: L
   const { status, body } = await node.ask(`/v1/cluster/leave?timeout=${DECISION_MS_MAX}${query}`, 'POST', 2 * DECISION_MS_MAX)
   const member = isObject(body) ? body['member'] : undefined
   if (status !== 200 || typeof member !== 'string') throw refusalOf(body) ?? node.unexpectedAnswer(status)
-  node = clientFor(url, member)
+  node = clientFor(url, member, io)
   let isLost = false
   let isReported = false
   let explained: string | undefined
@@ -101,7 +102,7 @@ function freeNameLines (member: string, peers: readonly Member[]): readonly stri
  * Creates a client for the node at `url`. If that node does not answer, the client's error suggests repeating the command at another address. The
  * suggested command must name the leaving member with `-node`, or else the node at the other address would leave instead.
  */
-const clientFor = (url: string, member: string): NodeClient => new NodeClient(url, 'leave', [`-node=${member}`])
+const clientFor = (url: string, member: string, { token }: WithToken): NodeClient => new NodeClient(url, 'leave', [`-node=${member}`], token)
 
 /**
  * Returns a message that names the other members that should hold replicas but are unreachable, or undefined if there are none. A leave may be

@@ -46,6 +46,7 @@ export function resolveLocal (options: Options, readFile: ReadFile, containerByt
     return { ok: false, problems: problems() }
   }
   const forwardedOptions = options.flags.flatMap(({ source, texts }) => texts.map((each) => `${source}=${each}`))
+  if (options.insecure !== undefined && all.some(({ isInsecure }) => isInsecure)) forwardedOptions.push('--insecure')
   const level = options.logLevel === undefined ? [] : [`--log-level=${options.logLevel.value}`]
   const share = containerBytes < Infinity && parsed.config.memoryBytes === undefined ? shareMemory(containerBytes, all.length) : undefined
   if (share !== undefined) forwardedOptions.push(`--memory=${share.text}`)

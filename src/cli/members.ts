@@ -2,6 +2,7 @@ import { SETTINGS } from '../config/index.js'
 import { adviceOf, fullDiskAdvice, isUnreachable } from './advice.js'
 import type { AdvisedStatus } from './advice.js'
 import { NodeClient, isObject } from './ask-node.js'
+import type { WithToken } from './ask-node.js'
 import { alignedText, durationText, jsonText, sizeText, UNKNOWN } from './text.js'
 
 /** One member in `GET /v1/members`; a field that the asked node does not know is null. */
@@ -43,8 +44,8 @@ export function nodeUrl (address = ADDRESS_DEFAULT): string | undefined {
  * Asks the node at `url` for the members and its status, and renders them as a table with advice below, or as JSON.
  * @throws {Error} if the node does not answer, or its answer is not that of a GoKeyDB node; the message says what to do
  */
-export async function membersText (url: string, { json }: { readonly json: boolean } = { json: false }): Promise<string> {
-  const node = new NodeClient(url, 'members', json ? ['--json'] : [])
+export async function membersText (url: string, { json, token }: WithToken & { readonly json: boolean } = { json: false }): Promise<string> {
+  const node = new NodeClient(url, 'members', json ? ['--json'] : [], token)
   const members = await node.members<Member>('?verbose')
   const { body } = await node.ask('/status')
   const status = isObject(body) ? body : {}

@@ -20,6 +20,8 @@ export interface StartSettings extends Omit<NodeSettings, 'secret' | 'fallback' 
   readonly logLevel: LogLevel
   /** Whether the node leaves its cluster permanently, instead of staying a member, when a signal stops it. */
   readonly leave: boolean
+  /** Whether every client is an administrator, without a token. */
+  readonly isInsecure: boolean
 }
 
 export type StartResult =
@@ -43,16 +45,18 @@ const SINGLE_NODE_KEYS: readonly string[] = ['network.port', 'network.redis_port
 export function resolveStart (options: Options, readFile: ReadFile): StartResult {
   const { report, problems } = gatherProblems()
   const logLevel = readLogLevel(options.logLevel, report)
-  const leave = readLeave(options.leave, report)
+  const leave = readSwitch(options.leave, report)
+  const isInsecure = readSwitch(options.insecure, report)
   const settings = options.config === undefined
     ? withoutFile(options, report)
     : withFile(options, options.config, readFile, report)
   if (settings !== undefined) checkOwnPorts(settings, report)
+  if (isInsecure && settings?.requiresToken === true) report(originOf(options.insecure?.source ?? ''), 'contradicts network.require_token; keep one of them')
   const secret = readSecret(settings?.secret, readFile, report)
   const fallback = settings?.fallback && { secret: readSecret(settings.fallback.secret, readFile, report) }
   const tls = readTls(settings?.tls, readFile, report)
   if (problems().length > 0 || settings === undefined) return { ok: false, problems: problems() }
-  return { ok: true, settings: { ...settings, secret, fallback, tls, logLevel, leave } }
+  return { ok: true, settings: { ...settings, secret, fallback, tls, logLevel, leave, isInsecure } }
 }
 
 function readLogLevel (given: GivenValue | undefined, report: Report): LogLevel {
@@ -63,7 +67,7 @@ function readLogLevel (given: GivenValue | undefined, report: Report): LogLevel 
   return LOG_LEVEL_DEFAULT
 }
 
-function readLeave (given: GivenValue | undefined, report: Report): boolean {
+function readSwitch (given: GivenValue | undefined, report: Report): boolean {
   if (given !== undefined && given.value !== '0' && given.value !== '1') report(originOf(given.source), `must be 1 or 0, found "${given.value}"`)
   return given?.value === '1'
 }

@@ -10,6 +10,8 @@ import type { WatchEvent, WatchRequest } from './watch.js'
 export interface ClientOptions {
   /** `http://HOST:PORT` or `https://HOST:PORT` of one or more nodes of one cluster. `NODE_EXTRA_CA_CERTS` adds certificates to trust. */
   readonly urls: readonly string[]
+  /** From `gokeydb token create`. By default, clients on a node's own machine need none. A function is asked before each request. */
+  readonly token?: string | (() => string) | undefined
   /** For how long each request is tried, in ms. Default 15 s. */
   readonly timeoutMs?: number | undefined
   /**
@@ -58,8 +60,8 @@ export class Client {
   readonly #nodes: Nodes
   readonly #usesKeys: boolean
 
-  constructor ({ urls, timeoutMs, idempotencyKeys = true }: ClientOptions) {
-    this.#nodes = new Nodes(urls, timeoutMs)
+  constructor ({ urls, token, timeoutMs, idempotencyKeys = true }: ClientOptions) {
+    this.#nodes = new Nodes(urls, timeoutMs, token)
     this.#usesKeys = idempotencyKeys
   }
 

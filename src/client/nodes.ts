@@ -55,16 +55,19 @@ export interface Answer {
 export class Nodes {
   readonly #urls: readonly string[]
   readonly #timeoutMs: number
+  readonly #token: (() => string) | undefined
   readonly #agent = new Agent({ keepAlive: true, timeout: IDLE_MS_MAX })
   readonly #tlsAgent = new TlsAgent({ keepAlive: true, timeout: IDLE_MS_MAX })
   #current = 0
   #hasAnswered = false
 
   /** @param urls at least one `http://HOST:PORT` or `https://HOST:PORT` */
-  constructor (urls: readonly string[], timeoutMs = TIMEOUT_MS_DEFAULT) {
+  constructor (urls: readonly string[], timeoutMs = TIMEOUT_MS_DEFAULT, token?: string | (() => string)) {
     if (urls.length === 0) throw new TypeError('the address of at least one node is needed')
     this.#urls = urls.map((url) => new URL(url).origin)
+    if (typeof token === 'string' && !/^[!-~]+$/.test(token)) throw new TypeError('the token is empty, or has spaces or other characters that no token has')
     this.#timeoutMs = timeoutMs
+    this.#token = typeof token === 'string' ? () => token : token
   }
 
   /** @throws {ClientError} if the request is refused, if the time is over, or at once if no node has ever been reached */
@@ -122,7 +125,8 @@ export class Nodes {
   }
 
   #send (url: string, request: Request, attemptMs: number, signal: AbortSignal | undefined): Promise<IncomingMessage> {
-    const { method, path, headers, body, waitMs = 0, deadlineMs = attemptMs } = request
+    const { method, path, body, waitMs = 0, deadlineMs = attemptMs } = request
+    const headers = this.#token === undefined ? request.headers : { ...request.headers, authorization: `Bearer ${this.#token()}` }
     return new Promise((resolve, reject) => {
       let isConnected = false
       const isTls = url.startsWith('https:')

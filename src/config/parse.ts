@@ -38,6 +38,9 @@ export interface CommonSettings {
   readonly origins: readonly string[]
   /** The database in which a Redis connection begins, 0–65,535. */
   readonly redisDatabase: number
+  /** Whether clients on the node's own machine need a token too. */
+  readonly requiresToken: boolean
+  readonly hasAccessLog: boolean
   /** The bytes of memory that the node may use, Infinity for no limit, or undefined if not given. */
   readonly memoryBytes: number | undefined
   readonly tuning: Tuning
@@ -106,6 +109,8 @@ export function commonSettings (keys: ConfigKeys): CommonSettings {
     drainMs: keys['network.drain']?.value,
     origins: keys['network.origins']?.value.map(({ value }) => value) ?? [],
     redisDatabase: keys['network.redis_database']?.value ?? SETTINGS['network.redis_database'].default,
+    requiresToken: keys['network.require_token']?.value === true,
+    hasAccessLog: keys['network.access_log']?.value === true,
     memoryBytes: keys['storage.memory']?.value,
     tuning: keys.tuning
   }

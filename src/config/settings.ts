@@ -130,6 +130,16 @@ export const SETTINGS = {
     default: 0,
     comment: `The database in which a Redis connection begins: 0 to ${DATABASE_MAX}, default {default}. Database 0 is spread over all partitions, so the keys of a transaction need a common hash tag. Each other database lies in one partition and needs no tags. Give all nodes the same number.`
   },
+  'network.require_token': {
+    usedIn: 'src/start-node.ts', usedAs: 'requiresToken',
+    ...boolean,
+    comment: 'With true, clients on the node\'s own machine need a token too. Default false: only those on other machines do, and those whose requests a proxy has marked as forwarded. Set it if others can log in there, or if a tunnel, a TCP proxy or a sidecar makes strangers look local (docs/security.md).'
+  },
+  'network.access_log': {
+    usedIn: 'src/http/middleware/middleware.ts', usedAs: 'hasAccessLog',
+    ...boolean,
+    comment: 'With true, each HTTP request and Redis command is logged, with its client and outcome, but without keys and values. That costs speed. Default false. Administrative acts are logged in any case.'
+  },
   'network.bind_ip': {
     usedIn: 'src/start-node.ts', usedAs: 'httpHost',
     ...text(bindIpSchema),

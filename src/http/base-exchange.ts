@@ -1,5 +1,6 @@
+import { type Caller, NOBODY, type Principal, callerOf } from '../access/index.js'
 import { AssertionError, type KvErrorDetail } from '../base/index.js'
-import type { RequestTrace } from '../ports/index.js'
+import type { NodeApi, RequestTrace } from '../ports/index.js'
 import type { Connection } from './connections.js'
 import { errorText, statusByCode } from './error-status.js'
 import { LARGE_ANSWER_BYTES_MIN, type LargeAnswer, awaitLargeAnswer } from './large-answer.js'
@@ -39,6 +40,11 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   waiting: (() => void) | undefined
   blocker: OrderedRequest | undefined
   isBegun = false
+  principal = NOBODY
+  /** The node as `principal` may use it. Routes have no other way to it. */
+  api: NodeApi
+  act: string | undefined
+  outcome = 'abandoned'
   status = 0
   answerBytes = 0
   bodyBytes = 0
@@ -60,6 +66,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
     this.isSafe = method === 'POST' ? path === WATCH_PATH : method !== 'PUT' && method !== 'DELETE'
     this.connection = connection
     this.shared = shared
+    this.api = shared.publicApi
     this.#readAtMs = readAtMs
     connection.order.enter(this)
   }
@@ -87,7 +94,16 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   }
 
   get clientAddress (): string | undefined {
-    return this.connection.socket.remoteAddress
+    return this.connection.caller?.address ?? this.connection.socket.remoteAddress
+  }
+
+  get caller (): Caller {
+    return this.connection.caller ??= callerOf(this.connection.socket)
+  }
+
+  admit (principal: Principal, api: NodeApi): void {
+    this.principal = principal
+    this.api = api
   }
 
   addHeaders (...headers: Header[]): void {
@@ -196,16 +212,20 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
       if (!shared.answers.reserveOrTakeAll(sizeBytes)) return this.fail(answersOverloaded)
       large = awaitLargeAnswer(connection, sizeBytes, shared)
     }
+    this.outcome = 'done'
     this.#settle(status, sizeBytes, { status, common, headers: [...more, 'Content-Length', sizeBytes], body, large })
   }
 
   succeedEmpty (headers: Header[], status = 204): void {
+    if (this.#settled) return
+    this.outcome = 'done'
     this.#settle(status, 0, { status, common: noHeaders, headers, body: '', large: undefined })
   }
 
   fail (detail: KvErrorDetail, { text = errorText(detail), more }: FailOptions = {}): void {
     if (this.#settled) return
     const status = statusByCode[detail.code]
+    this.outcome = detail.code
     this.#settle(status, Buffer.byteLength(text), { status, common: noHeaders, headers: errorHeaders(detail, text, more), body: text, large: undefined })
   }
 

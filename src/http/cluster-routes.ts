@@ -9,7 +9,7 @@ import { formFields, parseForm } from './form.js'
 import type { FormFields } from './form.js'
 import { parseJsonFields } from './json-body.js'
 import { charsetProblem } from './media.js'
-import { Refusal, badRequest } from './refusal.js'
+import { Refusal, badRequest, quote } from './refusal.js'
 import { toJson } from './report-routes.js'
 
 const memberFields = formFields('member', 'timeout')
@@ -26,7 +26,7 @@ export const stay: Route = changeMember('stay')
 function changeMember (change: 'leave' | 'stay'): Route {
   return (exchange, query) => {
     readFields(exchange, query, memberFields, ([member, timeout]) => {
-      const { api, options } = exchange.shared
+      const { api, shared: { options } } = exchange
       const name = member === undefined ? undefined : nameOf(member, 'member')
       if (name instanceof Refusal) return exchange.fail(name.detail)
       const timeoutMs = checkTimeout(timeout, options.timeoutMsDefault)
@@ -42,7 +42,7 @@ function changeMember (change: 'leave' | 'stay'): Route {
  */
 export function recover (exchange: Exchange, query: string): void {
   readFields(exchange, query, recoveryFields, ([lost, timeout]) => {
-    const { api, options } = exchange.shared
+    const { api, shared: { options } } = exchange
     const text = lost === undefined ? '' : nameOf(lost, 'lost')
     if (text instanceof Refusal) return exchange.fail(text.detail)
     const names = [...new Set(text.split(',').map((name) => name.trim()).filter((name) => name !== ''))]
@@ -59,7 +59,7 @@ export function recover (exchange: Exchange, query: string): void {
  */
 export function scale (exchange: Exchange, query: string): void {
   readFields(exchange, query, planFields, ([count, timeout]) => {
-    const { api, options } = exchange.shared
+    const { api, shared: { options } } = exchange
     const partitions = checkPartitions(count)
     if (partitions instanceof Refusal) return exchange.fail(partitions.detail)
     const timeoutMs = checkTimeout(timeout, options.timeoutMsDefault)
@@ -73,7 +73,7 @@ export function cancelPlan (exchange: Exchange, query: string): void {
   readFields(exchange, query, timeoutFields, ([timeout]) => {
     const timeoutMs = checkTimeout(timeout, exchange.shared.options.timeoutMsDefault)
     if (timeoutMs instanceof Refusal) return exchange.fail(timeoutMs.detail)
-    exchange.shared.api.cancelPlan({ timeoutMs }, answerChange(exchange, { cancelling: true }))
+    exchange.api.cancelPlan({ timeoutMs }, answerChange(exchange, { cancelling: true }))
   })
 }
 
@@ -85,7 +85,7 @@ export function plan (exchange: Exchange, query: string): void {
   if (partitions instanceof Refusal) return exchange.fail(partitions.detail)
   const timeoutMs = checkTimeout(fields[1], exchange.shared.options.timeoutMsDefault)
   if (timeoutMs instanceof Refusal) return exchange.fail(timeoutMs.detail)
-  exchange.shared.api.plan({ partitions, timeoutMs }, exchange.awaitAnswer((answer) => {
+  exchange.api.plan({ partitions, timeoutMs }, exchange.awaitAnswer((answer) => {
     if (answer.kind === 'failed') exchange.fail(answer.detail)
     else exchange.succeedJson(toJson(answer.plan))
   }))
@@ -97,7 +97,7 @@ export function config (exchange: Exchange, query: string): void {
   if (fields instanceof Refusal) return exchange.fail(fields.detail)
   const timeoutMs = checkTimeout(fields[0], exchange.shared.options.timeoutMsDefault)
   if (timeoutMs instanceof Refusal) return exchange.fail(timeoutMs.detail)
-  exchange.shared.api.settings({ timeoutMs }, exchange.awaitAnswer((report) => {
+  exchange.api.settings({ timeoutMs }, exchange.awaitAnswer((report) => {
     if (report === undefined) exchange.fail({ code: 'not_ready', reason: 'it belongs to no cluster yet' })
     else exchange.succeedJson(toJson(report))
   }))
@@ -123,7 +123,9 @@ function readFields (exchange: Exchange, query: string, known: FormFields, use: 
     if (inBody instanceof Refusal) return exchange.fail(inBody.detail)
     const duplicate = known.names.find((_name, index) => inQuery[index] !== undefined && inBody[index] !== undefined)
     if (duplicate !== undefined) return exchange.fail(badRequest(duplicate, 'comes twice, in the query and in the body').detail)
-    exchange.runInOrder(undefined, () => { use(known.names.map((_name, index) => inQuery[index] ?? inBody[index])) })
+    const fields = known.names.map((_name, index) => inQuery[index] ?? inBody[index])
+    exchange.act = [exchange.act, ...known.names.flatMap((name, index) => fields[index] === undefined || name === 'timeout' ? [] : `${name}=${quote(String(fields[index]))}`)].join(' ')
+    exchange.runInOrder(undefined, () => { use(fields) })
   })
 }
 

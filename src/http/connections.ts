@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
+import type { Caller } from '../access/index.js'
 import { RequestOrder } from './request-order.js'
 
 /** Maximum number of unanswered requests of one connection. At this limit, reading from the connection pauses until one is answered. */
@@ -16,6 +17,8 @@ interface NewestRequest {
 /** The state of a client's connection. */
 export interface Connection {
   readonly socket: Socket
+  /** Undefined until a request needs it. */
+  caller: Caller | undefined
   /** How many requests node:http has read, which is also the number of the newest one. */
   requestCount: number
   /** How many of these requests are not answered completely yet. */
@@ -92,7 +95,7 @@ export class Connections {
   /** Registers a new connection until it closes. */
   open (socket: Socket): Connection {
     const connection: Connection = {
-      socket, requestCount: 0, unansweredCount: 0, newestRequest: undefined, afterAnswer: undefined, isKept: false, closing: false, isIdle: () => false, bytesAnswered: 0, bytesSeen: 0, quietSinceMs: 0, activeAtMs: performance.now(), unreadAnswers: undefined, largeAnswers: new Set(), order: new RequestOrder(), onClose: new Set(), onEnd: new Set()
+      socket, caller: undefined, requestCount: 0, unansweredCount: 0, newestRequest: undefined, afterAnswer: undefined, isKept: false, closing: false, isIdle: () => false, bytesAnswered: 0, bytesSeen: 0, quietSinceMs: 0, activeAtMs: performance.now(), unreadAnswers: undefined, largeAnswers: new Set(), order: new RequestOrder(), onClose: new Set(), onEnd: new Set()
     }
     this.#bySocket.set(socket, connection)
     // An 'error' event without a listener crashes the process, and node:http removes its own listener after a CONNECT.

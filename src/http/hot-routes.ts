@@ -19,7 +19,7 @@ export function getValue (exchange: BaseExchange, query: Buffer): void {
   const form = { key, json: wantsJson(exchange.header('accept')), local: consistency === 'local' }
   const options = { consistency, timeoutMs, onTrace: exchange.onTrace }
   exchange.runInOrder(key, () => {
-    readKey(exchange.shared.api, 0, key, options, (answer) => { exchange.writeAnswer(answerGet, form, answer) })
+    readKey(exchange.api, 0, key, options, (answer) => { exchange.writeAnswer(answerGet, form, answer) })
   })
 }
 
@@ -30,13 +30,13 @@ export function setValue (exchange: BaseExchange, parsed: SetRequest | Refusal, 
   const timeoutMs = query.timeoutMs ?? exchange.shared.options.timeoutMsDefault
   if (expiry !== undefined || exchange.hasTerms || !isTextKey(key)) return writeKey(exchange, 0, setOperation(key, value, expiry), timeoutMs)
   exchange.runInOrder(key, () => {
-    exchange.shared.api.write({ op: 'set', key, value }, { timeoutMs }, (answer) => { exchange.writeAnswer(answerSet, key, answer) })
+    exchange.api.write({ op: 'set', key, value }, { timeoutMs }, (answer) => { exchange.writeAnswer(answerSet, key, answer) })
   })
 }
 
 export function deleteValue (exchange: BaseExchange, key: Buffer, timeoutMs: number): void {
   if (exchange.hasTerms || !isTextKey(key)) return writeKey(exchange, 0, { op: 'delete', key }, timeoutMs)
   exchange.runInOrder(key, () => {
-    exchange.shared.api.write({ op: 'delete', key }, { timeoutMs }, exchange.awaitAnswer((answer) => { answerDelete(exchange, answer) }))
+    exchange.api.write({ op: 'delete', key }, { timeoutMs }, exchange.awaitAnswer((answer) => { answerDelete(exchange, answer) }))
   })
 }

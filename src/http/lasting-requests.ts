@@ -1,3 +1,4 @@
+import type { Gate, Principal } from '../access/index.js'
 import type { KvErrorDetail } from '../base/index.js'
 
 /** The share of all connections that lasting requests may have. The rest stays free for reads, writes and health checks. */
@@ -6,16 +7,19 @@ const CONNECTIONS_SHARE_MAX = 0.75
 /** The part of an exchange that `LastingRequests` needs. */
 interface LastingRequest {
   readonly settled: boolean
+  readonly principal: Principal
   fail (detail: KvErrorDetail): void
   whenSettled (cleanUp: () => void): void
 }
 
-/** The requests that keep their connection busy for long: watches, scans as streams, and reads with `?wait=`. */
+/** The requests that keep their connection busy for long: watches, scans as streams, and reads with `?wait=`. They end if their token lapses. */
 export class LastingRequests {
   readonly #countMax: number
+  readonly #gate: Gate
   readonly #finishers = new Map<LastingRequest, () => void>()
 
-  constructor (connectionsMax: number) {
+  constructor (connectionsMax: number, gate: Gate) {
+    this.#gate = gate
     this.#countMax = Math.ceil(connectionsMax * CONNECTIONS_SHARE_MAX)
   }
 
@@ -31,6 +35,7 @@ export class LastingRequests {
     if (request.settled) return false
     this.#finishers.set(request, finish)
     request.whenSettled(() => { this.#finishers.delete(request) })
+    request.whenSettled(this.#gate.whenLapsed(request.principal, (detail) => { request.fail(detail) }))
     return true
   }
 

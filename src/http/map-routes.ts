@@ -34,7 +34,7 @@ export function map (exchange: Exchange, query: string): void {
       case 'map': return exchange.succeedJson(toJson({ epoch: answer.map.epoch, changes: undefined, map: answer.map }))
     }
   })
-  const watch = (forMs: number): () => void => exchange.shared.api.watchMap({ after, timeoutMs: forMs }, sendAnswer)
+  const watch = (forMs: number): () => void => exchange.api.watchMap({ after, timeoutMs: forMs }, sendAnswer)
   let cancel = watch(timeoutMs)
   exchange.whenDisconnected(() => { cancel() }, () => {
     cancel()
@@ -43,7 +43,7 @@ export function map (exchange: Exchange, query: string): void {
 }
 
 function wholeMap (exchange: Exchange): void {
-  const found = exchange.shared.api.map()
+  const found = exchange.api.map()
   if (found === undefined) exchange.fail({ code: 'not_ready', reason: 'it belongs to no cluster yet' })
   else exchange.succeedJson(toJson(found))
 }

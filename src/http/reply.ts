@@ -63,6 +63,7 @@ export function errorHeaders (detail: KvErrorDetail, text: string, more: readonl
   if (seconds !== undefined) headers.push('Retry-After', seconds)
   headers.push(...more)
   if (detail.code === 'condition_failed' && detail.revision > 0) headers.push('ETag', `"${detail.revision}"`)
+  if (detail.code === 'unauthorized') headers.push('WWW-Authenticate', 'Bearer realm="gokeydb"')
   if (detail.code === 'method_not_allowed') headers.push('Allow', detail.allowed.join(', '))
   return headers
 }

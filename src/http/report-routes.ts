@@ -19,7 +19,7 @@ export const toJson = (report: unknown): string => JSON.stringify(report, (_name
  */
 export function status (exchange: Exchange): void {
   const answer = (rechecks: number): void => {
-    const report = exchange.shared.api.status()
+    const report = exchange.api.status()
     if (report === undefined) exchange.fail({ code: 'not_ready', reason: 'it is still starting' })
     else if (report.failureTolerance !== undefined || rechecks === 0) exchange.succeedJson(toJson({ ...report, tls: exchange.shared.options.tls?.report(), routes: exchange.shared.counts.report() }))
     else setTimeout(() => { answer(rechecks - 1) }, RECHECK_EVERY_MS)
@@ -34,7 +34,7 @@ const isVerbose = (query: string): boolean => /(?:^|&)verbose(?:=|&|$)/.test(que
  * a member does not answer.
  */
 export function members (exchange: Exchange, query: string): void {
-  const { api } = exchange.shared
+  const { api } = exchange
   const send = (found: readonly MemberReport[]): void => { exchange.succeedJson(toJson({ members: found })) }
   if (isVerbose(query)) api.surveyMembers(exchange.awaitAnswer(send))
   else send(api.members())
@@ -42,7 +42,7 @@ export function members (exchange: Exchange, query: string): void {
 
 /** `GET /v1/partitions`: the partitions and their masters (Raft leaders). The node asks the other members which partitions they lead. */
 export function partitions (exchange: Exchange): void {
-  exchange.shared.api.surveyPartitions(exchange.awaitAnswer((found) => { exchange.succeedJson(toJson({ partitions: found })) }))
+  exchange.api.surveyPartitions(exchange.awaitAnswer((found) => { exchange.succeedJson(toJson({ partitions: found })) }))
 }
 
 /** `GET /livez`: 200 as long as the process can answer. */
@@ -52,7 +52,7 @@ export function livez (exchange: Exchange): void {
 
 /** `GET /readyz`: 200 if this node can serve requests, otherwise 503 with the reasons. `?verbose` lists all checks. */
 export function readyz (exchange: Exchange, query: string): void {
-  const { ready, checks } = exchange.shared.api.readiness()
+  const { ready, checks } = exchange.api.readiness()
   const verbose = isVerbose(query)
   if (ready) {
     exchange.succeedJson(toJson(verbose ? { ready, checks } : { ready }))

@@ -5,6 +5,7 @@ import { cancelPlan, config, leave, plan, recover, scale, stay } from './cluster
 import { type Route, deleteByBody, deleteByQuery, get, queryBytes, set } from './data-routes.js'
 import type { Exchange } from './exchange.js'
 import { map } from './map-routes.js'
+import type { Need } from './middleware/access-control.js'
 import { openApiDocument } from './openapi/document.js'
 import { DATABASE_PATH, KEY_PATH, WATCH_PATH } from './paths.js'
 import { badRequest, quote } from './refusal.js'
@@ -14,6 +15,7 @@ import { clear, count } from './store/database-routes.js'
 import { keyRequest, namesKey } from './store/key-routes.js'
 import { scan } from './store/scan-route.js'
 import { watch, watchByForm } from './store/watch-route.js'
+import { createToken, listTokens, revokeToken } from './token-routes.js'
 
 const oneKey: Route = (exchange, query) => { keyRequest(exchange, queryBytes(exchange.pathParameter), queryBytes(query)) }
 /** `/v1/kv?key=…` is the same as `/v1/kv/{key}`. */
@@ -30,39 +32,45 @@ const withoutBody = (deleting: Route): Route => (exchange, query) => {
   else exchange.withBody(keyBodyBytesMax('form'), (body) => { proceed(body.length) })
 }
 
-/** The routes, by path and method. */
-const routes: ReadonlyMap<string, ReadonlyMap<string, Route>> = new Map([
-  ['/', methods({ GET: home, HEAD: home })],
-  ['/set', methods({ POST: set })],
-  ['/get', methods({ GET: get, HEAD: get })],
-  ['/delete', methods({ POST: deleteByBody, DELETE: deleteByQuery })],
-  ['/v1/kv', methods({ GET: oneKeyOr(scan), HEAD: oneKeyOr(scan), PUT: oneKey, DELETE: withoutBody(oneKeyOr(clear)) })],
-  [KEY_PATH, methods({ GET: oneKey, HEAD: oneKey, PUT: oneKey, DELETE: withoutBody(oneKey) })],
-  ['/v1/batch', methods({ POST: (exchange, query) => { batch(exchange, queryBytes(query)) } })],
-  [WATCH_PATH, methods({ GET: watch, POST: watchByForm })],
-  [DATABASE_PATH, methods({ GET: count, HEAD: count })],
-  ['/status', methods({ GET: status, HEAD: status })],
-  ['/v1/members', methods({ GET: members, HEAD: members })],
-  ['/v1/partitions', methods({ GET: partitions, HEAD: partitions })],
-  ['/v1/cluster/leave', methods({ POST: leave })],
-  ['/v1/cluster/stay', methods({ POST: stay })],
-  ['/v1/cluster/recover', methods({ POST: recover })],
-  ['/v1/cluster/scale', methods({ POST: scale })],
-  ['/v1/cluster/cancel', methods({ POST: cancelPlan })],
-  ['/v1/cluster/plan', methods({ GET: plan, HEAD: plan })],
-  ['/v1/cluster/config', methods({ GET: config, HEAD: config })],
-  ['/v1/cluster/map', methods({ GET: map, HEAD: map })],
-  ['/openapi.json', methods({ GET: openApi, HEAD: openApi })],
-  ['/livez', methods({ GET: livez, HEAD: livez })],
-  ['/readyz', methods({ GET: readyz, HEAD: readyz })]
+/** A route cannot be listed without saying what a client needs for it. */
+type Entry = readonly [need: Need, route: Route]
+
+const methods = (byMethod: Readonly<Record<string, Entry>>): ReadonlyMap<string, Entry> => new Map(Object.entries(byMethod))
+const getting = (need: Need, route: Route): Record<string, Entry> => ({ GET: [need, route], HEAD: [need, route] })
+
+/** The routes, by path and method. Every token has `read` for something, so every token may see the reports. */
+const routes: ReadonlyMap<string, ReadonlyMap<string, Entry>> = new Map([
+  ['/', methods(getting('nothing', home))],
+  ['/set', methods({ POST: ['write', set] })],
+  ['/get', methods(getting('read', get))],
+  ['/delete', methods({ POST: ['write', deleteByBody], DELETE: ['write', deleteByQuery] })],
+  ['/v1/kv', methods({ ...getting('read', oneKeyOr(scan)), PUT: ['write', oneKey], DELETE: ['write', withoutBody(oneKeyOr(clear))] })],
+  [KEY_PATH, methods({ ...getting('read', oneKey), PUT: ['write', oneKey], DELETE: ['write', withoutBody(oneKey)] })],
+  ['/v1/batch', methods({ POST: ['read', (exchange, query) => { batch(exchange, queryBytes(query)) }] })],
+  [WATCH_PATH, methods({ GET: ['read', watch], POST: ['read', watchByForm] })],
+  [DATABASE_PATH, methods(getting('read', count))],
+  ['/status', methods(getting('read', status))],
+  ['/v1/members', methods(getting('read', members))],
+  ['/v1/partitions', methods(getting('read', partitions))],
+  ['/v1/cluster/leave', methods({ POST: ['admin', leave] })],
+  ['/v1/cluster/stay', methods({ POST: ['admin', stay] })],
+  ['/v1/cluster/recover', methods({ POST: ['admin', recover] })],
+  ['/v1/cluster/scale', methods({ POST: ['admin', scale] })],
+  ['/v1/cluster/cancel', methods({ POST: ['admin', cancelPlan] })],
+  ['/v1/cluster/plan', methods(getting('read', plan))],
+  ['/v1/cluster/config', methods(getting('read', config))],
+  ['/v1/cluster/map', methods(getting('read', map))],
+  ['/v1/tokens', methods({ ...getting('admin', listTokens), POST: ['admin', createToken], DELETE: ['admin', withoutBody(revokeToken)] })],
+  ['/openapi.json', methods(getting('nothing', openApi))],
+  ['/livez', methods(getting('nothing', livez))],
+  ['/readyz', methods(getting('nothing', readyz))]
 ])
 
 /** The paths of all routes. */
 export const paths = (): Iterable<string> => routes.keys()
 
-function methods (byMethod: Readonly<Record<string, Route>>): ReadonlyMap<string, Route> {
-  return new Map(Object.entries(byMethod))
-}
+/** `OPTIONS` runs no route, and neither browsers nor load balancers send a token with it. Even the error for an unknown route needs a token. */
+export const needOf = (method: string, path: string): Need => method === 'OPTIONS' ? 'nothing' : routes.get(path)?.get(method)?.[0] ?? 'read'
 
 /** Paths of the HTTP contract that are not implemented yet. These paths, and all paths below them, get 501. */
 const notImplementedPaths = ['/metrics', '/v1/cluster/transfer']
@@ -114,7 +122,7 @@ const badHost = (reason: string): KvErrorDetail => ({ code: 'bad_request', field
  */
 function writeProblem ({ isSafe, path, request: { headers } }: Exchange): KvErrorDetail | undefined {
   if (isSafe) return undefined
-  const unknown = path.startsWith('/v1/cluster/') ? ['Content-Range', 'If-Match', 'If-None-Match'] : ['Content-Range']
+  const unknown = path.startsWith('/v1/cluster/') || path === '/v1/tokens' ? ['Content-Range', 'If-Match', 'If-None-Match'] : ['Content-Range']
   const feature = unknown.find((name) => headers[name.toLowerCase()] !== undefined)
   return feature === undefined ? undefined : { code: 'not_implemented', feature }
 }
@@ -134,12 +142,12 @@ function routeOther (exchange: Exchange): void {
   if (method === 'OPTIONS') return exchange.succeedEmpty(['Allow', [...byMethod.keys(), method].join(', ')])
   const found = byMethod.get(method)
   if (found === undefined) return exchange.fail({ code: 'method_not_allowed', method, allowed: [...byMethod.keys()] })
-  found(exchange, query)
+  found[1](exchange, query)
 }
 
 /** A health check by `OPTIONS` gets the same result as `/readyz`, because the load balancer sends requests to this node if the check succeeds. */
 function answerHealthCheck (exchange: Exchange): void {
-  if (exchange.shared.api.readiness().ready) exchange.succeedEmpty(['Allow', 'GET, HEAD, OPTIONS'])
+  if (exchange.api.readiness().ready) exchange.succeedEmpty(['Allow', 'GET, HEAD, OPTIONS'])
   else readyz(exchange, '')
 }
 
@@ -150,6 +158,6 @@ function openApi (exchange: Exchange): void {
 
 /** `GET /`: for people who open the bare address, and for cloud load balancers, which send their health checks here by default. */
 function home (exchange: Exchange): void {
-  if (exchange.shared.api.readiness().ready) exchange.succeedJson(JSON.stringify({ name: 'GoKeyDB', ready: true, paths: [...routes.keys()] }))
+  if (exchange.api.readiness().ready) exchange.succeedJson(JSON.stringify({ name: 'GoKeyDB', ready: true, paths: [...routes.keys()] }))
   else readyz(exchange, '')
 }

@@ -1,5 +1,6 @@
 import { type IncomingMessage, type Server, type ServerResponse, createServer } from 'node:http'
 import type { Socket } from 'node:net'
+import { Gate, NOBODY, guardedApi } from '../access/index.js'
 import type { Logger } from '../base/index.js'
 import type { NodeApi } from '../ports/index.js'
 import { type Destination, type ListenAddress, type OtherProtocol, listen } from '../sockets/index.js'
@@ -10,9 +11,10 @@ import { Exchange } from './exchange.js'
 import { FastFront } from './fast/front.js'
 import { LastingRequests } from './lasting-requests.js'
 import { type HttpOptions, assertHttpOptions } from './options.js'
-import { paths, route } from './router.js'
+import { needOf, paths, route } from './router.js'
 import type { HttpShared } from './shared.js'
 import { answerSocketError, endWithError, plainRefusal } from './socket-errors.js'
+import { AccessControl } from './middleware/access-control.js'
 import { type Middleware, MiddlewareChain } from './middleware/hooks.js'
 import { RequestCounts } from './middleware/request-counts.js'
 import { WebPages } from './middleware/web-pages.js'
@@ -46,11 +48,12 @@ export class HttpServer {
   #closedCount = 0
   #closedLoggedAtMs = -Infinity
 
-  constructor (api: NodeApi, options: HttpOptions, log: Logger, middleware: readonly Middleware[], other: OtherProtocol | undefined) {
+  constructor (api: NodeApi, options: HttpOptions, log: Logger, middleware: readonly Middleware[], other: OtherProtocol | undefined, gate: Gate) {
     assertHttpOptions(options)
     const counts = new RequestCounts(paths())
     const shared: HttpShared = {
-      api,
+      publicApi: guardedApi(api, NOBODY),
+      gate,
       options,
       log,
       bodies: new ByteBudget(options.bodiesBytesMax),
@@ -58,8 +61,8 @@ export class HttpServer {
       answers: new ByteBudget(options.answersBytesMax),
       pages: new PageWriter(options.answersBytesMax / 4),
       connections: new Connections(),
-      lasting: new LastingRequests(options.connectionsMax),
-      middleware: new MiddlewareChain([...middleware, counts]),
+      lasting: new LastingRequests(options.connectionsMax, gate),
+      middleware: new MiddlewareChain([...middleware, new AccessControl(gate, api, needOf), counts]),
       counts,
       stopping: false
     }
@@ -212,7 +215,10 @@ export class HttpServer {
  * An HTTP server for one node; it does not listen yet.
  * @param middleware for every request, in this order
  * @param other a second protocol on the same port. Its connections have to be closed before `stop` resolves
+ * @param gate says who a client is
  */
-export function createHttpServer (api: NodeApi, options: HttpOptions, log: Logger, middleware: readonly Middleware[] = [new WebPages([], [])], other?: OtherProtocol): HttpServer {
-  return new HttpServer(api, options, log, middleware, other)
+export function createHttpServer (
+  api: NodeApi, options: HttpOptions, log: Logger, middleware: readonly Middleware[] = [new WebPages([], [])], other?: OtherProtocol, gate = new Gate(api, log)
+): HttpServer {
+  return new HttpServer(api, options, log, middleware, other, gate)
 }

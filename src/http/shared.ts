@@ -1,3 +1,4 @@
+import type { Gate } from '../access/index.js'
 import type { Logger } from '../base/index.js'
 import type { NodeApi } from '../ports/index.js'
 import type { BodyQueue } from './body-queue.js'
@@ -11,7 +12,9 @@ import type { PageWriter } from './store/key-list.js'
 
 /** What all requests of one server share. */
 export interface HttpShared {
-  readonly api: NodeApi
+  /** The node as a client without any rights may use it. A request that is admitted gets another (`BaseExchange.api`). */
+  readonly publicApi: NodeApi
+  readonly gate: Gate
   readonly options: HttpOptions
   readonly log: Logger
   /** Limits the total bytes of request bodies that are held at once. */

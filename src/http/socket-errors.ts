@@ -1,9 +1,13 @@
 import { STATUS_CODES } from 'node:http'
 import type { Duplex } from 'node:stream'
+import { NOBODY } from '../access/index.js'
 import type { OtherProtocol } from '../sockets/index.js'
 import type { Connection } from './connections.js'
 import { errorText } from './error-status.js'
 import type { HttpShared } from './shared.js'
+
+/** What middleware is told about a request that could not be parsed. */
+const MALFORMED = { method: '', path: '', principal: NOBODY, act: undefined, outcome: 'bad_request', bodyBytes: 0, durationMs: 0 }
 
 /** The answer to a malformed request: its error code is `bad_request`, its HTTP status is `status`. */
 export interface SocketError {
@@ -73,7 +77,7 @@ export function endWithError (socket: Duplex, { status, field, reason }: SocketE
     const body = errorText({ code: 'bad_request', field, reason })
     const sizeBytes = Buffer.byteLength(body)
     // If the error is in the body, the request already has an `Exchange`, which reports it to the middleware. Otherwise it is reported here.
-    if (unfinished === undefined) shared.middleware.answered({ method: '', path: '', clientAddress: connection.socket.remoteAddress, status, bodyBytes: 0, answerBytes: sizeBytes, durationMs: 0 })
+    if (unfinished === undefined) shared.middleware.answered({ ...MALFORMED, clientAddress: connection.socket.remoteAddress, status, answerBytes: sizeBytes })
     else unfinished.abandon(status)
     socket.end(lastAnswer(status, body))
   })

@@ -46,9 +46,9 @@ export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, 
   readonly #running = new Set<Promise<unknown>>()
 
   /** @throws {TypeError} if `urls` or `database` is wrong */
-  constructor ({ urls, timeoutMs, idempotencyKeys, database, largeBatches, ...options }: GoKeyDbLevelOptions<K, V>) {
+  constructor ({ urls, token, timeoutMs, idempotencyKeys, database, largeBatches, ...options }: GoKeyDbLevelOptions<K, V>) {
     if (!Number.isInteger(database) || database < 1 || database > DATABASE_MAX) throw new TypeError(`database must be a whole number from 1 to ${DATABASE_MAX}`)
-    const client = new Client({ urls, timeoutMs, idempotencyKeys })
+    const client = new Client({ urls, token, timeoutMs, idempotencyKeys })
     super(MANIFEST, options)
     this.database = database
     this.#client = client

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net'
+import { callerOf } from '../access/index.js'
 import { Incoming, restOfWriteBytes, writeDirectly } from '../sockets/index.js'
 import { Dispatcher } from './dispatcher.js'
 import { BURST_COUNT_MAX } from './execution/get-burst.js'
@@ -81,7 +82,7 @@ export class Connection implements ReplyListener {
     this.#onGone = onGone
     this.#socket = socket
     this.#server = server
-    this.#session = new Session(++server.connectionCount, `${socket.remoteAddress}:${socket.remotePort}`, server.options.database)
+    this.#session = new Session(++server.connectionCount, `${socket.remoteAddress}:${socket.remotePort}`, server.options.database, callerOf(socket), server.gate)
     this.#replies = new ReplyQueue(server, this.#session, this)
     this.#dispatcher = new Dispatcher(server, this.#session, this.#replies)
     this.#ahead = new ReadAhead(server.readAhead)
@@ -135,14 +136,14 @@ export class Connection implements ReplyListener {
   }
 
   /**
-   * Whether the client has held memory for too long, by not finishing a command, or by not reading its replies.
+   * Whether the client has held memory for too long, by not finishing a command or not reading its replies, or a connection without a token.
    * A client that reads slowly is not stalled, nor is one that reads later while its commands are still taken: that ends when its replies have no room.
    */
   isStalled (nowMs: number): boolean {
     const progress = `${this.#replies.nextOrder} ${this.#unsentBytes} ${restOfWriteBytes(this.#socket)}`
     this.#sameCount = progress === this.#progress && !this.isDrained ? this.#sameCount + 1 : 0
     this.#progress = progress
-    return this.#sameCount >= STALLED_CHECK_COUNT || nowMs - this.#arrivingSinceMs > this.#server.options.stalledMsMax
+    return this.#sameCount >= STALLED_CHECK_COUNT || Math.max(nowMs - this.#arrivingSinceMs, this.#session.anonymousMs(nowMs)) > this.#server.options.stalledMsMax
   }
 
   readonly #onData = (chunk: Buffer): void => {
@@ -273,7 +274,7 @@ export class Connection implements ReplyListener {
     const ownBytes = sizeBytes + this.#session.transactionBytes
     if (ownBytes <= ALLOWANCE_BYTES) return undefined
     const { pendingBytes, options: { commandsBytesMax, timeoutMs } } = this.#server
-    if (ownBytes > commandsBytesMax) return 'command_too_large'
+    if (ownBytes > commandsBytesMax || this.#session.admissionProblem() !== undefined) return 'command_too_large'
     if (pendingBytes - this.#arrivingBytes + ownBytes <= commandsBytesMax) return undefined
     const nowMs = performance.now()
     this.#crampedSinceMs = Math.min(this.#crampedSinceMs, nowMs)

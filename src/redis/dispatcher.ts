@@ -1,11 +1,13 @@
 import { describeKvError } from '../base/index.js'
+import type { KvErrorDetail } from '../base/index.js'
 import { keyProblem, VALUE_BYTES_MAX } from '../ports/index.js'
 import { TRANSACTION_SIZE_BYTES_MAX } from '../../protocols/kv/index.js'
 import { word } from './commands/arguments.js'
 import type { Args, Command, Context } from './commands/command.js'
 import { unknownCommand } from './commands/missing.js'
+import { actionProblem, rightsProblem } from './commands/needs.js'
 import { COMMANDS } from './commands/table.js'
-import { attempt, CommandError, errorOf, notAtomic, tryAgain, wrongArity } from './errors.js'
+import { attempt, CommandError, errorOf, failureReply, notAtomic, tryAgain, wrongArity } from './errors.js'
 import type { Action } from './execution/action.js'
 import { BURST_BYTES_MAX, GetBurst } from './execution/get-burst.js'
 import type { BurstHost } from './execution/get-burst.js'
@@ -21,6 +23,7 @@ import type { ServerState } from './server-state.js'
 import type { Queued, Session } from './session.js'
 
 const GET = COMMANDS.get('get') as Command & { readonly kind: 'keyed' }
+const GET_WORD = Buffer.from('get')
 const QUEUED = new Status('QUEUED')
 const NOT_IN_TRANSACTION = 'ERR Command not allowed inside a transaction'
 /** More than this cannot become one transaction. The commands are counted with what they take in memory. */
@@ -86,11 +89,16 @@ export class Dispatcher implements Context {
 
   /** Whether a run of `GET`s may be given to `takeBurst` now. */
   get takesBurst (): boolean {
-    return this.session.queued === undefined && this.#lanes.isIdle && this.#replies.room.admits(Infinity, BURST_BYTES_MAX)
+    return this.session.queued === undefined && this.server.accessLog === undefined && this.#lanes.isIdle && this.#replies.room.admits(Infinity, BURST_BYTES_MAX)
   }
 
   /** @param whole stands for all the `GET`s */
   takeBurst (keys: readonly Buffer[], whole: PendingCommand): void {
+    const { session } = this
+    if ((session.admissionProblem() ?? rightsProblem(session.principal, 'read', session.database, keys)) !== undefined) {
+      for (const [at, pending] of this.#replies.divide(whole, keys.length).entries()) this.take([GET_WORD, keys[at] as Buffer], pending)
+      return
+    }
     whole.name = GET.name
     this.#burst = new GetBurst(this.#burstHost, whole, this.session.database, keys)
     this.#burst.begin(this.server.node)
@@ -104,10 +112,14 @@ export class Dispatcher implements Context {
 
   /** @param words the command's name and arguments */
   take (words: Args, pending: PendingCommand): void {
-    const { queued } = this.session
+    const { session } = this
+    const { queued } = session
     const command = COMMANDS.get(word(words[0]))
+    pending.name = command?.name ?? ''
+    const need = command === undefined || command.kind === 'keyed' ? undefined : command.need
+    const denial = need === 'nothing' ? undefined : session.admissionProblem() ?? need?.(session.principal, words.slice(1), session.database)
+    if (denial !== undefined) return this.#deny(pending, denial)
     if (command === undefined) return this.#refuse(pending, unknownCommand(words, queued !== undefined))
-    pending.name = command.name
     if (command.arity < 0 ? words.length < -command.arity : words.length !== command.arity) return this.#refuse(pending, wrongArity(command.name))
     try {
       if (queued !== undefined && command.kind !== 'control' && command.kind !== 'exec') this.#queue(queued, command, words.slice(1), pending)
@@ -120,8 +132,23 @@ export class Dispatcher implements Context {
   /** Refuses a command that the reader has passed over. If that was a `WATCH`, the `EXEC` behind it must not succeed. */
   skip (name: string, reason: SkipReason, pending: PendingCommand): void {
     pending.name = COMMANDS.get(name.toLowerCase())?.name ?? ''
+    const denial = this.session.admissionProblem()
+    if (denial !== undefined) return this.#deny(pending, denial)
     if (pending.name === 'watch') this.session.beginWatching().hasFailed = true
     this.#refuse(pending, SKIPPED[reason])
+  }
+
+  /** Refuses a command for who its client is. */
+  #deny (pending: PendingCommand, detail: KvErrorDetail): void {
+    if (detail.code === 'unauthorized') this.server.gate.noteRefusal(this.session.caller.address)
+    if (pending.name === 'watch') this.session.beginWatching().hasFailed = true
+    this.#refuse(pending, failureReply(detail).text)
+  }
+
+  /** Why an action is refused before it is tried. */
+  #actionProblem (action: Action): string | undefined {
+    const denial = actionProblem(this.session.principal, action, this.session.database)
+    return keysProblem(action) ?? (denial && failureReply(denial).text)
   }
 
   #run (command: Command, args: Args, pending: PendingCommand): void {
@@ -129,7 +156,7 @@ export class Dispatcher implements Context {
     switch (command.kind) {
       case 'keyed': {
         const action = command.action(args, session.database)
-        const problem = keysProblem(action)
+        const problem = this.#actionProblem(action)
         if (problem !== undefined) return this.#refuse(pending, problem)
         pending.actions = [action]
         if (action.keys.length <= WINDOW_KEY_COUNT) return this.#lanes.add(action.database ?? session.database, pending)
@@ -173,7 +200,7 @@ export class Dispatcher implements Context {
     const entry = command.kind === 'keyed'
       ? attempt(() => command.action(args, session.database))
       : () => attempt(() => command.reply(args, { session, server, isQueued: true }))
-    const problem = entry instanceof ErrorReply || typeof entry === 'function' ? undefined : keysProblem(entry) ?? this.#databaseProblem(entry.database)
+    const problem = entry instanceof ErrorReply || typeof entry === 'function' ? undefined : this.#actionProblem(entry) ?? this.#databaseProblem(entry.database)
     if (problem !== undefined) return this.#refuse(pending, problem)
     queued.entries.push(entry instanceof ErrorReply ? () => entry : entry)
     queued.sizeBytes += pending.sizeBytes

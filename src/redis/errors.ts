@@ -56,6 +56,8 @@ const TRANSIENT: ReadonlySet<KvErrorCode> = new Set(['overloaded', 'no_quorum', 
 /** The reply to a failure of the store. Cluster clients repeat a command after `TRYAGAIN`, so that code is only used if nothing was written. */
 export function failureReply (detail: KvErrorDetail): ErrorReply {
   if (outcomeByCode[detail.code] === 'unknown') return new ErrorReply(`UNKNOWN ${describeKvError(detail)}`)
+  if (detail.code === 'unauthorized') return new ErrorReply(`NOAUTH Authentication required: ${detail.reason}`)
+  if (detail.code === 'forbidden') return new ErrorReply(`NOPERM ${describeKvError(detail)}`)
   if (detail.code === 'batch_too_large') {
     const limit = detail.what === 'bytes' ? `${detail.countMax} bytes` : `${TRANSACTION_OPERATION_COUNT_MAX} ${detail.what}`
     return new ErrorReply(`ERR the transaction has ${detail.count} ${detail.what}, but at most ${limit} are atomic; nothing was changed, divide it`)

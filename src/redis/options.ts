@@ -2,7 +2,7 @@ import { TUNING } from '../ports/index.js'
 import type { NodeApi } from '../ports/index.js'
 
 /** What the Redis port needs from its node. */
-export interface RedisNode extends Pick<NodeApi, 'store' | 'get' | 'getNearby' | 'write' | 'status'> {
+export interface RedisNode extends Pick<NodeApi, 'store' | 'get' | 'getNearby' | 'write' | 'status' | 'accessList'> {
   /** The node's estimate of the cluster's time, in ms since 1970. */
   timeMs (): number
 }
@@ -21,8 +21,10 @@ export interface RedisOptions {
   readonly repliesBytesMax: number
   /** How long a command waits for a master or for room, in ms. */
   readonly timeoutMs: number
-  /** A connection is closed if a large command takes this many ms to arrive, or its client reads none of its replies for as long. */
+  /** A connection is closed if a large command takes this many ms to arrive, or its client reads none of its replies, or shows no valid token, for as long. */
   readonly stalledMsMax: number
+  /** Whether each command is logged, without its arguments (`network.access_log`). */
+  readonly hasAccessLog: boolean
 }
 
 export const redisOptionsDefault: RedisOptions = {
@@ -32,5 +34,6 @@ export const redisOptionsDefault: RedisOptions = {
   commandsBytesMax: 64 * 1024 * 1024,
   repliesBytesMax: 64 * 1024 * 1024,
   timeoutMs: TUNING.timeoutMsDefault.default,
-  stalledMsMax: 60_000
+  stalledMsMax: 60_000,
+  hasAccessLog: false
 }

@@ -1,4 +1,5 @@
 import { assert } from '../base/index.js'
+import type { Logger } from '../base/index.js'
 import type { Check } from '../../protocols/kv/index.js'
 import { ANSWER_LOST, NO_REPLY_ROOM } from './errors.js'
 import type { Action } from './execution/action.js'
@@ -141,15 +142,24 @@ export class ReplyQueue implements ReplyOrder {
 
   /** Removes the commands up to the first without a reply, and adds their replies to `writer`, if there is one. */
   take (writer: ReplyWriter | undefined, nowMs: number): void {
+    const { accessLog } = this.#server
     let count = 0
     for (const { reply, protocol, heldBytes, name, sinceMs } of this.#commands) {
       if (reply === undefined) break
       count++
       writer?.add(reply, protocol)
       this.room.hold(-heldBytes)
+      if (accessLog !== undefined) this.#logAccess(accessLog, name, reply, nowMs - sinceMs)
       if (nowMs - sinceMs >= SLOW_MS && name !== '') this.#server.noteSlow(name, nowMs - sinceMs, this.#session)
     }
     if (count > 0) this.#commands.splice(0, count)
+  }
+
+  /** Of an error only the code is logged, because its text may quote arguments. @param command empty if the command is not known */
+  #logAccess (log: Logger, command: string, reply: Reply, ms: number): void {
+    const { principal, caller } = this.#session
+    const outcome = reply instanceof ErrorReply ? reply.text.split(' ', 1)[0] : 'done'
+    log.info('redis command', { command, who: principal.name, clientAddress: caller.address, outcome, durationMs: Math.round(ms * 1000) / 1000 })
   }
 
   /** Gives this reply to all commands that have none. */

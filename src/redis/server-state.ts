@@ -1,3 +1,5 @@
+import type { Gate } from '../access/index.js'
+import type { Logger } from '../base/index.js'
 import { ComposingRoom } from './execution/composing-room.js'
 import { HotKeys } from './execution/hot-keys.js'
 import { PatientStore } from './execution/patient-store.js'
@@ -23,6 +25,9 @@ const READ_AHEAD_SHARE = 3 / 8
 export class ServerState {
   readonly node: RedisNode
   readonly options: RedisOptions
+  readonly gate: Gate
+  /** Undefined unless each command is logged. */
+  readonly accessLog: Logger | undefined
   readonly hotKeys: HotKeys
   readonly writes: WriteBudget
   readonly replies: ReplyBudget
@@ -40,7 +45,9 @@ export class ServerState {
   commandCount = 0
   #slowCount = 0
 
-  constructor (node: RedisNode, options: RedisOptions) {
+  constructor (node: RedisNode, options: RedisOptions, gate: Gate, log: Logger) {
+    this.gate = gate
+    this.accessLog = options.hasAccessLog ? log : undefined
     this.node = node
     this.options = options
     this.hotKeys = new HotKeys(new PatientStore(node, options.timeoutMs), new ComposingRoom(COMPOSED_SHARE * options.commandsBytesMax))

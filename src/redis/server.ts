@@ -1,5 +1,6 @@
 import { createServer } from 'node:net'
 import type { Server, Socket } from 'node:net'
+import { Gate } from '../access/index.js'
 import type { Logger } from '../base/index.js'
 import { listen, writeDirectly } from '../sockets/index.js'
 import type { Destination, OtherProtocol } from '../sockets/index.js'
@@ -29,8 +30,9 @@ export class RedisServer implements OtherProtocol {
   #stopped: Promise<void> | undefined
   #onEmpty: (() => void) | undefined
 
-  constructor (node: RedisNode, options: RedisOptions, log: Logger) {
-    this.#state = new ServerState(node, options)
+  /** @param gate says who a client is */
+  constructor (node: RedisNode, options: RedisOptions, log: Logger, gate = new Gate(node, log)) {
+    this.#state = new ServerState(node, options, gate, log)
     this.#log = log
   }
 
@@ -123,7 +125,7 @@ export class RedisServer implements OtherProtocol {
   #closeStalled (): void {
     const nowMs = performance.now()
     const stalled = [...this.#connections].filter((connection) => connection.isStalled(nowMs))
-    if (stalled.length > 0) this.#log.warn('redis clients that read no replies, or did not finish a large command, are disconnected', { count: stalled.length })
+    if (stalled.length > 0) this.#log.warn('redis clients that read no replies, did not finish a large command, or have no valid token are disconnected', { count: stalled.length })
     for (const connection of stalled) connection.destroy()
   }
 }

@@ -1,3 +1,6 @@
+import { NOBODY, Principal } from '../access/index.js'
+import type { Caller, Gate } from '../access/index.js'
+import type { KvErrorDetail } from '../base/index.js'
 import type { Check } from '../../protocols/kv/index.js'
 import type { Action } from './execution/action.js'
 import type { Protocol, Reply } from './resp/reply.js'
@@ -31,7 +34,12 @@ export class Session {
   /** By `performance.now()`. */
   readonly sinceMs = performance.now()
   readonly library = { name: '', version: '' }
+  readonly caller: Caller
+  readonly #gate: Gate
   readonly #firstDatabase: number
+  /** `NOBODY` until the client is admitted. One whose token has lapsed keeps it, and does not fall back on what it could do without a token. */
+  principal = NOBODY
+  #admittedMs = this.sinceMs
   protocol: Protocol = 2
   database: number
   name = ''
@@ -40,11 +48,28 @@ export class Session {
   /** No further command is read. The connection is closed after the last reply. */
   isEnding = false
 
-  constructor (id: number, address: string, database: number) {
+  constructor (id: number, address: string, database: number, caller: Caller, gate: Gate) {
+    this.caller = caller
+    this.#gate = gate
     this.id = id
     this.address = address
     this.#firstDatabase = database
     this.database = database
+  }
+
+  /** Why the client counts as not authenticated, or undefined. A client that needs no `AUTH` is admitted here. */
+  admissionProblem (): KvErrorDetail | undefined {
+    if (this.principal !== NOBODY) return this.principal.lapse?.()
+    const found = this.#gate.identify(this.caller, {})
+    if (!(found instanceof Principal)) return found
+    this.principal = found
+    return undefined
+  }
+
+  /** For how many ms the client has not been authenticated, as far as calls of this method have seen. */
+  anonymousMs (nowMs: number): number {
+    if (this.admissionProblem() === undefined) this.#admittedMs = nowMs
+    return nowMs - this.#admittedMs
   }
 
   /** The memory of the watched keys and the queued commands, in bytes. */
@@ -68,6 +93,7 @@ export class Session {
 
   reset (): void {
     this.endTransaction()
+    this.principal = NOBODY
     this.protocol = 2
     this.database = this.#firstDatabase
     this.name = ''

@@ -19,6 +19,8 @@ export interface Identity {
   makePermanent (): Promise<void>
 }
 
+/** The name of the file in a node's data directory. */
+export const IDENTITY_FILE = 'identity.key'
 /** Size of an Ed25519 private key in libp2p's protobuf: type, length, 32 bytes of seed and 32 of public key. */
 const IDENTITY_BYTES = 68
 const SEED_BYTES = 32
@@ -39,6 +41,13 @@ export async function loadOrCreateIdentity (file: string, logger: Logger = silen
   await restrictPermissions(file, logger)
   const privateKey = parse(file, content)
   return { privateKey, peer: peerOf(privateKey), created: false, makePermanent: ALREADY_PERMANENT }
+}
+
+/** Reads an identity, and changes nothing. Undefined if there is no such file. @throws {TransportError} `identity_broken` */
+export async function readIdentity (file: string): Promise<Pick<Identity, 'privateKey' | 'peer'> | undefined> {
+  const content = await read(file)
+  const privateKey = content && parse(file, content)
+  return privateKey && { privateKey, peer: peerOf(privateKey) }
 }
 
 /** A new identity that is not stored: for tests and tools. */

@@ -23,7 +23,7 @@ const POLYFILL = 'src/runtime/polyfill.ts'
 
 const core: RoomRules = { rooms: ['base', 'protocols'], packages: PURE_MODULES, pure: true }
 const adapter: RoomRules = { rooms: ['base', 'protocols', 'ports'], packages: ['node:'], pure: false }
-const ROOMS = ['base', 'protocols', 'ports', ...CORES, 'node', 'storage', 'transport', 'runtime', 'certificates', 'sockets', 'http', 'redis', 'config', 'client', 'cli']
+const ROOMS = ['base', 'protocols', 'ports', ...CORES, 'node', 'storage', 'transport', 'runtime', 'certificates', 'sockets', 'access', 'http', 'redis', 'config', 'client', 'cli']
 
 /** Imports go only downward (`README.md`, "The rooms"). Most npm packages may be used in only one room. */
 export const RULES: Readonly<Record<string, RoomRules>> = {
@@ -37,8 +37,9 @@ export const RULES: Readonly<Record<string, RoomRules>> = {
   transport: { ...adapter, packages: ['node:', ...LIBP2P], files: [POLYFILL] },
   certificates: { rooms: ['base'], packages: ['node:'], pure: false },
   sockets: { ...adapter, rooms: [...adapter.rooms, 'certificates'] },
-  http: { ...adapter, rooms: [...adapter.rooms, 'sockets'], packages: ['node:', '@remix-run/multipart-parser'] },
-  redis: { ...adapter, rooms: [...adapter.rooms, 'sockets', 'placement'] },
+  access: { ...adapter, rooms: [...adapter.rooms, 'sockets'] },
+  http: { ...adapter, rooms: [...adapter.rooms, 'sockets', 'access'], packages: ['node:', '@remix-run/multipart-parser'] },
+  redis: { ...adapter, rooms: [...adapter.rooms, 'sockets', 'access', 'placement'] },
   config: { rooms: ['base', 'protocols', 'ports', 'certificates'], packages: ['node:', 'yaml', 'valibot', '@multiformats/multiaddr'], pure: false },
   // a client speaks only HTTP, and knows nothing of a node's inside
   client: { rooms: ['base'], packages: ['node:'], pure: false },

@@ -24,6 +24,8 @@ const SAMPLES: Readonly<Record<SettingKey, unknown>> = {
   'network.p2p_port': 7000,
   'network.redis_port': 6379,
   'network.redis_database': 1,
+  'network.require_token': true,
+  'network.access_log': true,
   'network.bind_ip': '0.0.0.0',
   'network.listen': ['/ip4/127.0.0.1/tcp/7000'],
   'network.join': ['/ip4/10.0.0.1/tcp/7000'],

@@ -87,6 +87,7 @@ export class GatedNode implements RedisNode {
     return this.#driver.timeMs(this.world.node('a').clock.nowMs(this.world.events.nowUs))
   }
 
+  readonly accessList: NodeApi['accessList'] = () => this.#driver.accessList()
   readonly status: NodeApi['status'] = () => this.#driver.status()
 
   readonly get: NodeApi['get'] = (key, options, answer) => {

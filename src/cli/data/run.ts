@@ -13,10 +13,10 @@ import { Streams } from './streams.js'
 import type { Stdio } from './streams.js'
 
 /** Runs `get`, `set`, `del`, `incr`, `scan`, `watch`, `batch` or `lock`. @returns the exit code */
-export async function runDataCommand (command: DataCommand, stdio: Stdio): Promise<number> {
+export async function runDataCommand (command: DataCommand, stdio: Stdio, token?: () => string): Promise<number> {
   const { database = 0, timeoutMs, json } = command
   const urls = command.urls.length > 0 ? command.urls : localUrls()
-  const session: Session = { client: new Client({ urls, timeoutMs }), urls, database, json, streams: new Streams(stdio) }
+  const session: Session = { client: new Client({ urls, token, timeoutMs }), urls, database, json, streams: new Streams(stdio) }
   try {
     return await runAction(session, command)
   } catch (error) {

@@ -1,4 +1,6 @@
+import type { Caller, Principal } from '../../access/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
+import type { NodeApi } from '../../ports/index.js'
 import type { HeaderName } from '../fast/head.js'
 import type { Header } from '../reply.js'
 
@@ -10,10 +12,17 @@ export interface RequestInfo {
   readonly path: string
   /** Undefined if the client has disconnected. */
   readonly clientAddress: string | undefined
+  /** `NOBODY` until the request is admitted. */
+  readonly principal: Principal
+  /** What an administrative request asks for, in words for the audit log. Undefined for all other requests. */
+  act: string | undefined
 }
 
 /** A request that has just arrived, before any work is done for it. */
 export interface ArrivingRequest extends RequestInfo {
+  readonly caller: Caller
+  /** Says who has sent the request. @param api the node as that principal may use it */
+  admit (principal: Principal, api: NodeApi): void
   /**
    * The value of a header, as node:http gives it, or undefined if the request does not have the header. To read a header that is not a `HeaderName`,
    * add it to `meanings` in `src/http/fast/head.ts`.
@@ -27,6 +36,8 @@ export interface ArrivingRequest extends RequestInfo {
 export interface AnsweredRequest extends RequestInfo {
   /** 499 if the client disconnected before the answer. */
   readonly status: number
+  /** `done`, the code of the error, or `abandoned` if the request got no answer from a route. */
+  readonly outcome: string
   /** Bytes of the request's body, as far as it was read. */
   readonly bodyBytes: number
   /** Bytes of the answer's body. */

@@ -10,12 +10,13 @@ export interface MiddlewareSettings {
   /** The host name or address under which the node announces itself. */
   readonly advertisedHost: string
   readonly logLevel: string
+  readonly hasAccessLog: boolean
 }
 
 /**
- * Lists the middleware that a node runs for every HTTP request, in the order in which it runs. Add authentication, limits and logs here. The server
- * appends `RequestCounts`, because it needs these counts for `/status`.
+ * Lists the middleware that a node runs for every HTTP request, in the order in which it runs. Add limits and logs here. The server appends
+ * `AccessControl`, so that it cannot be forgotten, and `RequestCounts`, because it needs these counts for `/status`.
  */
-export function middlewareOf ({ origins, advertisedHost, logLevel }: MiddlewareSettings, log: Logger): readonly Middleware[] {
-  return [new WebPages(origins, [advertisedHost]), ...logLevel === 'debug' ? [new AccessLog(log)] : []]
+export function middlewareOf ({ origins, advertisedHost, logLevel, hasAccessLog }: MiddlewareSettings, log: Logger): readonly Middleware[] {
+  return [new WebPages(origins, [advertisedHost]), ...hasAccessLog || logLevel === 'debug' ? [new AccessLog(log, hasAccessLog ? 'info' : 'debug')] : []]
 }

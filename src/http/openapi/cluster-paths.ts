@@ -1,4 +1,4 @@
-import { type Operation, type Parameter, type Paths, type Schema, anyOf, flag, inQuery, jsonAnswer, list, object, ref, required, text, timeout, whole } from './schema.js'
+import { type Operation, type Parameter, type Paths, type Schema, anyOf, flag, inQuery, jsonAnswer, list, number, object, orNull, ref, required, text, timeout, whole } from './schema.js'
 
 const verbose = (description: string): Parameter => inQuery('verbose', text(), '', description)
 const partitions = inQuery('partitions', { type: 'integer', minimum: 1, maximum: 1024 }, 32, 'The number of partitions, a power of two.')
@@ -25,6 +25,35 @@ const readyz: Operation = {
   }
 }
 
+const patterns = (what: string): Schema => list(text(), `The keys that may be ${what}. One that ends with \`*\` stands for all keys with that prefix.`)
+const rights = { admin: flag('May do everything.'), read: patterns('read'), write: patterns('written and read'), db: list(whole(), 'The databases in which `read` and `write` hold. By default all.') }
+const token = { name: text(), ...rights, createdAt: whole('In ms since 1970.'), expiresAt: orNull(whole()), expired: flag() }
+
+const tokens: Paths[string] = {
+  ...report('listTokens', 'The tokens, without their secrets', object({ tokens: list(object(token)) })),
+  post: {
+    operationId: 'createToken',
+    summary: 'Make a token',
+    parameters: [timeout],
+    requestBody: {
+      required: true,
+      content: {
+        'application/json': {
+          schema: { ...object({ name: text(), ...rights, ttl: number('Seconds until the token expires. By default it never does.') }), required: ['name'] },
+          example: { name: 'web', write: ['session:*'], ttl: 86_400 }
+        }
+      }
+    },
+    responses: { 201: jsonAnswer('The token, with its secret, which is never shown again.', object({ token: text(), ...token })), 409: jsonAnswer('The name is taken.', ref('Error')) }
+  },
+  delete: {
+    operationId: 'revokeToken',
+    summary: 'Revoke a token',
+    parameters: [required(inQuery('name', text(), 'web', 'The token\'s name.')), timeout],
+    responses: { 200: jsonAnswer('It is revoked.', object({ name: text(), revoked: flag() })), 404: jsonAnswer('There is no such token.', ref('Error')) }
+  }
+}
+
 /** The routes for nodes and the cluster. */
 export const clusterPaths: Paths = {
   '/': report('home', 'The paths of a node that is ready', object({ name: text(), ready: flag(), paths: list(text()) })),
@@ -38,6 +67,7 @@ export const clusterPaths: Paths = {
     inQuery('after', whole(), 0, 'Wait for the changes after this epoch of the map.'), timeout),
   '/v1/cluster/config': report('config', 'The settings that the cluster follows, with their origins', ref('Settings'), timeout),
   '/v1/cluster/plan': report('plan', 'The progress of the last plan, or the steps that a new one would take', ref('Plan'), partitions, timeout),
+  '/v1/tokens': tokens,
   '/v1/cluster/scale': change('scale', 'Start a plan that changes the number of partitions', object({ partitions: whole(), scaling: flag() }), required(partitions)),
   '/v1/cluster/cancel': change('cancel', 'Revert the plan', object({ cancelling: flag() })),
   '/v1/cluster/leave': change('leave', 'Let a member hand over its copies and leave', leaving, member),

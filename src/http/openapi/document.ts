@@ -35,6 +35,10 @@ export function openApiDocument (): object {
       license: { name: 'MIT', identifier: 'MIT' }
     },
     paths: mapValues({ ...storePaths, ...clusterPaths }, complete),
-    components: { schemas: { ...storeSchemas, ...clusterSchemas } }
+    security: [{ token: [] }, {}],
+    components: {
+      schemas: { ...storeSchemas, ...clusterSchemas },
+      securitySchemes: { token: { type: 'http', scheme: 'bearer', description: 'From "gokeydb token create". Health checks need none, and by default nor do clients on the node\'s machine.' } }
+    }
   }
 }

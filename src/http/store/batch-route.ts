@@ -1,3 +1,4 @@
+import { transactionProblem } from '../../access/index.js'
 import type { KvErrorDetail, Revision } from '../../base/index.js'
 import type { StoreOptions, TransactionAnswer } from '../../ports/index.js'
 import { type Operation, type OperationResult, TRANSACTION_SIZE_BYTES_MAX, type Transaction } from '../../../protocols/kv/index.js'
@@ -34,6 +35,8 @@ export function batch (exchange: BaseExchange, query: Buffer): void {
     if (parsed instanceof Refusal) return exchange.fail(parsed.detail)
     const isAtomic = parsed.onFailure === 'abort'
     if (!isAtomic && idempotencyKey !== undefined) return exchange.fail(badRequest('Idempotency-Key', 'needs an atomic batch').detail)
+    const forbidden = isAtomic ? undefined : transactionProblem(exchange.principal, parsed) // otherwise its allowed part would be carried out
+    if (forbidden !== undefined) return exchange.fail(forbidden)
     exchange.runInOrder(onlyKey(parsed), () => {
       if (isAtomic) runAtomic(exchange, idempotencyKey === undefined ? parsed : { ...parsed, idempotencyKey }, { timeoutMs, consistency, onTrace: exchange.onTrace })
       else runEach(exchange, parsed, { timeoutMs, consistency })
@@ -51,7 +54,7 @@ function onlyKey ({ checks, operations }: Batch): Uint8Array {
 const ageHeaders = ({ consistency }: StoreOptions, ageMsMax: number): Header[] => consistency === 'local' ? ['X-Max-Age-Ms', ageMsMax] : []
 
 function runAtomic (exchange: BaseExchange, transaction: Transaction, options: StoreOptions): void {
-  exchange.shared.api.store.transact(transaction, options, exchange.awaitAnswer((answer) => {
+  exchange.api.store.transact(transaction, options, exchange.awaitAnswer((answer) => {
     if (answer.kind !== 'committed') return exchange.fail(errorOf(transaction, answer))
     const { revision, results } = answer
     if (results === undefined) return exchange.succeedJson(`{"revision":${revision},${ANSWER_LOST}}`)
@@ -83,7 +86,7 @@ function runEach (exchange: BaseExchange, { database, operations }: Batch, optio
   }
   for (const indexes of groups) {
     const transaction: Transaction = { database, checks: [], operations: indexes.map((index) => operations[index] as Operation), onFailure: 'continue' }
-    exchange.shared.api.store.transact(transaction, options, exchange.awaitAnswer((answer) => {
+    exchange.api.store.transact(transaction, options, exchange.awaitAnswer((answer) => {
       for (const [place, index] of indexes.entries()) outcomes[index] = outcomeOf(answer, place, index)
       if (--leftCount === 0) answerEach(exchange, outcomes, ageHeaders(options, ageMsMax))
     }))

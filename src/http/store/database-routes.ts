@@ -19,8 +19,9 @@ export function clear (exchange: Exchange, query: string): void {
   if (request instanceof Refusal) return exchange.fail(request.detail)
   const timeoutMs = checkTimeout(fields[3], exchange.shared.options.timeoutMsDefault)
   if (timeoutMs instanceof Refusal) return exchange.fail(timeoutMs.detail)
+  if (request.database === 'all' || request.prefix === undefined) exchange.act = `clear ${request.database === 'all' ? 'all databases' : `database ${request.database}`}`
   exchange.runInOrder(MANY_KEYS, () => {
-    exchange.shared.api.store.clear(request, { timeoutMs }, exchange.awaitAnswer((answer) => {
+    exchange.api.store.clear(request, { timeoutMs }, exchange.awaitAnswer((answer) => {
       if (answer.kind === 'failed') exchange.fail(answer.detail)
       else exchange.succeedJson(`{"deleted":${answer.keyCount}}`)
     }))
@@ -52,7 +53,7 @@ export function count (exchange: Exchange, query: string): void {
   const consistency = checkConsistency(fields[1])
   if (consistency instanceof Refusal) return exchange.fail(consistency.detail)
   exchange.runInOrder(MANY_KEYS, () => {
-    exchange.shared.api.store.count(database, { timeoutMs, consistency }, exchange.awaitAnswer((answer) => {
+    exchange.api.store.count(database, { timeoutMs, consistency }, exchange.awaitAnswer((answer) => {
       if (answer.kind === 'failed') exchange.fail(answer.detail)
       else exchange.succeedJson(`{"db":${database},"keys":${answer.keyCount},"bytes":${answer.sizeBytes}}`)
     }))

@@ -75,7 +75,7 @@ function get (exchange: BaseExchange, { database, key, timeoutMs }: KeyRequest, 
   const options = { consistency, timeoutMs, onTrace: exchange.onTrace }
   const answer = (given: KvAnswer): void => { exchange.run(() => { answerConditionally(exchange, form, given) }) }
   exchange.runInOrder(key, () => {
-    if (waitMs === undefined) readKey(exchange.shared.api, database, key, options, answer)
+    if (waitMs === undefined) readKey(exchange.api, database, key, options, answer)
     // Without `If-None-Match`, the client waits for the key to exist.
     else new WaitingRead(exchange, { database, key, options, waitMs, known: noneMatch ?? [0] }, answer).start()
   })

@@ -41,7 +41,7 @@ export function writeKey (exchange: BaseExchange, database: number, operation: O
   const transaction = idempotencyKey === undefined ? plain : { ...plain, idempotencyKey }
   const options = { timeoutMs, onTrace: exchange.onTrace }
   exchange.runInOrder(operation.key, () => {
-    exchange.shared.api.store.transact(transaction, options, exchange.awaitAnswer((answer) => {
+    exchange.api.store.transact(transaction, options, exchange.awaitAnswer((answer) => {
       if (answer.kind !== 'committed') exchange.fail(errorOf(transaction, answer))
       else if (operation.op === 'set') answerSet(exchange, operation.key, answer)
       else answerDelete(exchange, answer)

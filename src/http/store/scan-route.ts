@@ -35,7 +35,7 @@ export function scan (exchange: Exchange, query: string): void {
   const options = { timeoutMs, consistency }
   exchange.runInOrder(MANY_KEYS, () => {
     if (isStream) new ScanStream(exchange, request, options).start()
-    else exchange.shared.api.store.scan(request, options, exchange.awaitAnswer((answer) => { answerPage(exchange, answer) }))
+    else exchange.api.store.scan(request, options, exchange.awaitAnswer((answer) => { answerPage(exchange, answer) }))
   })
 }
 
@@ -110,7 +110,7 @@ class ScanStream implements StreamOwner {
     // A sorted page of database 0 takes a seek in each of 1,024 buckets, whatever its size.
     const pageLimit = this.#request.database === 0 && this.#request.order === 'bytes' ? SCAN_LIMIT_MAX : LIMIT_DEFAULT
     const request = { ...this.#request, limit: Math.min(this.#leftCount, pageLimit), cursor: this.#cursor }
-    exchange.shared.api.store.scan(request, this.#options, exchange.awaitAnswer((answer) => { this.#onPage(answer) }))
+    exchange.api.store.scan(request, this.#options, exchange.awaitAnswer((answer) => { this.#onPage(answer) }))
   }
 
   onFail (detail: KvErrorDetail): void {

@@ -87,7 +87,7 @@ export class WaitingRead {
     this.#isReading = true
     const { database, key, known } = this.#wait
     const isFirst = this.#found === undefined
-    readKey(this.#exchange.shared.api, database, key, options, this.#exchange.awaitAnswer((found) => {
+    readKey(this.#exchange.api, database, key, options, this.#exchange.awaitAnswer((found) => {
       this.#isReading = false
       if (options.consistency === 'local' && mayBeOlder(found, known)) return this.#read()
       if (this.#isOver || found.kind === 'failed' || !matches(known, found.kind === 'value' ? found.revision : 0)) return this.#answer(found)
@@ -113,7 +113,7 @@ export class WaitingRead {
     if (exchange.settled) return
     const { database, key } = this.#wait
     this.#hasWatchBegun = false
-    const watch = exchange.shared.api.store.watch({ targets: [{ database, kind: 'key', key }], withPrevious: false, latestOnly: true }, {
+    const watch = exchange.api.store.watch({ targets: [{ database, kind: 'key', key }], withPrevious: false, latestOnly: true }, {
       event: (event) => {
         exchange.run(() => { this.#onEvent(event) })
         return true

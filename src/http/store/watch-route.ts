@@ -104,7 +104,7 @@ class EventStream implements WatchReader, StreamOwner {
     if (!exchange.shared.lasting.enter(exchange, () => { exchange.fail({ code: 'stopping' }) })) return
     // A client that closes its connection in an orderly way looks as if it had only closed its sending side.
     exchange.whenDisconnected(() => {}, () => { exchange.request.socket.destroy() })
-    const watch = exchange.shared.api.store.watch(request, this)
+    const watch = exchange.api.store.watch(request, this)
     this.#watch = watch
     exchange.whenSettled(() => {
       clearInterval(this.#signsOfLife)

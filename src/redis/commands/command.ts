@@ -4,6 +4,7 @@ import type { PatientStore } from '../execution/patient-store.js'
 import type { Reply } from '../resp/reply.js'
 import type { ServerState } from '../server-state.js'
 import type { Session } from '../session.js'
+import type { Need } from './needs.js'
 
 /** The arguments, without the command's name. Their number fits the command's arity. */
 export type Args = readonly Buffer[]
@@ -42,11 +43,11 @@ export type Command = Description & (
    * Needs nothing from the store. One that changes the meaning of later commands cannot be part of a transaction, and nor can one whose reply is
    * costly: `EXEC` makes all its replies at once.
    */
-  | { readonly kind: 'local', readonly changesConnection?: true, readonly isCostly?: (args: Args) => boolean, reply (args: Args, context: Context): Reply }
-  | { readonly kind: 'exclusive', readonly isWrite: boolean, run (args: Args, exclusive: Exclusive): void }
+  | { readonly kind: 'local', readonly need: Need, readonly changesConnection?: true, readonly isCostly?: (args: Args) => boolean, reply (args: Args, context: Context): Reply }
+  | { readonly kind: 'exclusive', readonly need: Need, readonly isWrite: boolean, run (args: Args, exclusive: Exclusive): void }
   /** Is carried out at once, also between `MULTI` and `EXEC`. */
-  | { readonly kind: 'control', reply (args: Args, context: Context): Reply }
-  | { readonly kind: 'exec' }
+  | { readonly kind: 'control', readonly need: Need, reply (args: Args, context: Context): Reply }
+  | { readonly kind: 'exec', readonly need: Need }
 )
 
 type Keyed = Command & { readonly kind: 'keyed' }
@@ -71,11 +72,11 @@ export const writing = onKey(true)
 export const keyed = (usage: string, arity: number, summary: string, rest: Pick<Keyed, 'isWrite' | 'action'> & Required<Pick<Keyed, 'keys'>>): Command =>
   ({ ...described(usage, arity, summary), kind: 'keyed', ...rest })
 
-export const local = (usage: string, arity: number, summary: string, reply: (args: Args, context: Context) => Reply): Command & { readonly kind: 'local' } =>
-  ({ ...described(usage, arity, summary), kind: 'local', reply })
+export const local = (usage: string, arity: number, summary: string, need: Need, reply: (args: Args, context: Context) => Reply): Command & { readonly kind: 'local' } =>
+  ({ ...described(usage, arity, summary), kind: 'local', need, reply })
 
-export const control = (usage: string, arity: number, summary: string, reply: (args: Args, context: Context) => Reply): Command =>
-  ({ ...described(usage, arity, summary), kind: 'control', reply })
+export const control = (usage: string, arity: number, summary: string, need: Need, reply: (args: Args, context: Context) => Reply): Command =>
+  ({ ...described(usage, arity, summary), kind: 'control', need, reply })
 
-export const exclusive = (usage: string, arity: number, summary: string, isWrite: boolean, run: (args: Args, exclusive: Exclusive) => void): Command =>
-  ({ ...described(usage, arity, summary), kind: 'exclusive', isWrite, run })
+export const exclusive = (usage: string, arity: number, summary: string, need: Need, isWrite: boolean, run: (args: Args, exclusive: Exclusive) => void): Command =>
+  ({ ...described(usage, arity, summary), kind: 'exclusive', need, isWrite, run })

@@ -1,5 +1,6 @@
 /** The commands about the connection itself. */
-import { CommandError, SYNTAX, wrongArity } from '../errors.js'
+import { isOwnSecret, Principal } from '../../access/index.js'
+import { CommandError, failureReply, SYNTAX, wrongArity } from '../errors.js'
 import { copies } from '../resp/copies.js'
 import { MapReply, OK, Status, TextReply } from '../resp/reply.js'
 import type { Reply } from '../resp/reply.js'
@@ -9,13 +10,27 @@ import { integerOf } from '../../../protocols/kv/index.js'
 import { databaseNumber, required, shown, subcommands, word } from './arguments.js'
 import { control, local } from './command.js'
 import type { Args, Command, Context } from './command.js'
+import { anyToken } from './needs.js'
 
 const PONG = new Status('PONG')
 const LABEL_BYTES_MAX = 256
+const WRONG_PASSWORD = 'WRONGPASS invalid username-password pair or user is disabled'
 
-/** There are no passwords, so this is what Redis does without one: the user `default` gets in with any, and there is no other. */
-function checkUser (user: Buffer | undefined): void {
-  if (shown(user) !== 'default') throw new CommandError('WRONGPASS invalid username-password pair or user is disabled.')
+/**
+ * Takes a token as the password. A client that is admitted without one may still be configured with some password. It gets what Redis does without a
+ * password: the user `default` gets in with any, and there is no other.
+ */
+function authenticate (user: Buffer | undefined, password: Buffer | undefined, { session, server: { gate } }: Context): void {
+  const [name, secret] = [user?.toString('latin1'), required(password).toString('latin1')]
+  const found = gate.identify(session.caller, { secret, user: name })
+  if (!(found instanceof Principal)) {
+    if (found.code !== 'unauthorized') throw new CommandError(failureReply(found).text)
+    gate.noteRefusal(session.caller.address)
+    throw new CommandError(`${WRONG_PASSWORD}: ${found.reason}`)
+  }
+  if (isOwnSecret(secret)) session.principal = found
+  else if (name === undefined) throw new CommandError('ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?')
+  else if (name !== 'default') throw new CommandError(`${WRONG_PASSWORD}.`)
 }
 
 function label (arg: Buffer | undefined, what: string): string {
@@ -25,33 +40,35 @@ function label (arg: Buffer | undefined, what: string): string {
   return text
 }
 
-function hello ([version, ...options]: Args, { session }: Context): Reply {
+function hello ([version, ...options]: Args, context: Context): Reply {
+  const { session } = context
   const protocol = version === undefined ? session.protocol : Number(integerOf(version))
   if (Number.isNaN(protocol)) throw new CommandError('ERR Protocol version is not an integer or out of range')
   if (protocol !== 2 && protocol !== 3) throw new CommandError('NOPROTO unsupported protocol version')
   let { name } = session
   for (let at = 0; at < options.length; at += 2) {
     const option = word(options[at])
-    if (option === 'auth' && at + 2 < options.length) checkUser(options[++at])
+    if (option === 'auth' && at + 2 < options.length) authenticate(options[++at], options[at + 1], context)
     else if (option === 'setname' && at + 1 < options.length) name = label(options[at + 1], 'Client names')
     else throw new CommandError(`ERR Syntax error in HELLO option '${shown(options[at])}'`)
   }
+  const problem = session.admissionProblem()
+  if (problem !== undefined) throw new CommandError(failureReply(problem).text)
   session.protocol = protocol
   session.name = name
   return new MapReply({ server: 'redis', version: REDIS_VERSION, proto: protocol, id: session.id, mode: 'standalone', role: 'master', modules: [] })
 }
 
-function auth (args: Args): Reply {
+function auth (args: Args, context: Context): Reply {
   if (args.length > 2) throw new CommandError(SYNTAX)
-  if (args.length === 1) throw new CommandError('ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?')
-  checkUser(args[0])
+  authenticate(args.length === 2 ? args[0] : undefined, args.at(-1), context)
   return OK
 }
 
-function describe ({ id, address, name, sinceMs, database, queued, protocol, library }: Session): string {
+function describe ({ id, address, name, sinceMs, database, queued, protocol, library, principal }: Session): string {
   const age = Math.floor((performance.now() - sinceMs) / 1000)
   return `id=${id} addr=${address} name=${name} age=${age} flags=${queued === undefined ? 'N' : 'x'} db=${database} multi=${queued?.entries.length ?? -1} ` +
-    `user=default resp=${protocol} lib-name=${library.name} lib-ver=${library.version}\n`
+    `user=${/^\w/.test(principal.name) ? principal.name : 'default'} resp=${protocol} lib-name=${library.name} lib-ver=${library.version}\n`
 }
 
 const client = subcommands('client', {
@@ -72,30 +89,30 @@ const client = subcommands('client', {
 })
 
 export const CONNECTION_COMMANDS: readonly Command[] = [
-  { ...local('HELLO [2|3 [AUTH username password] [SETNAME name]]', -1, 'Chooses the version of the protocol', hello), changesConnection: true },
-  local('AUTH [username] password', -2, 'Answers as Redis does without a password', auth),
-  local('PING [message]', -1, 'Answers PONG, or the message', (args) => {
+  { ...local('HELLO [2|3 [AUTH username password] [SETNAME name]]', -1, 'Chooses the version of the protocol', 'nothing', hello), changesConnection: true },
+  { ...local('AUTH [username] password', -2, 'Presents a token', 'nothing', auth), changesConnection: true },
+  local('PING [message]', -1, 'Answers PONG, or the message', anyToken, (args) => {
     if (args.length > 1) throw new CommandError(wrongArity('ping'))
     return args.length === 0 ? PONG : required(copies(args)[0])
   }),
-  local('ECHO message', 2, 'Answers the message', (args) => required(copies(args)[0])), // as for PING, a copy keeps no other input alive while it waits
-  control('QUIT', -1, 'Closes the connection', (_args, { session }) => {
+  local('ECHO message', 2, 'Answers the message', anyToken, (args) => required(copies(args)[0])), // as for PING, a copy keeps no other input alive while it waits
+  control('QUIT', -1, 'Closes the connection', 'nothing', (_args, { session }) => {
     session.isEnding = true
     return OK
   }),
-  control('RESET', 1, 'Makes the connection as it was at first', (_args, { session }) => {
+  control('RESET', 1, 'Makes the connection as it was at first', 'nothing', (_args, { session }) => {
     session.reset()
     return new Status('RESET')
   }),
   {
-    ...local('SELECT index', 2, 'Changes the database; one above 0 lies in a single partition', ([index], { session }) => {
+    ...local('SELECT index', 2, 'Changes the database; one above 0 lies in a single partition', anyToken, ([index], { session }) => {
       session.database = databaseNumber(index)
       return OK
     }),
     changesConnection: true
   },
   {
-    ...local('CLIENT ID|GETNAME|SETNAME name|SETINFO attribute value|INFO|LIST', -2, 'Names and lists the connections of this node', client),
+    ...local('CLIENT ID|GETNAME|SETNAME name|SETINFO attribute value|INFO|LIST', -2, 'Names and lists the connections of this node', (principal, [subcommand]) => word(subcommand) === 'list' ? principal.adminProblem() : undefined, client),
     isCostly: ([subcommand]) => word(subcommand) === 'list'
   }
 ]

@@ -7,6 +7,7 @@ import { integer, required, word } from './arguments.js'
 import { exclusive } from './command.js'
 import type { Args, Command, Exclusive } from './command.js'
 import { Glob } from './glob.js'
+import { anyToken, wholeDatabase } from './needs.js'
 
 /** The most keys in one page. */
 const PAGE_KEY_COUNT_MAX = 1000
@@ -16,9 +17,12 @@ const SAMPLE_KEY_COUNT = 100
 const LISTED_KEY_BYTES = 100
 const INVALID_CURSOR = 'ERR invalid cursor'
 
-/** Reads one page without values. A failure becomes the command's reply. */
+/** Reads one page without values, if the client may read all keys with that prefix. A failure becomes the command's reply. */
 function page (command: Exclusive, request: Partial<ScanRequest> & Pick<ScanRequest, 'limit'>, use: (keys: readonly ScannedKey[], cursor: string | undefined) => void): void {
-  command.store.scan({ database: command.session.database, reverse: false, order: 'any', withValues: false, ...request }, (answer) => {
+  const { principal, database } = command.session
+  const problem = principal.lapse?.() ?? principal.prefixProblem('read', database, request.prefix)
+  if (problem !== undefined) return command.done(failureReply(problem))
+  command.store.scan({ database, reverse: false, order: 'any', withValues: false, ...request }, (answer) => {
     if (answer.kind === 'page') withoutEnded(command, answer.keys, (keys) => { use(keys, answer.cursor) })
     else command.done(answer.detail.code === 'bad_request' && answer.detail.field === 'cursor' ? new ErrorReply(INVALID_CURSOR) : failureReply(answer.detail))
   })
@@ -124,17 +128,21 @@ function placeBetween (lowest: Uint8Array, highest: Uint8Array): Uint8Array {
 function flush (which: 'selected' | 'all'): (args: Args, command: Exclusive) => void {
   return (args, command) => {
     if (args.length > 1 || !args.every((arg) => word(arg) === 'sync' || word(arg) === 'async')) throw new CommandError(SYNTAX)
-    command.store.clear(which === 'all' ? { database: 'all' } : { database: command.session.database }, (answer) => { command.done(answer.kind === 'failed' ? failureReply(answer.detail) : OK) })
+    const { principal, caller, database } = command.session
+    command.store.clear(which === 'all' ? { database: 'all' } : { database }, (answer) => {
+      command.server.gate.audit(principal, caller.address, `clear ${which === 'all' ? 'all databases' : `database ${database}`}`, answer.kind === 'failed' ? answer.detail.code : 'done')
+      command.done(answer.kind === 'failed' ? failureReply(answer.detail) : OK)
+    })
   }
 }
 
 export const DATABASE_COMMANDS: readonly Command[] = [
-  exclusive('SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]', -2, 'Lists the keys page by page', false, scan),
-  exclusive('KEYS pattern', 2, 'Lists all keys that match a pattern', false, allKeys),
-  exclusive('RANDOMKEY', 1, 'Returns some key', false, randomKey),
-  exclusive('DBSIZE', 1, 'Counts the keys of the database', false, (_args, command) => {
+  exclusive('SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]', -2, 'Lists the keys page by page', anyToken, false, scan),
+  exclusive('KEYS pattern', 2, 'Lists all keys that match a pattern', anyToken, false, allKeys),
+  exclusive('RANDOMKEY', 1, 'Returns some key', wholeDatabase('read'), false, randomKey),
+  exclusive('DBSIZE', 1, 'Counts the keys of the database', wholeDatabase('read'), false, (_args, command) => {
     command.store.count(command.session.database, (answer) => { command.done(answer.kind === 'failed' ? failureReply(answer.detail) : answer.keyCount) })
   }),
-  exclusive('FLUSHDB [ASYNC|SYNC]', -1, 'Deletes all keys of the database', true, flush('selected')),
-  exclusive('FLUSHALL [ASYNC|SYNC]', -1, 'Deletes all keys of all databases', true, flush('all'))
+  exclusive('FLUSHDB [ASYNC|SYNC]', -1, 'Deletes all keys of the database', wholeDatabase('write'), true, flush('selected')),
+  exclusive('FLUSHALL [ASYNC|SYNC]', -1, 'Deletes all keys of all databases', (principal) => principal.prefixProblem('write', 'all'), true, flush('all'))
 ]

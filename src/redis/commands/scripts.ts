@@ -8,6 +8,7 @@ import { OK } from '../resp/reply.js'
 import { databaseNumber, integer, positiveExpiry, required, subcommands, word } from './arguments.js'
 import { keyed, local } from './command.js'
 import type { Args, Command } from './command.js'
+import { anyToken } from './needs.js'
 import { setOperation } from './set.js'
 import { inspect, msLeft, pttl } from './steps.js'
 
@@ -129,10 +130,10 @@ function flush (args: Args): typeof OK {
 export const SCRIPT_COMMANDS: readonly Command[] = [
   keyed('EVAL script numkeys [key ...] [arg ...]', -3, 'Carries out one of the known scripts', { isWrite: true, keys: [0, 0, 0], action: (args) => evaluate(knownSum(args[0]), args) }),
   keyed('EVALSHA sha1 numkeys [key ...] [arg ...]', -3, 'Carries out one of the known scripts', { isWrite: true, keys: [0, 0, 0], action: (args) => evaluate(word(args[0]), args) }),
-  local('SCRIPT LOAD script|EXISTS sha1 ...|FLUSH', -2, 'Says which scripts are known', subcommands('script', {
+  local('SCRIPT LOAD script|EXISTS sha1 ...|FLUSH', -2, 'Says which scripts are known', anyToken, subcommands('script', {
     load: [1, 1, ([text]) => knownSum(text)],
     exists: [1, Infinity, (sums) => sums.map((sum) => Number(SCRIPTS.has(word(sum))))],
     flush: [0, 1, flush]
   })),
-  local('FUNCTION FLUSH|LIST', -2, 'There are no functions', subcommands('function', { flush: [0, 1, flush], list: [0, 3, () => []] }))
+  local('FUNCTION FLUSH|LIST', -2, 'There are no functions', anyToken, subcommands('function', { flush: [0, 1, flush], list: [0, 3, () => []] }))
 ]

@@ -10,6 +10,7 @@ import { integer, subcommands, word } from './arguments.js'
 import { exclusive, local } from './command.js'
 import type { Args, Command, Exclusive } from './command.js'
 import { Glob } from './glob.js'
+import { admin, anyToken } from './needs.js'
 
 /** `INFO` leaves out the number of keys if counting takes longer than this many ms. Clients wait for it before their first command. */
 const COUNT_MS_MAX = 250
@@ -38,16 +39,16 @@ function sectionsOf (server: ServerState, keyspace: Section): Readonly<Record<st
   }
 }
 
-/** The keyspace has only the connection's database. */
+/** The keyspace has only the connection's database, and only if the client may read all of it. */
 function info (args: Args, command: Exclusive): void {
-  const { server, session: { database } } = command
+  const { server, session: { database, principal } } = command
   const asked = args.map(word)
   const isWanted = (section: string): boolean => asked.length === 0 || asked.some((name) => [section.toLowerCase(), 'default', 'all', 'everything'].includes(name))
   const answer = (keyspace: Section): void => {
     const sections = Object.entries(sectionsOf(server, keyspace)).filter(([name]) => isWanted(name))
     command.done(new TextReply(sections.map(([name, fields]) => `# ${name}\r\n${Object.entries(fields).map((field) => `${field.join(':')}\r\n`).join('')}`).join('\r\n')))
   }
-  if (!isWanted('keyspace')) return answer({})
+  if (!isWanted('keyspace') || principal.prefixProblem('read', database) !== undefined) return answer({})
   server.node.store.count(database, { timeoutMs: COUNT_MS_MAX }, (found) => {
     answer(found.kind === 'count' && found.keyCount > 0 ? { [`db${database}`]: `keys=${found.keyCount},expires=0,avg_ttl=0` } : {})
   })
@@ -82,13 +83,13 @@ const slowLog = subcommands('slowlog', {
 })
 
 export const SERVER_COMMANDS: readonly Command[] = [
-  exclusive('INFO [section ...]', -1, 'Describes this node', false, info),
-  local('CONFIG GET pattern [pattern ...]', -2, 'Returns the settings that tools ask for', subcommands('config', { get: [1, 64, (patterns, { server }) => configGet(patterns, server)] })),
-  local('TIME', 1, 'Returns the cluster\'s time, by which keys end', (_args, { server }) => {
+  exclusive('INFO [section ...]', -1, 'Describes this node', anyToken, false, info),
+  local('CONFIG GET pattern [pattern ...]', -2, 'Returns the settings that tools ask for', anyToken, subcommands('config', { get: [1, 64, (patterns, { server }) => configGet(patterns, server)] })),
+  local('TIME', 1, 'Returns the cluster\'s time, by which keys end', anyToken, (_args, { server }) => {
     const ms = server.node.timeMs()
     return [String(Math.floor(ms / 1000)), String(ms % 1000 * 1000)]
   }),
-  local('SLOWLOG GET [count]|LEN|RESET', -2, `Lists the commands that took ${SLOW_MS} ms or longer`, slowLog),
-  local('LATENCY LATEST', -2, 'Answers as Redis does with its latency monitor off', subcommands('latency', { latest: [0, 0, () => []] })),
-  local('MODULE LIST', -2, 'There are no modules', subcommands('module', { list: [0, 0, () => []] }))
+  local('SLOWLOG GET [count]|LEN|RESET', -2, `Lists the commands that took ${SLOW_MS} ms or longer`, admin, slowLog),
+  local('LATENCY LATEST', -2, 'Answers as Redis does with its latency monitor off', anyToken, subcommands('latency', { latest: [0, 0, () => []] })),
+  local('MODULE LIST', -2, 'There are no modules', anyToken, subcommands('module', { list: [0, 0, () => []] }))
 ]

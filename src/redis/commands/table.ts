@@ -9,6 +9,7 @@ import { COUNTER_COMMANDS } from './counters.js'
 import { DATABASE_COMMANDS } from './databases.js'
 import { EXPIRY_COMMANDS } from './expiry.js'
 import { KEY_COMMANDS } from './keys.js'
+import { anyToken } from './needs.js'
 import { SCRIPT_COMMANDS } from './scripts.js'
 import { SERVER_COMMANDS } from './server.js'
 import { SET_COMMANDS } from './set.js'
@@ -26,7 +27,7 @@ const describing = subcommands('command', {
 })
 
 const COMMAND: Command = {
-  ...local('COMMAND [COUNT|LIST|INFO [name ...]|DOCS [name ...]]', -1, 'Describes the commands', (args, context) => describing(args.length === 0 ? [Buffer.from('info')] : args, context)),
+  ...local('COMMAND [COUNT|LIST|INFO [name ...]|DOCS [name ...]]', -1, 'Describes the commands', anyToken, (args, context) => describing(args.length === 0 ? [Buffer.from('info')] : args, context)),
   isCostly: ([subcommand]) => word(subcommand) !== 'count'
 }
 

@@ -8,6 +8,7 @@ import type { ErrorReply } from '../resp/reply.js'
 import { latin1 } from '../resp/reply-writer.js'
 import { control, exclusive, local } from './command.js'
 import type { Args, Command, Exclusive } from './command.js'
+import { anyToken, rightsProblem } from './needs.js'
 
 /** How many keys `WATCH` reads at a time. Their values are of no use, but come with the revisions. */
 const READ_COUNT_MAX = 4
@@ -47,19 +48,22 @@ function watch (args: Args, command: Exclusive): void {
 }
 
 export const TRANSACTION_COMMANDS: readonly Command[] = [
-  control('MULTI', 1, 'Begins a transaction', (_args, { session }) => {
+  control('MULTI', 1, 'Begins a transaction', anyToken, (_args, { session }) => {
     if (session.queued !== undefined) throw new CommandError('ERR MULTI calls can not be nested')
     session.queued = { entries: [], localCount: 0, sizeBytes: 0, isAborted: false }
     return OK
   }),
-  { name: 'exec', arity: 1, syntax: '', summary: 'Carries out the queued commands as one transaction', kind: 'exec' },
-  control('DISCARD', 1, 'Drops the queued commands', (_args, { session }) => {
+  { name: 'exec', arity: 1, syntax: '', summary: 'Carries out the queued commands as one transaction', kind: 'exec', need: anyToken },
+  control('DISCARD', 1, 'Drops the queued commands', anyToken, (_args, { session }) => {
     if (session.queued === undefined) throw new CommandError('ERR DISCARD without MULTI')
     session.endTransaction()
     return OK
   }),
-  { ...exclusive('WATCH key [key ...]', -2, 'Makes the next EXEC fail if one of the keys changes', false, watch), keys: [1, -1, 1] },
-  local('UNWATCH', 1, 'Forgets the watched keys', (_args, { session, isQueued }) => {
+  {
+    ...exclusive('WATCH key [key ...]', -2, 'Makes the next EXEC fail if one of the keys changes', (principal, keys, database) => rightsProblem(principal, 'read', database, keys), false, watch),
+    keys: [1, -1, 1]
+  },
+  local('UNWATCH', 1, 'Forgets the watched keys', anyToken, (_args, { session, isQueued }) => {
     if (isQueued !== true) session.watched = undefined
     return OK
   })

@@ -1,0 +1,168 @@
+import type { KvErrorDetail, Logger, Signatures } from '../base/index.js'
+import type { NodeApi } from '../ports/index.js'
+import { certifiedName } from '../sockets/index.js'
+import type { MapToken } from '../../protocols/cluster/index.js'
+import type { Caller } from './caller.js'
+import { ADMIN_RIGHTS, Principal } from './principal.js'
+import { hashOf, isOwnSecret, parseProof, withoutSecrets } from './secrets.js'
+import type { Proof } from './secrets.js'
+
+/** A proof is accepted for this many ms before and after the time at which it was signed. The signer's clock may differ from the cluster's. */
+const PROOF_MS = 60_000
+/** How often requests that last are checked for a token that has lapsed, in ms. */
+const RECHECK_MS = 250
+/** Milliseconds between two log lines about refused clients. */
+const REFUSAL_LOG_INTERVAL_MS = 10_000
+
+const HOW = 'make one on a member\'s machine with "gokeydb token create NAME --write \'*\'", and send it as "Authorization: Bearer TOKEN", with AUTH, or in GOKEYDB_TOKEN'
+const unauthorized = (reason: string): KvErrorDetail => ({ code: 'unauthorized', reason })
+const FROM_AFAR = unauthorized(`clients on other machines or behind a proxy need a token; ${HOW}`)
+const ALWAYS = unauthorized(`this node asks every client for a token; ${HOW}; in place of a token, the command line takes a member's data directory with --data DIR`)
+const UNKNOWN = unauthorized('the token is wrong, or was revoked; "gokeydb token list" shows the valid ones')
+const OTHER_USER = unauthorized('the user name must be the name of the token, or "default"')
+const UNKNOWN_CERTIFICATE = unauthorized('no token has the name (CN) in the client\'s certificate; "gokeydb token create NAME" gives that name its rights')
+const FALSE_PROOF = unauthorized('the key in that data directory is not that of a member of this cluster')
+const OLD_PROOF = unauthorized(`the proof of a member's key is too old, or the clocks of this machine and the cluster differ by more than ${PROOF_MS / 1000} s`)
+const NO_MAP: KvErrorDetail = { code: 'not_ready', reason: 'it belongs to no cluster yet, so it knows no tokens' }
+
+const LOCAL = new Principal('(local)', ADMIN_RIGHTS)
+const ANYBODY = new Principal('(insecure)', ADMIN_RIGHTS)
+const NO_TOKENS: readonly MapToken[] = []
+
+export interface GateOptions {
+  /** Who is an administrator without a token: clients on this machine (the default), `nobody` (`network.require_token`), or `anybody` (`--insecure`). */
+  readonly trusts?: 'local' | 'nobody' | 'anybody'
+  /** The cluster's time, in ms since 1970. Without it, tokens that expire count as expired. */
+  readonly timeMs?: () => number
+  /** Without it, no proof of a member's key is accepted. */
+  readonly verify?: Signatures['verify']
+}
+
+/** What a request has brought along. */
+export interface Presented {
+  readonly secret?: string | undefined
+  /** Only in the Redis protocol. */
+  readonly user?: string | undefined
+  /** Whether a proxy has passed the request on. */
+  readonly isForwarded?: boolean
+}
+
+/** Finds out who a client is, from the tokens in this node's copy of the cluster map. It asks no other node. */
+export class Gate {
+  readonly #node: Pick<NodeApi, 'accessList'>
+  readonly #options: Required<GateOptions>
+  readonly #log: Logger
+  #tokens = NO_TOKENS
+  #byHash = new Map<string, Principal>()
+  /** The secrets that were found valid, so that a request costs no hash. At most one for each token. */
+  readonly #bySecret = new Map<string, Principal>()
+  readonly #lasting = new Set<() => void>()
+  #timer: NodeJS.Timeout | undefined
+  #refusedCount = 0
+  #loggedAtMs = -Infinity
+
+  constructor (node: Pick<NodeApi, 'accessList'>, log: Logger, { trusts = 'local', timeMs = () => Infinity, verify = () => false }: GateOptions = {}) {
+    this.#node = node
+    this.#log = log
+    this.#options = { trusts, timeMs, verify }
+  }
+
+  /**
+   * The client, or why it is refused. A token counts before a certificate, and both count even where none is needed, so that their limits can be
+   * tried on one's own machine.
+   */
+  identify (caller: Caller, { secret, user, isForwarded = false }: Presented): Principal | KvErrorDetail {
+    if (secret !== undefined && isOwnSecret(secret)) return this.#holderOf(secret, user)
+    const name = certifiedName(caller.socket)
+    if (name !== undefined) return this.#named(name)
+    const { trusts } = this.#options
+    if (trusts === 'local' && caller.isLocal && !isForwarded) return LOCAL
+    if (trusts === 'anybody') return ANYBODY
+    return secret !== undefined ? UNKNOWN : trusts === 'nobody' ? ALWAYS : FROM_AFAR
+  }
+
+  /** Calls `end` once, soon after the principal has lapsed. @returns a function that cancels this */
+  whenLapsed ({ lapse }: Principal, end: (detail: KvErrorDetail) => void): () => void {
+    if (lapse === undefined) return () => {}
+    const cancel = (): void => {
+      this.#lasting.delete(check)
+      if (this.#lasting.size > 0) return
+      clearInterval(this.#timer)
+      this.#timer = undefined
+    }
+    const check = (): void => {
+      const detail = lapse()
+      if (detail === undefined) return
+      cancel()
+      end(detail)
+    }
+    this.#lasting.add(check)
+    this.#timer ??= setInterval(() => { for (const each of this.#lasting) each() }, RECHECK_MS).unref()
+    return cancel
+  }
+
+  /** Logs an administrative act. @param outcome `done`, or the code of the error */
+  audit (principal: Principal, address: string | undefined, act: string, outcome: string): void {
+    this.#log.info('audit', { who: principal.name, clientAddress: address, act: withoutSecrets(act), outcome })
+  }
+
+  /** Notes that a client was turned away. Outsiders cannot fill the log this way. */
+  noteRefusal (address: string | undefined): void {
+    this.#refusedCount++
+    const nowMs = performance.now()
+    if (nowMs - this.#loggedAtMs < REFUSAL_LOG_INTERVAL_MS) return
+    this.#loggedAtMs = nowMs
+    this.#log.warn('a client without a valid token was refused (docs/security.md)', { clientAddress: address, refusedSinceStart: this.#refusedCount })
+  }
+
+  #holderOf (secret: string, user: string | undefined): Principal | KvErrorDetail {
+    if (!this.#refresh()) return NO_MAP
+    const found = this.#bySecret.get(secret) ?? this.#find(secret)
+    if (!(found instanceof Principal)) return found
+    return user !== undefined && user !== 'default' && user !== found.name ? OTHER_USER : found.lapse?.() ?? found
+  }
+
+  #find (secret: string): Principal | KvErrorDetail {
+    const proof = parseProof(secret)
+    if (proof !== undefined) return this.#prover(proof)
+    const found = this.#byHash.get(hashOf(secret))
+    if (found !== undefined) this.#bySecret.set(secret, found)
+    return found ?? UNKNOWN
+  }
+
+  #named (name: string): Principal | KvErrorDetail {
+    if (!this.#refresh()) return NO_MAP
+    const found = this.#byHash.get(this.#tokens.find((token) => token.name === name)?.hash ?? '')
+    return found === undefined ? UNKNOWN_CERTIFICATE : found.lapse?.() ?? found
+  }
+
+  /** The age of a proof counts when it is presented. What it has begun goes on for as long as the node is a member. */
+  #prover ({ peer, signedAtMs, statement, signature }: Proof): Principal | KvErrorDetail {
+    const member = (): { readonly name: string } | undefined => this.#node.accessList()?.members.find((each) => each.peer === peer)
+    const name = member()?.name
+    if (!(Math.abs(this.#options.timeMs() - signedAtMs) <= PROOF_MS)) return OLD_PROOF
+    if (!this.#options.verify(peer, statement, signature) || name === undefined) return FALSE_PROOF
+    return new Principal(`(key of ${name})`, ADMIN_RIGHTS, () => member() === undefined ? FALSE_PROOF : undefined)
+  }
+
+  /** Follows the map. A token that is still there keeps its principal. @returns false if there is no map */
+  #refresh (): boolean {
+    const list = this.#node.accessList()
+    const tokens = list?.tokens ?? NO_TOKENS
+    if (tokens !== this.#tokens) {
+      this.#tokens = tokens
+      this.#byHash = new Map(tokens.map((token) => [token.hash, this.#byHash.get(token.hash) ?? this.#principalOf(token)]))
+      this.#bySecret.clear()
+    }
+    return list !== undefined
+  }
+
+  #principalOf (token: MapToken): Principal {
+    const { name, hash, expiresAtMs } = token
+    return new Principal(name, token, () => {
+      this.#refresh()
+      if (!this.#byHash.has(hash)) return UNKNOWN
+      return expiresAtMs === undefined || this.#options.timeMs() < expiresAtMs ? undefined : unauthorized(`the token ${name} has expired; revoke it, and make a new one`)
+    })
+  }
+}

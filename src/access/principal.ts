@@ -1,0 +1,86 @@
+import type { KvErrorDetail } from '../base/index.js'
+import { readableKey } from '../ports/index.js'
+import type { MapToken } from '../../protocols/cluster/index.js'
+
+/** `write` includes `read`: conditions, sums and `GETSET` would tell a writer the values anyway. */
+export type Right = 'read' | 'write'
+
+export type Rights = Pick<MapToken, 'isAdmin' | 'read' | 'write' | 'databases'>
+
+interface Pattern {
+  readonly bytes: Uint8Array
+  readonly isPrefix: boolean
+}
+
+const NO_BYTES = new Uint8Array(0)
+
+const patternOf = (text: string): Pattern => text.endsWith('*') ? { bytes: Buffer.from(text.slice(0, -1)), isPrefix: true } : { bytes: Buffer.from(text), isPrefix: false }
+
+function beginsWith (key: Uint8Array, prefix: Uint8Array): boolean {
+  for (let at = 0; at < prefix.length; at++) if (key[at] !== prefix[at]) return false
+  return true
+}
+
+/** A client whose identity is known, with its rights. Each `…Problem` method returns the error for the client, or undefined if it may go on. */
+export class Principal {
+  /** The token's name. Other principals have a name in brackets, which no token can have. */
+  readonly name: string
+  readonly isAdmin: boolean
+  /** Why the principal no longer counts, because its token was revoked or has expired. Undefined if that cannot happen. */
+  readonly lapse: (() => KvErrorDetail | undefined) | undefined
+  readonly #readable: readonly Pattern[]
+  readonly #writable: readonly Pattern[]
+  readonly #databases: readonly number[]
+
+  constructor (name: string, { isAdmin, read, write, databases }: Rights, lapse?: () => KvErrorDetail | undefined) {
+    this.name = name
+    this.isAdmin = isAdmin
+    this.lapse = lapse
+    this.#writable = write.map(patternOf)
+    this.#readable = [...this.#writable, ...read.map(patternOf)]
+    this.#databases = databases
+  }
+
+  /** Whether the principal has this right for any key at all. */
+  hasRight (right: Right): boolean {
+    return this.isAdmin || (right === 'read' ? this.#readable : this.#writable).length > 0
+  }
+
+  may (right: Right, database: number, key: Uint8Array): boolean {
+    if (this.isAdmin) return true
+    if (!this.#holdsIn(database)) return false
+    for (const { bytes, isPrefix } of right === 'read' ? this.#readable : this.#writable) {
+      if ((isPrefix || key.length === bytes.length) && beginsWith(key, bytes)) return true
+    }
+    return false
+  }
+
+  keyProblem (right: Right, database: number, key: Uint8Array): KvErrorDetail | undefined {
+    return this.may(right, database, key) ? undefined : this.forbidden(`${right} the key ${readableKey(key)} in database ${database}`)
+  }
+
+  /** For all keys that begin with `prefix`, whichever exist. One prefix of the token must cover them. */
+  prefixProblem (right: Right, database: number | 'all', prefix: Uint8Array = NO_BYTES): KvErrorDetail | undefined {
+    if (this.isAdmin) return undefined
+    const patterns = right === 'read' ? this.#readable : this.#writable
+    if (this.#holdsIn(database) && patterns.some(({ bytes, isPrefix }) => isPrefix && beginsWith(prefix, bytes))) return undefined
+    return this.forbidden(`${right} all keys${prefix.length === 0 ? '' : ` with the prefix ${readableKey(prefix)}`} in ${database === 'all' ? 'all databases' : `database ${database}`}`)
+  }
+
+  adminProblem (): KvErrorDetail | undefined {
+    return this.isAdmin ? undefined : this.forbidden('do what only administrators may')
+  }
+
+  forbidden (what: string): KvErrorDetail {
+    return { code: 'forbidden', who: this.name, what }
+  }
+
+  #holdsIn (database: number | 'all'): boolean {
+    return this.#databases.length === 0 || (database !== 'all' && this.#databases.includes(database))
+  }
+}
+
+export const ADMIN_RIGHTS: Rights = { isAdmin: true, read: [], write: [], databases: [] }
+
+/** A client that has not been admitted. It has no rights. */
+export const NOBODY = new Principal('(nobody)', { ...ADMIN_RIGHTS, isAdmin: false })

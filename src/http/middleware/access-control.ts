@@ -1,0 +1,59 @@
+import { guardedApi, Principal } from '../../access/index.js'
+import type { Gate } from '../../access/index.js'
+import type { KvErrorDetail } from '../../base/index.js'
+import type { NodeApi } from '../../ports/index.js'
+import type { AnsweredRequest, ArrivingRequest, Middleware } from './hooks.js'
+
+/** What a client needs before a route is run. Which keys it may read and write is checked later, by the API that the route is given. */
+export type Need = 'nothing' | 'read' | 'write' | 'admin'
+
+const BEARER = /^bearer +/i
+
+/** Finds out who has sent a request, refuses it if that is not enough for its route, and logs administrative acts. */
+export class AccessControl implements Middleware {
+  readonly #gate: Gate
+  readonly #api: NodeApi
+  readonly #needOf: (method: string, path: string) => Need
+  readonly #apis = new WeakMap<Principal, NodeApi>()
+
+  constructor (gate: Gate, api: NodeApi, needOf: (method: string, path: string) => Need) {
+    this.#gate = gate
+    this.#api = api
+    this.#needOf = needOf
+  }
+
+  onRequest (request: ArrivingRequest): KvErrorDetail | undefined {
+    const { method, path, caller } = request
+    const need = this.#needOf(method, path)
+    if (need === 'nothing') return undefined
+    const principal = this.#gate.identify(caller, { secret: secretIn(request.header('authorization')), isForwarded: isForwarded(request) })
+    if (!(principal instanceof Principal)) {
+      if (principal.code === 'unauthorized') this.#gate.noteRefusal(caller.address)
+      return principal
+    }
+    request.admit(principal, this.#apis.get(principal) ?? this.#newApi(principal))
+    if (need !== 'admin') return principal.hasRight(need) ? undefined : principal.forbidden(`${need} anything`)
+    if (method !== 'GET' && method !== 'HEAD') request.act = `${method} ${path}`
+    return principal.adminProblem()
+  }
+
+  onAnswer (request: AnsweredRequest): void {
+    if (request.act !== undefined) this.#gate.audit(request.principal, request.clientAddress, request.act, request.outcome)
+  }
+
+  #newApi (principal: Principal): NodeApi {
+    const api = guardedApi(this.#api, principal)
+    this.#apis.set(principal, api)
+    return api
+  }
+}
+
+/** Another scheme than `Bearer` is meant for a proxy, or is a mistake. It counts as no token. */
+function secretIn (header: string | undefined): string | undefined {
+  if (header === undefined) return undefined
+  if (header.startsWith('Bearer g')) return header.slice('Bearer '.length)
+  return BEARER.test(header) ? header.replace(BEARER, '') : undefined
+}
+
+const isForwarded = (request: ArrivingRequest): boolean =>
+  (request.header('x-forwarded-for') ?? request.header('forwarded') ?? request.header('via') ?? request.header('x-real-ip')) !== undefined
