@@ -1,5 +1,6 @@
 import './runtime/polyfill.js'
 import { Gate } from './access/index.js'
+import type { GateOptions } from './access/index.js'
 import { toClusterId } from './base/index.js'
 import type { Logger, Multiaddr, NodeName, PeerId } from './base/index.js'
 import type { StartSettings } from './cli/index.js'
@@ -66,12 +67,8 @@ export async function startNode (settings: NodeSettings, log: Logger, fatal: (re
 async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 'fatal' | 'departed'>, undo: Array<() => Promise<void>>): Promise<RunningNode> {
   const budgets = memoryBudgetsOf(settings.memoryBytes ?? Infinity)
   const tuning = nodeTuningOf(settings.tuning, budgets)
-  const { disk, identity, name, boot, configurationBefore } = await openDataDirectory(settings.dataDirectory, {
-    name: settings.name,
-    configuration: (before) => settings.signature ?? (settings.join.length > 0 ? JOINED : before ?? ''),
-    tuning,
-    budgets
-  }, log)
+  const configuration = (before: string | undefined): string => settings.signature ?? (settings.join.length > 0 ? JOINED : before ?? '')
+  const { disk, identity, name, boot, configurationBefore } = await openDataDirectory(settings.dataDirectory, { name: settings.name, configuration, tuning, budgets }, log)
   undo.push(() => disk.close())
   const early: NodeInput[] = []
   let driver: NodeDriver | undefined
@@ -83,7 +80,7 @@ async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 
   const connections = connectionLimits(budgets, log)
   const timeMs = (): number => driver?.timeMs(nowMs()) ?? Math.round(nowMs() + wallClock.offsetMs())
   const signatures = createSignatures(identity.privateKey)
-  const gate = new Gate(api, log, { trusts: settings.isInsecure ? 'anybody' : settings.requiresToken ? 'nobody' : 'local', timeMs, verify: signatures.verify })
+  const gate = new Gate(api, log, { trusts: trustedBy(settings), timeMs, verify: signatures.verify })
   const redis = new RedisServer({ ...api, timeMs }, redisOptionsOf(settings, connections.clients, budgets), log, gate)
   const httpServer = createHttpServer(api, { ...httpOptionsOf(settings, connections.clients, budgets), timeMs, tls: tlsGateOf(settings, log, undo) }, log, middlewareOf(settings, log), redis, gate)
   const http = await listen(settings, httpServer, redis, undo)
@@ -134,6 +131,8 @@ async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 
     }
   }
 }
+
+const trustedBy = ({ isInsecure, requiresToken }: StartSettings): NonNullable<GateOptions['trusts']> => isInsecure ? 'anybody' : requiresToken ? 'nobody' : 'local'
 
 function tlsGateOf ({ tls }: StartSettings, log: Logger, undo: Array<() => Promise<void>>): TlsGate | undefined {
   if (tls === undefined) return undefined

@@ -106,8 +106,9 @@ export class Gate {
     this.#log.info('audit', { who: principal.name, clientAddress: address, act: withoutSecrets(act), outcome })
   }
 
-  /** Notes that a client was turned away. Outsiders cannot fill the log this way. */
+  /** Notes that a client was turned away. Outsiders cannot fill the log this way. One without an address had gone already, and may have been local. */
   noteRefusal (address: string | undefined): void {
+    if (address === undefined) return
     this.#refusedCount++
     const nowMs = performance.now()
     if (nowMs - this.#loggedAtMs < REFUSAL_LOG_INTERVAL_MS) return

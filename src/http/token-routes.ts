@@ -85,7 +85,7 @@ const patternIn = (field: string, given: unknown): string | Refusal =>
 function listOf<Item> (field: string, given: unknown = [], check: (field: string, each: unknown) => Item | Refusal): Item[] | Refusal {
   if (!Array.isArray(given)) return badValue(field, 'a list', given)
   const items = given.map((each: unknown) => check(field, each))
-  return items.find((each) => each instanceof Refusal) as Refusal | undefined ?? items as Item[]
+  return items.find((each) => each instanceof Refusal) ?? items as Item[]
 }
 
 /** `DELETE /v1/tokens?name=NAME` */

@@ -124,7 +124,7 @@ suite('the access log', ({ test }) => {
     client.close()
     expect.is(lines.length, 3)
     expect.ok(lines.every((line) => !line.includes('secret')))
-    expect.match(lines[0] ?? '', /^http request \{"method":"POST","path":"\/set","clientAddress":"127\.0\.0\.1","status":200,"bodyBytes":23,"answerBytes":\d+,"durationMs":[\d.]+\}$/)
+    expect.match(lines[0] ?? '', /^http request \{"method":"POST","path":"\/set","who":"\(local\)","clientAddress":"127\.0\.0\.1","status":200,"bodyBytes":23,"answerBytes":\d+,"durationMs":[\d.]+\}$/)
   }))
 
   test('counts the bytes of an error, not its characters', () => withPlanted(async ({ node, port, lines }) => {

@@ -89,7 +89,7 @@ suite('intruders on a real cluster', ({ test }) => {
     expect.ok(requests.length >= 30)
     for (const request of [...requests, 'GET /nothing', 'GET /livez/..%2Fget?key=x', 'GET //get?key=x', 'PATCH /livez', 'GET /metrics']) {
       for (const name of ['none', 'wrong', 'expired', 'revoked']) {
-        const { status, headers } = await send(urls[1], request, tokens[name], /^P/.test(request) ? 'key=x&value=1' : undefined)
+        const { status, headers } = await send(urls[1], request, tokens[name], request.startsWith('P') ? 'key=x&value=1' : undefined)
         expect.equal([status, headers.get('www-authenticate')], [401, 'Bearer realm="gokeydb"'], `${request} with ${name}`)
       }
     }
