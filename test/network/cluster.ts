@@ -31,7 +31,8 @@ export class Cluster {
     const doors = MACHINES.slice(0, 2).filter((other) => other < machine).flatMap((other) => NETWORKS.map((network) => `--join=${told(other, network)}`))
     const announced = machine === TRANSLATED ? NETWORKS.map((network) => `--announce=${told(machine, network)}`) : []
     const args = ['start', '--name', nameOf(machine), '--data', join(this.#directory, nameOf(machine)), '--port', String(HTTP_PORT), '--listen', `/ip4/0.0.0.0/tcp/${PEER_PORT}`, ...doors, ...announced]
-    const environment = { GOKEYDB_CLUSTER_REPLICAS: String(MACHINES.length), GOKEYDB_CLUSTER_NODES: String(PARTITIONS) }
+    // The clients of this test run in other namespaces, and it is about networks, not tokens.
+    const environment = { GOKEYDB_INSECURE: '1', GOKEYDB_CLUSTER_REPLICAS: String(MACHINES.length), GOKEYDB_CLUSTER_NODES: String(PARTITIONS) }
     this.#nodes.set(machine, new NodeProcess(args, environment, undefined, this.#lab.prefixOf(machine)))
   }
 

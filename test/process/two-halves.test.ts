@@ -53,7 +53,7 @@ ${hosts}tuning:
   }
 
   async start (names: readonly string[]): Promise<void> {
-    for (const name of names) this.nodes.set(name, new NodeProcess([`-config=${this.#config}`, `-node=${name}`], {}, undefined, this.machineOf(name).prefix))
+    for (const name of names) this.nodes.set(name, new NodeProcess([`-config=${this.#config}`, `-node=${name}`], { GOKEYDB_INSECURE: '1' }, undefined, this.machineOf(name).prefix))
     for (const name of names) await this.node(name).listening(60_000)
   }
 
