@@ -38,7 +38,7 @@ export function writeToken (writer: Writer, field: number, token: MapToken): voi
   const begun = writer.begin(field)
   writer.string(1, token.name).string(2, token.hash).uint(3, token.createdAtMs)
   if (token.expiresAtMs !== undefined) writer.uint(4, token.expiresAtMs)
-  if (token.isAdmin) writer.bool(5, true)
+  writer.bool(5, token.isAdmin)
   for (const pattern of token.read) writer.string(6, pattern)
   for (const pattern of token.write) writer.string(7, pattern)
   for (const database of token.databases) writer.uint(8, database)

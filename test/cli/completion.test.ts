@@ -11,7 +11,7 @@ const CASES: ReadonlyArray<readonly [string, readonly string[]]> = [
   ['set k --if-a', ['--if-absent']],
   ['watch --since s', ['start']],
   ['--d', ['--data', '--drain']],
-  ['scale 8 --d', ['--dry-run']],
+  ['scale 8 --dr', ['--dry-run']],
   ['scale c', ['cancel']],
   ['local --p', ['--partitions']],
   ['--red', ['--redis-port', '--redis-database']],

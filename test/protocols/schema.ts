@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url'
 import protobuf from 'protobufjs'
 import type {
   ClusterMap, ClusterMessage, ClusterShape, Command, CommandEntry, ConfiguredPlacement, FileSettings, SettingRequest, GroupCopy, GroupPlacement, GroupRecovery, HardState, KvMessage, LogEntry,
-  MapCommand, MapPartition, MemberRecord, MembershipMessage, MemberVersion, NodeHeartbeat, OriginCommands, PlanView, ProbeHeader, ReplicationMessage,
+  MapCommand, MapPartition, MapToken, MemberRecord, MembershipMessage, MemberVersion, NodeHeartbeat, OriginCommands, PlanView, ProbeHeader, ReplicationMessage,
   ScalePlan, SliceCommand, SnapshotFrame
 } from '../../protocols/index.js'
 import { queryPlain, queryResultPlain, storeResultPlain, transactionPlain } from './store-schema.js'
@@ -221,7 +221,8 @@ export function clusterMapPlain (map: ClusterMap): Plain {
     replicaCount: map.replicaCount, systemInitialVoters: map.systemInitialVoters, memberIdMax: map.memberIdMax,
     ...optional('partitionIdMax', map.partitionIdMax === count - 1 ? undefined : map.partitionIdMax),
     ...optional('foundingPartitionCount', map.foundingPartitionCount === count ? undefined : map.foundingPartitionCount),
-    ...optional('plan', map.plan === undefined ? undefined : scalePlanPlain(map.plan)), ...requestsPlain(map.requests ?? []), ...optional('level', map.level)
+    ...optional('plan', map.plan === undefined ? undefined : scalePlanPlain(map.plan)), ...requestsPlain(map.requests ?? []), ...optional('level', map.level),
+    ...repeated('tokens', (map.tokens ?? []).map(tokenPlain)), ...optional('tokenRevokedEpoch', map.tokenRevokedEpoch)
   }
 }
 
@@ -239,10 +240,14 @@ const filePlain = ({ partitionCount, placement, edits }: FileSettings): Plain =>
 const placementPlain = ({ replicaCount, names, groups }: ConfiguredPlacement): Plain =>
   ({ replicaCount, ...repeated('names', names), ...repeated('groups', groups.map((positions) => ({ positions }))) })
 
+const tokenPlain = ({ expiresAtMs, read, write, databases, ...rest }: MapToken): Plain =>
+  ({ ...rest, ...optional('expiresAtMs', expiresAtMs), ...repeated('read', read), ...repeated('write', write), ...repeated('databases', databases) })
+
 export function mapCommandPlain (command: MapCommand): Plain {
   const { kind, ...rest } = command
   if (command.kind === 'recover') return { recover: { lost: command.lost, ...repeated('groups', command.groups.map(({ partition, recovery }) => ({ partition, recovery: recoveryPlain(recovery) }))) } }
   if (command.kind === 'cancel') return { cancel: { epoch: command.epoch ?? 0, reason: command.reason, ...optional('byOperator', command.byOperator) } }
+  if (command.kind === 'add-token') return { addToken: { token: tokenPlain(command.token), epoch: command.epoch } }
   if (command.kind !== 'scale') return { [camelCase(kind)]: rest }
   const { partitionCount, stepCount, sizeBytes, placement } = command
   return { scale: { partitionCount, stepCount, sizeBytes, ...optional('keepsPartitionCount', command.keepsPartitionCount), ...optional('placement', placement === undefined ? undefined : placementPlain(placement)) } }
