@@ -17,7 +17,7 @@ const CASES: ReadonlyArray<readonly [string, readonly string[]]> = [
   ['--red', ['--redis-port', '--redis-database']],
   ['local --red', ['--redis-database']],
   ['recover --l', ['--lost']],
-  ['members --d', []],
+  ['members --dr', []],
   ['completion z', ['zsh']],
   ['--log-level w', ['warn']],
   ['-log-level w', ['warn']],
