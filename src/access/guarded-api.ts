@@ -65,7 +65,9 @@ function guardedStore (store: StoreApi, principal: Principal): StoreApi {
   }
   return {
     transact: (transaction, options, answer) => {
-      if (!refuses(transactionProblem(principal, transaction), answer)) store.transact(transaction, options, answer)
+      if (refuses(transactionProblem(principal, transaction), answer)) return
+      const { database, idempotencyKey } = transaction
+      store.transact(idempotencyKey === undefined ? transaction : { ...transaction, idempotencyKey: principal.ownIdempotencyKey(database, idempotencyKey) }, options, answer)
     },
     scan: (request, options, answer) => {
       if (!refuses(principal.prefixProblem('read', request.database, request.prefix), answer)) store.scan(request, options, answer)

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto'
 import type { KvErrorDetail } from '../base/index.js'
 import { readableKey } from '../ports/index.js'
 import type { MapToken } from '../../protocols/cluster/index.js'
@@ -31,6 +32,8 @@ export class Principal {
   readonly #readable: readonly Pattern[]
   readonly #writable: readonly Pattern[]
   readonly #databases: readonly number[]
+  /** The same for all principals that may read and write the same keys. */
+  readonly #rightsText: string
 
   constructor (name: string, { isAdmin, read, write, databases }: Rights, lapse?: () => KvErrorDetail | undefined) {
     this.name = name
@@ -39,6 +42,7 @@ export class Principal {
     this.#writable = write.map(patternOf)
     this.#readable = [...this.#writable, ...read.map(patternOf)]
     this.#databases = databases
+    this.#rightsText = JSON.stringify([read.toSorted(), write.toSorted()])
   }
 
   /** Whether the principal has this right for any key at all. */
@@ -61,10 +65,16 @@ export class Principal {
 
   /** For all keys that begin with `prefix`, whichever exist. One prefix of the token must cover them. */
   prefixProblem (right: Right, database: number | 'all', prefix: Uint8Array = NO_BYTES): KvErrorDetail | undefined {
-    if (this.isAdmin) return undefined
-    const patterns = right === 'read' ? this.#readable : this.#writable
-    if (this.#holdsIn(database) && patterns.some(({ bytes, isPrefix }) => isPrefix && beginsWith(prefix, bytes))) return undefined
+    if (this.#coversPrefix(right, database, prefix)) return undefined
     return this.forbidden(`${right} all keys${prefix.length === 0 ? '' : ` with the prefix ${readableKey(prefix)}`} in ${database === 'all' ? 'all databases' : `database ${database}`}`)
+  }
+
+  /**
+   * The idempotency key under which the store keeps the answer. With a common one, a client could fetch the answer to another's request, values
+   * included, or block that request. It depends on the rights and not on the name, so that a retry may use the token that replaces this one.
+   */
+  ownIdempotencyKey (database: number, key: Uint8Array): Uint8Array {
+    return this.#coversPrefix('write', database, NO_BYTES) ? key : createHash('sha256').update(this.#rightsText).update(key).digest()
   }
 
   adminProblem (): KvErrorDetail | undefined {
@@ -73,6 +83,11 @@ export class Principal {
 
   forbidden (what: string): KvErrorDetail {
     return { code: 'forbidden', who: this.name, what }
+  }
+
+  #coversPrefix (right: Right, database: number | 'all', prefix: Uint8Array): boolean {
+    const patterns = right === 'read' ? this.#readable : this.#writable
+    return this.isAdmin || (this.#holdsIn(database) && patterns.some(({ bytes, isPrefix }) => isPrefix && beginsWith(prefix, bytes)))
   }
 
   #holdsIn (database: number | 'all'): boolean {

@@ -10,7 +10,7 @@ export const IDEMPOTENCY_MS = 10 * 60_000
 const KEPT_VALUE_BYTES_MAX = 64 * 1024
 const FINGERPRINT_BYTES = 8
 
-/** Tells a repetition from a mistake of the client. It need not resist an attack: a forged one only gets the result that its key already has. */
+/** Tells a repetition from a mistake of the client. It need not resist an attack: only clients with the same rights share keys (`src/access`). */
 export function fingerprintOf (transaction: Transaction): Buffer {
   const encoded = encodeTransaction(transaction)
   const fingerprint = Buffer.allocUnsafe(FINGERPRINT_BYTES)
