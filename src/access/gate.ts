@@ -142,7 +142,7 @@ export class Gate {
     const member = (): { readonly name: string } | undefined => this.#node.accessList()?.members.find((each) => each.peer === peer)
     const name = member()?.name
     if (!(Math.abs(this.#options.timeMs() - signedAtMs) <= PROOF_MS)) return OLD_PROOF
-    if (!this.#options.verify(peer, statement, signature) || name === undefined) return FALSE_PROOF
+    if (name === undefined || !this.#options.verify(peer, statement, signature)) return FALSE_PROOF
     return new Principal(`(key of ${name})`, ADMIN_RIGHTS, () => member() === undefined ? FALSE_PROOF : undefined)
   }
 
