@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net'
-import { callerOf } from '../access/index.js'
+import { callerOf, NOBODY } from '../access/index.js'
 import { Incoming, restOfWriteBytes, writeDirectly } from '../sockets/index.js'
 import { Dispatcher } from './dispatcher.js'
 import { BURST_COUNT_MAX } from './execution/get-burst.js'
@@ -18,6 +18,9 @@ const PIPELINE_COUNT_MAX = 1024
 const PIPELINE_BYTES_MAX = 4 * 1024 * 1024
 /** A connection may hold this many bytes of commands that are arriving or queued, whatever the others hold. */
 const ALLOWANCE_BYTES = 16 * 1024
+/** Until a client is admitted, it has room for the longest `HELLO`, and for this many replies. So outsiders cannot use up the budgets of the others. */
+const OUTSIDER_BYTES_MAX = 2048
+const OUTSIDER_COUNT_MAX = 8
 /** How often a command that waits for room looks whether there is some, in ms. */
 const RECHECK_MS = 20
 /** After the last reply, input is discarded for this many ms. Closing with unread input would reset the connection, and the client could lose replies. */
@@ -66,6 +69,9 @@ export class Connection implements ReplyListener {
   #crampedSinceMs = Infinity
   /** Whether `#onWaited` is going to be called. */
   #isWaiting = false
+  /** Whose the commands without a reply are. Those of another token wait until they have one. */
+  #issuer = NOBODY
+  #cancelOnLapse: (() => void) | undefined
   #endPoint: EndPoint | undefined
   /** Whether input has arrived that could not be taken yet. */
   #isBehind = false
@@ -110,6 +116,7 @@ export class Connection implements ReplyListener {
     for (const part of writer.take()) writeDirectly(socket, part, this.#onWritten)
     this.#countUnsent()
     this.#replies.room.wake()
+    this.#guardPutOffReads()
     this.#read(nowMs)
     if (!this.#isClosed || this.#replies.length > 0) return
     this.#onGone?.()
@@ -144,6 +151,15 @@ export class Connection implements ReplyListener {
     this.#sameCount = progress === this.#progress && !this.isDrained ? this.#sameCount + 1 : 0
     this.#progress = progress
     return this.#sameCount >= STALLED_CHECK_COUNT || Math.max(nowMs - this.#arrivingSinceMs, this.#session.anonymousMs(nowMs)) > this.#server.options.stalledMsMax
+  }
+
+  /** A client could put off its reads by not reading, until long after its token has lapsed. Such a connection is closed. */
+  #guardPutOffReads (): void {
+    if (this.#replies.room.hasWaiting) this.#cancelOnLapse ??= this.#server.gate.whenLapsed(this.#issuer, () => { this.destroy() })
+    else if (this.#replies.unansweredCount === 0) {
+      this.#cancelOnLapse?.()
+      this.#cancelOnLapse = undefined
+    }
   }
 
   readonly #onData = (chunk: Buffer): void => {
@@ -211,7 +227,7 @@ export class Connection implements ReplyListener {
   /** Whether the client's unread replies are what holds up its commands, and more of those can be kept. */
   get #readsAhead (): boolean {
     const { room, nextOrder } = this.#replies
-    return !this.isDrained && this.#ahead.hasRoom && (room.hasWaiting || !room.admits(nextOrder, 0))
+    return !this.isDrained && this.#session.principal !== NOBODY && this.#ahead.hasRoom && (room.hasWaiting || !room.admits(nextOrder, 0))
   }
 
   /** Takes commands as long as there is room and time for them. @returns whether the input is used up */
@@ -224,6 +240,7 @@ export class Connection implements ReplyListener {
         slice.wait(this.#onWaited)
         break
       }
+      if (this.#replies.unansweredCount === 0 || this.#issuer.lapse === undefined) this.#issuer = this.#session.principal
       const run = this.#dispatcher.takesBurst ? this.#reader.nextGets(BURST_COUNT_MAX) : undefined
       needsInput = run === undefined ? this.#takeCommand(nowMs) : this.#takeBurst(run, nowMs)
       nowMs = slice.spend(nowMs)
@@ -241,6 +258,10 @@ export class Connection implements ReplyListener {
   #takeCommand (nowMs: number): boolean {
     const input = this.#reader.next()
     if (input !== undefined) this.#take(input, nowMs)
+    else if (this.#isTooLargeForOutsider(this.#reader.unfinishedBytes)) { // an inline command, which cannot be passed over
+      this.#take({ kind: 'skipped', reason: 'command_too_large', name: '' }, nowMs)
+      this.#session.isEnding = true
+    }
     if (!this.#reader.awaitsRoom) return input === undefined || !this.#reader.hasUnread
     this.#isWaiting = true
     setTimeout(this.#onWaited, RECHECK_MS)
@@ -252,6 +273,9 @@ export class Connection implements ReplyListener {
     const [replies, server] = [this.#replies, this.#server]
     if (this.#isWaiting || this.#dispatcher.isBlocked) return false
     if (replies.length === 0 && this.isDrained) return true
+    const { principal } = this.#session
+    if (principal === NOBODY && (replies.length >= OUTSIDER_COUNT_MAX || !this.isDrained)) return false
+    if (principal !== this.#issuer && this.#issuer.lapse !== undefined && replies.unansweredCount > 0) return false
     if (replies.length >= PIPELINE_COUNT_MAX || replies.unansweredBytes >= PIPELINE_BYTES_MAX || !replies.room.admits(replies.nextOrder, 0)) return false
     return replies.unansweredCount === 0 || (server.pendingCount < server.options.commandsMax && server.pendingBytes < server.options.commandsBytesMax / 2)
   }
@@ -270,7 +294,12 @@ export class Connection implements ReplyListener {
     this.#countArriving(nowMs)
   }
 
+  #isTooLargeForOutsider (sizeBytes: number): boolean {
+    return sizeBytes > OUTSIDER_BYTES_MAX && this.#session.principal === NOBODY && this.#session.admissionProblem() !== undefined
+  }
+
   #commandProblem (sizeBytes: number): ReturnType<CommandRoom> {
+    if (this.#isTooLargeForOutsider(sizeBytes)) return 'command_too_large'
     const ownBytes = sizeBytes + this.#session.transactionBytes
     if (ownBytes <= ALLOWANCE_BYTES) return undefined
     const { pendingBytes, options: { commandsBytesMax, timeoutMs } } = this.#server

@@ -39,6 +39,8 @@ export class Session {
   readonly #firstDatabase: number
   /** `NOBODY` until the client is admitted. One whose token has lapsed keeps it, and does not fall back on what it could do without a token. */
   principal = NOBODY
+  /** Why the last token was refused. */
+  #refusal: KvErrorDetail | undefined
   #admittedMs = this.sinceMs
   protocol: Protocol = 2
   database: number
@@ -60,10 +62,16 @@ export class Session {
   /** Why the client counts as not authenticated, or undefined. A client that needs no `AUTH` is admitted here. */
   admissionProblem (): KvErrorDetail | undefined {
     if (this.principal !== NOBODY) return this.principal.lapse?.()
-    const found = this.#gate.identify(this.caller, {})
+    const found = this.#refusal ?? this.#gate.identify(this.caller, {})
     if (!(found instanceof Principal)) return found
     this.principal = found
     return undefined
+  }
+
+  /** The client has shown a token that does not count. What it has pipelined behind that must not run with the rights that it had before, or without one. */
+  refuseToken (reason: string): void {
+    this.principal = NOBODY
+    this.#refusal = { code: 'unauthorized', reason }
   }
 
   /** For how many ms the client has not been authenticated, as far as calls of this method have seen. */
@@ -94,6 +102,7 @@ export class Session {
   reset (): void {
     this.endTransaction()
     this.principal = NOBODY
+    this.#refusal = undefined
     this.protocol = 2
     this.database = this.#firstDatabase
     this.name = ''

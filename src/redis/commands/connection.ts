@@ -24,6 +24,7 @@ function authenticate (user: Buffer | undefined, password: Buffer | undefined, {
   const [name, secret] = [user?.toString('latin1'), required(password).toString('latin1')]
   const found = gate.identify(session.caller, { secret, user: name })
   if (!(found instanceof Principal)) {
+    if (isOwnSecret(secret)) session.refuseToken(found.code === 'unauthorized' ? found.reason : 'the token could not be checked yet; send AUTH again')
     if (found.code !== 'unauthorized') throw new CommandError(failureReply(found).text)
     gate.noteRefusal(session.caller.address)
     throw new CommandError(`${WRONG_PASSWORD}: ${found.reason}`)

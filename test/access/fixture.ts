@@ -1,0 +1,61 @@
+/** Both front ends in this process, before a real node with a simulated disk and clock. The test decides which tokens exist, and everybody needs one. */
+import { Gate, newSecret } from '../../src/access/index.js'
+import { silentLogger } from '../../src/base/index.js'
+import { createHttpServer, httpOptionsDefault } from '../../src/http/index.js'
+import type { HttpOptions } from '../../src/http/index.js'
+import { RedisServer, redisOptionsDefault } from '../../src/redis/index.js'
+import type { RedisOptions } from '../../src/redis/index.js'
+import type { MapToken } from '../../protocols/cluster/index.js'
+import { startGatedNode } from '../redis/fixture.js'
+import type { GatedNode } from '../redis/gated-node.js'
+import { RespClient } from '../redis/resp-client.js'
+
+export interface Guarded {
+  readonly node: GatedNode
+  readonly redis: RedisServer
+  readonly port: number
+  /** Makes a token, and returns its secret. */
+  readonly grant: (name: string, rights: Partial<MapToken>) => string
+  readonly revoke: (name: string) => void
+  /** A new client. It is closed when the test ends. */
+  readonly connect: () => RespClient
+  /** @param request `METHOD PATH` @returns the status, a space, and the body */
+  readonly send: (request: string, token?: string, body?: string, headers?: Record<string, string>) => Promise<string>
+}
+
+interface Options {
+  readonly trusts?: 'local' | 'nobody'
+  readonly redis?: Partial<RedisOptions>
+  readonly http?: Partial<HttpOptions>
+}
+
+export async function withGuarded ({ trusts = 'nobody', ...options }: Options, body: (guarded: Guarded) => Promise<void>): Promise<void> {
+  const node = await startGatedNode()
+  let tokens: readonly MapToken[] = []
+  const gate = new Gate({ accessList: () => ({ members: [], tokens }) }, silentLogger, { trusts })
+  const redis = new RedisServer(node, { ...redisOptionsDefault, ...options.redis }, silentLogger, gate)
+  const http = createHttpServer(node.api, { ...httpOptionsDefault, ...options.http }, silentLogger, undefined, redis, gate)
+  const { port } = await http.listen('127.0.0.1', 0)
+  const clients: RespClient[] = []
+  try {
+    await body({
+      node, redis, port,
+      grant: (name, rights) => {
+        const { secret, hash } = newSecret()
+        tokens = [...tokens, { name, hash, createdAtMs: 0, expiresAtMs: undefined, isAdmin: false, read: [], write: [], databases: [], ...rights }]
+        return secret
+      },
+      revoke: (name) => { tokens = tokens.filter((token) => token.name !== name) },
+      connect: () => clients[clients.push(new RespClient(port)) - 1] as RespClient,
+      send: async (request, token, text, headers = {}) => {
+        const [method = '', path] = request.split(' ')
+        const response = await fetch(`http://127.0.0.1:${port}${path}`, { method, body: text ?? null, headers: { ...headers, ...token === undefined ? {} : { authorization: `Bearer ${token}` } } })
+        return `${response.status} ${await response.text()}`
+      }
+    })
+  } finally {
+    node.release()
+    for (const client of clients) client.socket.destroy()
+    await Promise.all([redis.stop(1000), http.stop(0)])
+  }
+}

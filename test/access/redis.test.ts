@@ -1,0 +1,50 @@
+import { expect, suite } from '../harness.js'
+import { converse } from '../redis/fixture.js'
+import { CLOSED } from '../redis/resp-client.js'
+import { until } from '../waiting.js'
+import { withGuarded } from './fixture.js'
+
+const [KIB, MIB] = [1024, 1024 * 1024]
+
+suite('tokens over the Redis protocol', ({ test }) => {
+  test('commands behind a refused token are refused too, also on the machine itself or after a better token', () => withGuarded({ trusts: 'local' }, async ({ grant, connect }) => {
+    const [root, web] = [grant('root', { isAdmin: true }), grant('web', { write: ['a'] })]
+    for (const attempt of ['AUTH gkdb_revoked', 'HELLO 2 AUTH web gkdb_revoked', `AUTH other ${web}`]) {
+      for (const before of ['PING', `AUTH ${root}`]) {
+        const client = connect()
+        const replies = await client.pipeline([before, attempt, 'FLUSHALL', 'GET a', `AUTH ${web}`, 'GET a', 'GET b'])
+        expect.equal(replies.slice(1).map((reply) => reply.split(' ')[0]), ['-WRONGPASS', '-NOAUTH', '-NOAUTH', '+OK', 'nil', '-NOPERM'], attempt)
+      }
+    }
+  }))
+
+  test('an outsider that reads no replies takes almost none of the room for replies and commands', () => withGuarded({}, async ({ grant, connect, redis }) => {
+    connect().send('PING').write('a\n'.repeat(MIB)).socket.pause()
+    await until('the kernel takes no more replies', () => redis.held.replyBytes > 0)
+    const other = connect()
+    await converse(other, [[`AUTH ${grant('web', { read: ['a'] })}`, '+OK']])
+    for (let round = 0; round < 100; round++) await converse(other, [['PING', '+PONG']])
+    expect.ok(redis.held.replyBytes + redis.held.commandBytes < 16 * KIB, JSON.stringify(redis.held))
+  }))
+
+  test('an outsider keeps no more of an unfinished command than the longest HELLO takes', () => withGuarded({}, async ({ grant, connect, redis }) => {
+    const name = 'n'.repeat(64)
+    await converse(connect(), [[`HELLO 3 AUTH ${name} ${grant(name, { read: ['a'] })} SETNAME ${'x'.repeat(256)}`, /redis/]])
+    const line = connect().send('PING').write(`SET a ${'x'.repeat(8 * KIB)}`)
+    expect.equal((await line.replies(3)).map((reply) => reply.split(' ')[0]), ['-NOAUTH', '-NOAUTH', CLOSED])
+    const bulk = connect().write(`*1\r\n$4\r\nPING\r\n*3\r\n$3\r\nSET\r\n$1\r\na\r\n$${8 * KIB}\r\nx`)
+    expect.match(await bulk.reply(), /^-NOAUTH/)
+    expect.ok(redis.held.commandBytes < KIB, JSON.stringify(redis.held))
+  }))
+
+  test('a client cannot put off its reads beyond a revocation by not reading', () => withGuarded({ redis: { repliesBytesMax: 4 * MIB } }, async ({ grant, revoke, connect, redis }) => {
+    const root = grant('root', { isAdmin: true })
+    await converse(connect(), [[`AUTH ${root}`, '+OK'], [['SET', 'a', 'x'.repeat(MIB)], '+OK']])
+    for (const rest of [[], ['RESET'], [`AUTH ${root}`, 'PING']]) {
+      connect().send(`AUTH ${grant('web', { read: ['a'] })}`, ...Array.from({ length: 64 }, () => 'GET a'), ...rest).socket.pause()
+      await until('replies wait', () => redis.held.replyBytes >= MIB)
+      revoke('web')
+      await until('the connection is closed', () => redis.connectionCount === 1 && redis.held.replyBytes === 0)
+    }
+  }))
+})
