@@ -7,6 +7,10 @@ export class ByteBudget {
     this.sizeBytesMax = sizeBytesMax
   }
 
+  get heldBytes (): number {
+    return this.#heldBytes
+  }
+
   /** Reserves `sizeBytes` bytes until `release` is called. Returns false, and reserves nothing, if the limit would be exceeded. */
   reserve (sizeBytes: number): boolean {
     if (this.#heldBytes + sizeBytes > this.sizeBytesMax) return false

@@ -36,6 +36,10 @@ export function map (exchange: Exchange, query: string): void {
   })
   const watch = (forMs: number): () => void => exchange.api.watchMap({ after, timeoutMs: forMs }, sendAnswer)
   let cancel = watch(timeoutMs)
+  exchange.whenSettled(exchange.shared.gate.whenLapsed(exchange.principal, (detail) => {
+    cancel()
+    exchange.fail(detail)
+  }))
   exchange.whenDisconnected(() => { cancel() }, () => {
     cancel()
     cancel = watch(Math.min(timeoutMs, HALF_CLOSED_MS_MAX))

@@ -1,3 +1,4 @@
+import { withoutSecrets } from '../access/index.js'
 import type { KvErrorDetail, Logger } from '../base/index.js'
 import { retryAfterSeconds } from './error-status.js'
 import { quote } from './refusal.js'
@@ -80,5 +81,5 @@ export const answersOverloaded: KvErrorDetail = { code: 'overloaded', reason: 't
 /** Logs an exception that was thrown while a request was handled. It is a bug of this program, never the client's fault. */
 export function logUnexpected (log: Logger, thrown: unknown, method: string, url: string): void {
   const error = thrown instanceof Error ? thrown.stack ?? thrown.message : String(thrown)
-  log.error('an http request failed', { method, url: quote(url), error })
+  log.error('an http request failed', { method, url: quote(withoutSecrets(url)), error })
 }

@@ -1,3 +1,4 @@
+import { NOBODY } from '../access/index.js'
 import type { KvErrorDetail } from '../base/index.js'
 import type { MemberReport } from '../ports/index.js'
 import type { Exchange } from './exchange.js'
@@ -50,9 +51,13 @@ export function livez (exchange: Exchange): void {
   exchange.succeedJson('{"live":true}')
 }
 
-/** `GET /readyz`: 200 if this node can serve requests, otherwise 503 with the reasons. `?verbose` lists all checks. */
+/**
+ * `GET /readyz`: 200 if this node can serve requests, otherwise 503 with the reasons. `?verbose` lists all checks. Outsiders learn only which checks
+ * fail, because the details have names and addresses of members, and paths on the disk.
+ */
 export function readyz (exchange: Exchange, query: string): void {
-  const { ready, checks } = exchange.api.readiness()
+  const { ready, checks: all } = exchange.api.readiness()
+  const checks = exchange.principal === NOBODY ? all.map(({ name, ok }) => ({ name, ok, detail: 'the details need a token' })) : all
   const verbose = isVerbose(query)
   if (ready) {
     exchange.succeedJson(toJson(verbose ? { ready, checks } : { ready }))

@@ -1,4 +1,5 @@
 import type { IncomingMessage } from 'node:http'
+import { NOBODY } from '../access/index.js'
 import type { KvErrorDetail } from '../base/index.js'
 import { keyBodyBytesMax } from './body.js'
 import { cancelPlan, config, leave, plan, recover, scale, stay } from './cluster-routes.js'
@@ -9,6 +10,7 @@ import type { Need } from './middleware/access-control.js'
 import { openApiDocument } from './openapi/document.js'
 import { DATABASE_PATH, KEY_PATH, WATCH_PATH } from './paths.js'
 import { badRequest, quote } from './refusal.js'
+import { answersOverloaded, readJsonHeaders } from './reply.js'
 import { livez, members, partitions, readyz, status } from './report-routes.js'
 import { batch } from './store/batch-route.js'
 import { clear, count } from './store/database-routes.js'
@@ -151,9 +153,15 @@ function answerHealthCheck (exchange: Exchange): void {
   else readyz(exchange, '')
 }
 
+/** The document is the only large answer that an outsider can get, and leave unread. So outsiders get it only below this share of the room for those. */
+const OUTSIDERS_SHARE = 1 / 8
+let openApiBytes: Buffer | undefined
+
 /** `GET /openapi.json` */
 function openApi (exchange: Exchange): void {
-  exchange.succeedJson(JSON.stringify(openApiDocument()))
+  const { answers } = exchange.shared
+  if (exchange.principal === NOBODY && answers.heldBytes > OUTSIDERS_SHARE * answers.sizeBytesMax) exchange.fail(answersOverloaded)
+  else exchange.succeed(openApiBytes ??= Buffer.from(JSON.stringify(openApiDocument())), readJsonHeaders)
 }
 
 /** `GET /`: for people who open the bare address, and for cloud load balancers, which send their health checks here by default. */

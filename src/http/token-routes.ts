@@ -1,5 +1,5 @@
 /** The routes with which administrators manage the tokens of clients (`docs/security.md`). */
-import { newSecret } from '../access/index.js'
+import { isOwnSecret, newSecret } from '../access/index.js'
 import type { KvErrorDetail } from '../base/index.js'
 import type { MapToken } from '../../protocols/cluster/index.js'
 import { parseQuery } from './data-routes.js'
@@ -65,6 +65,7 @@ function parseToken (body: Buffer): Asked | Refusal {
   if (fields instanceof Refusal) return fields
   const { name, admin: isAdmin = false, ttl } = fields
   if (typeof name !== 'string') return badValue('name', 'a string', name)
+  if (isOwnSecret(name)) return badRequest('name', 'looks like a secret, but names are stored and shown; choose another, such as "web"')
   if (typeof isAdmin !== 'boolean') return badValue('admin', 'true or false', isAdmin)
   const read = listOf('read', fields['read'], patternIn)
   if (read instanceof Refusal) return read

@@ -58,6 +58,8 @@ const meanings = {
   forwarded: 'text',
   via: 'text',
   'x-forwarded-for': 'text',
+  'x-forwarded-host': 'text',
+  'x-forwarded-proto': 'text',
   'x-real-ip': 'text',
   referer: 'text',
   connection: 'connection',

@@ -25,13 +25,14 @@ export class AccessControl implements Middleware {
   onRequest (request: ArrivingRequest): KvErrorDetail | undefined {
     const { method, path, caller } = request
     const need = this.#needOf(method, path)
-    if (need === 'nothing') return undefined
     const principal = this.#gate.identify(caller, { secret: secretIn(request.header('authorization')), isForwarded: isForwarded(request) })
     if (!(principal instanceof Principal)) {
+      if (need === 'nothing') return undefined
       if (principal.code === 'unauthorized') this.#gate.noteRefusal(caller.address)
       return principal
     }
     request.admit(principal, this.#apis.get(principal) ?? this.#newApi(principal))
+    if (need === 'nothing') return undefined
     if (need !== 'admin') return principal.hasRight(need) ? undefined : principal.forbidden(`${need} anything`)
     if (method !== 'GET' && method !== 'HEAD') request.act = `${method} ${path}`
     return principal.adminProblem()
@@ -55,5 +56,7 @@ function secretIn (header: string | undefined): string | undefined {
   return BEARER.test(header) ? header.replace(BEARER, '') : undefined
 }
 
+/** Envoy as a sidecar adds only `X-Forwarded-Proto`. */
 const isForwarded = (request: ArrivingRequest): boolean =>
-  (request.header('x-forwarded-for') ?? request.header('forwarded') ?? request.header('via') ?? request.header('x-real-ip')) !== undefined
+  (request.header('x-forwarded-for') ?? request.header('forwarded') ?? request.header('via') ?? request.header('x-real-ip') ??
+    request.header('x-forwarded-proto') ?? request.header('x-forwarded-host')) !== undefined
