@@ -1,4 +1,4 @@
-import { AccessDenied, NodeClient, plainIfLocal, refusalOf } from './ask-node.js'
+import { AccessDenied, isLoopback, NodeClient, plainIfLocal, refusalOf } from './ask-node.js'
 import type { NodeAnswer, WithToken } from './ask-node.js'
 
 /** How long a command retries without any answer before it gives up, in ms. Elections and restarts take much less. */
@@ -13,6 +13,8 @@ const TEMPORARY_STATUSES: readonly number[] = [429, 503, 504]
 interface Member {
   readonly http: string
   readonly health: string
+  /** Null for a peer that the cluster has not admitted. */
+  readonly memberId?: number | null
 }
 
 /** The output and clock of a long-running command. They are injected so that tests do not have to wait in real time. */
@@ -29,6 +31,7 @@ export class ClusterClient {
   readonly #io: CommandIo
   /** A command that began with TLS never goes on without. */
   readonly #needsTls: boolean
+  readonly #isLocal: boolean
   /** The known nodes; the first is asked next. */
   #urls: string[]
   #nextUpdateMs = -Infinity
@@ -37,6 +40,7 @@ export class ClusterClient {
   constructor (url: string, command: string, flags: readonly string[], io: CommandIo) {
     this.#urls = [url]
     this.#needsTls = url.startsWith('https:')
+    this.#isLocal = isLoopback(url)
     this.#command = command
     this.#flags = flags
     this.#io = io
@@ -81,7 +85,8 @@ export class ClusterClient {
     if (nowMs < this.#nextUpdateMs) return
     const members = await node.members<Member>()
     this.#nextUpdateMs = nowMs + MEMBER_LIST_INTERVAL_MS
-    const others = members.filter(({ http, health }) => http !== '' && health !== 'left').map(({ http }) => http)
+    // These addresses get the token. Anybody may be behind that of a peer that is no member, or behind a loopback address that was meant for another machine.
+    const others = members.filter(({ http, health, memberId }) => http !== '' && health !== 'left' && memberId !== null && (this.#isLocal || !isLoopback(http))).map(({ http }) => http)
     const usable = this.#needsTls ? others.filter((url) => url.startsWith('https:')) : others.map(plainIfLocal)
     this.#urls = [...new Set([this.#urls[0] as string, ...usable])]
   }

@@ -84,8 +84,10 @@ export class NodeClient {
   }
 }
 
+export const isLoopback = (url: string): boolean => /^https?:\/\/(127\.[\d.]+|\[::1\]|localhost):/.test(url)
+
 /** A node with TLS also serves plain connections on the loopback address, for which nobody has to trust its certificate. */
-export const plainIfLocal = (url: string): string => url.replace(/^https(?=:\/\/(127\.[\d.]+|\[::1\]|localhost):)/, 'http')
+export const plainIfLocal = (url: string): string => isLoopback(url) ? url.replace(/^https/, 'http') : url
 
 export const isObject = (value: unknown): value is Readonly<Record<string, unknown>> => typeof value === 'object' && value !== null
 

@@ -156,6 +156,19 @@ suite('gokeydb scale', ({ test }) => {
     expect.equal([told.lines.length, told.lines[3]], [4, END])
   })
 
+  test('does not turn to a peer that is no member, which would get the token', async () => {
+    const asked: string[] = []
+    await answering((request) => void asked.push(request), async (stranger) => {
+      let answerCount = 0
+      await answering((request) => {
+        if (request === 'GET /v1/members') return [200, { members: [{ http: stranger, health: 'alive', memberId: null }] }]
+        return ++answerCount === 2 ? undefined : [200, answerCount === 1 ? RUNNING : DONE]
+      }, (url) => new Told().ask(url, { kind: 'begin', partitions: 8 }))
+      expect.ok(answerCount > 2)
+    })
+    expect.equal(asked, [])
+  })
+
   test('gives up after a minute without an answer, and at once if there never was one', async () => {
     let answerCount = 0
     const told = new Told()
