@@ -43,7 +43,7 @@ network:
 
   #start (port: number): void {
     // `NodeProcess` sets GOKEYDB_NETWORK_DRAIN to 0 by default. An empty value counts as unset, so `drain` in the file applies.
-    this.#running.set(port, new NodeProcess([`-config=${this.#config}`, `-node=${this.#nameOf(port)}`, '--log-level=warn'], { GOKEYDB_NETWORK_DRAIN: '' }))
+    this.#running.set(port, new NodeProcess([`-config=${this.#config}`, `-node=${this.#nameOf(port)}`, '--log-level=warn'], { GOKEYDB_NETWORK_DRAIN: '', GOKEYDB_INSECURE: '1' }))
   }
 
   async #ready (port: number): Promise<void> {
