@@ -18,6 +18,11 @@ suite('tokens over the Redis protocol', ({ test }) => {
     }
   }))
 
+  test('a handshake with a wrong token gets all its replies, without which ioredis 6 shows no error', () => withGuarded({}, async ({ connect }) => {
+    const replies = await connect().pipeline(['HELLO 3 AUTH default gkdb_wrong', 'SELECT 1', 'CLIENT SETINFO LIB-NAME ioredis'])
+    expect.equal(replies.map((reply) => reply.split(' ')[0]), ['-WRONGPASS', '+OK', '-NOAUTH'])
+  }))
+
   test('an outsider that reads no replies takes almost none of the room for replies and commands', () => withGuarded({}, async ({ grant, connect, redis }) => {
     connect().send('PING').write('a\n'.repeat(MIB)).socket.pause()
     await until('the kernel takes no more replies', () => redis.held.replyBytes > 0)

@@ -106,7 +106,8 @@ export const CONNECTION_COMMANDS: readonly Command[] = [
     return new Status('RESET')
   }),
   {
-    ...local('SELECT index', 2, 'Changes the database; one above 0 lies in a single partition', anyToken, ([index], { session }) => {
+    // It needs no token, because a refusal would close the connection. ioredis 6 then connects again and again, and never shows why its `HELLO` failed.
+    ...local('SELECT index', 2, 'Changes the database; one above 0 lies in a single partition', 'nothing', ([index], { session }) => {
       session.database = databaseNumber(index)
       return OK
     }),

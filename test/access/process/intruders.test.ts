@@ -127,7 +127,7 @@ suite('intruders on a real cluster', ({ test }) => {
     for (const { name, arity } of [...COMMANDS.values(), { name: 'lpush', arity: 3 }].filter((command) => !['auth', 'quit', 'reset', 'select'].includes(command.name))) {
       expect.match(await client.ask(commandLine(name, arity)), /^-(EXECABORT.*)?NOAUTH Authentication required: .*gokeydb token create/, name)
     }
-    await converse(client, [[['SET', 'x', 'a'.repeat(100_000)], /^-NOAUTH/], ['SELECT 1', /^-NOAUTH/]])
+    await converse(client, [[['SET', 'x', 'a'.repeat(100_000)], /^-NOAUTH/], ['SELECT 1', '+OK'], ['GET x', /^-NOAUTH/]])
     client.socket.destroy()
     await expectUnchanged(await cluster())
   })
