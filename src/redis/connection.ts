@@ -194,7 +194,7 @@ export class Connection implements ReplyListener {
   /** @param needsInput whether all that has arrived is taken */
   #isAtEndPoint (needsInput: boolean): boolean {
     if (this.#endPoint === undefined || this.#session.isInTransaction || this.#dispatcher.isBlocked) return false
-    return this.#endPoint === 'command' || (needsInput && !this.#reader.isInCommand)
+    return this.#endPoint === 'command' || (needsInput && !this.#reader.isInCommand && this.#socket.readableLength === 0)
   }
 
   readonly #onWaited = (): void => {

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net'
-import type { TLSSocket } from 'node:tls'
+import type { PeerCertificate, TLSSocket } from 'node:tls'
 
 const certified = new WeakMap<Socket, { readonly name: string, readonly expiresAtMs: number }>()
 
@@ -19,11 +19,12 @@ export class CertifiedSockets {
 
   /** Notes the name of a client whose handshake has just ended, if it has one. */
   add (socket: TLSSocket): void {
+    // Asked in any case: that clears the error which a wrong signature leaves in OpenSSL, and with which Node.js 20 would fail the next read.
+    const certificate = socket.getPeerCertificate() as Partial<PeerCertificate> | null
     // `authorized` alone proves nothing: it is also true for a resumed TLS 1.3 session that never had a certificate.
-    const certificate = socket.authorized ? socket.getPeerCertificate() : undefined
     const name: unknown = certificate?.subject?.CN
-    if (certificate === undefined || typeof name !== 'string') return
-    certified.set(socket, { name, expiresAtMs: Date.parse(certificate.valid_to) })
+    if (!socket.authorized || typeof name !== 'string') return
+    certified.set(socket, { name, expiresAtMs: Date.parse(certificate?.valid_to ?? '') })
     this.#sockets.add(socket)
     socket.once('close', () => { this.#sockets.delete(socket) })
   }

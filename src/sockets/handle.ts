@@ -10,6 +10,8 @@ interface Handle {
   readonly fd?: number
   readonly writeQueueSize?: number
   readonly useUserBuffer?: (buffer: Buffer) => void
+  /** If set, node:http reads the socket's stream, not its handle. */
+  _consumed?: boolean
 }
 
 const CARRIES_TLS = Symbol('carries TLS')
@@ -17,6 +19,8 @@ const CARRIER = Symbol('carrier')
 
 interface Inside extends Socket {
   readonly _handle?: Handle | null
+  /** Set by node:http while it takes no input, because answers are waiting. */
+  readonly _paused?: boolean
   [CARRIES_TLS]?: true
   [CARRIER]?: Inside
 }
@@ -30,9 +34,20 @@ export function reserveForTls (carrier: Inside): void {
   carrier[CARRIES_TLS] = true
 }
 
-/** Notes the TCP socket beneath a TLS socket, for `restOfWriteBytes`. */
+/** Notes the TCP socket beneath a TLS socket, for the functions below. */
 export function setCarrier (secure: Inside, carrier: Socket): void {
   secure[CARRIER] = carrier
+}
+
+/**
+ * Makes node:http read a TLS socket through its stream; does nothing to a plain one. Its parser would take the handle, which passes on all records
+ * of one read even if the parser has paused after the first. The client would then get "Parse Error: Paused" in the middle of its pipeline.
+ */
+export function keepFromHttpParser (socket: Inside): void {
+  if (socket[CARRIER] === undefined || socket._handle == null) return
+  socket._handle._consumed = true
+  const resume = socket.resume.bind(socket)
+  socket.resume = () => socket._paused === true ? socket : resume() // node:http asserts that no input comes meanwhile, and resumes by itself
 }
 
 /**

@@ -76,6 +76,7 @@ export class Handshakes {
     if (!carrier.readable || carrier.remoteAddress === undefined) return void carrier.destroy()
     this.#begun.set(endsOf(carrier), handshake)
     carrier.allowHalfOpen = false // a client that stops sending in mid-handshake has left
+    carrier.setNoDelay(true) // or the first answer would wait until the session tickets are acknowledged
     carrier.unshift(firstBytes)
     this.#server.emit('connection', carrier)
   }

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net'
+import { keepFromHttpParser } from '../../sockets/index.js'
 import type { OtherProtocol } from '../../sockets/index.js'
 import { PIPELINED_REQUESTS_MAX, keepOpen } from '../connections.js'
 import type { Connection } from '../connections.js'
@@ -58,6 +59,7 @@ export class FastFront implements FastConnections {
     record.isIdle = () => record.unansweredCount === 0 && socket.bytesRead === record.bytesAnswered
     socket.pause()
     socket.unshift(unread)
+    keepFromHttpParser(socket)
     this.#toNodeHttp(socket)
     // node:http resumes reading after each request, even if too many requests are unanswered, so this listener pauses the socket again. The limit can
     // still be exceeded by the requests in one chunk of input, about 1500 at most.
