@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { isatty } from 'node:tty'
-import { completionScript, configText, DECISION_MS_MAX, drainMsOf, firstWords, STOP_SIGNALS, StopSignals, helpText, leaveCluster, membersText, onSupervisorGone, parseCommandLine, partitionsText, printStartLines, recoverCluster, resolveStart, runDataCommand, runLocal, scaleCluster, surviveClosedOutput, Terminal, tokenText } from './cli/index.js'
+import { completionScript, configText, DECISION_MS_MAX, drainMsOf, firstWords, STOP_SIGNALS, StopSignals, helpText, leaveCluster, membersText, onSupervisorGone, parseCommandLine, partitionsText, printStartLines, recoverCluster, resolveStart, runDataCommand, runLocal, scaleCluster, surviveClosedOutput, Terminal, tokenText, writeSelfSigned } from './cli/index.js'
 import type { Access, Command, Options, ScaleAction, StartSettings, StopSignal, WithToken } from './cli/index.js'
 import type { Logger } from './base/index.js'
 import { chooseMemory, formatProblem } from './config/index.js'
@@ -43,6 +43,12 @@ export async function run (main: string): Promise<void> {
       return
     case 'local':
       process.exit(await runLocal(command.options, main, containerMemoryBytes()))
+      return
+    case 'tls':
+      process.exitCode = await runCommand(async () => {
+        process.stdout.write(await writeSelfSigned(command))
+        return STOPPED
+      })
       return
     case 'sim':
       process.exitCode = await runSimulator(join(dirname(main), '../sim/main.js'), command.args)

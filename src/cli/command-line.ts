@@ -14,6 +14,8 @@ import type { ScaleAction } from './scale.js'
 import { listText } from './text.js'
 import { readTokenAction } from './token.js'
 import type { TokenAction } from './token.js'
+import { readTlsCommand } from './tls.js'
+import type { TlsCommand } from './tls.js'
 
 /** A value and the flag or environment variable that gave it. */
 export interface GivenValue {
@@ -49,6 +51,7 @@ export type Command =
   /** `url` is the HTTP address of the node to ask, and `lost` contains the names of the lost nodes. */
   | { readonly kind: 'recover', readonly url: string, readonly lost: readonly string[] }
   | { readonly kind: 'token', readonly url: string, readonly action: TokenAction, readonly json: boolean }
+  | TlsCommand
   /** The simulator parses everything after `sim` itself. */
   | { readonly kind: 'sim', readonly args: readonly string[] }
   | { readonly kind: 'completion', readonly shell: Shell }
@@ -81,6 +84,10 @@ const READERS: Readonly<Record<Exclude<CommandName, DataCommandName>, Reader>> =
   leave: readLeave,
   recover: readRecover,
   token: readToken,
+  tls: (given, words, problems) => {
+    const command = readTlsCommand(given, words, problems)
+    return problems.length > 0 ? usageError(problems) : command
+  },
   sim: (_given, _words, problems) => usageError([...problems, problem('sim', 'comes first: gokeydb sim [options]')]),
   completion: readCompletion
 }

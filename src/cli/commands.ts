@@ -127,6 +127,15 @@ The cluster continues with the remaining copies; the newest writes may be missin
 A client sends it as "Authorization: Bearer TOKEN", with Redis' AUTH, or has it in GOKEYDB_TOKEN. See docs/security.md.`,
     words: ['create', 'list', 'revoke']
   },
+  tls: {
+    usage: 'tls self-signed',
+    summary: 'makes a key and a certificate, for TLS in a private network',
+    details: `  gokeydb tls self-signed --host 10.0.0.1 --host 10.0.0.2 --host db.example.org
+
+One pair serves all nodes if it names them all; localhost is always named. No file is overwritten.
+It prints the lines for config.yaml, and how clients trust the certificate. See docs/tls.md.`,
+    words: ['self-signed']
+  },
   sim: {
     usage: 'sim [options]',
     summary: 'tests this code under crashes, network cuts and disk faults in virtual time',

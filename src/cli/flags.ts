@@ -9,6 +9,9 @@ export const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const
 /** The commands that start nodes. `local` starts several and passes its flags on to all of them, so it takes no per-node flags. */
 export const NODE_COMMANDS: readonly CommandName[] = ['start', 'local']
 
+/** The defaults of `gokeydb tls self-signed`. Apple's systems refuse certificates that are valid for more than 825 days. */
+export const SELF_SIGNED = { directory: './tls', days: 730 } as const
+
 const KEY_WRITES = ['set', 'del', 'incr'] as const
 
 /** One flag; `-name`, `-name=value`, `--name value` and `--name=value` mean the same. */
@@ -59,6 +62,9 @@ export const FLAGS = {
   leave: { commands: ['start'], variable: 'GOKEYDB_LEAVE', help: 'when stopped, this node first hands over its data and leaves its cluster for good' },
   insecure: { commands: NODE_COMMANDS, variable: 'GOKEYDB_INSECURE', help: 'ANYONE who reaches the node may read, write and administer without a token' },
   'log-level': { commands: NODE_COMMANDS, value: 'LEVEL', choices: LOG_LEVELS, variable: 'GOKEYDB_LOG_LEVEL', help: 'debug, info, warn, error or silent (info)' },
+  host: { commands: ['tls'], value: 'NAME_OR_IP', repeatable: true, help: 'a name or address by which clients reach a node; repeatable (those of this machine)' },
+  out: { commands: ['tls'], value: 'DIR', help: `where cert.pem and key.pem are written (${SELF_SIGNED.directory})` },
+  days: { commands: ['tls'], value: 'COUNT', help: `for how many days the certificate is valid (${SELF_SIGNED.days})` },
   lost: { commands: ['recover'], value: 'NAMES', help: 'the nodes that are lost for good, with their disks, separated by commas' },
   url: { commands: DATA_COMMANDS, value: 'HOST:PORT', repeatable: true, help: 'a node to ask; repeatable: if one fails, the next is asked [GOKEYDB_URL, with commas]' },
   read: { commands: ['token'], value: 'KEYS', repeatable: true, help: 'the token may read this key, or with * at the end all keys with this prefix; repeatable' },

@@ -35,7 +35,7 @@ export const RULES: Readonly<Record<string, RoomRules>> = {
   runtime: adapter,
   storage: { ...adapter, packages: ['node:', 'level', 'classic-level'] },
   transport: { ...adapter, packages: ['node:', ...LIBP2P], files: [POLYFILL] },
-  certificates: { rooms: ['base'], packages: ['node:'], pure: false },
+  certificates: { rooms: ['base'], packages: ['node:', '@peculiar/asn1-schema', '@peculiar/asn1-x509'], pure: false },
   sockets: { ...adapter, rooms: [...adapter.rooms, 'certificates'] },
   access: { ...adapter, rooms: [...adapter.rooms, 'sockets'] },
   http: { ...adapter, rooms: [...adapter.rooms, 'sockets', 'access'], packages: ['node:', '@remix-run/multipart-parser'] },
@@ -69,7 +69,7 @@ export const IMPURE_EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
  */
 export const WALL_CLOCK_FILES: ReadonlySet<string> = new Set([
   'src/runtime/clock.ts', 'src/runtime/logger.ts', 'src/http/fast/answer-text.ts', 'src/cli/data/listings.ts', 'src/cli/token.ts',
-  'src/certificates/watcher.ts', 'src/sockets/certified-names.ts'
+  'src/certificates/self-signed.ts', 'src/certificates/watcher.ts', 'src/certificates/x509.ts', 'src/sockets/certified-names.ts'
 ])
 
 /** The rooms inside src/node, the lowest first: each may import the ones before it. The files directly in src/node are above all of them. */

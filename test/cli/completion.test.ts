@@ -18,6 +18,8 @@ const CASES: ReadonlyArray<readonly [string, readonly string[]]> = [
   ['local --red', ['--redis-database']],
   ['recover --l', ['--lost']],
   ['members --dr', []],
+  ['tls s', ['self-signed']],
+  ['tls self-signed --ho', ['--host']],
   ['completion z', ['zsh']],
   ['--log-level w', ['warn']],
   ['-log-level w', ['warn']],
