@@ -60,8 +60,9 @@ export class RawClient {
   #ended = false
   #wake: () => void = () => {}
 
-  constructor (port: number) {
-    this.socket = connect({ port, host: '127.0.0.1' })
+  /** @param to a port of the loopback address, or a connection */
+  constructor (to: number | Socket) {
+    this.socket = typeof to === 'number' ? connect({ port: to, host: '127.0.0.1' }) : to
     this.socket.on('data', (chunk) => {
       this.#received = Buffer.concat([this.#received, chunk])
       this.#wake()

@@ -8,6 +8,6 @@ export async function startRealNode (name = 'node1', ...flags: string[]): Promis
   const start = command.kind === 'start' ? resolveStart(command.options, (path) => readFileSync(path, 'utf8')) : undefined
   if (start === undefined || !('settings' in start)) throw new Error(`the node cannot start: ${JSON.stringify(start ?? command)}`)
   const node = await startNode(start.settings, silentLogger, (reason) => { throw new Error(reason) })
-  await eventually('the node takes transactions', async () => (await fetch(`${node.http}/v1/kv/probe?db=65535`, { method: 'DELETE' })).ok)
+  await eventually('the node takes transactions', async () => (await fetch(`${node.http.replace('https:', 'http:')}/v1/kv/probe?db=65535`, { method: 'DELETE' })).ok)
   return node
 }

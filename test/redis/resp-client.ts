@@ -63,8 +63,9 @@ export class RespClient {
   #isClosed = false
   #wake: () => void = () => {}
 
-  constructor (port: number) {
-    this.socket = connect({ port, host: '127.0.0.1', noDelay: true }).on('error', () => {})
+  /** @param to a port of the loopback address, or a connection */
+  constructor (to: number | Socket) {
+    this.socket = (typeof to === 'number' ? connect({ port: to, host: '127.0.0.1', noDelay: true }) : to).on('error', () => {})
     this.socket.on('data', (chunk) => {
       this.#received += chunk.toString('latin1')
       this.#wake()

@@ -1,0 +1,91 @@
+import { once } from 'node:events'
+import { writeFileSync } from 'node:fs'
+import { createServer } from 'node:net'
+import type { AddressInfo, Socket } from 'node:net'
+import type { ConnectionOptions } from 'node:tls'
+import { certifiedName } from '../../src/sockets/index.js'
+import { expect, suite } from '../harness.js'
+import { until } from '../waiting.js'
+import { DAY_MS, issue, withTls } from './fixture.js'
+import type { TlsFixture } from './fixture.js'
+
+const authority = (name: string, order: Parameters<typeof issue>[1] = {}): ReturnType<typeof issue> => issue(name, { use: 'authority', hosts: [], ...order })
+const [CA, OTHER_CA] = [authority('ca'), authority('other ca')]
+
+function client (order: Parameters<typeof issue>[1] = {}): { readonly cert: string, readonly key: string } {
+  const { cert, key } = issue('web', { use: 'client', hosts: [], issuer: CA, ...order })
+  return { cert, key }
+}
+
+interface Visit {
+  /** The server's end. */
+  readonly accepted: Socket
+  readonly name: string | undefined
+  readonly session: Buffer
+  readonly isResumed: boolean
+}
+
+/** Connects through the gate, and waits until bytes have passed both ways. */
+async function visit ({ gate, secure }: TlsFixture, options: ConnectionOptions): Promise<Visit> {
+  const server = createServer().listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  let session = options.session ?? Buffer.alloc(0)
+  const socket = secure({ ...options, port: (server.address() as AddressInfo).port }).on('session', (given) => { session = given })
+  const [carrier] = await once(server, 'connection') as [Socket]
+  server.close()
+  const accepted = await new Promise<Socket>((resolve) => { gate.admit(carrier, { open: resolve, plainRefusal: () => '' }) })
+  accepted.pipe(accepted)
+  socket.write('echo')
+  await once(socket, 'data')
+  return { accepted, name: certifiedName(accepted), session, isResumed: socket.isSessionReused() }
+}
+
+for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const) suite(`the certified name with ${maxVersion}`, ({ test }) => {
+  test('is that of a valid certificate alone, also in a resumed session, and every client is served', () => withTls({ ca: CA.cert }, async (fixture) => {
+    const middle = authority('middle', { issuer: CA })
+    const indirect = client({ issuer: middle })
+    const cases: ReadonlyArray<readonly [string, ConnectionOptions, string | undefined]> = [
+      ['valid', client(), 'web'],
+      ['through another authority', { ...indirect, cert: indirect.cert + middle.cert }, 'web'],
+      ['none', {}, undefined],
+      ['self-signed', client({ issuer: undefined }), undefined],
+      ['of a stranger', client({ issuer: OTHER_CA }), undefined],
+      ['of a stranger with the authority\'s name', client({ issuer: authority('ca') }), undefined],
+      ['expired', client({ fromMs: Date.now() - 2 * DAY_MS, toMs: Date.now() - DAY_MS }), undefined],
+      ['for servers only', client({ use: 'server' }), undefined]
+    ]
+    for (const [what, options, name] of cases) {
+      const first = await visit(fixture, { ...options, maxVersion })
+      const second = await visit(fixture, { maxVersion, session: first.session })
+      expect.equal([first.name, second.isResumed, second.name], [name, true, name], what)
+    }
+  }))
+
+  test('outlasts the addition of an authority, but not the removal of its own', () => withTls({ ca: CA.cert }, async (fixture) => {
+    const ca = fixture.paths.ca as string
+    const [named, nameless] = [await visit(fixture, { ...client(), maxVersion }), await visit(fixture, { maxVersion })]
+    writeFileSync(ca, CA.cert + OTHER_CA.cert)
+    let other: Visit | undefined
+    while (other?.name !== 'web') other = await visit(fixture, { ...client({ issuer: OTHER_CA }), maxVersion })
+    expect.equal([certifiedName(named.accepted), named.accepted.destroyed], ['web', false])
+    const { session } = await visit(fixture, { ...client(), maxVersion })
+
+    writeFileSync(ca, OTHER_CA.cert)
+    await until('the connection is closed', () => named.accepted.destroyed)
+    const again = await visit(fixture, { ...client(), maxVersion, session })
+    expect.equal([certifiedName(named.accepted), nameless.accepted.destroyed, again.isResumed, again.name], [undefined, false, false, undefined])
+  }))
+})
+
+suite('the certified name', ({ test }) => {
+  test('does not exist without ca', () => withTls({}, async (fixture) => { expect.is((await visit(fixture, client())).name, undefined) }))
+
+  test('ends with its certificate, on an open connection too', () => withTls({ ca: CA.cert }, async (fixture) => {
+    const { accepted } = await visit(fixture, client({ toMs: Date.now() + DAY_MS }))
+    const { now } = Date
+    Date.now = () => now() + 2 * DAY_MS
+    const later = certifiedName(accepted)
+    Date.now = now
+    expect.equal([certifiedName(accepted), later], ['web', undefined])
+  }))
+})
