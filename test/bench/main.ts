@@ -10,6 +10,7 @@ import { measureOwed } from './owed.js'
 import { measureRedis } from './redis/measure-redis.js'
 import { reportScaling } from './scale.js'
 import { measureThroughput } from './throughput.js'
+import { measureTls } from './tls.js'
 
 const USAGE = `npm run bench -- [WORKLOAD…] [options]    a cluster under load; without a workload: set and get
   workloads: set, get (linearizable), get-local, mixed (all of YCSB's shapes but E), mixed-a, -b, -c, -d, -f
@@ -23,6 +24,8 @@ npm run bench -- ops [set-if] [list] [list-first] [watch] [memory] [mass-expiry]
   --connections 64  --listers 1  --list-keys 10000  --watchers 1000  --rounds 5  --seconds 3  --warm-up 10  --keys 1000000  --settle 20  --memory-rounds 3  --end-after 280
 npm run bench -- redis [cluster] [http] [set] [get]    the Redis protocol: pipelined beside Redis Cluster, and one command at a time beside HTTP
   --rounds 5  --seconds 3  --warm-up 10  --keys 100000  --partitions 4  --via master|other
+npm run bench -- tls    sets and gets over HTTPS beside plain HTTP, on one cluster
+  --rounds 5  --seconds 5  --warm-up 10  --connections 64  --partitions 4  --via master|other
 npm run bench -- against [CHECKOUT] [--clusters 12] [--seconds 10]    plain sets and gets beside another built checkout; default: the last build without transactions
 npm run bench -- memory [--limits 192,256,0] [--nodes 1,3] [--value-bytes 1000,100000,1048576] [--connections 64] [--partitions 16] [--seconds 5] [--flag]
                                               README's table: limits in MiB (0: none), set by cgroups if possible, or with --flag by --memory
@@ -42,6 +45,7 @@ const commands: Readonly<Record<string, () => Promise<boolean | void>>> = {
   owed: () => measureOwed(options, say),
   ops: () => measureOps(options, say),
   redis: () => measureRedis(options, say),
+  tls: () => measureTls(options, say),
   against: () => measureAgainst(options, say),
   memory: () => measureMemory(options, say),
   failover: () => reportFailover(options, say),

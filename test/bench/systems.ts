@@ -18,6 +18,8 @@ export interface Layout {
   readonly via: 'master' | 'other'
   /** Whether masters use leases, and so answer reads without a round of heartbeats (`tuning.clock_drift_percent_max`). */
   readonly leases?: boolean
+  /** A directory with `cert.pem` and `key.pem`, if the nodes are to speak TLS too. The system's addresses stay plain. */
+  readonly tlsDirectory?: string
   /** The program, if it is not this checkout's. */
   readonly main?: string
 }
@@ -25,13 +27,14 @@ export interface Layout {
 export const LAYOUT_DEFAULT: Layout = { nodes: 3, partitions: 4, via: 'master' }
 
 /** GoKeyDB nodes on loopback, with fsync (which cannot be turned off). */
-export async function startGoKeyDb (directory: string, { nodes: nodeCount, partitions, via, leases = false, main }: Layout = LAYOUT_DEFAULT): Promise<GoKeyDb> {
+export async function startGoKeyDb (directory: string, { nodes: nodeCount, partitions, via, leases = false, tlsDirectory, main }: Layout = LAYOUT_DEFAULT): Promise<GoKeyDb> {
   const port = await freePorts(2 * nodeCount)
   const config = join(directory, 'config.yaml')
   const names = Array.from({ length: nodeCount }, (_, i) => `node${i + 1}`)
   writeFileSync(config, `cluster:\n  nodes: ${partitions}\n  master_slaves:\n    - master: node1\n      slaves: [${names.slice(1).join(', ')}]\nstorage:\n  path: ${join(directory, 'data')}\nnetwork:\n  port: ${port}\n  p2p_port: ${port + nodeCount}\n  bind_ip: 127.0.0.1\n${leases ? 'tuning:\n  clock_drift_percent_max: 20\n' : ''}`)
-  const nodes = names.map((name) => new NodeProcess([`-config=${config}`, `-node=${name}`, '--log-level=warn'], {}, undefined, [], main))
-  const urls = (await Promise.all(nodes.map((node) => node.listening()))).map(({ http }) => http)
+  const tls = tlsDirectory === undefined ? [] : [`--tls-cert=${join(tlsDirectory, 'cert.pem')}`, `--tls-key=${join(tlsDirectory, 'key.pem')}`]
+  const nodes = names.map((name) => new NodeProcess([`-config=${config}`, `-node=${name}`, '--log-level=warn', ...tls], {}, undefined, [], main))
+  const urls = (await Promise.all(nodes.map((node) => node.listening()))).map(({ http }) => http.replace('https:', 'http:'))
   const master = urls[0] as string
   const base = via === 'master' ? master : urls[1] as string
   await eventually('the cluster writes', async () => (await setKey(base, 'key-0', 'value')).status === 200, 60_000)
