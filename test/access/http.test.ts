@@ -40,6 +40,25 @@ suite('tokens over HTTP', ({ test }) => {
     }
   }))
 
+  test('rights hold only in their databases, a key is no prefix, and a reader clears nothing', () => withGuarded({}, async ({ grant, send }) => {
+    const [reader, one] = [grant('reader', { read: ['*'], write: ['own'], databases: [0] }), grant('one', { read: ['motd'] })]
+    for (const request of ['GET /v1/kv?db=1', 'GET /v1/databases/1', 'DELETE /v1/kv?prefix=a', 'DELETE /v1/kv?prefix=own', 'DELETE /v1/kv?db=0&all=true']) {
+      expect.match(await send(request, reader), /^403/, request)
+    }
+    expect.match(await send('GET /v1/watch?prefix=motd&since=wrong', one), /^403/)
+  }))
+
+  test('a pipelined read that has waited for an earlier write is refused after a revocation', () => withGuarded({}, async ({ grant, revoke, connect, node }) => {
+    const token = grant('web', { write: ['a'] })
+    node.hold()
+    const client = connect().write(get('/v1/kv/a', token).replace('GET', 'DELETE') + get('/get?key=a', token))
+    await until('the write has begun', () => node.held.length > 0)
+    revoke('web')
+    node.release()
+    await until('both are answered', () => /HTTP.*HTTP.1.1 \d{3}/s.test(client.rest))
+    expect.match(client.rest, /200 OK.*HTTP.1.1 401/s)
+  }))
+
   test('a wait for the map ends when its token is revoked', () => withGuarded({}, async ({ grant, revoke, connect, node }) => {
     const token = grant('web', { read: ['a'] })
     const client = connect().write(get('/v1/cluster/map?after=1000&timeout=60000', token) + get('/get?key=a', token))
@@ -90,8 +109,9 @@ suite('tokens over HTTP', ({ test }) => {
     }
   }))
 
-  test('a secret cannot become the name of a token, which is stored and shown', () => withGuarded({}, async ({ grant, send }) => {
+  test('no token gets a secret as its name, or all databases from an empty list', () => withGuarded({}, async ({ grant, send }) => {
     const root = grant('root', { isAdmin: true })
     expect.match(await send('POST /v1/tokens', root, JSON.stringify({ name: root, admin: true })), /^400.*looks like a secret/)
+    expect.match(await send('POST /v1/tokens', root, JSON.stringify({ name: 'no name', read: ['*'], db: [] })), /^400.*is empty/)
   }))
 })

@@ -23,6 +23,25 @@ suite('tokens over the Redis protocol', ({ test }) => {
     expect.equal(replies.map((reply) => reply.split(' ')[0]), ['-WRONGPASS', '+OK', '-NOAUTH'])
   }))
 
+  test('rights hold only in their databases, also for runs of GETs and for a script that names its own', () => withGuarded({}, async ({ grant, connect }) => {
+    const release = (database: number): string => `EVALSHA df51f6837dcfe303d334e6abea9aeae192bab216 1 a ${database} holder`
+    await converse(connect(), [
+      [`AUTH ${grant('web', { write: ['*'], databases: [0] })}`, '+OK'], [release(0), '0'], [release(1), /^-NOPERM/], ['FLUSHALL', /^-NOPERM/], ['FLUSHDB', '+OK'],
+      ['SELECT 1', '+OK'], ...['GET a', 'WATCH a', 'KEYS *', 'DBSIZE', 'FLUSHDB'].map((command) => [command, /^-NOPERM/] as const)
+    ])
+  }))
+
+  test('after a revocation, a listing gets no further page and a GET no value, and the connection is closed later', () => withGuarded({ redis: { stalledMsMax: 200 } }, async ({ grant, revoke, connect, node }) => {
+    const client = connect()
+    node.hold()
+    client.send(`AUTH ${grant('web', { read: ['*'] })}`, 'KEYS *', 'GET a')
+    const scan = await node.nextHeld()
+    revoke('web')
+    node.release()
+    scan.answer({ kind: 'page', keys: [], cursor: 'next' })
+    expect.equal((await client.replies(4)).map((reply) => reply.split(' ')[0]), ['+OK', '-NOAUTH', '-NOAUTH', CLOSED])
+  }))
+
   test('an outsider that reads no replies takes almost none of the room for replies and commands', () => withGuarded({}, async ({ grant, connect, redis }) => {
     connect().send('PING').write('a\n'.repeat(MIB)).socket.pause()
     await until('the kernel takes no more replies', () => redis.held.replyBytes > 0)
@@ -45,8 +64,8 @@ suite('tokens over the Redis protocol', ({ test }) => {
   test('a client cannot put off its reads beyond a revocation by not reading', () => withGuarded({ redis: { repliesBytesMax: 4 * MIB } }, async ({ grant, revoke, connect, redis }) => {
     const root = grant('root', { isAdmin: true })
     await converse(connect(), [[`AUTH ${root}`, '+OK'], [['SET', 'a', 'x'.repeat(MIB)], '+OK']])
-    for (const rest of [[], ['RESET'], [`AUTH ${root}`, 'PING']]) {
-      connect().send(`AUTH ${grant('web', { read: ['a'] })}`, ...Array.from({ length: 64 }, () => 'GET a'), ...rest).socket.pause()
+    for (const [before, after] of [[[], []], [[], ['RESET']], [[`AUTH ${root}`, 'GET b'], [`AUTH ${root}`, 'PING']]] as const) {
+      connect().send(...before, `AUTH ${grant('web', { read: ['a'] })}`, ...Array.from({ length: 64 }, () => 'GET a'), ...after).socket.pause()
       await until('replies wait', () => redis.held.replyBytes >= MIB)
       revoke('web')
       await until('the connection is closed', () => redis.connectionCount === 1 && redis.held.replyBytes === 0)
