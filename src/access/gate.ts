@@ -21,6 +21,7 @@ const ALWAYS = unauthorized(`this node asks every client for a token; ${HOW}; in
 const UNKNOWN = unauthorized('the token is wrong, or was revoked; "gokeydb token list" shows the valid ones')
 const OTHER_USER = unauthorized('the user name must be the name of the token, or "default"')
 const UNKNOWN_CERTIFICATE = unauthorized('no token has the name (CN) in the client\'s certificate; "gokeydb token create NAME" gives that name its rights')
+const ENDED_CERTIFICATE = unauthorized('the client\'s certificate has expired; connect again with a new one')
 const FALSE_PROOF = unauthorized('the key in that data directory is not that of a member of this cluster')
 const OLD_PROOF = unauthorized(`the proof of a member's key is too old, or the clocks of this machine and the cluster differ by more than ${PROOF_MS / 1000} s`)
 const NO_MAP: KvErrorDetail = { code: 'not_ready', reason: 'it belongs to no cluster yet, so it knows no tokens' }
@@ -56,6 +57,8 @@ export class Gate {
   #byHash = new Map<string, Principal>()
   /** The secrets that were found valid, so that a request costs no hash. At most one for each token. */
   readonly #bySecret = new Map<string, Principal>()
+  /** The principals of connections with a certificate. They lapse with their token, and with that certificate. */
+  readonly #certified = new WeakMap<Caller, Principal>()
   readonly #lasting = new Set<() => void>()
   #timer: NodeJS.Timeout | undefined
   #refusedCount = 0
@@ -74,7 +77,7 @@ export class Gate {
   identify (caller: Caller, { secret, user, isForwarded = false }: Presented): Principal | KvErrorDetail {
     if (secret !== undefined && isOwnSecret(secret)) return this.#holderOf(secret, user)
     const name = certifiedName(caller.socket)
-    if (name !== undefined) return this.#named(name)
+    if (name !== undefined) return this.#named(caller, name)
     const { trusts } = this.#options
     if (trusts === 'local' && caller.isLocal && !isForwarded) return LOCAL
     if (trusts === 'anybody') return ANYBODY
@@ -131,10 +134,15 @@ export class Gate {
     return found ?? UNKNOWN
   }
 
-  #named (name: string): Principal | KvErrorDetail {
+  #named (caller: Caller, name: string): Principal | KvErrorDetail {
+    const known = this.#certified.get(caller)
+    if (known !== undefined && known.lapse?.() === undefined) return known
     if (!this.#refresh()) return NO_MAP
-    const found = this.#byHash.get(this.#tokens.find((token) => token.name === name)?.hash ?? '')
-    return found === undefined ? UNKNOWN_CERTIFICATE : found.lapse?.() ?? found
+    const token = this.#tokens.find((each) => each.name === name)
+    if (token === undefined) return UNKNOWN_CERTIFICATE
+    const found = new Principal(name, token, () => this.#lapseOf(token) ?? (certifiedName(caller.socket) === undefined ? ENDED_CERTIFICATE : undefined))
+    this.#certified.set(caller, found)
+    return found.lapse?.() ?? found
   }
 
   /** The age of a proof counts when it is presented. What it has begun goes on for as long as the node is a member. */
@@ -152,18 +160,15 @@ export class Gate {
     const tokens = list?.tokens ?? NO_TOKENS
     if (tokens !== this.#tokens) {
       this.#tokens = tokens
-      this.#byHash = new Map(tokens.map((token) => [token.hash, this.#byHash.get(token.hash) ?? this.#principalOf(token)]))
+      this.#byHash = new Map(tokens.map((token) => [token.hash, this.#byHash.get(token.hash) ?? new Principal(token.name, token, () => this.#lapseOf(token))]))
       this.#bySecret.clear()
     }
     return list !== undefined
   }
 
-  #principalOf (token: MapToken): Principal {
-    const { name, hash, expiresAtMs } = token
-    return new Principal(name, token, () => {
-      this.#refresh()
-      if (!this.#byHash.has(hash)) return UNKNOWN
-      return expiresAtMs === undefined || this.#options.timeMs() < expiresAtMs ? undefined : unauthorized(`the token ${name} has expired; revoke it, and make a new one`)
-    })
+  #lapseOf ({ name, hash, expiresAtMs }: MapToken): KvErrorDetail | undefined {
+    this.#refresh()
+    if (!this.#byHash.has(hash)) return UNKNOWN
+    return expiresAtMs === undefined || this.#options.timeMs() < expiresAtMs ? undefined : unauthorized(`the token ${name} has expired; revoke it, and make a new one`)
   }
 }

@@ -3,7 +3,10 @@ import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import type { AddressInfo, Socket } from 'node:net'
 import type { ConnectionOptions } from 'node:tls'
+import { callerOf, Gate, newSecret, Principal } from '../../src/access/index.js'
+import { silentLogger } from '../../src/base/index.js'
 import { certifiedName } from '../../src/sockets/index.js'
+import type { MapToken } from '../../protocols/cluster/index.js'
 import { expect, suite } from '../harness.js'
 import { until } from '../waiting.js'
 import { DAY_MS, issue, withTls } from './fixture.js'
@@ -87,5 +90,22 @@ suite('the certified name', ({ test }) => {
     const later = certifiedName(accepted)
     Date.now = now
     expect.equal([certifiedName(accepted), later], ['web', undefined])
+  }))
+
+  test('has the rights of the token with that name, until the token or the certificate ends', () => withTls({ ca: CA.cert }, async (fixture) => {
+    const caller = callerOf((await visit(fixture, client({ toMs: Date.now() + DAY_MS }))).accepted)
+    const web: MapToken = { name: 'web', hash: newSecret().hash, createdAtMs: 0, expiresAtMs: undefined, isAdmin: false, read: ['a'], write: [], databases: [] }
+    let tokens = [web]
+    const gate = new Gate({ accessList: () => ({ members: [], tokens }) }, silentLogger, { timeMs: () => 1 })
+    const principal = gate.identify(caller, {}) as Principal
+    expect.equal([principal.name, principal.isAdmin, principal.hasRight('read'), principal.lapse?.()], ['web', false, true, undefined])
+    const { now } = Date
+    Date.now = () => now() + 2 * DAY_MS
+    const later = principal.lapse?.()
+    Date.now = now
+    expect.is(later?.code, 'unauthorized')
+    for (tokens of [[], [{ ...web, hash: newSecret().hash, expiresAtMs: 1 }]]) {
+      expect.equal([principal.lapse?.()?.code, gate.identify(caller, {}) instanceof Principal], ['unauthorized', false])
+    }
   }))
 })
