@@ -106,8 +106,8 @@ async function autocannonRun ({ distinct, order }: Requests, { base, connections
     requests: [{
       setupRequest: (request) => {
         at = (at + 1) % order.length
-        const { method, path, body } = distinct[order[at] as number] as Requests['distinct'][number]
-        const headers = { 'content-type': 'application/x-www-form-urlencoded' } // autocannon adds the length of the body
+        const { method, path, body, token } = distinct[order[at] as number] as Requests['distinct'][number]
+        const headers = { 'content-type': 'application/x-www-form-urlencoded', ...token === undefined ? {} : { authorization: `Bearer ${token}` } } // autocannon adds the length of the body
         return { ...request, method, path, headers, ...(body === undefined ? {} : { body }) }
       }
     }]

@@ -10,7 +10,7 @@ import { measureOwed } from './owed.js'
 import { measureRedis } from './redis/measure-redis.js'
 import { reportScaling } from './scale.js'
 import { measureThroughput } from './throughput.js'
-import { measureTls } from './tls.js'
+import { measureTls, measureToken } from './security.js'
 
 const USAGE = `npm run bench -- [WORKLOAD…] [options]    a cluster under load; without a workload: set and get
   workloads: set, get (linearizable), get-local, mixed (all of YCSB's shapes but E), mixed-a, -b, -c, -d, -f
@@ -25,6 +25,7 @@ npm run bench -- ops [set-if] [list] [list-first] [watch] [memory] [mass-expiry]
 npm run bench -- redis [cluster] [http] [set] [get]    the Redis protocol: pipelined beside Redis Cluster, and one command at a time beside HTTP
   --rounds 5  --seconds 3  --warm-up 10  --keys 100000  --partitions 4  --via master|other
 npm run bench -- tls    sets and gets over HTTPS beside plain HTTP, on one cluster
+npm run bench -- token  the same with a token and without
   --rounds 5  --seconds 5  --warm-up 10  --connections 64  --partitions 4  --via master|other
 npm run bench -- against [CHECKOUT] [--clusters 12] [--seconds 10]    plain sets and gets beside another built checkout; default: the last build without transactions
 npm run bench -- memory [--limits 192,256,0] [--nodes 1,3] [--value-bytes 1000,100000,1048576] [--connections 64] [--partitions 16] [--seconds 5] [--flag]
@@ -46,6 +47,7 @@ const commands: Readonly<Record<string, () => Promise<boolean | void>>> = {
   ops: () => measureOps(options, say),
   redis: () => measureRedis(options, say),
   tls: () => measureTls(options, say),
+  token: () => measureToken(options, say),
   against: () => measureAgainst(options, say),
   memory: () => measureMemory(options, say),
   failover: () => reportFailover(options, say),

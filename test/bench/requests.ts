@@ -7,6 +7,7 @@ export interface Work {
   readonly method: 'GET' | 'POST' | 'PUT'
   readonly path: string
   readonly body: string | undefined
+  readonly token?: string
 }
 
 /** A request in the form that an HTTP client needs. */
@@ -14,6 +15,7 @@ export interface Request {
   readonly method: Work['method']
   readonly path: string
   readonly body: string | undefined
+  readonly token?: string
 }
 
 /** Requests that are prepared in advance, so that building them takes no CPU time during a measurement. */
@@ -31,9 +33,9 @@ const KEY_COUNT_MAX = 10_000
 export const keyCountOf = (valueBytes: number): number => Math.min(KEY_COUNT_MAX, Math.floor(DATA_BYTES_MAX / valueBytes))
 
 /** Builds one request. The value is random, so that no system can compress it, and in base64url, so that it needs no escaping in a form. */
-export function requestOf ({ method, path, body }: Work, key: number, valueBytes: number): Request {
+export function requestOf ({ method, path, body, token }: Work, key: number, valueBytes: number): Request {
   const fill = (text: string): string => text.replace('{key}', `key-${key}`).replace('{value}', () => randomBytes(valueBytes).toString('base64url').slice(0, valueBytes))
-  return { method, path: fill(path), body: body === undefined ? undefined : fill(body) }
+  return { method, path: fill(path), body: body === undefined ? undefined : fill(body), ...token === undefined ? {} : { token } }
 }
 
 /** The requests of a workload's steps for one system. */
@@ -50,7 +52,7 @@ export function requestsOf (steps: readonly Step[], works: Readonly<Record<Kind,
 }
 
 /** The bytes of a request. */
-export function bytesOf ({ method, path, body }: Request, base: string): Buffer {
+export function bytesOf ({ method, path, body, token }: Request, base: string): Buffer {
   const form = body === undefined ? '' : `Content-Type: application/x-www-form-urlencoded\r\nContent-Length: ${Buffer.byteLength(body)}\r\n`
-  return Buffer.from(`${method} ${path} HTTP/1.1\r\nHost: ${new URL(base).host}\r\n${form}\r\n${body ?? ''}`)
+  return Buffer.from(`${method} ${path} HTTP/1.1\r\nHost: ${new URL(base).host}\r\n${token === undefined ? '' : `Authorization: Bearer ${token}\r\n`}${form}\r\n${body ?? ''}`)
 }
