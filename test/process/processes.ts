@@ -130,11 +130,11 @@ export interface HttpAnswer {
 const agent = new Agent({ keepAlive: true, maxSockets: 64 })
 
 /** One HTTP request; rejects if no answer came. */
-export function ask (base: string, method: string, path: string, form?: string): Promise<HttpAnswer> {
+export function ask (base: string, method: string, path: string, form?: string, headers: Readonly<Record<string, string>> = {}): Promise<HttpAnswer> {
   return new Promise((resolve, reject) => {
     const sent = request(base + path, {
       method, agent, timeout: 60_000,
-      headers: form === undefined ? {} : { 'content-type': 'application/x-www-form-urlencoded', 'content-length': Buffer.byteLength(form) }
+      headers: form === undefined ? headers : { ...headers, 'content-type': 'application/x-www-form-urlencoded', 'content-length': Buffer.byteLength(form) }
     }, (response) => {
       let body = ''
       response.setEncoding('utf8').on('data', (text: string) => { body += text })

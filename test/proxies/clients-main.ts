@@ -50,7 +50,8 @@ async function main (all: boolean, words: readonly string[]): Promise<number> {
   if (clients.length === 0) throw new UsageError(`no client has ${words.join(' or ')} in its name`)
   const missing: string[] = []
   const failures: string[] = []
-  const nodes = await Nodes.start(1)
+  // This is about how clients and proxies speak HTTP. `main.ts` tests tokens through proxies.
+  const nodes = await Nodes.start(1, ['--insecure'])
   const proxies: Proxy[] = []
   try {
     const ways = new Map([['directly', `http://127.0.0.1:${nodes.ports[0]}`]])

@@ -1,4 +1,4 @@
-import { getKey, setKey } from '../process/processes.js'
+import { ask } from '../process/processes.js'
 
 const CLIENT_COUNT = 8
 /** How long a client pauses between requests, in ms. Short enough that requests hit every phase of a node's restart, yet the load stays low. */
@@ -7,14 +7,16 @@ const PAUSE_MS = 20
 /** Concurrent clients. Each one sets its own key and reads it back, again and again, until `stop` is called. */
 export class Load {
   readonly #url: string
+  readonly #headers: Readonly<Record<string, string>>
   readonly #startedMs = performance.now()
   readonly #clients: ReadonlyArray<Promise<void>>
   #isOver = false
   #requestCount = 0
   readonly #failures: string[] = []
 
-  constructor (url: string) {
+  constructor (url: string, token: string) {
     this.#url = url
+    this.#headers = { authorization: `Bearer ${token}` }
     this.#clients = Array.from({ length: CLIENT_COUNT }, (_, i) => this.#run(`client ${i}`))
   }
 
@@ -31,12 +33,12 @@ export class Load {
     for (let i = 0; !this.#isOver; i++) {
       const value = `value ${i}`
       const isSet = await this.#ask(`set of ${key}`, async () => {
-        const { status, body } = await setKey(this.#url, key, value)
+        const { status, body } = await ask(this.#url, 'POST', '/set', new URLSearchParams({ key, value }).toString(), this.#headers)
         return status === 200 ? undefined : `${status} ${body}`
       })
       if (isSet) {
         await this.#ask(`get of ${key}`, async () => {
-          const { status, body } = await getKey(this.#url, key)
+          const { status, body } = await ask(this.#url, 'GET', `/get?key=${encodeURIComponent(key)}`, undefined, this.#headers)
           return status === 200 && body === value ? undefined : `${status} ${body} in place of ${value}`
         })
       }

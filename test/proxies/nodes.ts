@@ -8,9 +8,11 @@ const READY_MS_MAX = 60_000
 export class Nodes {
   readonly ports: readonly number[]
   readonly #config: string
+  readonly #flags: readonly string[]
   readonly #running = new Map<number, NodeProcess>()
 
-  private constructor (firstPort: number, count: number) {
+  private constructor (firstPort: number, count: number, flags: readonly string[]) {
+    this.#flags = flags
     const directory = temporaryDirectory()
     this.ports = Array.from({ length: count }, (_, i) => firstPort + i)
     this.#config = join(directory, 'config.yaml')
@@ -29,12 +31,24 @@ network:
 `)
   }
 
-  static async start (count: number): Promise<Nodes> {
-    const nodes = new Nodes(await freePorts(2 * count), count)
+  /** @param flags for every node */
+  static async start (count: number, flags: readonly string[] = []): Promise<Nodes> {
+    const nodes = new Nodes(await freePorts(2 * count), count, flags)
     for (const port of nodes.ports) nodes.#start(port)
     for (const port of nodes.ports) await nodes.#ready(port)
     await eventually('the cluster writes', async () => (await setKey(urlOf(nodes.ports[0] as number), 'first', 'value')).status === 200)
     return nodes
+  }
+
+  /** Makes a token that may write every key, and waits until all nodes know it. */
+  async token (): Promise<string> {
+    const command = new NodeProcess(['token', 'create', 'load', '--write', '*', `127.0.0.1:${this.ports[0]}`])
+    if ((await command.exited).code !== 0) throw new Error(command.err)
+    const token = command.out.trim()
+    for (const port of this.ports) {
+      await eventually('the token is known', async () => (await ask(urlOf(port), 'GET', '/status', undefined, { authorization: `Bearer ${token}` })).status === 200)
+    }
+    return token
   }
 
   #nameOf (port: number): string {
@@ -43,7 +57,7 @@ network:
 
   #start (port: number): void {
     // `NodeProcess` sets GOKEYDB_NETWORK_DRAIN to 0 by default. An empty value counts as unset, so `drain` in the file applies.
-    this.#running.set(port, new NodeProcess([`-config=${this.#config}`, `-node=${this.#nameOf(port)}`, '--log-level=warn'], { GOKEYDB_NETWORK_DRAIN: '', GOKEYDB_INSECURE: '1' }))
+    this.#running.set(port, new NodeProcess([`-config=${this.#config}`, `-node=${this.#nameOf(port)}`, '--log-level=warn', ...this.#flags], { GOKEYDB_NETWORK_DRAIN: '' }))
   }
 
   async #ready (port: number): Promise<void> {
