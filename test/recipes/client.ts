@@ -1,4 +1,7 @@
-/** Sets new keys until it gets SIGTERM, and then reads them all. Like a load balancer, it tries the next node if one fails. Usage: `node client.js HOST …` */
+/**
+ * Sets new keys until it gets SIGTERM, and then reads them all. Like a load balancer, it tries the next node if one fails, but not if one refuses it.
+ * Usage: `GOKEYDB_TOKEN=… node client.js HOST …`
+ */
 import { setTimeout as pause } from 'node:timers/promises'
 
 const SET_EVERY_MS = 100
@@ -8,14 +11,17 @@ const ATTEMPT_MS_MAX = 1500
 const REQUEST_MS_MAX = 15_000
 
 const hosts = process.argv.slice(2)
+const token = process.env['GOKEYDB_TOKEN'] ?? ''
+const headers: Record<string, string> = token === '' ? {} : { authorization: `Bearer ${token}` }
 let at = 0
 
 async function request (path: string, init: RequestInit = {}): Promise<string | undefined> {
   for (const endMs = performance.now() + REQUEST_MS_MAX; performance.now() < endMs; at++) {
     try {
-      const response = await fetch(`http://${hosts[at % hosts.length]}:8080${path}`, { ...init, signal: AbortSignal.timeout(ATTEMPT_MS_MAX) })
+      const response = await fetch(`http://${hosts[at % hosts.length]}:8080${path}`, { ...init, headers, signal: AbortSignal.timeout(ATTEMPT_MS_MAX) })
       const text = await response.text()
       if (response.ok || response.status === 404) return text
+      if (response.status === 401) return undefined
     } catch {
       await pause(SET_EVERY_MS) // this node is unreachable
     }

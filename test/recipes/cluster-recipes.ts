@@ -19,7 +19,7 @@ const makeSecret = stepsOf('the-secret', 'Make a secret')
 
 async function growAndShrink (site: Site): Promise<string> {
   const [alpha] = await startThree(await configuredThree(site))
-  return await whileWriting(site, async () => {
+  return await whileWriting(site, alpha, async () => {
     const delta = await site.machine('delta', 4)
     copyFiles(alpha, delta)
     await delta.follow(add, isAdded)
@@ -32,7 +32,7 @@ async function growAndShrink (site: Site): Promise<string> {
 /** Replaces gamma twice: first with a machine at the old address, started after `leave`; then with one at a new address, started before `leave`. */
 async function replaceWithSameName (site: Site): Promise<string> {
   const [alpha, , first] = await startThree(await configuredThree(site))
-  return await whileWriting(site, async () => {
+  return await whileWriting(site, alpha, async () => {
     await first.lose()
     await alpha.follow(isNoticed, declareLost)
     const second = await site.machine('gamma', 3)
@@ -50,7 +50,7 @@ async function replaceWithAnotherName (site: Site, hasGroups: boolean): Promise<
   const three = await configuredThree(site, WITHOUT_DRAIN)
   for (const machine of hasGroups ? three : []) editConfiguration(machine, (text) => text.replace('network:', '  master_slaves: [{master: alpha, slaves: [beta, gamma]}]\nnetwork:'))
   const [alpha, beta, gamma] = await startThree(three)
-  return await whileWriting(site, async () => {
+  return await whileWriting(site, alpha, async () => {
     await gamma.lose()
     for (const machine of [alpha, beta]) await machine.follow(rename)
     await alpha.follow(isNoticed, declareLost)
@@ -90,7 +90,7 @@ async function followRow (site: Site, row: string, hasSecret: boolean): Promise<
   await startThree(three)
   await alpha.follow(...makeSecret)
   for (const machine of others) copyFiles(alpha, machine, ['new-secret'])
-  return await whileWriting(site, async () => {
+  return await whileWriting(site, alpha, async () => {
     for (const lines of roundsOf(row)) {
       for (const machine of three) {
         const before = machine.log.length

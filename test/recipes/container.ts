@@ -10,7 +10,7 @@ import type { Recipe } from './recipe.js'
 import { configuredThree, isWhole, start, stepsOf, whileWriting } from './three.js'
 
 const [build] = stepsOf('in-a-container', 'Build the image') as [Step]
-const [copyFiles, runContainer, isRunning] = stepsOf('in-a-container', 'Start') as [Step, Step, Step]
+const [copyFiles, runContainer, isRunning, makeToken] = stepsOf('in-a-container', 'Start') as [Step, Step, Step, Step]
 const [remove, isBack] = stepsOf('in-a-container', 'Restart or upgrade') as [Step, Step]
 
 /** Shell commands that give a simulated machine its own system directories, and make `docker` run Podman, set up to need no cgroups or systemd. */
@@ -61,13 +61,15 @@ export const CONTAINER_RECIPE: Recipe = {
     await alpha.paste(`set -e\n${ownPodman(scratch)}\n${baseImage(scratch, /^FROM (\S+)/m.exec(build.commands)?.[1] ?? '', installation)}\nset +e`)
     await alpha.follow(build, copyFiles, runContainer)
     for (const machine of others) await machine.follow(start)
-    await alpha.follow(isWhole)
+    await others[0].follow(isWhole)
     await eventually('the command in the container lists the members', () => alpha.follow(isRunning).then(() => true), 60_000, 1000)
-    return await whileWriting(site, async () => {
+    expect.match(await alpha.paste('curl -s localhost:8080/status'), '"unauthorized"', 'the image does not trust its own machine')
+    await alpha.follow(makeToken)
+    return await whileWriting(site, alpha, async () => {
       await alpha.paste(remove.commands.replace('\n', '\ndocker logs gokeydb >> gokeydb.log 2>&1\n'))
       await alpha.follow(runContainer, isBack)
       expect.match(alpha.log, /"stopping".*SIGTERM[^]*"stopped"/)
-      expect.match(await alpha.paste('curl -s localhost:8080/status'), '"generation":2', 'the new container has the data of the old one')
+      expect.match(await alpha.paste('curl -s -H "Authorization: Bearer $TOKEN" localhost:8080/status'), '"generation":2', 'the new container has the data of the old one')
     })
   }
 }

@@ -9,6 +9,7 @@ import { CONTAINER_RECIPE } from './container.js'
 import { PACKAGE_RECIPES } from './package-recipes.js'
 import { firstFailure } from './recipe.js'
 import type { Recipe } from './recipe.js'
+import { SECURITY_RECIPES } from './security.js'
 import { SERVICE_RECIPE } from './service.js'
 import { Site } from './site.js'
 import { pages } from './three.js'
@@ -25,7 +26,7 @@ const NOTHING_UNREAD: Recipe = {
     return unread.length === 0 ? Promise.resolve(`${pages.size} pages`) : Promise.reject(new Error(`no test runs\n${unread.join('')}`))
   }
 }
-const RECIPES = [...PACKAGE_RECIPES, TOUR_RECIPE, ...CLUSTER_RECIPES, SERVICE_RECIPE, CONTAINER_RECIPE, NOTHING_UNREAD]
+const RECIPES = [...PACKAGE_RECIPES, TOUR_RECIPE, ...SECURITY_RECIPES, ...CLUSTER_RECIPES, SERVICE_RECIPE, CONTAINER_RECIPE, NOTHING_UNREAD]
 
 const totals = { passed: 0, failed: 0 }
 

@@ -20,7 +20,7 @@ async function installAndUpgrade (site: Site): Promise<string> {
   const [alpha] = three
   expect.match(await alpha.paste(isWhole.commands), /^gamma .* 0\.1\.0 /m)
   copyFileSync(join(archives, 'gokeydb-0.2.0.tgz'), join(alpha.directory, 'gokeydb-0.2.0.tgz'))
-  return await whileWriting(site, async () => {
+  return await whileWriting(site, alpha, async () => {
     await alpha.follow(...installNew)
     for (const machine of three) await machine.follow(restart)
     await alpha.follow(...isUpgraded)

@@ -7,7 +7,7 @@ import { installed } from './archive.js'
 import { firstFailure } from './recipe.js'
 import type { Recipe } from './recipe.js'
 import type { Machine, Site } from './site.js'
-import { configuredThree, isWhole, start, stepsOf, whileWriting } from './three.js'
+import { admit, configuredThree, isWhole, start, stepsOf, whileWriting } from './three.js'
 
 const setUp = stepsOf('as-a-service', 'Set it up')
 const [isReady] = stepsOf('as-a-service', 'Check') as [Step]
@@ -62,9 +62,9 @@ async function followAsService (site: Site, alpha: Machine, others: readonly Mac
   await alpha.follow(...setUp)
   expect.is((await alpha.paste('sudo systemctl is-enabled gokeydb')).trim(), 'enabled')
   for (const machine of others) await machine.follow(start)
-  await alpha.follow(isWhole)
+  await alpha.follow(isWhole, ...admit)
   await eventually('the log says "ready"', () => alpha.follow(isReady).then(() => true), 60_000, 500)
-  return await whileWriting(site, async () => {
+  return await whileWriting(site, alpha, async () => {
     await alpha.follow(...restart)
     const log = await alpha.paste('sudo journalctl -o cat')
     expect.match(log, /"stopping".*SIGTERM[^]*"stopped"/)

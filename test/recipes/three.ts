@@ -21,9 +21,10 @@ export function stepsOf (name: string, heading: string): readonly Step[] {
 
 const [configure] = stepsOf('three-machines', 'Configure') as [Step]
 const [setName, start] = stepsOf('three-machines', 'Start') as [Step, Step]
-const [isWhole, setAndGet] = stepsOf('three-machines', 'Check') as [Step, Step]
+const [isWhole] = stepsOf('three-machines', 'Check') as [Step]
+const admit = stepsOf('three-machines', 'Admit clients')
 const [restart] = stepsOf('three-machines', 'Restart a node') as [Step]
-export { isWhole, restart, start }
+export { admit, isWhole, restart, start }
 
 export type Three = readonly [alpha: Machine, beta: Machine, gamma: Machine]
 
@@ -46,18 +47,23 @@ export async function configuredThree (site: Site, environment: Environment = {}
   return three
 }
 
+/** Starts the nodes. Afterwards alpha's shell has a token in `TOKEN`. */
 export async function startThree (three: Three): Promise<Three> {
   for (const machine of three) await machine.follow(start)
-  await three[0].follow(isWhole, setAndGet)
+  await three[0].follow(isWhole, ...admit)
   return three
 }
 
+/** Each client gets an address of its own, because the nodes' machines remember the hardware address of an earlier one. */
+let clientCount = 0
+
 /**
  * Does `work` while a client on another machine sends writes to the three nodes, and returns the client's report.
+ * @param issuer the client presents what this machine's shell has in `TOKEN`, if anything
  * @throws {Error} if a write has failed or is lost
  */
-export async function whileWriting (site: Site, work: () => Promise<void>): Promise<string> {
-  const client = await site.machine('client', 100)
+export async function whileWriting (site: Site, issuer: Machine, work: () => Promise<void>): Promise<string> {
+  const client = await site.machine('client', 100 + clientCount++, { GOKEYDB_TOKEN: (await issuer.paste('echo "$TOKEN"')).trim() })
   await client.paste(`"${process.execPath}" "${CLIENT}" 10.0.0.1 10.0.0.2 10.0.0.3 > client.log 2>&1 &\nuntil grep -qs writing client.log; do sleep 0.2; done`)
   await work()
   const report = (await client.paste('kill $!; wait $!; tail -n 1 client.log')).trim()

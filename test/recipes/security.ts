@@ -1,0 +1,98 @@
+import { copyFileSync, cpSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect } from '../harness.js'
+import { Page } from '../process/followed-page.js'
+import type { Step } from '../process/followed-page.js'
+import { eventually, temporaryDirectory } from '../process/processes.js'
+import { QUIET_NPM } from './archive.js'
+import { firstFailure } from './recipe.js'
+import type { Recipe } from './recipe.js'
+import { programs } from './site.js'
+import type { Machine, Site } from './site.js'
+import { configuredThree, isWhole, restart, start, stepsOf, whileWriting } from './three.js'
+import { startedLaptop } from './tour.js'
+
+const [tryToken, configure, startNode, makeToken, use] = new Page('README.md').steps('Security') as [Step, Step, Step, Step, Step]
+const [open, makeFirstToken, close] = stepsOf('upgrade', 'From a version without tokens') as [Step, Step, Step]
+
+/** A commit from just before tokens and TLS. */
+const WITHOUT_TOKENS = '7c0ff109'
+const HOSTS = ['10.0.0.1', '10.0.0.2', '10.0.0.3']
+
+/** The status of a GET. */
+const statusOf = async (machine: Machine, url: string, flags = ''): Promise<string> =>
+  (await machine.paste(`curl -sS -o /dev/null -w '%{http_code}' ${flags} ${url}`)).trim()
+
+async function untilAllAnswer (client: Machine, status: string): Promise<void> {
+  const flags = '--cacert cert.pem -H "Authorization: Bearer $(cat web.token)"'
+  for (const host of HOSTS) await eventually(`${host} answers ${status}`, async () => await statusOf(client, `https://${host}:8080/status`, flags) === status)
+}
+
+async function expectRefused (outsider: Machine): Promise<void> {
+  for (const host of HOSTS) {
+    expect.is(await statusOf(outsider, `https://${host}:8080/v1/kv/session:7`, '--insecure'), '401')
+    expect.match((await outsider.attempt(`redis-cli --tls --insecure -h ${host} -p 8080 get session:7`)).output, /^NOAUTH /)
+  }
+  const { status, output } = await outsider.attempt('NODE_TLS_REJECT_UNAUTHORIZED=0 gokeydb token create mine --admin https://10.0.0.1:8080')
+  expect.is(status, 1)
+  expect.match(output, 'need a token')
+  await outsider.paste('gokeydb --name outsider --join /ip4/10.0.0.1/tcp/9080 >> gokeydb.log 2>&1 &')
+  await eventually('a node without the secret is refused', () => outsider.log.includes('refused the handshake'))
+}
+
+async function followReadme (site: Site): Promise<string> {
+  const laptop = await startedLaptop(site)
+  await laptop.follow(tryToken)
+  await laptop.end()
+
+  const three = [await site.machine('alpha', 1), await site.machine('beta', 2), await site.machine('gamma', 3)] as const
+  const [alpha, ...others] = three
+  await alpha.follow(configure)
+  for (const { directory } of others) cpSync(alpha.directory, directory, { recursive: true })
+  for (const machine of three) await machine.paste(startNode.commands.replace('alpha', machine.name))
+  await alpha.follow(isWhole, makeToken)
+
+  const client = await site.machine('client', 60)
+  copyFileSync(join(alpha.directory, 'web.token'), join(client.directory, 'web.token'))
+  copyFileSync(join(alpha.directory, 'tls/cert.pem'), join(client.directory, 'cert.pem'))
+  await untilAllAnswer(client, '200')
+  await client.follow(use)
+  await expectRefused(await site.machine('outsider', 66))
+
+  // A client that uses its own machine's address in the network is local. For the other members it is not.
+  expect.is(await statusOf(alpha, 'https://10.0.0.1:8080/v1/kv/session:7', '--cacert tls/cert.pem'), '200')
+  expect.match(await alpha.paste('redis-cli --tls --cacert tls/cert.pem -h 10.0.0.1 -p 8080 get session:7'), /^alice$/m)
+  expect.is(await statusOf(alpha, 'https://10.0.0.2:8080/v1/kv/session:7', '--cacert tls/cert.pem'), '401')
+
+  await alpha.paste('gokeydb token revoke web')
+  await untilAllAnswer(client, '401')
+  return ''
+}
+
+async function upgradeToTokens (site: Site): Promise<string> {
+  const three = await configuredThree(site, { ...QUIET_NPM, HOME: temporaryDirectory(), GOKEYDB_NETWORK_DRAIN: '0' })
+  const [alpha] = three
+  const old = temporaryDirectory()
+  await alpha.paste(`git -C "${process.cwd()}" archive ${WITHOUT_TOKENS} | tar -xC ${old} && ln -s "${process.cwd()}/node_modules" ${old} && (cd ${old} && npm run build)`)
+  const oldPath = programs({ gokeydb: `exec "${process.execPath}" ${old}/dist/src/main.js "$@"` })
+  for (const machine of three) await machine.paste(`PATH=${oldPath}:$PATH ${start.commands}`)
+  await alpha.follow(isWhole)
+  const withoutToken = await whileWriting(site, alpha, async () => {
+    for (const machine of three) {
+      if (machine !== alpha) expect.match((await alpha.attempt(makeFirstToken.commands)).output, /upgrade/, 'there are no tokens yet')
+      await machine.follow(open, restart)
+    }
+    await eventually('a token is made', () => alpha.follow(makeFirstToken).then(() => true), 60_000, 500)
+  })
+  const withToken = await whileWriting(site, alpha, async () => {
+    for (const machine of three) await machine.follow(close, restart)
+  })
+  const outsider = await site.machine('outsider', 66)
+  for (const host of HOSTS) expect.is(await statusOf(outsider, `http://${host}:8080/get?key=key-0`), '401')
+  return `without a token ${withoutToken}; with one ${withToken}`
+}
+
+export const SECURITY_RECIPES: readonly Recipe[] = [
+  { name: 'the security section of the README', lacking: () => firstFailure('redis-cli --help 2>&1 | grep -e --tls'), follow: followReadme },
+  { name: 'from a version without tokens', lacking: () => firstFailure(`git cat-file -e ${WITHOUT_TOKENS}`), follow: upgradeToTokens }
+]
