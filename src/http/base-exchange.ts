@@ -79,6 +79,8 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   /** Whether the request has a header that a plain get or set cannot honour (`TERM_HEADERS`). */
   abstract readonly hasTerms: boolean
 
+  abstract readonly isForwarded: boolean
+
   /** Calls `use` with the whole body, unless the request is answered with an error first, for example because the body exceeds `sizeBytesMax`. */
   abstract withBody (sizeBytesMax: number, use: (body: Buffer) => void): void
 

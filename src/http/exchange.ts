@@ -4,7 +4,7 @@ import { type Answer, BaseExchange } from './base-exchange.js'
 import { readBody } from './body.js'
 import { PIPELINED_REQUESTS_MAX } from './connections.js'
 import type { Connection } from './connections.js'
-import { type HeaderName, TERM_HEADERS } from './fast/head.js'
+import { type HeaderName, PROXY_HEADERS, TERM_HEADERS } from './fast/head.js'
 import type { LargeAnswer } from './large-answer.js'
 import { splitPath } from './paths.js'
 import { type CommonHeaders, type FailOptions, bodiesOverloaded } from './reply.js'
@@ -68,6 +68,10 @@ export class Exchange extends BaseExchange {
 
   override get hasTerms (): boolean {
     return TERM_HEADERS.some((name) => this.request.headers[name] !== undefined)
+  }
+
+  override get isForwarded (): boolean {
+    return PROXY_HEADERS.some((name) => this.request.headers[name] !== undefined)
   }
 
   override header (name: HeaderName): string | undefined {

@@ -40,6 +40,11 @@ export class FastExchange extends BaseExchange {
     return this.#head.header(name)
   }
 
+  /** Works only until the next request is read. */
+  override get isForwarded (): boolean {
+    return this.#head.isForwarded
+  }
+
   /** A request with a repeated header is left to node:http. */
   override isRepeated (): boolean {
     return false

@@ -47,7 +47,7 @@ const LINE_END = Buffer.from('\r\n')
 
 /**
  * How this parser treats each header. It ignores headers that are not listed, so the list must include every header that is read by node:http, by
- * the handlers of `ROUTES`, or by middleware. A header marked `text` or `term` may have any value. A request is left to node:http if it has a header
+ * the handlers of `ROUTES`, or by middleware. A header marked `text`, `term` or `proxy` may have any value. A request is left to node:http if it has a header
  * marked `unsupported`, or has any listed header twice.
  */
 const meanings = {
@@ -55,12 +55,13 @@ const meanings = {
   accept: 'text',
   'accept-encoding': 'text',
   authorization: 'text',
-  forwarded: 'text',
-  via: 'text',
-  'x-forwarded-for': 'text',
-  'x-forwarded-host': 'text',
-  'x-forwarded-proto': 'text',
-  'x-real-ip': 'text',
+  // A request with one of these has come through a proxy. Envoy as a sidecar adds only `X-Forwarded-Proto`.
+  forwarded: 'proxy',
+  via: 'proxy',
+  'x-forwarded-for': 'proxy',
+  'x-forwarded-host': 'proxy',
+  'x-forwarded-proto': 'proxy',
+  'x-real-ip': 'proxy',
   referer: 'text',
   connection: 'connection',
   'content-type': 'type',
@@ -110,6 +111,8 @@ export type HeaderName = keyof typeof meanings
 
 /** The headers that a plain get or set cannot honour. */
 export const TERM_HEADERS = (Object.keys(meanings) as HeaderName[]).filter((name) => meanings[name] === 'term')
+/** The headers by which a proxy shows itself. */
+export const PROXY_HEADERS = (Object.keys(meanings) as HeaderName[]).filter((name) => meanings[name] === 'proxy')
 
 interface KnownHeader {
   readonly name: Buffer
@@ -140,6 +143,8 @@ export class HeadReader {
   route = ROUTES[0] as FastRoute
   /** Whether the request has one of `TERM_HEADERS`. */
   hasTerms = false
+  /** Whether it has one of `PROXY_HEADERS`. */
+  isForwarded = false
   /** The key in the path, still escaped. Empty if there is none. */
   keyStart = 0
   keyEnd = 0
@@ -189,6 +194,7 @@ export class HeadReader {
     this.#bodySizeBytes = -1
     this.#connection = undefined
     this.hasTerms = false
+    this.isForwarded = false
     this.bodyEnd = 0
     const line = this.#readLine(bytes, start)
     if (line !== 'plain') return line
@@ -273,6 +279,10 @@ export class HeadReader {
         case 'text': return true
         case 'term': {
           this.hasTerms = true
+          return true
+        }
+        case 'proxy': {
+          this.isForwarded = true
           return true
         }
         case 'host': return isPlainHost(bytes, start, end)

@@ -15,6 +15,8 @@ export class AccessControl implements Middleware {
   readonly #api: NodeApi
   readonly #needOf: (method: string, path: string) => Need
   readonly #apis = new WeakMap<Principal, NodeApi>()
+  /** Most requests have the principal of the one before. */
+  #last: { readonly principal: Principal, readonly api: NodeApi } | undefined
 
   constructor (gate: Gate, api: NodeApi, needOf: (method: string, path: string) => Need) {
     this.#gate = gate
@@ -25,13 +27,13 @@ export class AccessControl implements Middleware {
   onRequest (request: ArrivingRequest): KvErrorDetail | undefined {
     const { method, path, caller } = request
     const need = this.#needOf(method, path)
-    const principal = this.#gate.identify(caller, { secret: secretIn(request.header('authorization')), isForwarded: isForwarded(request) })
+    const principal = this.#gate.identify(caller, { secret: secretIn(request.header('authorization')), isForwarded: request.isForwarded })
     if (!(principal instanceof Principal)) {
       if (need === 'nothing') return undefined
       if (principal.code === 'unauthorized') this.#gate.noteRefusal(caller.address)
       return principal
     }
-    request.admit(principal, this.#apis.get(principal) ?? this.#newApi(principal))
+    request.admit(principal, this.#apiOf(principal))
     if (need === 'nothing') return undefined
     if (need !== 'admin') return principal.hasRight(need) ? undefined : principal.forbidden(`${need} anything`)
     if (method !== 'GET' && method !== 'HEAD') request.act = `${method} ${path}`
@@ -42,10 +44,13 @@ export class AccessControl implements Middleware {
     if (request.act !== undefined) this.#gate.audit(request.principal, request.clientAddress, request.act, request.outcome)
   }
 
-  #newApi (principal: Principal): NodeApi {
-    const api = guardedApi(this.#api, principal)
-    this.#apis.set(principal, api)
-    return api
+  #apiOf (principal: Principal): NodeApi {
+    if (principal !== this.#last?.principal) {
+      const api = this.#apis.get(principal) ?? guardedApi(this.#api, principal)
+      this.#apis.set(principal, api)
+      this.#last = { principal, api }
+    }
+    return this.#last.api
   }
 }
 
@@ -55,8 +60,3 @@ function secretIn (header: string | undefined): string | undefined {
   if (header.startsWith('Bearer g')) return header.slice('Bearer '.length)
   return BEARER.test(header) ? header.replace(BEARER, '') : undefined
 }
-
-/** Envoy as a sidecar adds only `X-Forwarded-Proto`. */
-const isForwarded = (request: ArrivingRequest): boolean =>
-  (request.header('x-forwarded-for') ?? request.header('forwarded') ?? request.header('via') ?? request.header('x-real-ip') ??
-    request.header('x-forwarded-proto') ?? request.header('x-forwarded-host')) !== undefined

@@ -21,6 +21,8 @@ export interface RequestInfo {
 /** A request that has just arrived, before any work is done for it. */
 export interface ArrivingRequest extends RequestInfo {
   readonly caller: Caller
+  /** Whether a proxy has passed the request on, as far as its headers say. */
+  readonly isForwarded: boolean
   /** Says who has sent the request. @param api the node as that principal may use it */
   admit (principal: Principal, api: NodeApi): void
   /**
