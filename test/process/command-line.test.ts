@@ -220,10 +220,13 @@ suite('the command line, in real processes', ({ test }) => {
   test('a command for a running node refuses options that start one, with exit code 2', async () => {
     const directory = join(temporaryDirectory(), 'data')
     for (const command of ['scale', 'leave']) {
-      const asking = new NodeProcess([command, '--data', directory])
+      const asking = new NodeProcess([command, '--data', directory, '--bind', '0.0.0.0'])
       expect.equal(await asking.exited, { code: 2, signal: null })
-      expect.match(asking.err, /--data: belongs to "start" and "local", not to/)
+      expect.match(asking.err, /--bind: belongs to "start" and "local", not to/)
     }
+    const keyless = new NodeProcess(['members', '--data', directory])
+    expect.equal(await keyless.exited, { code: 1, signal: null })
+    expect.match(keyless.err, /has no identity\.key; --data needs the directory of one node/)
     expect.not.ok(existsSync(directory))
   })
 })
