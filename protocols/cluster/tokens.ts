@@ -2,6 +2,7 @@
 import { DecodeError } from '../types/index.js'
 import type { Reader, Writer } from '../types/index.js'
 import { epochFrom, fieldSet, markSeen, requireFields } from '../fields.js'
+import { DATABASE_MAX } from '../kv/index.js'
 import { TOKEN_DATABASE_COUNT_MAX, TOKEN_PATTERN_COUNT_MAX, TOKEN_PATTERNS_SIZE_BYTES_MAX } from './limits.js'
 import type { MapCommand, MapToken } from './messages.js'
 
@@ -9,7 +10,6 @@ const NAME_LENGTH_MAX = 64
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/
 const HASH_LENGTH = 64
 const HASH = /^[0-9a-f]{64}$/
-const DATABASE_MAX = 65_535
 
 /** An upper bound on the size of an encoded token, in bytes. */
 export const TOKEN_SIZE_BYTES_MAX = 160 + TOKEN_PATTERNS_SIZE_BYTES_MAX + 3 * TOKEN_PATTERN_COUNT_MAX + 4 * TOKEN_DATABASE_COUNT_MAX

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net'
+import { isLoopbackAddress } from '../sockets/index.js'
 
 /** What a connection itself says about its client. */
 export interface Caller {
@@ -9,10 +10,8 @@ export interface Caller {
   readonly socket: Socket
 }
 
-const LOOPBACK = /^(?:(?:::ffff:)?127\.|::1$)/
-
 /** A client that connects to another address of its own machine has that address as its source. */
 export function callerOf (socket: Socket): Caller {
   const address = socket.remoteAddress
-  return { address, isLocal: address !== undefined && (LOOPBACK.test(address) || address === socket.localAddress), socket }
+  return { address, isLocal: address !== undefined && (isLoopbackAddress(address) || address === socket.localAddress), socket }
 }

@@ -4,6 +4,7 @@ import { CredentialsWatcher } from '../certificates/index.js'
 import type { CertificateReport, Credentials } from '../certificates/index.js'
 import { Handshakes } from './handshakes.js'
 import { Incoming } from './incoming.js'
+import { isLoopbackAddress } from './loopback.js'
 
 /** The first byte of every TLS connection. No request of HTTP or Redis begins with it. */
 const TLS_HANDSHAKE = 0x16
@@ -23,7 +24,7 @@ export interface TlsGateOptions {
 export const tlsGateOptionsDefault: TlsGateOptions = {
   handshakeTimeoutMs: 10_000,
   reloadIntervalMs: 1000,
-  mayBePlain: (address) => address === '::1' || /^(::ffff:)?127\./.test(address)
+  mayBePlain: isLoopbackAddress
 }
 
 /** Where a port's connections go once they have passed the gate. */
