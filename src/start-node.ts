@@ -132,7 +132,7 @@ async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 
   }
 }
 
-const trustedBy = ({ isInsecure, requiresToken }: StartSettings): NonNullable<GateOptions['trusts']> => isInsecure ? 'anybody' : requiresToken ? 'nobody' : 'local'
+const trustedBy = ({ isInsecure, requiresToken }: StartSettings): NonNullable<GateOptions['trusts']> => isInsecure ? 'all' : requiresToken ? 'none' : 'local'
 
 function tlsGateOf ({ tls }: StartSettings, log: Logger, undo: Array<() => Promise<void>>): TlsGate | undefined {
   if (tls === undefined) return undefined

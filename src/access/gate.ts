@@ -16,8 +16,8 @@ const REFUSAL_LOG_INTERVAL_MS = 10_000
 
 const HOW = 'make one on a member\'s machine with "gokeydb token create NAME --write \'*\'", and send it as "Authorization: Bearer TOKEN", with AUTH, or in GOKEYDB_TOKEN'
 const unauthorized = (reason: string): KvErrorDetail => ({ code: 'unauthorized', reason })
-const FROM_AFAR = unauthorized(`clients on other machines or behind a proxy need a token; ${HOW}`)
-const ALWAYS = unauthorized(`this node asks every client for a token; ${HOW}; in place of a token, the command line takes a member's data directory with --data DIR`)
+const REMOTE_NEEDS_TOKEN = unauthorized(`clients on other machines or behind a proxy need a token; ${HOW}`)
+const ALL_NEED_TOKEN = unauthorized(`this node asks every client for a token; ${HOW}; in place of a token, the command line takes a member's data directory with --data DIR`)
 const UNKNOWN = unauthorized('the token is wrong, or was revoked; "gokeydb token list" shows the valid ones')
 const OTHER_USER = unauthorized('the user name must be the name of the token, or "default"')
 const UNKNOWN_CERTIFICATE = unauthorized('no token has the name (CN) in the client\'s certificate; "gokeydb token create NAME" gives that name its rights')
@@ -27,12 +27,12 @@ const OLD_PROOF = unauthorized(`the proof of a member's key is too old, or the c
 const NO_MAP: KvErrorDetail = { code: 'not_ready', reason: 'it belongs to no cluster yet, so it knows no tokens' }
 
 const LOCAL = new Principal('(local)', ADMIN_RIGHTS)
-const ANYBODY = new Principal('(insecure)', ADMIN_RIGHTS)
+const INSECURE = new Principal('(insecure)', ADMIN_RIGHTS)
 const NO_TOKENS: readonly MapToken[] = []
 
 export interface GateOptions {
-  /** Who is an administrator without a token: clients on this machine (the default), `nobody` (`network.require_token`), or `anybody` (`--insecure`). */
-  readonly trusts?: 'local' | 'nobody' | 'anybody'
+  /** Which clients are administrators without a token: `local` ones (the default), `none` (`network.require_token`), or `all` (`--insecure`). */
+  readonly trusts?: 'local' | 'none' | 'all'
   /** The cluster's time, in ms since 1970. Without it, tokens that expire count as expired. */
   readonly timeMs?: () => number
   /** Without it, no proof of a member's key is accepted. */
@@ -80,8 +80,8 @@ export class Gate {
     if (name !== undefined) return this.#named(caller, name)
     const { trusts } = this.#options
     if (trusts === 'local' && caller.isLocal && !isForwarded) return LOCAL
-    if (trusts === 'anybody') return ANYBODY
-    return secret !== undefined ? UNKNOWN : trusts === 'nobody' ? ALWAYS : FROM_AFAR
+    if (trusts === 'all') return INSECURE
+    return secret !== undefined ? UNKNOWN : trusts === 'none' ? ALL_NEED_TOKEN : REMOTE_NEEDS_TOKEN
   }
 
   /** Calls `end` once, soon after the principal has lapsed. @returns a function that cancels this */

@@ -2,5 +2,5 @@
 export { type Caller, callerOf } from './caller.js'
 export { Gate, type GateOptions, type Presented } from './gate.js'
 export { guardedApi, transactionProblem } from './guarded-api.js'
-export { NOBODY, Principal, type Right } from './principal.js'
+export { ANONYMOUS, Principal, type Right } from './principal.js'
 export { isOwnSecret, newSecret, signedProof, withoutSecrets } from './secrets.js'

@@ -98,4 +98,4 @@ export class Principal {
 export const ADMIN_RIGHTS: Rights = { isAdmin: true, read: [], write: [], databases: [] }
 
 /** A client that has not been admitted. It has no rights. */
-export const NOBODY = new Principal('(nobody)', { ...ADMIN_RIGHTS, isAdmin: false })
+export const ANONYMOUS = new Principal('(anonymous)', { ...ADMIN_RIGHTS, isAdmin: false })

@@ -85,7 +85,7 @@ export class ClusterClient {
     if (nowMs < this.#nextUpdateMs) return
     const members = await node.members<Member>()
     this.#nextUpdateMs = nowMs + MEMBER_LIST_INTERVAL_MS
-    // These addresses get the token. Anybody may be behind that of a peer that is no member, or behind a loopback address that was meant for another machine.
+    // The token is sent to these addresses, so leave out peers that are not members, and loopback addresses that a remote node has reported.
     const others = members.filter(({ http, health, memberId }) => http !== '' && health !== 'left' && memberId !== null && (this.#isLocal || !isLoopback(http))).map(({ http }) => http)
     const usable = this.#needsTls ? others.filter((url) => url.startsWith('https:')) : others.map(plainIfLocal)
     this.#urls = [...new Set([this.#urls[0] as string, ...usable])]

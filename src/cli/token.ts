@@ -7,7 +7,7 @@ import type { Arguments } from './data/arguments.js'
 import { alignedText, jsonText } from './text.js'
 
 /** As in the body of `POST /v1/tokens`. */
-interface Wish {
+interface TokenRequest {
   readonly name: string
   readonly admin: boolean
   readonly read: readonly string[]
@@ -16,10 +16,10 @@ interface Wish {
   readonly ttl: number | undefined
 }
 
-export type TokenAction = { readonly kind: 'create', readonly wish: Wish } | { readonly kind: 'list' } | { readonly kind: 'revoke', readonly name: string }
+export type TokenAction = { readonly kind: 'create', readonly request: TokenRequest } | { readonly kind: 'list' } | { readonly kind: 'revoke', readonly name: string }
 
 /** One token in `GET /v1/tokens`. */
-interface Listed extends Omit<Wish, 'ttl'> {
+interface Listed extends Omit<TokenRequest, 'ttl'> {
   readonly createdAt: number
   readonly expiresAt: number | null
   readonly expired: boolean
@@ -43,7 +43,7 @@ export function readTokenAction (args: Arguments, words: string[]): TokenAction 
   const [databases] = args.texts('db')
   if (databases !== undefined && !/^\d+(,\d+)*$/.test(databases)) args.refuse('--db', `must be numbers with commas between them, not "${databases}"`)
   const ttlMs = args.ms('ttl', 1)
-  return { kind, wish: { name, admin: args.has('admin'), read: args.texts('read'), write: args.texts('write'), db: databases?.split(',').map(Number), ttl: ttlMs && ttlMs / 1000 } }
+  return { kind, request: { name, admin: args.has('admin'), read: args.texts('read'), write: args.texts('write'), db: databases?.split(',').map(Number), ttl: ttlMs && ttlMs / 1000 } }
 }
 
 /**
@@ -54,7 +54,7 @@ export async function tokenText (url: string, action: TokenAction, { json, token
   const node = new NodeClient(url, `token ${action.kind}${action.kind === 'list' ? '' : ' NAME'}`, [], token)
   const { status, body } = action.kind === 'list'
     ? await node.ask('/v1/tokens')
-    : action.kind === 'create' ? await node.post('/v1/tokens', action.wish) : await node.ask(`/v1/tokens?name=${encodeURIComponent(action.name)}`, 'DELETE')
+    : action.kind === 'create' ? await node.post('/v1/tokens', action.request) : await node.ask(`/v1/tokens?name=${encodeURIComponent(action.name)}`, 'DELETE')
   if (status >= 300 || !isObject(body)) throw refusalOf(body) ?? node.unexpectedAnswer(status)
   if (json) return jsonText(body)
   if (action.kind === 'revoke') return `the token ${action.name} is revoked\n`

@@ -1,4 +1,4 @@
-import { type Caller, NOBODY, type Principal, callerOf } from '../access/index.js'
+import { type Caller, ANONYMOUS, type Principal, callerOf } from '../access/index.js'
 import { AssertionError, type KvErrorDetail } from '../base/index.js'
 import type { NodeApi, RequestTrace } from '../ports/index.js'
 import type { Connection } from './connections.js'
@@ -40,7 +40,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   waiting: (() => void) | undefined
   blocker: OrderedRequest | undefined
   isBegun = false
-  principal = NOBODY
+  principal = ANONYMOUS
   /** The node as `principal` may use it. Routes have no other way to it. */
   api: NodeApi
   act: string | undefined

@@ -1,4 +1,4 @@
-import { NOBODY } from '../access/index.js'
+import { ANONYMOUS } from '../access/index.js'
 import type { KvErrorDetail } from '../base/index.js'
 import type { MemberReport } from '../ports/index.js'
 import type { Exchange } from './exchange.js'
@@ -57,7 +57,7 @@ export function livez (exchange: Exchange): void {
  */
 export function readyz (exchange: Exchange, query: string): void {
   const { ready, checks: all } = exchange.api.readiness()
-  const checks = exchange.principal === NOBODY ? all.map(({ name, ok }) => ({ name, ok, detail: 'the details need a token' })) : all
+  const checks = exchange.principal === ANONYMOUS ? all.map(({ name, ok }) => ({ name, ok, detail: 'the details need a token' })) : all
   const verbose = isVerbose(query)
   if (ready) {
     exchange.succeedJson(toJson(verbose ? { ready, checks } : { ready }))

@@ -1,5 +1,5 @@
 import type { IncomingMessage } from 'node:http'
-import { NOBODY } from '../access/index.js'
+import { ANONYMOUS } from '../access/index.js'
 import type { KvErrorDetail } from '../base/index.js'
 import { keyBodyBytesMax } from './body.js'
 import { cancelPlan, config, leave, plan, recover, scale, stay } from './cluster-routes.js'
@@ -160,7 +160,7 @@ let openApiBytes: Buffer | undefined
 /** `GET /openapi.json` */
 function openApi (exchange: Exchange): void {
   const { answers } = exchange.shared
-  if (exchange.principal === NOBODY && answers.heldBytes > OUTSIDERS_SHARE * answers.sizeBytesMax) exchange.fail(answersOverloaded)
+  if (exchange.principal === ANONYMOUS && answers.heldBytes > OUTSIDERS_SHARE * answers.sizeBytesMax) exchange.fail(answersOverloaded)
   else exchange.succeed(openApiBytes ??= Buffer.from(JSON.stringify(openApiDocument())), readJsonHeaders)
 }
 

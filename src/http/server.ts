@@ -1,6 +1,6 @@
 import { type IncomingMessage, type Server, type ServerResponse, createServer } from 'node:http'
 import type { Socket } from 'node:net'
-import { Gate, NOBODY, guardedApi } from '../access/index.js'
+import { Gate, ANONYMOUS, guardedApi } from '../access/index.js'
 import type { Logger } from '../base/index.js'
 import type { NodeApi } from '../ports/index.js'
 import { type Destination, type ListenAddress, type OtherProtocol, listen } from '../sockets/index.js'
@@ -52,7 +52,7 @@ export class HttpServer {
     assertHttpOptions(options)
     const counts = new RequestCounts(paths())
     const shared: HttpShared = {
-      publicApi: guardedApi(api, NOBODY),
+      publicApi: guardedApi(api, ANONYMOUS),
       gate,
       options,
       log,

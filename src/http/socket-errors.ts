@@ -1,13 +1,13 @@
 import { STATUS_CODES } from 'node:http'
 import type { Duplex } from 'node:stream'
-import { NOBODY } from '../access/index.js'
+import { ANONYMOUS } from '../access/index.js'
 import type { OtherProtocol } from '../sockets/index.js'
 import type { Connection } from './connections.js'
 import { errorText } from './error-status.js'
 import type { HttpShared } from './shared.js'
 
 /** What middleware is told about a request that could not be parsed. */
-const MALFORMED = { method: '', path: '', principal: NOBODY, act: undefined, outcome: 'bad_request', bodyBytes: 0, durationMs: 0 }
+const MALFORMED = { method: '', path: '', principal: ANONYMOUS, act: undefined, outcome: 'bad_request', bodyBytes: 0, durationMs: 0 }
 
 /** The answer to a malformed request: its error code is `bad_request`, its HTTP status is `status`. */
 export interface SocketError {

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net'
-import { callerOf, NOBODY } from '../access/index.js'
+import { callerOf, ANONYMOUS } from '../access/index.js'
 import { Incoming, restOfWriteBytes, writeDirectly } from '../sockets/index.js'
 import { Dispatcher } from './dispatcher.js'
 import { BURST_COUNT_MAX } from './execution/get-burst.js'
@@ -70,7 +70,7 @@ export class Connection implements ReplyListener {
   /** Whether `#onWaited` is going to be called. */
   #isWaiting = false
   /** Whose the commands without a reply are. Those of another token wait until they have one. */
-  #issuer = NOBODY
+  #issuer = ANONYMOUS
   #cancelOnLapse: (() => void) | undefined
   #endPoint: EndPoint | undefined
   /** Whether input has arrived that could not be taken yet. */
@@ -227,7 +227,7 @@ export class Connection implements ReplyListener {
   /** Whether the client's unread replies are what holds up its commands, and more of those can be kept. */
   get #readsAhead (): boolean {
     const { room, nextOrder } = this.#replies
-    return !this.isDrained && this.#session.principal !== NOBODY && this.#ahead.hasRoom && (room.hasWaiting || !room.admits(nextOrder, 0))
+    return !this.isDrained && this.#session.principal !== ANONYMOUS && this.#ahead.hasRoom && (room.hasWaiting || !room.admits(nextOrder, 0))
   }
 
   /** Takes commands as long as there is room and time for them. @returns whether the input is used up */
@@ -274,7 +274,7 @@ export class Connection implements ReplyListener {
     if (this.#isWaiting || this.#dispatcher.isBlocked) return false
     if (replies.length === 0 && this.isDrained) return true
     const { principal } = this.#session
-    if (principal === NOBODY && (replies.length >= OUTSIDER_COUNT_MAX || !this.isDrained)) return false
+    if (principal === ANONYMOUS && (replies.length >= OUTSIDER_COUNT_MAX || !this.isDrained)) return false
     if (principal !== this.#issuer && this.#issuer.lapse !== undefined && replies.unansweredCount > 0) return false
     if (replies.length >= PIPELINE_COUNT_MAX || replies.unansweredBytes >= PIPELINE_BYTES_MAX || !replies.room.admits(replies.nextOrder, 0)) return false
     return replies.unansweredCount === 0 || (server.pendingCount < server.options.commandsMax && server.pendingBytes < server.options.commandsBytesMax / 2)
@@ -295,7 +295,7 @@ export class Connection implements ReplyListener {
   }
 
   #isTooLargeForOutsider (sizeBytes: number): boolean {
-    return sizeBytes > OUTSIDER_BYTES_MAX && this.#session.principal === NOBODY && this.#session.admissionProblem() !== undefined
+    return sizeBytes > OUTSIDER_BYTES_MAX && this.#session.principal === ANONYMOUS && this.#session.admissionProblem() !== undefined
   }
 
   #commandProblem (sizeBytes: number): ReturnType<CommandRoom> {

@@ -1,4 +1,4 @@
-import { NOBODY, Principal } from '../access/index.js'
+import { ANONYMOUS, Principal } from '../access/index.js'
 import type { Caller, Gate } from '../access/index.js'
 import type { KvErrorDetail } from '../base/index.js'
 import type { Check } from '../../protocols/kv/index.js'
@@ -37,8 +37,8 @@ export class Session {
   readonly caller: Caller
   readonly #gate: Gate
   readonly #firstDatabase: number
-  /** `NOBODY` until the client is admitted. One whose token has lapsed keeps it, and does not fall back on what it could do without a token. */
-  principal = NOBODY
+  /** `ANONYMOUS` until the client is admitted. One whose token has lapsed keeps it, and does not fall back on what it could do without a token. */
+  principal = ANONYMOUS
   /** Why the last token was refused. */
   #refusal: KvErrorDetail | undefined
   #admittedMs = this.sinceMs
@@ -61,7 +61,7 @@ export class Session {
 
   /** Why the client counts as not authenticated, or undefined. A client that needs no `AUTH` is admitted here. */
   admissionProblem (): KvErrorDetail | undefined {
-    if (this.principal !== NOBODY) return this.principal.lapse?.()
+    if (this.principal !== ANONYMOUS) return this.principal.lapse?.()
     const found = this.#refusal ?? this.#gate.identify(this.caller, {})
     if (!(found instanceof Principal)) return found
     this.principal = found
@@ -70,7 +70,7 @@ export class Session {
 
   /** The client has shown a token that does not count. What it has pipelined behind that must not run with the rights that it had before, or without one. */
   refuseToken (reason: string): void {
-    this.principal = NOBODY
+    this.principal = ANONYMOUS
     this.#refusal = { code: 'unauthorized', reason }
   }
 
@@ -101,7 +101,7 @@ export class Session {
 
   reset (): void {
     this.endTransaction()
-    this.principal = NOBODY
+    this.principal = ANONYMOUS
     this.#refusal = undefined
     this.protocol = 2
     this.database = this.#firstDatabase

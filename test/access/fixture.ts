@@ -24,12 +24,12 @@ export interface Guarded {
 }
 
 interface Options {
-  readonly trusts?: 'local' | 'nobody'
+  readonly trusts?: 'local' | 'none'
   readonly redis?: Partial<RedisOptions>
   readonly http?: Partial<HttpOptions>
 }
 
-export async function withGuarded ({ trusts = 'nobody', ...options }: Options, body: (guarded: Guarded) => Promise<void>): Promise<void> {
+export async function withGuarded ({ trusts = 'none', ...options }: Options, body: (guarded: Guarded) => Promise<void>): Promise<void> {
   const node = await startGatedNode()
   let tokens: readonly MapToken[] = []
   const gate = new Gate({ accessList: () => ({ members: [], tokens }) }, silentLogger, { trusts })

@@ -31,7 +31,7 @@ suite('who a client is', ({ test }) => {
   })
 
   test('without a token: this machine by default, nobody if one is required, anybody if insecure', () => {
-    const rows = (['local', 'nobody', 'anybody'] as const).map((trusts) => gateOf({ trusts }).who).map((who) =>
+    const rows = (['local', 'none', 'all'] as const).map((trusts) => gateOf({ trusts }).who).map((who) =>
       [who(NEAR), who(NEAR, { isForwarded: true }), who(FAR), who(FAR, { secret: 'for a proxy' }), who(NEAR, { secret: `${secret}x` }), who(NEAR, { secret })].join(' '))
     expect.equal(rows, [
       '(local) unauthorized unauthorized unauthorized unauthorized web',

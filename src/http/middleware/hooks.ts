@@ -12,7 +12,7 @@ export interface RequestInfo {
   readonly path: string
   /** Undefined if the client has disconnected. */
   readonly clientAddress: string | undefined
-  /** `NOBODY` until the request is admitted. */
+  /** `ANONYMOUS` until the request is admitted. */
   readonly principal: Principal
   /** What an administrative request asks for, in words for the audit log. Undefined for all other requests. */
   act: string | undefined

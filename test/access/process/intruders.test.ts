@@ -32,8 +32,8 @@ async function start (): Promise<Cluster> {
   const nodes = [first, node(1, '--join', multiaddr), node(2, '--join', multiaddr)]
   const urls = (await Promise.all(nodes.map((each) => each.ready()))).map(({ http }) => http) as [string, string, string]
   const tokens: Record<string, string> = { wrong: `gkdb_${'A'.repeat(43)}` }
-  const wishes = { root: { admin: true }, web: { write: ['web:*'], read: ['motd'], db: [0, 1] }, reader: { read: ['*'] }, expired: { admin: true, ttl: 0.001 }, revoked: { admin: true } }
-  for (const [name, wish] of Object.entries(wishes)) tokens[name] = await create(urls[0], { name, ...wish })
+  const rights = { root: { admin: true }, web: { write: ['web:*'], read: ['motd'], db: [0, 1] }, reader: { read: ['*'] }, expired: { admin: true, ttl: 0.001 }, revoked: { admin: true } }
+  for (const [name, fields] of Object.entries(rights)) tokens[name] = await create(urls[0], { name, ...fields })
   expect.is((await send(urls[0], 'DELETE /v1/tokens?name=revoked')).status, 200)
   for (const url of urls) await eventually('the node has the last change', async () => (await send(url, 'GET /v1/tokens', tokens['root'])).text.match(/"name"/g)?.length === 4 && (await send(url, 'GET /status', tokens['revoked'])).status === 401)
   for (const key of ['x', 'web:1', 'motd']) expect.is((await send(urls[1], `PUT /v1/kv/${key}?timeout=30000`, tokens['root'], PLANTED)).status, 201)
@@ -47,8 +47,8 @@ async function send (url: string, request: string, token?: string, body?: string
   return { status: response.status, text: await response.text(), headers: response.headers }
 }
 
-async function create (url: string, wish: object): Promise<string> {
-  const { status, text } = await send(url, 'POST /v1/tokens?timeout=30000', undefined, JSON.stringify(wish))
+async function create (url: string, fields: object): Promise<string> {
+  const { status, text } = await send(url, 'POST /v1/tokens?timeout=30000', undefined, JSON.stringify(fields))
   expect.is(status, 201, text)
   return (JSON.parse(text) as { token: string }).token
 }
