@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { isatty } from 'node:tty'
-import { completionScript, configText, DECISION_MS_MAX, drainMsOf, firstWords, STOP_SIGNALS, StopSignals, helpText, leaveCluster, membersText, onSupervisorGone, parseCommandLine, partitionsText, printStartLines, recoverCluster, resolveStart, runDataCommand, runLocal, scaleCluster, surviveClosedOutput, Terminal, tokenText, writeSelfSigned } from './cli/index.js'
+import { completionScript, configText, DECISION_MS_MAX, drainMsOf, firstWords, STOP_SIGNALS, StopSignals, helpText, inviteOutput, leaveCluster, membersText, onSupervisorGone, parseCommandLine, partitionsText, printStartLines, recoverCluster, resolveStart, revokeOutput, runDataCommand, runLocal, scaleCluster, surviveClosedOutput, Terminal, tokenText, writeSelfSigned } from './cli/index.js'
 import type { Access, Command, Options, ScaleAction, StartSettings, StopSignal, WithToken } from './cli/index.js'
 import type { Logger } from './base/index.js'
 import { chooseMemory, formatProblem } from './config/index.js'
@@ -71,6 +71,8 @@ async function askNodes (command: ClientCommand, terminal: Terminal): Promise<nu
     case 'partitions': process.stdout.write(await partitionsText(command.url, { ...command, token })); break
     case 'config': process.stdout.write(await configText(command.url, { ...command, token })); break
     case 'token': process.stdout.write(await tokenText(command.url, command.action, { ...command, token })); break
+    case 'invite': process.stdout.write(await inviteOutput(command.url, command.action, { ...command, token, note: (line) => { process.stderr.write(`${line}\n`) } })); break
+    case 'revoke': process.stdout.write(await revokeOutput(command.url, command.member, { ...command, token })); break
     case 'leave': await leaveCluster(command.url, command.member, io); break
     case 'recover': await recoverCluster(command.url, command.lost, io); break
     case 'scale': await scale(command.url, command.action, io)
@@ -145,6 +147,7 @@ function limitMemory (settings: StartSettings, log: Logger): StartSettings & { r
 }
 
 async function start (options: Options): Promise<void> {
+  if (options.invite !== undefined) process.title = 'gokeydb join' // overwrites the command line, where other users of the machine could read the invite
   const resolved = resolveStart(options, (path) => readFileSync(path, 'utf8'))
   if (!resolved.ok) {
     for (const problem of resolved.problems) process.stderr.write(`${formatProblem(problem)}\n`)

@@ -6,6 +6,7 @@ import type { Logger, Multiaddr, NodeName, PeerId } from './base/index.js'
 import type { StartSettings } from './cli/index.js'
 import { createHttpServer, httpOptionsDefault, middlewareOf } from './http/index.js'
 import type { HttpOptions, HttpServer } from './http/index.js'
+import { newInvite, takeInvite } from './invites.js'
 import { openDataDirectory } from './open-storage.js'
 import { EffectRunner, refuseCall, storeApiOf, memoryBudgetsOf, nodeTuningOf } from './ports/index.js'
 import { NodeDriver, Shutdown, SHUTDOWN_CHECK_MS } from './node/index.js'
@@ -70,6 +71,7 @@ async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 
   const configuration = (before: string | undefined): string => settings.signature ?? (settings.join.length > 0 ? JOINED : before ?? '')
   const { disk, identity, name, boot, configurationBefore } = await openDataDirectory(settings.dataDirectory, { name: settings.name, configuration, tuning, budgets }, log)
   undo.push(() => disk.close())
+  const invite = settings.invite && await takeInvite(settings.invite, { directory: settings.dataDirectory, peer: identity.peer, clusterId: boot.node.clusterId })
   const early: NodeInput[] = []
   let driver: NodeDriver | undefined
   const input = (each: NodeInput): void => {
@@ -82,7 +84,7 @@ async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 
   const signatures = createSignatures(identity.privateKey)
   const gate = new Gate(api, log, { trusts: trustedBy(settings), timeMs, verify: signatures.verify })
   const redis = new RedisServer({ ...api, timeMs }, redisOptionsOf(settings, connections.clients, budgets), log, gate)
-  const httpServer = createHttpServer(api, { ...httpOptionsOf(settings, connections.clients, budgets), timeMs, tls: tlsGateOf(settings, log, undo) }, log, middlewareOf(settings, log), redis, gate)
+  const httpServer = createHttpServer(api, { ...httpOptionsOf(settings, connections.clients, budgets), timeMs, tls: tlsGateOf(settings, log, undo), newInvite: () => newInvite({ api, signatures, secret: settings.secret }) }, log, middlewareOf(settings, log), redis, gate)
   const http = await listen(settings, httpServer, redis, undo)
   const transport = await createTransport({
     privateKey: identity.privateKey,
@@ -96,9 +98,9 @@ async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 
     logger: log
   }, input)
   undo.push(() => transport.stop())
-  warnIfOpen(settings, log)
+  warnIfOpen(settings, invite !== undefined || boot.map?.admission?.closedEpoch !== undefined, log)
 
-  const options = nodeOptionsOf(settings, { peer: identity.peer, name, http, tuning, origin: originOf(settings, configurationBefore) })
+  const options = nodeOptionsOf(settings, { peer: identity.peer, name, http, tuning, invite, origin: originOf(settings, configurationBefore) })
   const scheduler = createScheduler(() => { driver?.turn(nowMs()) })
   undo.push(() => { scheduler.stop(); return Promise.resolve() })
   const effects = new EffectRunner({ disk, transport }, (result) => { started.input(result) })
@@ -150,10 +152,10 @@ async function listen (settings: StartSettings, http: HttpServer, redis: RedisSe
 }
 
 /** Warns if the cluster is open to outsiders, or if a change of its secret is not finished. */
-function warnIfOpen ({ secret, fallback, isInsecure }: StartSettings, log: Logger): void {
+function warnIfOpen ({ secret, fallback, isInsecure }: StartSettings, needsInvites: boolean, log: Logger): void {
   if (isInsecure) log.warn('--insecure is set: ANYONE who can reach this node\'s port for clients can read, write and administer everything, without a token (docs/security.md)')
   if (secret === undefined) {
-    log.warn('no cluster.secret is set: anyone who can reach this node\'s peer port can read and write, and tokens do not prevent that; set one wherever the network is not trusted')
+    if (!needsInvites) log.warn('no cluster.secret is set: anyone who can reach this node\'s peer port can read and write, and tokens do not prevent that; set one wherever the network is not trusted')
   } else if (fallback !== undefined) {
     log.warn(fallback.secret === undefined
       ? 'cluster.fallback_without_secret is set: this node still connects to nodes without a secret, so the cluster is not private; finish the change as docs/the-secret.md describes'
@@ -189,7 +191,7 @@ function redisOptionsOf ({ tuning, redisDatabase, hasAccessLog }: StartSettings,
   return { ...options, commandsMax: budgets.requestsMax >> 1, commandsBytesMax: budgets.bodiesBytesMax, repliesBytesMax: budgets.answersBytesMax }
 }
 
-const nodeOptionsOf = (settings: StartSettings, own: Pick<NodeOptions, 'peer' | 'name' | 'http' | 'tuning' | 'origin'>): NodeOptions => ({
+const nodeOptionsOf = (settings: StartSettings, own: Pick<NodeOptions, 'peer' | 'name' | 'http' | 'tuning' | 'invite' | 'origin'>): NodeOptions => ({
   ...own,
   clusterName: own.origin.kind === 'joiner' ? '' : settings.clusterName,
   join: settings.join,
@@ -266,6 +268,11 @@ function lateApi (driver: () => NodeDriver | undefined): NodeApi {
       const found = driver()
       if (found === undefined) answer(refusal.detail)
       else found.changeTokens(change, options, answer)
+    },
+    changeAdmission: (change, options, answer) => {
+      const found = driver()
+      if (found === undefined) answer(refusal.detail)
+      else found.changeAdmission(change, options, answer)
     },
     accessList: () => driver()?.accessList(),
     status: () => driver()?.status(),

@@ -8,6 +8,7 @@ import { readClockReading, writeClockReading } from '../clock.js'
 import type { ClockReading } from '../clock.js'
 import { decodeFrame, decodeOneof, encodeFrame, encodeFrames } from '../frames.js'
 import type { FrameCodec } from '../frames.js'
+import { readInviteProof, writeInviteProof } from './admission.js'
 import {
   PLACEMENT_SIZE_GUESS, readChangeReply, readChangeRequest, readPlacementReport, readPlanReply, readPlanRequest, writeChangeReply, writeChangeRequest,
   writePlacementReport, writePlanReply
@@ -20,7 +21,7 @@ import { mapSizeGuess, readMap, writeMap } from './map.js'
 import { CHANGE_SIZE_GUESS, readMapChanges, readMapRequest, writeMapChanges, writeMapRequest } from './map-changes.js'
 import { readMembers, writeMembers } from './members.js'
 import { FORWARDABLE_KINDS } from './messages.js'
-import type { ClusterMessage, ForwardableMessage } from './messages.js'
+import type { ClusterMessage, ForwardableMessage, InviteProof } from './messages.js'
 import { COPY_SIZE_GUESS, readCopiesReply, readCopiesRequest, writeCopiesReply } from './recovery.js'
 import { readRefuse, writeRefuse } from './refuse.js'
 import { requestsSizeGuess } from './setting-requests.js'
@@ -51,6 +52,7 @@ function writeHello (writer: Writer, hello: Hello): void {
   }
   if (hello.level !== undefined) writer.uint(13, hello.level)
   if (hello.askedMs !== undefined) writer.uint(14, hello.askedMs)
+  if (hello.invite !== undefined) writeInviteProof(writer, 15, hello.invite)
 }
 
 const HELLO_REQUIRED = fieldSet(1, 2, 4, 5, 7, 8, 9, 10)
@@ -69,7 +71,7 @@ function readHello (reader: Reader): Hello {
   let heardBatch = 0
   let length = 0
   let marks: readonly number[] = []
-  const optional: { level?: number, askedMs?: number } = {}
+  const optional: { level?: number, askedMs?: number, invite?: InviteProof } = {}
   for (;;) {
     const field = reader.field()
     switch (field) {
@@ -96,6 +98,7 @@ function readHello (reader: Reader): Hello {
       case 12: marks = readMarks(reader.message()); break
       case 13: optional.level = reader.uint(); break
       case 14: optional.askedMs = reader.uint(); break
+      case 15: optional.invite = readInviteProof(reader.message()); break
       default: reader.skip(); continue
     }
     seen = markSeen(seen, field)
@@ -284,7 +287,7 @@ function sizeGuess (message: ClusterMessage): number {
   switch (message.kind) {
     case 'map': return mapSizeGuess(message.map)
     case 'found-propose': return 64 + message.configuration.length
-    case 'hello': return 512
+    case 'hello': return message.invite === undefined ? 512 : 1024
     case 'placement-report': return 8 + message.placements.length * PLACEMENT_SIZE_GUESS
     case 'copies-reply': return 8 + message.copies.length * COPY_SIZE_GUESS
     case 'survey-reply': return surveyReplySizeGuess(message)

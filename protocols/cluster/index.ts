@@ -1,3 +1,4 @@
+export { certificateStatement, decodeInvite, encodeInvite, proofStatement } from './admission.js'
 export * from './codec.js'
 export * from './limits.js'
 export { PLACEMENTS_PER_REPORT_MAX } from './changes.js'

@@ -58,6 +58,15 @@ export const TOKEN_PATTERN_COUNT_MAX = 32
 export const TOKEN_PATTERNS_SIZE_BYTES_MAX = KIB
 export const TOKEN_DATABASE_COUNT_MAX = 16
 
+/** Invites in the map, used or not: enough to grow to the largest cluster at once. With the revoked nodes, they take about 50 KiB. */
+export const INVITE_COUNT_MAX = MAP_MEMBER_COUNT_MAX
+/** Revoked nodes in the map. Beyond that the oldest is forgotten, and is then a node without an invite like any other. */
+export const REVOKED_COUNT_MAX = 256
+/** Bytes of an invite's private key. */
+export const INVITE_SEED_SIZE_BYTES = 32
+/** Bytes of the cluster's secret in an invite. No secret that the configuration allows is longer. */
+export const INVITE_SECRET_SIZE_BYTES_MAX = 4 * KIB
+
 /**
  * Partitions in each of the lists `mastered` and `reported` of a `SurveyReply`, in which a node tells another about the leaders of partitions.
  * A node only reports on the partitions in its map.

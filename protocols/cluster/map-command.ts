@@ -3,6 +3,7 @@ import type { MemberId, NodeName, PeerId } from '../types/index.js'
 import { epochFrom, fieldSet, generationFrom, memberFrom, markSeen, partitionFrom, readNodeName, readPeerId, readUints, requireFields, writeTruncatedString } from '../fields.js'
 import { decodeOneof } from '../frames.js'
 import { REASON_SIZE_BYTES_MAX } from '../limits.js'
+import { readAddInvite, readCancelInvites, readRevokeNode, writeAdmissionCommand } from './admission.js'
 import { MAP_GROUP_COUNT_MAX, MAP_MEMBER_COUNT_MAX, PARTITION_REPLICA_COUNT_MAX } from './limits.js'
 import { readRaise } from './levels.js'
 import { mapCommandProblem } from './map-command-problem.js'
@@ -15,7 +16,7 @@ import type { ConfiguredPlacement, MapCommand, SealPosition } from './messages.j
 
 const fieldByCommand = {
   bind: 1, admit: 2, place: 3, leave: 4, stay: 5, remove: 6, scale: 7, cancel: 8, finish: 9, split: 10, seal: 11, 'commit-merge': 12, unseal: 13, merged: 14, lose: 15, recover: 16, raise: 17,
-  'add-token': 18, 'revoke-token': 19
+  'add-token': 18, 'revoke-token': 19, 'add-invite': 20, 'cancel-invites': 21, 'revoke-node': 22
 } as const satisfies Record<MapCommand['kind'], number>
 
 /** Writes a `MapCommand` (a change to the cluster map) as a oneof: one field, whose number gives the kind. Asserts that the command is valid. */
@@ -27,7 +28,11 @@ export function writeMapCommand (writer: Writer, command: MapCommand): void {
     case 'bind':
     case 'admit':
       writer.string(1, command.name).string(2, command.peer)
+      if (command.invite !== undefined) writer.string(3, command.invite)
       break
+    case 'add-invite':
+    case 'cancel-invites':
+    case 'revoke-node': writeAdmissionCommand(writer, command); break
     case 'place':
       writer.uint(1, command.partition)
       writeMembers(writer, 2, command.from)
@@ -247,15 +252,17 @@ const readBinding = (kind: 'bind' | 'admit') => (reader: Reader): MapCommand => 
   let seen = 0
   let name: NodeName | undefined
   let peer: PeerId | undefined
+  let invite: PeerId | undefined
   for (;;) {
     const field = reader.field()
     switch (field) {
       case 0:
         requireFields('map command', seen, BINDING_REQUIRED)
         if (name === undefined || peer === undefined) throw new DecodeError('map command without a name or peer')
-        return { kind, name, peer }
+        return { kind, name, peer, ...(invite === undefined ? {} : { invite }) }
       case 1: name = readNodeName(reader); break
       case 2: peer = readPeerId(reader); break
+      case 3: invite = readPeerId(reader); break
       default: reader.skip(); continue
     }
     seen = markSeen(seen, field)
@@ -265,5 +272,5 @@ const readBinding = (kind: 'bind' | 'admit') => (reader: Reader): MapCommand => 
 const commandDecoders = [
   undefined, readBinding('bind'), readBinding('admit'), readPlacing, readLeaving, readMembership('stay'), readMembership('remove'),
   readScale, readCancel, readFinish, readSplit, readSeal, readCommitMerge, readAttempt('unseal'), readAttempt('merged'),
-  readMembership('lose'), readRecover, readRaise, readAddToken, readRevokeToken
+  readMembership('lose'), readRecover, readRaise, readAddToken, readRevokeToken, readAddInvite, readCancelInvites, readRevokeNode
 ]

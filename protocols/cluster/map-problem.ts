@@ -4,6 +4,7 @@ import {
   CLUSTER_NAME_SIZE_BYTES_MAX, MAP_MEMBER_COUNT_MAX, MAP_PARTITION_COUNT_MAX, PARTITION_REPLICA_COUNT_MAX,
   SYSTEM_VOTER_COUNT_MAX, TOKEN_COUNT_MAX
 } from './limits.js'
+import { admissionProblem } from './admission.js'
 import { groupsProblem } from './map-command-problem.js'
 import type { ClusterMap, ClusterShape, MapMember, MapPartition } from './messages.js'
 import { tokenProblem } from './tokens.js'
@@ -16,6 +17,7 @@ import { tokenProblem } from './tokens.js'
  * - All partitions have the same size, except while a plan (a change of the number of partitions) runs or is being cancelled.
  * - No member is listed twice in a Raft group. The voters that a group started with must once have been members, but need not be any more.
  * - There are at most 256 tokens, each valid, with unique names and hashes.
+ * - There are at most 512 invites, with unique keys, and 256 revoked nodes.
  * - The desired number of replicas per partition is 0 to 7.
  * - A partition is merged only while a plan runs or is being cancelled, and only into its left neighbour. The two have the same size, and their
  *   replicas are on the same members.
@@ -26,7 +28,7 @@ export function clusterMapProblem (map: ClusterMap): string | undefined {
   if (map.level !== undefined && map.level < 2) return 'a cluster map names its level only from level 2 on'
   if (Buffer.byteLength(map.clusterName) > CLUSTER_NAME_SIZE_BYTES_MAX) return 'the name of the cluster is too long'
   if (members.length > MAP_MEMBER_COUNT_MAX) return 'the cluster map has too many members'
-  const misplaced = bucketRangesProblem(map) ?? mergesProblem(map) ?? planProblem(map) ?? tokensProblem(map)
+  const misplaced = bucketRangesProblem(map) ?? mergesProblem(map) ?? planProblem(map) ?? tokensProblem(map) ?? (map.admission && admissionProblem(map.admission))
   if (misplaced !== undefined) return misplaced
   const ids = new Set<MemberId>()
   const problem = membersProblem(members, ids) ?? groupProblem(systemVoters, ids, SYSTEM_VOTER_COUNT_MAX, 'the system partition')

@@ -7,9 +7,10 @@ import {
   CLUSTER_NAME_SIZE_BYTES_MAX, MAP_MEMBER_COUNT_MAX, MAP_PARTITION_COUNT_MAX, PARTITION_REPLICA_COUNT_MAX,
   SYSTEM_VOTER_COUNT_MAX, TOKEN_COUNT_MAX
 } from './limits.js'
+import { admissionSizeGuess, readAdmission, writeAdmission } from './admission.js'
 import { clusterMapProblem } from './map-problem.js'
 import { readMembers, writeMembers } from './members.js'
-import type { ClusterMap, GroupRecovery, MapMember, MapPartition, MapToken, PartitionMerge, ScalePlan, SealPosition, SettingRequest } from './messages.js'
+import type { ClusterMap, GroupRecovery, MapAdmission, MapMember, MapPartition, MapToken, PartitionMerge, ScalePlan, SealPosition, SettingRequest } from './messages.js'
 import { readScalePlan, writeScalePlan } from './plan.js'
 import { readRecovery, writeRecovery } from './recovery.js'
 import { readSettingRequest, requestsSizeGuess, writeSettingRequests } from './setting-requests.js'
@@ -18,6 +19,7 @@ import { readToken, TOKEN_SIZE_BYTES_MAX, writeToken } from './tokens.js'
 /** An upper bound on the size of an encoded cluster map, in bytes. */
 export function mapSizeGuess (map: ClusterMap): number {
   let size = 430 + (map.tokens?.length ?? 0) * TOKEN_SIZE_BYTES_MAX + requestsSizeGuess(map.requests ?? []) + (map.systemVoters.length + map.systemInitialVoters.length) * 5
+  if (map.admission !== undefined) size += admissionSizeGuess(map.admission)
   for (const member of map.members) size += 28 + member.name.length + (member.peer === undefined ? 0 : member.peer.length)
   for (const partition of map.partitions) size += (partition.recovery === undefined ? 48 : 68) + (partition.replicas.length + partition.initialVoters.length) * 5
   return size + (map.plan === undefined ? 0 : 1100 + 50 * (map.plan.from.groups.length + map.plan.to.groups.length))
@@ -62,6 +64,7 @@ export function writeMap (writer: Writer, map: ClusterMap): void {
   if (map.level !== undefined) writer.uint(14, map.level)
   for (const token of map.tokens ?? []) writeToken(writer, 15, token)
   if (map.tokenRevokedEpoch !== undefined) writer.uint(16, map.tokenRevokedEpoch)
+  if (map.admission !== undefined) writeAdmission(writer, 17, map.admission)
 }
 
 function writeMerge (writer: Writer, field: number, { epoch, sealedAt }: PartitionMerge): void {
@@ -105,6 +108,7 @@ export function readMap (reader: Reader): ClusterMap {
   let plan: ScalePlan | undefined
   let level: number | undefined
   let revoked = 0
+  let admission: MapAdmission | undefined
   for (;;) {
     const field = reader.field()
     switch (field) {
@@ -116,7 +120,8 @@ export function readMap (reader: Reader): ClusterMap {
           systemVoters, systemInitialVoters: systemInitialVoters ?? systemVoters, replicaCount, partitions: arrange(found),
           partitionIdMax: partitionFrom(partitionIdMax ?? Math.max(0, found.length - 1)), foundingPartitionCount: foundingPartitionCount ?? found.length, plan,
           ...(requests.length === 0 ? {} : { requests }), ...(level === undefined ? {} : { level }),
-          ...(tokens.length === 0 ? {} : { tokens }), ...(revoked === 0 ? {} : { tokenRevokedEpoch: epochFrom(revoked) })
+          ...(tokens.length === 0 ? {} : { tokens }), ...(revoked === 0 ? {} : { tokenRevokedEpoch: epochFrom(revoked) }),
+          ...(admission === undefined ? {} : { admission })
         }
         const problem = clusterMapProblem(map)
         if (problem !== undefined) throw new DecodeError(problem)
@@ -146,6 +151,7 @@ export function readMap (reader: Reader): ClusterMap {
         if (tokens.push(readToken(reader.message())) > TOKEN_COUNT_MAX) throw new DecodeError('too many tokens in a cluster map')
         continue
       case 16: revoked = reader.uint(); break
+      case 17: admission = readAdmission(reader.message()); break
       default: reader.skip(); continue
     }
     seen = markSeen(seen, field)

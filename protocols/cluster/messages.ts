@@ -1,9 +1,11 @@
 import type { BatchNumber, Bucket, BucketRange, ClusterId, Epoch, Generation, Lineage, LineageMark, LogIndex, MemberId, Multiaddr, NodeName, PartitionId, PeerId, Term } from '../types/index.js'
 import type { ClockReading } from '../clock.js'
+import type { AdmissionCommand, InviteProof, MapAdmission } from './admission-messages.js'
 import type { PlanView, ScalePlan } from './plan-messages.js'
 import type { ConfiguredPlacement, SettingRequest, SettingsReply, SettingsRequest } from './settings-messages.js'
 import type { SurveyReply, SurveyRequest } from './survey-messages.js'
 
+export type * from './admission-messages.js'
 export type * from './plan-messages.js'
 export type * from './settings-messages.js'
 export type * from './survey-messages.js'
@@ -119,6 +121,8 @@ export interface ClusterMap {
   readonly tokens?: readonly MapToken[]
   /** The last epoch in which a token was revoked. Absent if none ever was. */
   readonly tokenRevokedEpoch?: Epoch
+  /** Absent until the first invite or revocation of a node. */
+  readonly admission?: MapAdmission
 }
 
 /** What the cluster knows about a client's token. The secret itself is stored nowhere. */
@@ -140,10 +144,11 @@ export interface MapToken {
 
 /** A change of the map, one log entry of the system partition. */
 export type MapCommand =
-  /** Binds a name from the configuration file to the first peer that joins with this name. */
-  | { readonly kind: 'bind', readonly name: NodeName, readonly peer: PeerId }
+  /** Binds a name from the configuration file to the first peer that joins with this name. `invite` is the key of the invite that this uses up. */
+  | { readonly kind: 'bind', readonly name: NodeName, readonly peer: PeerId, readonly invite?: PeerId }
   /** Admits a peer as a new member. The name is new to the map, or belongs to a leaving member, which the peer then replaces. */
-  | { readonly kind: 'admit', readonly name: NodeName, readonly peer: PeerId }
+  | { readonly kind: 'admit', readonly name: NodeName, readonly peer: PeerId, readonly invite?: PeerId }
+  | AdmissionCommand
   /**
    * Changes the desired replicas of a partition, or the desired voters of the system partition, from `from` to `to`. Has no effect if the present
    * ones differ from `from`.
@@ -326,6 +331,10 @@ export type RefusalCode =
   | 'placement_impossible'
   /** Another process has the peer's identity: one of the two runs on a copy of the other's disk. */
   | 'identity_in_use'
+  /** The cluster admits only invited nodes, and the peer is no member and has no valid invite. */
+  | 'not_invited'
+  /** An operator has shut the peer out. */
+  | 'revoked'
 
 /** A new kind of message also needs an entry in `cluster.proto` and in `codec.ts`, and a handler in `src/node/cluster/cluster.ts`. */
 export type ClusterMessage =
@@ -357,6 +366,8 @@ export type ClusterMessage =
     readonly lineage?: Lineage
     /** Asks for the receiver's clock, which comes with its `welcome`. */
     readonly askedMs?: number
+    /** Present if the sender has joined with an invite, or wants to. */
+    readonly invite?: InviteProof
   }
   /** The sender has accepted the receiver's identity. */
   | { readonly kind: 'welcome', readonly clock?: ClockReading }

@@ -7,7 +7,7 @@ type Refuse = Extract<ClusterMessage, { kind: 'refuse' }>
 
 const numberByRefusal = {
   version: 1, foreign_cluster: 2, configuration_differs: 3, founding_refused: 4, name_taken: 5, disk_rolled_back: 6, cluster_full: 7,
-  unknown_member: 8, outdated: 9, placement_impossible: 10, identity_in_use: 11, founding_withdrawn: 12
+  unknown_member: 8, outdated: 9, placement_impossible: 10, identity_in_use: 11, founding_withdrawn: 12, not_invited: 13, revoked: 14
 } as const satisfies Record<RefusalCode, number>
 const refusalByNumber = namesByNumber<RefusalCode>(numberByRefusal)
 

@@ -56,8 +56,9 @@ export const INTEGER_MAX = 2n ** 63n - 1n
 
 /**
  * Which commands the members of a cluster know. Level 1 has set, get and delete of UTF-8 keys in database 0. Level 2 has transactions, expiry,
- * databases, keys of any bytes, scans, clears and watches. Level 3 has the tokens of clients in the cluster map.
+ * databases, keys of any bytes, scans, clears and watches. Level 3 has the tokens of clients in the cluster map. Level 4 has invites and revoked
+ * nodes.
  */
-export const COMMAND_LEVEL = { plain: 1, transactions: 2, tokens: 3 } as const
+export const COMMAND_LEVEL = { plain: 1, transactions: 2, tokens: 3, invites: 4 } as const
 /** The level that this version knows. */
-export const COMMAND_LEVEL_KNOWN = COMMAND_LEVEL.tokens
+export const COMMAND_LEVEL_KNOWN = COMMAND_LEVEL.invites

@@ -145,6 +145,9 @@ function describeMapCommand (command: MapCommand): string {
     case 'raise': return `raise the level to ${command.level}`
     case 'add-token': return `add the token ${command.token.name} as of epoch ${command.epoch}`
     case 'revoke-token': return `revoke the token ${command.name}`
+    case 'add-invite': return `add the invite ${command.key}`
+    case 'cancel-invites': return `cancel the invites as of epoch ${command.epoch}${command.reopens ? ', and ask for none' : ''}`
+    case 'revoke-node': return `revoke the node ${command.peer}`
     case 'finish': return `finish the plan of epoch ${command.epoch}`
     case 'seal': return `seal ${command.partition}`
     case 'commit-merge':

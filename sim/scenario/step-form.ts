@@ -24,7 +24,7 @@ const SLICE_COMMANDS = ['split', 'seal', 'unseal', 'absorb'] as const
 /** All kinds of commands that change the cluster map. If one is missing here, `satisfies` causes a compiler error. */
 const MAP_COMMANDS = Object.keys({
   bind: 1, admit: 1, place: 1, leave: 1, lose: 1, stay: 1, remove: 1, recover: 1, raise: 1, scale: 1, cancel: 1, finish: 1, split: 1, seal: 1, 'commit-merge': 1, unseal: 1, merged: 1,
-  'add-token': 1, 'revoke-token': 1
+  'add-token': 1, 'revoke-token': 1, 'add-invite': 1, 'cancel-invites': 1, 'revoke-node': 1
 } satisfies Record<MapCommand['kind'], 1>) as Array<MapCommand['kind']>
 
 /** The events that a step can wait for. */

@@ -61,6 +61,8 @@ export class VirtualNode implements Machine {
   clusterName = 'simulated'
   /** The level of commands that the next process knows; undefined for that of this version. With 1 it plays the version before transactions. */
   commandLevel: number | undefined
+  /** The invite that the next process is started with (`invites.ts`). */
+  invite: NodeOptions['invite']
   /** Memory is not simulated, but a test can set `isShort` to signal a shortage. */
   readonly memory = { isShort: false }
   /** The class of the next process's main loop. A test may replace it with a subclass, for example to record the inputs. */
@@ -130,7 +132,7 @@ export class VirtualNode implements Machine {
       const figures = { ...defaultTuning, valueCacheBytes: 0, ...tuning }
       const { boot, operations } = claimDisk(loaded, { peer: this.peer, name, configuration: this.origin.kind === 'named' ? this.origin.configuration : '' }, new Prng(`${seed}/${this.name}/${processNumber}/mark`).uint32(), figures)
       const options: NodeOptions = {
-        peer: this.peer, name, clusterName: this.clusterName, origin: this.origin, join: this.join, http: '', version: '0.0.0', commandLevel: this.commandLevel,
+        peer: this.peer, name, clusterName: this.clusterName, origin: this.origin, join: this.join, invite: this.invite, http: '', version: '0.0.0', commandLevel: this.commandLevel,
         tuning: figures, seed: `${seed}/${this.name}/${processNumber}`,
         freshClusterId: toClusterId(hex32(new Prng(`${seed}/${this.name}/${processNumber}/id`)))
       }

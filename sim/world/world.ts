@@ -242,7 +242,11 @@ export class World {
 
   /** Returns a signer with the given node's key, for forging its messages. */
   signaturesOf (name: string): Signatures {
-    return simulatedSignatures(this.#surroundings.seed, this.node(name).peer)
+    return this.signaturesOfPeer(this.node(name).peer)
+  }
+
+  signaturesOfPeer (peer: PeerId): Signatures {
+    return simulatedSignatures(this.#surroundings.seed, peer)
   }
 
   node (name: string): VirtualNode {

@@ -147,7 +147,10 @@ export class Gate {
 
   /** The age of a proof counts when it is presented. What it has begun goes on for as long as the node is a member. */
   #prover ({ peer, signedAtMs, statement, signature }: Proof): Principal | KvErrorDetail {
-    const member = (): { readonly name: string } | undefined => this.#node.accessList()?.members.find((each) => each.peer === peer)
+    const member = (): { readonly name: string } | undefined => {
+      const list = this.#node.accessList()
+      return list?.admission?.revoked.includes(peer) === true ? undefined : list?.members.find((each) => each.peer === peer)
+    }
     const name = member()?.name
     if (!(Math.abs(this.#options.timeMs() - signedAtMs) <= PROOF_MS)) return OLD_PROOF
     if (name === undefined || !this.#options.verify(peer, statement, signature)) return FALSE_PROOF

@@ -43,6 +43,7 @@ export function guardedApi (api: NodeApi, principal: Principal): NodeApi {
     scale: (partitions, options, answer) => { asAdmin(answer, () => { api.scale(partitions, options, answer) }) },
     cancelPlan: (options, answer) => { asAdmin(answer, () => { api.cancelPlan(options, answer) }) },
     changeTokens: (change, options, answer) => { asAdmin(answer, () => { api.changeTokens(change, options, answer) }) },
+    changeAdmission: (change, options, answer) => { asAdmin(answer, () => { api.changeAdmission(change, options, answer) }) },
     accessList: () => principal.isAdmin ? api.accessList() : undefined,
     plan: (options, answer) => { api.plan(options, answer) },
     settings: (options, answer) => { api.settings(options, answer) },

@@ -9,6 +9,8 @@ import { readDataCommand } from './data/read-command.js'
 import type { DataCommand } from './data/read-command.js'
 import { flagTable, isRepeatable, overridableKeys } from './flags.js'
 import type { Environment, FlagName, GivenFlags } from './flags.js'
+import { readInviteAction } from './invite.js'
+import type { InviteAction } from './invite.js'
 import { nodeUrl } from './members.js'
 import type { ScaleAction } from './scale.js'
 import { listText } from './text.js'
@@ -32,6 +34,8 @@ export interface Options {
   /** The value is `1` if `--leave` was given, because this flag takes no value. */
   readonly leave: GivenValue | undefined
   readonly insecure: GivenValue | undefined
+  /** The text that `gokeydb join` was given. */
+  readonly invite?: GivenValue
   /** Keys of the configuration file that environment variables set. */
   readonly environment: readonly KeyOverride[]
   /** Keys of the configuration file that flags set. */
@@ -51,6 +55,9 @@ export type Command =
   /** `url` is the HTTP address of the node to ask, and `lost` contains the names of the lost nodes. */
   | { readonly kind: 'recover', readonly url: string, readonly lost: readonly string[] }
   | { readonly kind: 'token', readonly url: string, readonly action: TokenAction, readonly json: boolean }
+  | { readonly kind: 'invite', readonly url: string, readonly action: InviteAction, readonly json: boolean }
+  /** `member` is a name or a peer id. */
+  | { readonly kind: 'revoke', readonly url: string, readonly member: string, readonly force: boolean }
   | TlsCommand
   /** The simulator parses everything after `sim` itself. */
   | { readonly kind: 'sim', readonly args: readonly string[] }
@@ -84,6 +91,9 @@ const READERS: Readonly<Record<Exclude<CommandName, DataCommandName>, Reader>> =
   leave: readLeave,
   recover: readRecover,
   token: readToken,
+  invite: readInvite,
+  join: readJoin,
+  revoke: readRevoke,
   tls: (given, words, problems) => {
     const command = readTlsCommand(given, words, problems)
     return problems.length > 0 ? usageError(problems) : command
@@ -233,6 +243,30 @@ function readToken (given: GivenFlags, words: readonly string[], problems: Confi
   for (const word of rest.slice(1)) problems.push(problem(word, '"token" takes one address; put quotes around a * so that the shell leaves it alone'))
   const url = readUrl(rest[0], problems)
   return problems.length > 0 || url === undefined ? usageError(problems) : { kind: 'token', url, action, json: given.has('json') }
+}
+
+/** `invite [list|cancel|off] [HOST:PORT] [--ttl TIME]`. */
+function readInvite (given: GivenFlags, words: readonly string[], problems: ConfigProblem[], env: Environment): Command | UsageError {
+  const rest = [...words]
+  const action = readInviteAction(new Arguments(given, env, problems), rest)
+  for (const word of rest.slice(1)) problems.push(problem(word, '"invite" takes one address'))
+  const url = readUrl(rest[0], problems)
+  return problems.length > 0 || url === undefined ? usageError(problems) : { kind: 'invite', url, action, json: given.has('json') }
+}
+
+/** `join INVITE [flags]`. Several words are one invite that was folded. No message may quote them. */
+function readJoin (given: GivenFlags, words: readonly string[], problems: ConfigProblem[], env: Environment): Command | UsageError {
+  const invite = words.length > 0 ? { value: words.join(''), source: 'the invite' } : { value: env['GOKEYDB_INVITE'] ?? '', source: 'GOKEYDB_INVITE' }
+  if (invite.value === '') problems.push(problem('join', 'needs what "gokeydb invite" prints on a member: gokeydb join INVITE'))
+  return problems.length > 0 ? usageError(problems) : { kind: 'start', options: { ...readOptions(given, env), invite } }
+}
+
+/** `revoke NODE [HOST:PORT] [--force]`. */
+function readRevoke (given: GivenFlags, [member, address, ...extra]: readonly string[], problems: ConfigProblem[]): Command | UsageError {
+  if (member === undefined) problems.push(problem('revoke', 'needs the name of a node: gokeydb revoke NODE; for the token of a client: gokeydb token revoke NAME'))
+  for (const word of extra) problems.push(problem(word, '"revoke" takes one node and one address'))
+  const url = readUrl(address, problems)
+  return problems.length > 0 || url === undefined || member === undefined ? usageError(problems) : { kind: 'revoke', url, member, force: given.has('force') }
 }
 
 /** `scale [COUNT|cancel] [HOST:PORT] [--dry-run]`. */

@@ -127,6 +127,30 @@ The cluster continues with the remaining copies; the newest writes may be missin
 A client sends it as "Authorization: Bearer TOKEN", with Redis' AUTH, or has it in GOKEYDB_TOKEN. See docs/security.md.`,
     words: ['create', 'list', 'revoke']
   },
+  invite: {
+    usage: 'invite [list|cancel|off] [HOST:PORT]',
+    summary: 'prints all that one new node needs to join',
+    details: `  gokeydb invite --ttl 1h     prints an invite for "gokeydb join". It admits one node, and contains the cluster's secret
+  gokeydb invite list         shows whether invites are needed, those that have not expired, and the revoked nodes
+  gokeydb invite cancel       cancels all unused invites
+  gokeydb invite off          does so too, and admits nodes without an invite again
+
+From the first invite on, only invited nodes are admitted. The secret alone is then not enough. See docs/security.md.`,
+    words: ['list', 'cancel', 'off']
+  },
+  join: {
+    usage: 'join INVITE [flags]',
+    summary: 'starts a node that joins with what "gokeydb invite" has printed',
+    details: `The invite may also be in GOKEYDB_INVITE. To start the node again later, repeat the command, or leave out "join INVITE".
+If the cluster is on other machines, the node listens on all addresses. If it is on this one, the node takes free ports, and
+a directory of its own below ./data. Flags change that. To replace a node of a configuration file, add --config and -node.`
+  },
+  revoke: {
+    usage: 'revoke NODE [HOST:PORT]',
+    summary: 'shuts a stolen machine out, and places its copies elsewhere',
+    details: `NODE is a member's name, or a peer id. This cannot be undone: to retire a healthy node, use "gokeydb leave".
+It also cancels all unused invites, and only invited nodes are admitted from then on.`
+  },
   tls: {
     usage: 'tls self-signed',
     summary: 'makes a key and a certificate, for TLS in a private network',
@@ -160,7 +184,7 @@ export type DataCommandName = typeof DATA_COMMANDS[number]
 export const isDataCommand = (name: CommandName): name is DataCommandName => DATA_COMMANDS.some((each) => each === name)
 
 /** The commands that ask a running node, and so may need a token. */
-export const CLIENT_COMMANDS: readonly CommandName[] = [...DATA_COMMANDS, 'members', 'partitions', 'config', 'scale', 'leave', 'recover', 'token']
+export const CLIENT_COMMANDS: readonly CommandName[] = [...DATA_COMMANDS, 'members', 'partitions', 'config', 'scale', 'leave', 'recover', 'token', 'invite', 'revoke']
 
 /** The command that is meant if the command line has none. */
 export const COMMAND_DEFAULT: CommandName = 'start'

@@ -1,10 +1,12 @@
+import { join } from 'node:path'
 import { didYouMean, isNodeName, toNodeName } from '../base/index.js'
 import type { NodeName } from '../base/index.js'
 import type { Credentials } from '../certificates/index.js'
 import {
-  checkOwnPorts, gatherProblems, nodeSettings, originOf, parseConfig, readNodeOverrides, readSecret, readTls, standaloneSettings
+  checkOwnPorts, gatherProblems, INVITE_FILE, invitedDefaults, nodeSettings, originOf, parseConfig, parseInvite, readNodeOverrides, readSecret, readTls, standaloneSettings
 } from '../config/index.js'
 import type { ConfigProblem, Fallback, NodeNames, NodeSettings, Report } from '../config/index.js'
+import type { Invite } from '../../protocols/cluster/index.js'
 import type { GivenValue, Options } from './command-line.js'
 import { LOG_LEVELS } from './flags.js'
 
@@ -22,6 +24,8 @@ export interface StartSettings extends Omit<NodeSettings, 'secret' | 'fallback' 
   readonly leave: boolean
   /** Whether every client is an administrator, without a token. */
   readonly isInsecure: boolean
+  /** The invite that the node was given now, or at an earlier start. */
+  readonly invite?: Invite
 }
 
 export type StartResult =
@@ -43,6 +47,33 @@ const SINGLE_NODE_KEYS: readonly string[] = ['network.port', 'network.redis_port
  * Merges flags, environment, file and defaults into the settings of one node. Reports all problems together. Creates no files or directories.
  */
 export function resolveStart (options: Options, readFile: ReadFile): StartResult {
+  const plain = resolveOwn(options, readFile)
+  const given = options.invite ?? (plain.ok ? storedInvite(plain.settings.dataDirectory, readFile) : undefined)
+  if (given === undefined || !plain.ok) return plain
+  const invite = parseInvite(given.value)
+  if (typeof invite === 'string') return { ok: false, problems: [{ ...originOf(given.source), message: invite }] }
+  const taken = [...options.environment, ...options.flags].map(({ key }) => key).concat(options.invite === undefined ? 'storage.path' : [])
+  const defaults = options.config === undefined ? invitedDefaults(invite).filter(({ key }) => !taken.includes(key) && !(key === 'network.p2p_port' && taken.includes('network.listen'))) : []
+  const result = resolveOwn({ ...options, environment: [...options.environment, ...defaults] }, readFile)
+  if (!result.ok) return result
+  const { settings } = result
+  // A node that is told any secret follows that alone, so that the secret can be changed.
+  const secret = settings.secret === undefined && settings.fallback === undefined ? invite.secret : settings.secret
+  return { ok: true, settings: { ...settings, invite, secret, join: [...invite.multiaddrs, ...settings.join] } }
+}
+
+/** A directory that cannot be read is reported when the node opens it. */
+function storedInvite (directory: string, readFile: ReadFile): GivenValue | undefined {
+  const source = join(directory, INVITE_FILE)
+  try {
+    return { value: readFile(source), source }
+  } catch {
+    return undefined
+  }
+}
+
+/** The settings as they are without an invite. */
+function resolveOwn (options: Options, readFile: ReadFile): StartResult {
   const { report, problems } = gatherProblems()
   const logLevel = readLogLevel(options.logLevel, report)
   const leave = readSwitch(options.leave, report)

@@ -70,4 +70,4 @@ function rowOf ({ name, admin, read, write, db = [], createdAt, expiresAt, expir
   return [name, admin ? 'admin' : rights.join(', '), db.length === 0 ? 'all' : db.join(','), timeText(createdAt), expiry]
 }
 
-const timeText = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+/, '')
+export const timeText = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+/, '')

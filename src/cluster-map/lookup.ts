@@ -78,3 +78,11 @@ export function membersBeside (map: ClusterMap, member: MemberId): readonly Memb
 
 /** The level of commands that the cluster's logs may contain (`COMMAND_LEVEL`); 1 without a map. */
 export const levelOf = (map: ClusterMap | undefined): number => map?.level ?? 1
+
+/** Whether the cluster admits only invited nodes. */
+export const isClosed = (map: ClusterMap | undefined): boolean => map?.admission?.closedEpoch !== undefined
+
+const revokedOf = indexed((revoked: readonly PeerId[]): ReadonlySet<PeerId> => new Set(revoked))
+
+/** Whether an operator has shut a peer out. The map still lists its member, as a lost one, until that member's copies are replaced. */
+export const isRevoked = (map: ClusterMap | undefined, peer: PeerId): boolean => map?.admission !== undefined && revokedOf(map.admission.revoked).has(peer)

@@ -1,7 +1,8 @@
 import { SYSTEM_PARTITION, toMemberId, toNodeName, type Epoch, type Generation, type MemberId, type NodeName, type PartitionId, type PeerId } from '../base/index.js'
 import { MAP_MEMBER_COUNT_MAX, PLACED_BY_FILE, clusterMapProblem, type ClusterMap, type MapCommand, type MapMember } from '../../protocols/cluster/index.js'
+import { applyAdmissionCommand, withInviteUsed } from './admission-commands.js'
 import { isSameList } from './group-roles.js'
-import { findPartition, levelOf, memberById, memberByName, memberByPeer } from './lookup.js'
+import { findPartition, isRevoked, levelOf, memberById, memberByName, memberByPeer } from './lookup.js'
 import { applyLose, applyRecover, replacedPlan } from './lost-members.js'
 import { changed, refuse, unchanged, type MapStep } from './map-step.js'
 import { leavingMember, MEMBER_ID_MAX, stayingMember, stayingMembers, withMember } from './member-steps.js'
@@ -18,8 +19,8 @@ const EPOCH_MAX = 2 ** 52
 export function applyMapCommand (map: ClusterMap, command: MapCommand): MapStep {
   if (map.epoch >= EPOCH_MAX) return refuse(map, 'outdated', 'no change of the map is possible after its last epoch')
   switch (command.kind) {
-    case 'bind': return applyBind(map, command.name, command.peer)
-    case 'admit': return applyAdmit(map, command.name, command.peer)
+    case 'bind': return withInviteUsed(map, applyBind(map, command.name, command.peer), command)
+    case 'admit': return withInviteUsed(map, applyAdmit(map, command.name, command.peer), command)
     case 'place': return applyPlace(map, command.partition, command.from, command.to)
     case 'leave': return applyLeave(map, command.member, command.generation)
     case 'lose': return applyLose(map, command.member)
@@ -37,6 +38,9 @@ export function applyMapCommand (map: ClusterMap, command: MapCommand): MapStep 
     case 'raise': return applyRaise(map, command.level, command.epoch)
     case 'add-token': return applyAddToken(map, command)
     case 'revoke-token': return applyRevokeToken(map, command.hash)
+    case 'add-invite':
+    case 'cancel-invites':
+    case 'revoke-node': return applyAdmissionCommand(map, command)
   }
 }
 
@@ -128,6 +132,7 @@ function applyStay (map: ClusterMap, id: MemberId): MapStep {
   const member = memberById(map, id)
   if (member === undefined) return refuse(map, 'unknown_member', `the cluster has no member ${id}`)
   if (!member.leaving) return { map, outcome: 'unchanged' }
+  if (member.peer !== undefined && isRevoked(map, member.peer)) return refuse(map, 'revoked', `${member.name} was revoked, which cannot be undone`)
   return withMember(map, stayingMember(member))
 }
 

@@ -104,7 +104,7 @@ export function config (exchange: Exchange, query: string): void {
 }
 
 /** Returns the callback that answers a request for a change. It sends `done` as JSON if the change is in effect, and otherwise the error. */
-function answerChange (exchange: Exchange, done: object): (failure: KvErrorDetail | undefined) => void {
+export function answerChange (exchange: Exchange, done: object): (failure: KvErrorDetail | undefined) => void {
   return exchange.awaitAnswer((failure: KvErrorDetail | undefined) => {
     if (failure !== undefined) exchange.fail(failure)
     else exchange.succeedJson(JSON.stringify(done))
@@ -115,7 +115,7 @@ function answerChange (exchange: Exchange, done: object): (failure: KvErrorDetai
  * Reads the fields of a change from the query and from a form or JSON body, because users try both. Ignoring the body would be dangerous: `member`
  * defaults to this node, so a leave request that names another member in its body would make this node leave instead.
  */
-function readFields (exchange: Exchange, query: string, known: FormFields, use: (fields: ReadonlyArray<Buffer | undefined>) => void): void {
+export function readFields (exchange: Exchange, query: string, known: FormFields, use: (fields: ReadonlyArray<Buffer | undefined>) => void): void {
   const inQuery = parseQuery(query, known)
   if (inQuery instanceof Refusal) return exchange.fail(inQuery.detail)
   readBody(exchange, keyBodyBytesMax('json'), (body) => {
@@ -135,7 +135,7 @@ function parseBody (exchange: Exchange, body: Buffer, known: FormFields): Array<
   return charsetProblem(exchange.request.headers['content-type'], format, body) ?? (format === 'form' ? parseForm(body, known) : parseJsonFields(body, known))
 }
 
-function nameOf (bytes: Buffer, field: string): string | Refusal {
+export function nameOf (bytes: Buffer, field: string): string | Refusal {
   try {
     return decodeUtf8(bytes)
   } catch (error) {

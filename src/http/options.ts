@@ -1,4 +1,5 @@
 import { assert } from '../base/index.js'
+import type { PeerId } from '../base/index.js'
 import { TUNING } from '../ports/index.js'
 import type { TlsGate } from '../sockets/index.js'
 
@@ -70,6 +71,15 @@ export interface HttpOptions {
   readonly timeMs?: () => number
   /** Set if clients on other machines have to use TLS (`network.tls`). */
   readonly tls?: TlsGate | undefined
+  /** Makes the key of an invite. Without it, this server gives out no invites. */
+  readonly newInvite?: () => NewInvite
+}
+
+/** An invite that the cluster does not know yet. */
+export interface NewInvite {
+  readonly key: PeerId
+  /** What the new node is given. To be called once this node's map has the key. Undefined if this node knows no address of a member. */
+  readonly text: (expiresAtMs: number) => string | undefined
 }
 
 export const httpOptionsDefault: HttpOptions = {
@@ -87,7 +97,7 @@ export const httpOptionsDefault: HttpOptions = {
 }
 
 /** Asserts that the options fit together. The caller has checked the configuration, so a violation is a bug. */
-export function assertHttpOptions ({ timeMs: _clock, tls: _tls, ...options }: HttpOptions): void {
+export function assertHttpOptions ({ timeMs: _clock, tls: _tls, newInvite: _newInvite, ...options }: HttpOptions): void {
   for (const [name, value] of Object.entries(options)) {
     assert(Number.isSafeInteger(value) && value > 0, `http option ${name} must be a positive integer, got ${value}`)
   }

@@ -5,6 +5,7 @@ import { keyBodyBytesMax } from './body.js'
 import { cancelPlan, config, leave, plan, recover, scale, stay } from './cluster-routes.js'
 import { type Route, deleteByBody, deleteByQuery, get, queryBytes, set } from './data-routes.js'
 import type { Exchange } from './exchange.js'
+import { cancelInvites, createInvite, listInvites, revokeNode } from './invite-routes.js'
 import { map } from './map-routes.js'
 import type { Need } from './middleware/access-control.js'
 import { openApiDocument } from './openapi/document.js'
@@ -57,12 +58,14 @@ const routes: ReadonlyMap<string, ReadonlyMap<string, Entry>> = new Map([
   ['/v1/cluster/leave', methods({ POST: ['admin', leave] })],
   ['/v1/cluster/stay', methods({ POST: ['admin', stay] })],
   ['/v1/cluster/recover', methods({ POST: ['admin', recover] })],
+  ['/v1/cluster/revoke', methods({ POST: ['admin', revokeNode] })],
   ['/v1/cluster/scale', methods({ POST: ['admin', scale] })],
   ['/v1/cluster/cancel', methods({ POST: ['admin', cancelPlan] })],
   ['/v1/cluster/plan', methods(getting('read', plan))],
   ['/v1/cluster/config', methods(getting('read', config))],
   ['/v1/cluster/map', methods(getting('read', map))],
   ['/v1/tokens', methods({ ...getting('admin', listTokens), POST: ['admin', createToken], DELETE: ['admin', withoutBody(revokeToken)] })],
+  ['/v1/invites', methods({ ...getting('admin', listInvites), POST: ['admin', createInvite], DELETE: ['admin', cancelInvites] })],
   ['/openapi.json', methods(getting('nothing', openApi))],
   ['/livez', methods(getting('nothing', livez))],
   ['/readyz', methods(getting('nothing', readyz))]
@@ -124,7 +127,7 @@ const badHost = (reason: string): KvErrorDetail => ({ code: 'bad_request', field
  */
 function writeProblem ({ isSafe, path, request: { headers } }: Exchange): KvErrorDetail | undefined {
   if (isSafe) return undefined
-  const unknown = path.startsWith('/v1/cluster/') || path === '/v1/tokens' ? ['Content-Range', 'If-Match', 'If-None-Match'] : ['Content-Range']
+  const unknown = path.startsWith('/v1/cluster/') || path === '/v1/tokens' || path === '/v1/invites' ? ['Content-Range', 'If-Match', 'If-None-Match'] : ['Content-Range']
   const feature = unknown.find((name) => headers[name.toLowerCase()] !== undefined)
   return feature === undefined ? undefined : { code: 'not_implemented', feature }
 }

@@ -25,7 +25,8 @@ const rightsOf = ({ isAdmin, read, write, databases }: Asked | MapToken): object
 const described = (token: MapToken, nowMs: number): object =>
   ({ name: token.name, ...rightsOf(token), createdAt: token.createdAtMs, expiresAt: token.expiresAtMs, expired: (token.expiresAtMs ?? Infinity) <= nowMs })
 
-const timeMsOf = ({ shared }: Exchange): number => Math.round(shared.options.timeMs?.() ?? 0)
+/** The cluster's time, in ms since 1970. */
+export const timeMsOf = ({ shared }: Exchange): number => Math.round(shared.options.timeMs?.() ?? 0)
 
 /** `GET /v1/tokens`: all tokens as this node knows them, without their secrets. */
 export function listTokens (exchange: Exchange): void {

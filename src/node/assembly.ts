@@ -1,5 +1,5 @@
 import { assert, describeKvError, Prng } from '../base/index.js'
-import type { Bucket, Epoch, Logger, MemberId, NodeName, PartitionId, PeerId, Signatures } from '../base/index.js'
+import type { Bucket, Epoch, Logger, MemberId, PartitionId, PeerId, Signatures } from '../base/index.js'
 import { ValueOverlay } from '../kv/index.js'
 import type { AppliedCommand } from '../kv/index.js'
 import { batchKey, encodeBatchNumber } from '../disk-format/index.js'
@@ -8,7 +8,7 @@ import type { Completion, DiskReader, Effects, MemoryGauge, NodeOptions, Schedul
 import type { ClusterMap, MapCommand, RebalancingMessage } from '../../protocols/cluster/index.js'
 import type { Query } from '../../protocols/kv/index.js'
 import type { NodeHeartbeat, ReplicationMessage } from '../../protocols/replication/index.js'
-import type { Admission } from './cluster/admission.js'
+import type { Admission, Joining } from './cluster/admission.js'
 import type { ClusterOwner } from './cluster/cluster-owner.js'
 import { ClusterTime } from './cluster/cluster-time.js'
 import { Cluster } from './cluster/cluster.js'
@@ -109,13 +109,13 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     const listings = new ListingCache(options.tuning.valueCacheBytes / 2)
     this.overlay = new ValueOverlay(options.tuning.valueCacheBytes, listings)
     this.commit = new GroupCommit(disk, effects, boot.durableBatch, (number) => ({ kind: 'put', key: batchKey(), value: encodeBatchNumber(number) }), options.tuning.lazyFlushMs)
-    this.outbox = new Outbox(transport, effects, (peer, isAnswer) => { this.peerManager.sent(peer, isAnswer) })
+    this.outbox = new Outbox(transport, effects, (peer, isAnswer) => { this.peerManager.sent(peer, isAnswer) }, () => this.cluster.entry)
     const { commit, outbox, overlay } = this
     const sides = this.#sides = new BucketSides({ commit, effects }, boot)
     this.ranges = new RangeReader({ effects, sides, overlay, turn })
     this.replicas = new ReplicaSet({ commit, disk, effects, sides, overlay, log, memory: ports.memory }, this, { tuning: options.tuning, promisedMs: boot.node.promiseMs }, replicasRandom)
     const { replicas } = this
-    this.cluster = new Cluster({ system: replicas, time: this.time, commit, outbox, transport, effects, log, turn }, this, options, boot, nowMs)
+    this.cluster = new Cluster({ system: replicas, time: this.time, commit, outbox, transport, effects, signatures, log, turn }, this, options, boot, nowMs)
     const { cluster } = this
     this.requestLimits = new RequestLimits(cluster)
     this.watches = new MapWatches(cluster)
@@ -259,12 +259,16 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     this.rebalancer.step(from, message, this.#given.turn.nowMs)
   }
 
-  admissionOf (map: ClusterMap, joining: { readonly name: NodeName, readonly peer: PeerId }): Admission {
+  admissionOf (map: ClusterMap, joining: Joining): Admission {
     return this.rebalancer.service.admissionOf(map, joining, this.#given.turn.nowMs)
   }
 
-  passAdmission (peer: PeerId, name: NodeName): void {
-    this.rebalancer.client.passAdmission(peer, name, this.#given.turn.nowMs)
+  passAdmission (joining: Joining): void {
+    this.rebalancer.client.passAdmission(joining, this.#given.turn.nowMs)
+  }
+
+  memberRevoked (member: MemberId): void {
+    this.replicas.memberDisconnected(member, this.nowMs)
   }
 
   departed (): void {

@@ -214,6 +214,7 @@ export class NodeDriver extends LocalApi implements Turn {
           return
         case 'kv':
         case 'values':
+          if (!this.parts.cluster.entry.isTrusted(peer)) return
           for (const message of decodeKvFrame(payload)) {
             if (message.kind === 'request') this.parts.receivedRequests.request(peer, message.request, nowMs)
             else if (message.kind !== 'response') this.parts.changes.step(peer, message)

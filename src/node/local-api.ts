@@ -1,7 +1,8 @@
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import { storeApiOf } from '../ports/index.js'
-import type { AdminRequest, AnswerCallback, ChangeCallback, ChangeMemberOptions, AccessList, MapCallback, MapReport, MemberReport, NearbyRequest, NearbyValue, NodeApi, NodeCounts, NodeInput, PartitionReport, PlanCallback, ReadinessReport, SettingsCallback, StatusReport, SurveyedMember, SurveyedPartition, TokenChange } from '../ports/index.js'
+import type { AdminRequest, AdmissionChange, AnswerCallback, ChangeCallback, ChangeMemberOptions, AccessList, MapCallback, MapReport, MemberReport, NearbyRequest, NearbyValue, NodeApi, NodeCounts, NodeInput, PartitionReport, PlanCallback, ReadinessReport, SettingsCallback, StatusReport, SurveyedMember, SurveyedPartition, TokenChange } from '../ports/index.js'
 import type { NodeParts } from './assembly.js'
+import { changeAdmission } from './coordination/admission-changes.js'
 import type { SurveyAnswer, SurveySource } from './coordination/survey.js'
 import { changeTokens } from './coordination/token-changes.js'
 import { readinessReport } from './status/readiness.js'
@@ -61,6 +62,10 @@ export abstract class LocalApi implements NodeApi, SurveySource {
     this.input({ kind: 'change-tokens', change, timeoutMs, answer })
   }
 
+  changeAdmission (change: AdmissionChange, { timeoutMs }: { readonly timeoutMs: number }, answer: ChangeCallback): void {
+    this.input({ kind: 'change-admission', change, timeoutMs, answer })
+  }
+
   accessList (): AccessList | undefined {
     return this.parts.cluster.map
   }
@@ -100,7 +105,8 @@ export abstract class LocalApi implements NodeApi, SurveySource {
       case 'plan': client.plan(request.partitions, request.timeoutMs, nowMs, request.answer); return
       case 'scale': client.scale(request.partitions, request.timeoutMs, nowMs, request.answer); return
       case 'cancel-plan': client.cancelPlan(request.timeoutMs, nowMs, request.answer); return
-      case 'change-tokens': changeTokens({ cluster, client, watches }, request.change, request.timeoutMs, nowMs, request.answer); return
+      case 'change-tokens': changeTokens({ cluster, client, watches }, request.change, { timeoutMs: request.timeoutMs, nowMs }, request.answer); return
+      case 'change-admission': changeAdmission({ cluster, client, watches }, this.view().options.peer, request.change, { timeoutMs: request.timeoutMs, nowMs }, request.answer); return
       case 'settings': this.#reportSettings(request.timeoutMs, nowMs, request.answer); return
       case 'survey-members': surveys.ask('members', nowMs, (findings) => { request.answer(surveyedMembers(this.view(), findings)) }); return
       case 'survey-partitions': surveys.ask('partitions', nowMs, (findings) => { request.answer(surveyedPartitions(this.view(), findings)) }); return

@@ -1,5 +1,5 @@
 import type { KvErrorDetail, PartitionId, Revision } from '../base/index.js'
-import type { ClusterMap, MapToken, PlanStage, PlanState, PlanStepKind } from '../../protocols/cluster/messages.js'
+import type { AdmissionCommand, ClusterMap, MapToken, PlanStage, PlanState, PlanStepKind } from '../../protocols/cluster/messages.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import type { DiskRoom } from '../../protocols/replication/messages.js'
 import type { Counters } from './counters.js'
@@ -337,6 +337,10 @@ export type MapChange = { readonly epoch: number } & (
   | { readonly kind: 'raise', readonly level: number }
   /** `token` is the token's name. */
   | { readonly kind: 'add-token' | 'revoke-token', readonly token: string }
+  | { readonly kind: 'add-invite' }
+  /** With `reopens`, nodes need no invite any more. */
+  | { readonly kind: 'cancel-invites', readonly reopens: boolean }
+  | { readonly kind: 'revoke-node', readonly peer: string }
 )
 
 export type MapAnswer =
@@ -356,8 +360,15 @@ export interface ChangeMemberOptions {
 
 export type TokenChange = { readonly kind: 'add', readonly token: MapToken } | { readonly kind: 'revoke', readonly name: string }
 
-/** What tells who a client is: the tokens, and the members, whose keys make their holders administrators. */
-export type AccessList = Pick<ClusterMap, 'tokens' | 'members'>
+export type AdmissionChange =
+  | Extract<AdmissionCommand, { readonly kind: 'add-invite' }>
+  /** Cancels all unused invites. With `reopens`, nodes need no invite from now on. */
+  | { readonly kind: 'cancel-invites', readonly reopens: boolean }
+  /** `node` is a member's name, or a peer id. Without `force`, the change is refused if a partition or the map would have no quorum. */
+  | { readonly kind: 'revoke-node', readonly node: string, readonly force: boolean }
+
+/** Who may use the cluster: the tokens, the members, whose keys make their holders administrators, and the invites. */
+export type AccessList = Pick<ClusterMap, 'tokens' | 'members' | 'admission'>
 
 /** The requests that the HTTP server and embedding programs make to a node. Callbacks are called exactly once, possibly before the call returns. */
 export interface NodeApi {
@@ -393,6 +404,8 @@ export interface NodeApi {
   cancelPlan (options: { readonly timeoutMs: number }, answer: ChangeCallback): void
   /** Adds or revokes a client's token. `answer` is called as for `changeMember`. The other nodes follow as they get the map. */
   changeTokens (change: TokenChange, options: { readonly timeoutMs: number }, answer: ChangeCallback): void
+  /** Adds or cancels invites, or revokes a node. `answer` is called as for `changeMember`. The other nodes follow as they get the map. */
+  changeAdmission (change: AdmissionChange, options: { readonly timeoutMs: number }, answer: ChangeCallback): void
   /** From this node's map, at no cost: it is the same object until the map changes. Undefined if the node does not belong to a cluster yet. */
   accessList (): AccessList | undefined
   /** Asks the coordinator which settings the cluster follows, and where they came from. */

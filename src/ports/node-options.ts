@@ -1,4 +1,5 @@
 import type { ClusterId, Multiaddr, NodeName, PeerId } from '../base/index.js'
+import type { InviteProof } from '../../protocols/cluster/index.js'
 import type { NodeTuning } from './tuning.js'
 
 /** A node listed in the configuration file: what is known about it before the first connection. */
@@ -37,6 +38,14 @@ export type NodeOrigin =
     readonly configuration: string
   }
 
+/** What a node needs of the invite that it was started with. */
+export interface OwnInvite {
+  readonly clusterId: ClusterId
+  /** The members that the invite names. The node takes its first map from one of them. */
+  readonly members: readonly PeerId[]
+  readonly proof: InviteProof
+}
+
 export interface NodeOptions {
   readonly peer: PeerId
   readonly name: NodeName
@@ -44,6 +53,7 @@ export interface NodeOptions {
   readonly origin: NodeOrigin
   /** Addresses of members to dial first, with or without `/p2p/…`. */
   readonly join: readonly Multiaddr[]
+  readonly invite?: OwnInvite | undefined
   /** `http://HOST:PORT` as announced to other nodes. */
   readonly http: string
   readonly version: string

@@ -29,9 +29,9 @@ export async function makeDirectory (directory: string): Promise<void> {
 const isDirectory = (path: string): Promise<boolean> => stat(path).then((found) => found.isDirectory(), () => false)
 
 /** Writes a small file atomically: after a power failure it is either complete or absent. */
-export async function writeFileDurably (path: string, text: string): Promise<void> {
+export async function writeFileDurably (path: string, text: string, mode?: number): Promise<void> {
   const temporary = `${path}.tmp`
-  const handle = await open(temporary, 'w')
+  const handle = await open(temporary, 'w', mode)
   try {
     await handle.writeFile(text)
     await handle.sync()

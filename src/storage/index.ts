@@ -1,4 +1,5 @@
 export { damaged } from './disk-errors.js'
+export { writeFileDurably } from './durable-file.js'
 export { openLevelDisk } from './open-level-disk.js'
 export type { LevelDisk } from './level-disk.js'
 export { defaultLevelDiskOptions } from './options.js'

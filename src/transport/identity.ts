@@ -1,7 +1,7 @@
 import { createPrivateKey, createPublicKey } from 'node:crypto'
 import { chmod, mkdir, open, readFile, rename, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { generateKeyPair, privateKeyFromProtobuf, privateKeyToProtobuf } from '@libp2p/crypto/keys'
+import { generateKeyPair, privateKeyFromProtobuf, privateKeyFromRaw, privateKeyToProtobuf } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import type { PrivateKey } from '@libp2p/interface'
 import { silentLogger, toPeerId } from '../base/index.js'
@@ -54,6 +54,12 @@ export async function readIdentity (file: string): Promise<Pick<Identity, 'priva
 export async function createIdentity (): Promise<Identity> {
   const privateKey = await generateKeyPair('Ed25519')
   return { privateKey, peer: peerOf(privateKey), created: true, makePermanent: ALREADY_PERMANENT }
+}
+
+/** The key pair whose private key is these 32 bytes. */
+export function identityOfSeed (seed: Uint8Array): Pick<Identity, 'privateKey' | 'peer'> {
+  const privateKey = privateKeyFromRaw(Buffer.concat([seed, derivePublicKey(seed)]))
+  return { privateKey, peer: peerOf(privateKey) }
 }
 
 const ALREADY_PERMANENT = (): Promise<void> => Promise.resolve()

@@ -10,6 +10,7 @@ import { readLogLine, RepetitionFilter } from '../../src/cli/log-line.js'
 import { formatProblem } from '../../src/config/index.js'
 import { SAMPLE } from '../config/sample.js'
 import { expect, skipped, suite } from '../harness.js'
+import { oneFile } from './one-file.js'
 
 suite('lines of a stream', ({ test }) => {
   const split = (...chunks: string[]): string[] => {
@@ -104,7 +105,7 @@ suite('local', ({ test }) => {
   const resolve = (text: string, ...args: string[]): LocalResult => {
     const command = parseCommandLine(['local', '-config=c.yaml', ...args], {})
     if (command.kind !== 'local') throw new Error(JSON.stringify(command))
-    return resolveLocal(command.options, () => text)
+    return resolveLocal(command.options, oneFile(text))
   }
   const problems = (result: LocalResult): string[] => result.ok ? [] : result.problems.map(formatProblem)
 

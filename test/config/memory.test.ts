@@ -1,6 +1,7 @@
 import { parseCommandLine } from '../../src/cli/index.js'
 import { resolveLocal } from '../../src/cli/local.js'
 import { chooseMemory, formatProblem, parseConfig } from '../../src/config/index.js'
+import { oneFile } from '../cli/one-file.js'
 import { expect, suite } from '../harness.js'
 import { SAMPLE } from './sample.js'
 
@@ -31,7 +32,7 @@ suite('the memory of a node', ({ test }) => {
   test('is a share of the container for the nodes of "local"', () => {
     const local = (containerMib: number, ...flags: string[]): readonly unknown[] => {
       const command = parseCommandLine(['local', '-config=c.yaml', ...flags], {})
-      const result = command.kind === 'local' ? resolveLocal(command.options, () => SAMPLE, containerMib * MIB) : undefined
+      const result = command.kind === 'local' ? resolveLocal(command.options, oneFile(SAMPLE), containerMib * MIB) : undefined
       if (result?.ok !== true) throw new Error(JSON.stringify(result))
       return [result.nodes[0]?.args.filter((arg) => arg.startsWith('--memory')).join(), result.warning !== undefined]
     }

@@ -106,6 +106,10 @@ export class FakeNode implements NodeApi {
     answer(this.mode.kind === 'fails' ? this.mode.detail : undefined)
   }
 
+  changeAdmission (_change: unknown, _options: { readonly timeoutMs: number }, answer: ChangeCallback): void {
+    answer(this.mode.kind === 'fails' ? this.mode.detail : undefined)
+  }
+
   accessList (): AccessList {
     return { members: [] }
   }

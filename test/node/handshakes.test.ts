@@ -21,6 +21,7 @@ class HandshakeNode {
     cluster: {
       introduction: { version: 1, clusterName: '', clusterId, generation: toGeneration(1), epoch: toEpoch(1), durableBatch: toBatchNumber(1), lineage: { length: 1, marks: [7] } },
       isMember: (peer) => this.members.has(peer),
+      entryVerdict: () => 'accept',
       welcomeFor: () => ({ kind: 'welcome' }),
       peerIntroduced () {},
       peerAccepted () {},

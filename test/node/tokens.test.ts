@@ -4,6 +4,7 @@ import { applyMapCommand } from '../../src/cluster-map/index.js'
 import type { TokenChange } from '../../src/ports/index.js'
 import { CLUSTER_FRAME_SIZE_BYTES_MAX, decodeClusterMap, encodeClusterMap, TOKEN_COUNT_MAX } from '../../protocols/cluster/index.js'
 import type { ClusterMap, MapCommand, MapToken } from '../../protocols/cluster/index.js'
+import { COMMAND_LEVEL_KNOWN } from '../../protocols/kv/index.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { grown, isReady, mapOn } from './scaling-world.js'
@@ -54,7 +55,7 @@ suite('tokens in the cluster map', ({ test }) => {
     const map = mapOn(world, 'a')
     expect.is(applyMapCommand(map, { kind: 'add-token', token: tokenOf('web'), epoch: map.epoch }).map, map)
     world.upgrade('a')
-    expect.ok(await world.until(() => world.node('a').driver?.status().level.cluster === 3, 20_000))
+    expect.ok(await world.until(() => world.node('a').driver?.status().level.cluster === COMMAND_LEVEL_KNOWN, 20_000))
     expect.is(await change(world, 'a', { kind: 'add', token: tokenOf('web') }), 'done')
   })
 

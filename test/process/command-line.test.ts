@@ -222,7 +222,7 @@ suite('the command line, in real processes', ({ test }) => {
     for (const command of ['scale', 'leave']) {
       const asking = new NodeProcess([command, '--data', directory, '--bind', '0.0.0.0'])
       expect.equal(await asking.exited, { code: 2, signal: null })
-      expect.match(asking.err, /--bind: belongs to "start" and "local", not to/)
+      expect.match(asking.err, /--bind: belongs to "start", "join" and "local", not to/)
     }
     const keyless = new NodeProcess(['members', '--data', directory])
     expect.equal(await keyless.exited, { code: 1, signal: null })

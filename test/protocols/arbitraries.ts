@@ -262,6 +262,14 @@ const mapToken: fc.Arbitrary<MapToken> = fc.tuple(
   fc.option(fc.record({ read: fc.array(pattern, { maxLength: 3 }), write: fc.array(pattern, { minLength: 1, maxLength: 3 }), databases: fc.array(fc.nat(65_535), { maxLength: 3 }) }))
 ).map(([token, rights]) => ({ ...token, isAdmin: rights === null, read: [], write: [], databases: [], ...rights }))
 
+const admission = fc.record({
+  closedEpoch: fc.option(mapEpoch, { nil: undefined }),
+  invites: fc.uniqueArray(fc.record({ key: peer, expiresAtMs: count, state: fc.constantFrom('unused', 'used', 'cancelled') }), { maxLength: 3, selector: ({ key }) => key }),
+  revoked: fc.array(peer, { maxLength: 2 })
+})
+const signature = fc.uint8Array({ minLength: 64, maxLength: 64 })
+const inviteProof = fc.record({ certificate: fc.record({ key: peer, expiresAtMs: count, epoch, issuer: peer, signature }), signature })
+
 export const clusterMap: fc.Arbitrary<ClusterMap> = mapMembers.chain((members) => {
   const group = (maxLength: number): fc.Arbitrary<MemberId[]> =>
     fc.shuffledSubarray(members.map(({ id }) => id), { minLength: 1, maxLength: Math.min(maxLength, members.length) })
@@ -293,8 +301,8 @@ export const clusterMap: fc.Arbitrary<ClusterMap> = mapMembers.chain((members) =
     systemVoters: group(5),
     systemInitialVoters: group(5),
     replicaCount: fc.nat(7)
-  }), fc.nat(3), fc.option(mapToken, { freq: 2 })).map(([shared, rest, level, token]) =>
-    ({ ...rest, ...shared, ...level > 1 ? { level } : {}, ...token === null ? {} : { tokens: [token], tokenRevokedEpoch: rest.epoch } }))
+  }), fc.nat(3), fc.option(mapToken, { freq: 2 }), fc.option(admission, { freq: 2 })).map(([shared, rest, level, token, admission]) =>
+    ({ ...rest, ...shared, ...level > 1 ? { level } : {}, ...token === null ? {} : { tokens: [token], tokenRevokedEpoch: rest.epoch }, ...admission === null ? {} : { admission } }))
 })
 
 const placement: fc.Arbitrary<ConfiguredPlacement> = fc.uniqueArray(nodeName, { minLength: 1, maxLength: 9 }).chain((names) => fc.record({
@@ -305,7 +313,10 @@ const placement: fc.Arbitrary<ConfiguredPlacement> = fc.uniqueArray(nodeName, { 
 const partitionCount = fc.nat(10).map((power) => 2 ** power)
 const someMembers = fc.uniqueArray(member, { minLength: 1, maxLength: 7 })
 export const mapCommand: fc.Arbitrary<MapCommand> = fc.oneof(
-  fc.record({ kind: fc.constantFrom('bind', 'admit'), name: nodeName, peer }),
+  fc.record({ kind: fc.constantFrom('bind', 'admit'), name: nodeName, peer, invite: peer }, { requiredKeys: ['kind', 'name', 'peer'] }),
+  fc.record({ kind: fc.constant('add-invite' as const), key: peer, expiresAtMs: count, createdAtMs: count }),
+  fc.record({ kind: fc.constant('cancel-invites' as const), epoch, reopens: fc.boolean() }),
+  fc.record({ kind: fc.constant('revoke-node' as const), peer, force: fc.boolean() }),
   fc.record({ kind: fc.constant('place' as const), partition, from: someMembers, to: someMembers }),
   fc.record({ kind: fc.constantFrom('lose', 'stay', 'remove'), member }),
   fc.record({ kind: fc.constant('leave' as const), member, generation: process }, { requiredKeys: ['kind', 'member'] }),
@@ -340,7 +351,7 @@ const groupCopy: fc.Arbitrary<GroupCopy> = fc.record({
 const maybeClusterId = fc.option(clusterId, { nil: undefined })
 const refusalCode = fc.constantFrom(
   'version', 'foreign_cluster', 'configuration_differs', 'founding_refused', 'name_taken', 'disk_rolled_back', 'cluster_full',
-  'unknown_member', 'outdated', 'placement_impossible', 'identity_in_use', 'founding_withdrawn'
+  'unknown_member', 'outdated', 'placement_impossible', 'identity_in_use', 'founding_withdrawn', 'not_invited', 'revoked'
 )
 const changeOutcome: fc.Arbitrary<ChangeOutcome> = fc.oneof(
   fc.record({ kind: fc.constantFrom('done', 'not-coordinator') }),
@@ -392,7 +403,7 @@ const forwardable: fc.Arbitrary<ForwardableMessage> = fc.oneof(
 export const clusterMessage: fc.Arbitrary<ClusterMessage> = fc.oneof(
   fc.record({
     kind: fc.constant('hello' as const), version: count, clusterName: text(60), clusterId: maybeClusterId, name: nodeName,
-    generation, multiaddrs, http, epoch, durableBatch: batchNumber, heardBatch: batchNumber, lineage, level: count, askedMs: count
+    generation, multiaddrs, http, epoch, durableBatch: batchNumber, heardBatch: batchNumber, lineage, level: count, askedMs: count, invite: inviteProof
   }, { requiredKeys: ['kind', 'version', 'clusterName', 'clusterId', 'name', 'generation', 'multiaddrs', 'http', 'epoch', 'durableBatch', 'heardBatch'] }),
   fc.record({ kind: fc.constant('welcome' as const), clock }, { requiredKeys: ['kind'] }),
   fc.record({ kind: fc.constant('mark' as const), peer, mark: fc.record({ position: fc.integer({ min: 1, max: 1e6 }), mark: fc.nat(2 ** 31 - 1) }) }),

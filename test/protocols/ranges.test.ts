@@ -232,7 +232,7 @@ suite('numbers and texts out of range', ({ test }) => {
     command.refused({ place: { partition: 1, from: [1], to: [2] } }, [{ 'place.from': [] }, { 'place.to': [0] }])
     command.partition({ place: { partition: 1, from: [1], to: [2] } }, 'place.partition')
     command.refused({ bind: { name: 'a', peer: peerA } }, [{ 'bind.name': '' }, { 'bind.peer': 'x' }, { bind: undefined }])
-    expect.throws(() => decodeMapCommand(Buffer.from('a20100', 'hex')), /unknown kind/)
+    expect.throws(() => decodeMapCommand(Buffer.from('ba0100', 'hex')), /unknown kind/)
   })
 
   test('cluster: the commands of a plan are valid', () => {

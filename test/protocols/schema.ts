@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url'
 import protobuf from 'protobufjs'
 import type {
   ClusterMap, ClusterMessage, ClusterShape, Command, CommandEntry, ConfiguredPlacement, FileSettings, SettingRequest, GroupCopy, GroupPlacement, GroupRecovery, HardState, KvMessage, LogEntry,
-  MapCommand, MapPartition, MapToken, MemberRecord, MembershipMessage, MemberVersion, NodeHeartbeat, OriginCommands, PlanView, ProbeHeader, ReplicationMessage,
+  MapAdmission, MapCommand, MapPartition, MapToken, MemberRecord, MembershipMessage, MemberVersion, NodeHeartbeat, OriginCommands, PlanView, ProbeHeader, ReplicationMessage,
   ScalePlan, SliceCommand, SnapshotFrame
 } from '../../protocols/index.js'
 import { queryPlain, queryResultPlain, storeResultPlain, transactionPlain } from './store-schema.js'
@@ -222,7 +222,7 @@ export function clusterMapPlain (map: ClusterMap): Plain {
     ...optional('partitionIdMax', map.partitionIdMax === count - 1 ? undefined : map.partitionIdMax),
     ...optional('foundingPartitionCount', map.foundingPartitionCount === count ? undefined : map.foundingPartitionCount),
     ...optional('plan', map.plan === undefined ? undefined : scalePlanPlain(map.plan)), ...requestsPlain(map.requests ?? []), ...optional('level', map.level),
-    ...repeated('tokens', (map.tokens ?? []).map(tokenPlain)), ...optional('tokenRevokedEpoch', map.tokenRevokedEpoch)
+    ...repeated('tokens', (map.tokens ?? []).map(tokenPlain)), ...optional('tokenRevokedEpoch', map.tokenRevokedEpoch), ...optional('admission', map.admission && admissionPlain(map.admission))
   }
 }
 
@@ -239,6 +239,11 @@ const filePlain = ({ partitionCount, placement, edits }: FileSettings): Plain =>
 
 const placementPlain = ({ replicaCount, names, groups }: ConfiguredPlacement): Plain =>
   ({ replicaCount, ...repeated('names', names), ...repeated('groups', groups.map((positions) => ({ positions }))) })
+
+const inviteStateNumber = { unused: 1, used: 2, cancelled: 3 }
+
+const admissionPlain = ({ closedEpoch, invites, revoked }: MapAdmission): Plain =>
+  ({ ...optional('closedEpoch', closedEpoch), ...repeated('invites', invites.map((invite) => ({ ...invite, state: inviteStateNumber[invite.state] }))), ...repeated('revoked', revoked) })
 
 const tokenPlain = ({ expiresAtMs, read, write, databases, ...rest }: MapToken): Plain =>
   ({ ...rest, ...optional('expiresAtMs', expiresAtMs), ...repeated('read', read), ...repeated('write', write), ...repeated('databases', databases) })
@@ -280,7 +285,7 @@ function planViewPlain ({ state, stages, left, ...rest }: PlanView): Plain {
 
 const refusalNumber = {
   version: 1, foreign_cluster: 2, configuration_differs: 3, founding_refused: 4, name_taken: 5, disk_rolled_back: 6, cluster_full: 7,
-  unknown_member: 8, outdated: 9, placement_impossible: 10, identity_in_use: 11, founding_withdrawn: 12
+  unknown_member: 8, outdated: 9, placement_impossible: 10, identity_in_use: 11, founding_withdrawn: 12, not_invited: 13, revoked: 14
 }
 const outcomeNumber = { 'done': 1, 'not-coordinator': 2, 'refused': 3 }
 

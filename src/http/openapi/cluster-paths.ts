@@ -54,6 +54,28 @@ const tokens: Paths[string] = {
   }
 }
 
+const invite = { key: text('Its public key.'), expiresAt: whole('In ms since 1970.') }
+
+const invites: Paths[string] = {
+  ...report('listInvites', 'Which nodes may join', object({
+    required: flag('Only invited nodes are admitted.'),
+    invites: list(object({ ...invite, state: text('`unused`, `used` or `cancelled`.') }), 'Those that have not expired.'),
+    revoked: list(text(), 'Peer ids.')
+  })),
+  post: {
+    operationId: 'createInvite',
+    summary: 'Invite one node. From then on, only invited nodes are admitted',
+    parameters: [inQuery('ttl', number(), 600, 'Seconds until the invite expires. The default is 600.'), timeout],
+    responses: { 201: jsonAnswer('The text for `gokeydb join`, which is never shown again.', object({ invite: text(), ...invite })), 409: jsonAnswer('There are too many invites.', ref('Error')) }
+  },
+  delete: {
+    operationId: 'cancelInvites',
+    summary: 'Cancel all unused invites',
+    parameters: [inQuery('required', flag(), true, 'With `false`, nodes need no invite from now on.'), timeout],
+    responses: { 200: jsonAnswer('They are cancelled.', object({ cancelled: flag() })), 409: jsonAnswer('Another change came in between.', ref('Error')) }
+  }
+}
+
 /** The routes for nodes and the cluster. */
 export const clusterPaths: Paths = {
   '/': report('home', 'The paths of a node that is ready', object({ name: text(), ready: flag(), paths: list(text()) })),
@@ -68,6 +90,9 @@ export const clusterPaths: Paths = {
   '/v1/cluster/config': report('config', 'The settings that the cluster follows, with their origins', ref('Settings'), timeout),
   '/v1/cluster/plan': report('plan', 'The progress of the last plan, or the steps that a new one would take', ref('Plan'), partitions, timeout),
   '/v1/tokens': tokens,
+  '/v1/invites': invites,
+  '/v1/cluster/revoke': change('revokeNode', 'Shut a node out for good', object({ member: text(), revoked: flag() }),
+    required(inQuery('member', text(), 'node2', 'The member\'s name, or a peer id.')), inQuery('force', flag(), false, 'Even if partitions lose their quorum.')),
   '/v1/cluster/scale': change('scale', 'Start a plan that changes the number of partitions', object({ partitions: whole(), scaling: flag() }), required(partitions)),
   '/v1/cluster/cancel': change('cancel', 'Revert the plan', object({ cancelling: flag() })),
   '/v1/cluster/leave': change('leave', 'Let a member hand over its copies and leave', leaving, member),

@@ -9,6 +9,13 @@ export type Presence =
   /** If the member is gone but cannot be removed yet, `needed` is the reason, as text for operators. Otherwise it is undefined. */
   | { readonly kind: 'gone', readonly needed: string | undefined }
 
+/** A peer that asks to become a member. `invite` is the key of its invite, which the caller has verified; absent if the cluster needs none. */
+export interface Joining {
+  readonly name: NodeName
+  readonly peer: PeerId
+  readonly invite?: PeerId
+}
+
 /** The answer to a peer that asks to become a member. It comes from the coordinator, the node that decides all changes to the cluster map. */
 export type Admission =
   | { readonly kind: 'propose', readonly command: MapCommand }
@@ -20,7 +27,7 @@ export type Admission =
  * Decides whether a peer becomes a member. A node that has lost its disk returns with the same name and a new peer id. It then replaces the old
  * member as soon as an operator has declared that member lost, or the member has been absent for `awaitedMs`.
  */
-export function admissionOf (map: ClusterMap, { name, peer }: { readonly name: NodeName, readonly peer: PeerId }, presenceOf: (member: MemberId) => Presence, awaitedMs: number): Admission {
+export function admissionOf (map: ClusterMap, { name, peer, invite }: Joining, presenceOf: (member: MemberId) => Presence, awaitedMs: number): Admission {
   const holder = memberByName(map, name)
   const isHeld = holder?.peer !== undefined && holder.peer !== peer
   if (isHeld) {
@@ -33,7 +40,7 @@ export function admissionOf (map: ClusterMap, { name, peer }: { readonly name: N
       return presence.needed === undefined ? { kind: 'propose', command: { kind: 'lose', member: holder.id } } : taken(`${held}: ${presence.needed}`)
     }
   }
-  const command: MapCommand = { kind: holder === undefined || isHeld ? 'admit' : 'bind', name, peer }
+  const command: MapCommand = { kind: holder === undefined || isHeld ? 'admit' : 'bind', name, peer, ...invite === undefined ? {} : { invite } }
   const { outcome } = applyMapCommand(map, command)
   if (typeof outcome === 'object') return { kind: 'refuse', code: outcome.refused, reason: outcome.reason }
   return outcome === 'changed' ? { kind: 'propose', command } : { kind: 'nothing' }

@@ -1,5 +1,5 @@
 import type { NodeName, PeerId } from '../../base/index.js'
-import { memberByPeer } from '../../cluster-map/index.js'
+import { isClosed, memberByPeer } from '../../cluster-map/index.js'
 import { levelKnownBy } from '../connections/handshakes.js'
 import type { Handshakes } from '../connections/handshakes.js'
 import type { SystemPartition } from '../replicas/system-partition.js'
@@ -28,13 +28,16 @@ export function admit ({ cluster, owner, system, handshakes, exchange, levels }:
     handshakes.refuseOlder(levels.required, nowMs, peer)
     return
   }
-  if (map === undefined && !isMember && handshakes.isAdmissionOverdue(peer, nowMs)) owner.passAdmission(peer, name)
+  // The handshake was accepted, so in a closed cluster its invite is genuine. The map decides whether it is still unused.
+  const invite = isClosed(map ?? cluster.map) ? hello?.invite?.certificate.key : undefined
+  const joining = { name, peer, ...invite === undefined ? {} : { invite } }
+  if (map === undefined && !isMember && handshakes.isAdmissionOverdue(peer, nowMs)) owner.passAdmission(joining)
   if (map === undefined) return
   if (memberByPeer(map, peer) !== undefined) {
     exchange.offer(peer, hello?.epoch)
     return
   }
-  const admission = owner.admissionOf(map, { name, peer })
+  const admission = owner.admissionOf(map, joining)
   if (admission.kind === 'refuse') handshakes.refuse(peer, admission.code, admission.reason)
   else if (admission.kind === 'propose') system.proposeMap(admission.command)
 }

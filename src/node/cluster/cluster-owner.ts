@@ -1,7 +1,7 @@
-import type { Epoch, MemberId, NodeName, PeerId } from '../../base/index.js'
+import type { Epoch, MemberId, PeerId } from '../../base/index.js'
 import type { ClusterMap, MapCommand, RebalancingMessage } from '../../../protocols/cluster/index.js'
 import type { Hello } from '../connections/handshakes.js'
-import type { Admission } from './admission.js'
+import type { Admission, Joining } from './admission.js'
 
 /** The methods that `Cluster` calls when something happens that concerns other parts of the node. `NodeParts` implements it. */
 export interface ClusterOwner {
@@ -22,13 +22,15 @@ export interface ClusterOwner {
   isPresent (member: MemberId): boolean
   /** Whether most of these members are present, according to membership (the failure detector). This node counts as present. */
   isMajorityPresent (members: readonly MemberId[]): boolean
+  /** A new map has revoked this member's node. Its frames are ignored from now on. */
+  memberRevoked (member: MemberId): void
   /** A new map no longer lists this node: it has left the cluster. */
   departed (): void
   /** Called on the coordinator: decides whether a peer that asks for admission becomes a member. */
-  admissionOf (map: ClusterMap, joining: { readonly name: NodeName, readonly peer: PeerId }): Admission
+  admissionOf (map: ClusterMap, joining: Joining): Admission
   /**
    * Passes a peer's request to become a member on to the coordinator. The peer's earlier requests had no effect, so it probably cannot reach the
    * coordinator itself.
    */
-  passAdmission (peer: PeerId, name: NodeName): void
+  passAdmission (joining: Joining): void
 }

@@ -1,4 +1,4 @@
-import type { Logger } from '../../base/index.js'
+import type { Logger, Signatures } from '../../base/index.js'
 import type { Effects, TransportReader, Turn } from '../../ports/index.js'
 import type { Outbox } from '../connections/outbox.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
@@ -13,6 +13,7 @@ export interface ClusterParts {
   readonly outbox: Outbox
   readonly transport: TransportReader
   readonly effects: Effects
+  readonly signatures: Signatures
   readonly log: Logger
   readonly turn: Turn
 }

@@ -1,6 +1,6 @@
 import { newestMark, toEpoch } from '../../base/index.js'
-import type { BatchNumber, ClusterId, Epoch, Generation, LineageMark, MemberId, Multiaddr, NodeName, PeerId } from '../../base/index.js'
-import { findMapProblem, levelOf, memberById, memberByPeer, membersBeside } from '../../cluster-map/index.js'
+import type { BatchNumber, ClusterId, Epoch, Generation, MemberId, Multiaddr, NodeName, PeerId } from '../../base/index.js'
+import { findMapProblem, isClosed, isRevoked, levelOf, memberById, memberByPeer, membersBeside, REVOKED_TEXT } from '../../cluster-map/index.js'
 import type { FoundingSetup } from '../../cluster-map/index.js'
 import { mapKey, withChecksum } from '../../disk-format/index.js'
 import type { NodeRecord } from '../../disk-format/index.js'
@@ -14,10 +14,11 @@ import type { ClusterOwner } from './cluster-owner.js'
 import type { ClusterParts } from './cluster-parts.js'
 import type { BootState } from '../persistence/boot.js'
 import type { ClusterView } from './cluster-view.js'
+import { EntryCheck } from './entry-check.js'
 import { Founder, type FounderOwner } from './founder.js'
 import { foundingSetup } from './founding-setup.js'
 import { Handshakes, levelKnownBy } from '../connections/handshakes.js'
-import type { HandshakesOwner, Hello, SelfIntroduction } from '../connections/handshakes-owner.js'
+import type { EntryVerdict, HandshakesOwner, Hello, SelfIntroduction } from '../connections/handshakes-owner.js'
 import { Identity, type IdentityOwner } from './identity.js'
 import { Levels } from './levels.js'
 import { MapCopy } from './map-copy.js'
@@ -46,6 +47,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   readonly #handshakes: Handshakes
   readonly notices: Notices
   readonly levels: Levels
+  readonly entry: EntryCheck
   readonly #founder: Founder
   readonly #copy: MapCopy
   readonly #exchange: MapExchange
@@ -65,6 +67,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     this.notices = new Notices(log, options.origin, nowMs)
     this.#record = new OwnNodeRecord(commit, boot.node, this, promiseMsOf(options.tuning), nowMs)
     this.#trust = new MapTrust(this, owner, system, nowMs)
+    this.entry = new EntryCheck({ ...parts, cluster: this, believes: (peer) => this.#believes(peer) }, options.invite)
     this.#identity = new Identity(this, commit, this.#record, options.seed, boot.durableBatch, nowMs)
     this.#admission = new OwnAdmission(this, outbox, options.name)
     this.#copy = new MapCopy(commit, (map) => { this.#mapStored(map) })
@@ -79,7 +82,8 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   begin (nowMs: number): void {
     this.#nowMs = nowMs
     this.#founder.begin(nowMs)
-    if (this.map !== undefined) {
+    if (this.entry.isRevoked(this.#options.peer)) this.#parts.turn.fatal(REVOKED_TEXT)
+    else if (this.map !== undefined) {
       this.#owner.mapStored(this.map)
       this.#admission.begin(nowMs)
     }
@@ -142,11 +146,12 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   }
 
   memberOf (peer: PeerId): MemberId | undefined {
-    return this.map === undefined ? undefined : memberByPeer(this.map, peer)?.id
+    return this.map === undefined || isRevoked(this.map, peer) ? undefined : memberByPeer(this.map, peer)?.id
   }
 
   peerOf (member: MemberId): PeerId | undefined {
-    return this.map === undefined ? undefined : memberById(this.map, member)?.peer
+    const peer = this.map && memberById(this.map, member)?.peer
+    return peer === undefined || isRevoked(this.map, peer) ? undefined : peer
   }
 
   /** Peers that hold replicas of the same partitions as this node. Connections to them stay open, so that an election need not dial first. */
@@ -165,7 +170,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     return this.#handshakes.isAccepted(peer)
   }
 
-  /** Connected peers of this cluster. */
+  /** How many peers of this cluster are connected. */
   get acceptedCount (): number {
     return this.#handshakes.accepted().length
   }
@@ -179,7 +184,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     return { connected: this.#handshakes.linkCount, knownDisks: this.knownDisks.size, askedForChanges: this.#exchange.askedCount, clocks: this.#parts.time.readingCount }
   }
 
-  /** Peers for which this node keeps information about the peer's disk, such as the values of `heardBatch` and `markOf`. */
+  /** Peers for which this node keeps information about the peer's disk (`disks`). */
   get knownDisks (): ReadonlySet<PeerId> {
     return this.#handshakes.knownDisks
   }
@@ -194,24 +199,14 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     return this.#handshakes.names()
   }
 
-  /** The highest storage batch (group commit) number that a peer has ever announced as durable, or 0 if it announced none. */
-  heardBatch (peer: PeerId): BatchNumber {
-    return this.#handshakes.heardBatch(peer)
+  /** What is known about the disks of peers, to recognise copies and older states of them. */
+  get disks (): Pick<Handshakes, 'heardBatch' | 'markOf' | 'rolledBackOf'> {
+    return this.#handshakes
   }
 
   /** The highest storage batch number that this node is allowed to announce as durable. */
   get announcedBatch (): BatchNumber {
     return this.#identity.announcedBatch
-  }
-
-  /** The newest known mark of a member's disk, if any. A mark is a random number that distinguishes a disk from copies of it. */
-  markOf (peer: PeerId): LineageMark | undefined {
-    return this.#handshakes.markOf(peer)
-  }
-
-  /** If a member's disk was found to be rolled back to an older state, the newest mark of that disk; otherwise undefined. */
-  rolledBackOf (peer: PeerId): LineageMark | undefined {
-    return this.#handshakes.rolledBackOf(peer)
   }
 
   /** Whether this process counts as the original node, and not as a process on a copy of that node's disk. */
@@ -236,6 +231,10 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   get introduction (): SelfIntroduction {
     const levels = { version: this.level, ...this.levels.known > 1 ? { level: this.levels.known } : {} }
     return { ...levels, ...this.#parts.time.question(this.#parts.turn.nowMs), clusterName: this.map?.clusterName ?? this.#setup.clusterName, clusterId: this.#clusterId, generation: this.#record.now.generation, epoch: this.epoch, durableBatch: this.announcedBatch, lineage: this.#identity.lineage }
+  }
+
+  entryVerdict (peer: PeerId, hello: Hello): EntryVerdict {
+    return this.entry.verdict(peer, hello)
   }
 
   welcomeFor ({ askedMs }: Hello): ClusterMessage {
@@ -337,6 +336,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     this.#founder.tick(nowMs)
     this.#admission.tick(nowMs)
     this.#record.tick(nowMs)
+    if (isClosed(this.map) && this.entry.isCheckDue()) this.#handshakes.checkEntries(nowMs)
     this.#handshakes.tick(nowMs)
   }
 
@@ -353,7 +353,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     switch (message.kind) {
       case 'refuse':
         if (message.mark !== undefined && message.mark !== newestMark(this.#identity.lineage)?.mark) return // meant for another process with this identity, or about an older handshake
-        this.#refused(from, name, message.code, message.reason)
+        this.#refused(from, hello, message.code, message.reason)
         this.#founder.step({ kind: 'refusal', peer: from, name, code: message.code, clusterId: message.clusterId, isFounded: clusterId === message.clusterId }, this.#nowMs)
         return
       case 'welcome':
@@ -379,7 +379,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
         if (message.epoch === undefined || this.epoch > message.epoch) this.#exchange.offer(from, isAccepted ? message.epoch : undefined, message.changesOnly)
         return
       case 'map':
-        if (levelOf(message.map) > this.levels.known) return
+        if (levelOf(message.map) > this.levels.known || (this.#clusterId === undefined && !this.entry.mayAdopt(from, message.map))) return
         if (this.#clusterId === undefined) this.#founder.step({ kind: 'map', peer: from, name, map: message.map }, this.#nowMs)
         else if (isAccepted && this.#believes(from) && findMapProblem(message.map) === undefined) this.takeMap(message.map, undefined)
         return
@@ -396,7 +396,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
       case 'plan-request':
       case 'survey-request':
       case 'settings-request':
-        if (isAccepted) this.#owner.rebalancingMessage(from, message)
+        if (isAccepted && this.entry.isTrusted(from)) this.#owner.rebalancingMessage(from, message)
         return
       default: // all other messages are only taken from members
         if (isAccepted && this.memberOf(from) !== undefined) this.#owner.rebalancingMessage(from, message)
@@ -427,14 +427,14 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
   }
 
   peerRefused (peer: PeerId, code: RefusalCode, reason: string, named?: NodeName): void {
-    const name = named ?? this.#handshakes.helloOf(peer)?.name ?? (this.map === undefined ? undefined : memberByPeer(this.map, peer)?.name)
-    this.notices.refusing(peer, name, code, reason, this.map === undefined)
+    this.notices.refusing(peer, named ?? this.#handshakes.helloOf(peer)?.name ?? (this.map && memberByPeer(this.map, peer)?.name), code, reason, this.map === undefined)
   }
 
-  #refused (from: PeerId, name: NodeName, code: RefusalCode, reason: string): void {
+  #refused (from: PeerId, { name, epoch }: Hello, code: RefusalCode, reason: string): void {
     const isFatal = this.#handshakes.mayJudge(from) && (code === 'disk_rolled_back' || (code === 'identity_in_use' && !this.#identity.isEstablished(this.#nowMs, from)))
     const text = `${name} refused this node: ${reason}`
     if (isFatal) this.#parts.turn.fatal(code === 'disk_rolled_back' ? describeStaleDisk(text) : describeCopy(text, this.#options.name))
+    else if (!this.#admission.hasLeft && this.entry.isFinal(from, code, epoch)) this.#parts.turn.fatal(this.selfMember === undefined || code === 'revoked' ? text : `this node is no longer a member. ${text}`)
     else this.notices.refused(from, name, code, reason, this.selfMember !== undefined)
   }
 
@@ -468,9 +468,10 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     const { commit } = this.#parts
     if (map.clusterId !== this.#clusterId || map.epoch <= this.epoch) return
     if (levelOf(map) > this.levels.known) return // no correct member sends it: they refuse this node first
-    const [before, levelBefore] = [this.selfMember, this.level]
+    const [before, levelBefore, old = map] = [this.selfMember, this.level, this.map]
     this.levels.promise(levelOf(map))
     this.#copy.take(map, command)
+    for (const member of this.entry.mapTaken(old, map)) if (member !== before) commit.afterUrgentFlush(() => { this.#owner.memberRevoked(member) })
     if (this.level > levelBefore) {
       this.#parts.log.info('the level of the cluster has risen: new operations are available, and older versions can no longer run in it', { level: this.level })
       this.#handshakes.refuseOlder(this.level, this.#nowMs)
@@ -482,8 +483,9 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
     }
     if (memberId === undefined && before !== undefined) {
       this.#admission.hasLeft = true
-      commit.afterUrgentFlush(() => { this.#owner.departed() })
+      commit.afterUrgentFlush(() => { if (isRevoked(map, this.#options.peer)) this.#parts.turn.fatal(REVOKED_TEXT); else this.#owner.departed() })
     }
+    if (map.admission !== old.admission) this.#handshakes.checkEntries(this.#nowMs)
     if (this.#parts.system.coordinatorMap !== undefined && this.#handshakes.linkCount <= MAP_PUSH_PEERS_MAX) {
       for (const peer of this.#handshakes.accepted()) this.#exchange.offer(peer, toEpoch(map.epoch - 1))
     }

@@ -62,6 +62,9 @@ export function mapChange (epoch: Epoch, command: MapCommand, nameOf: NameOf): M
     case 'raise': return { epoch, kind: command.kind, level: command.level }
     case 'add-token': return { epoch, kind: command.kind, token: command.token.name }
     case 'revoke-token': return { epoch, kind: command.kind, token: command.name }
+    case 'add-invite': return { epoch, kind: command.kind }
+    case 'cancel-invites': return { epoch, kind: command.kind, reopens: command.reopens }
+    case 'revoke-node': return { epoch, kind: command.kind, peer: command.peer }
     case 'recover': return { epoch, kind: command.kind, lost: command.lost.map(nameOf) }
     default: return unreachable(command)
   }

@@ -3,6 +3,9 @@ import type { ClusterMessage, RefusalCode } from '../../../protocols/cluster/ind
 
 export type Hello = ClusterMessage & { readonly kind: 'hello' }
 
+/** Whether a peer may talk to this node. `wait`: not yet, but this node's map may be too old to tell. */
+export type EntryVerdict = 'accept' | 'wait' | { readonly code: RefusalCode, readonly reason: string }
+
 /** A node's description of itself in its handshake. */
 export interface SelfIntroduction {
   /** The level of commands of the node's cluster, or 1 if it has none. Every version refuses a handshake whose `version` it does not know. */
@@ -30,6 +33,8 @@ export interface HandshakesOwner {
    * is ignored.
    */
   isMember (peer: PeerId): boolean
+  /** Whether a peer is kept out because it is revoked or has no invite. */
+  entryVerdict (peer: PeerId, hello: Hello): EntryVerdict
   /** The message with which this node accepts a handshake. It answers the handshake's question for the clock. */
   welcomeFor (hello: Hello): ClusterMessage
   /** A peer has sent a valid handshake, so this node can now send it messages. */

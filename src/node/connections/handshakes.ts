@@ -4,6 +4,7 @@ import type { KnownPeerRecord } from '../../disk-format/index.js'
 import type { RefusalCode } from '../../../protocols/cluster/index.js'
 import type { Effects, NodeOptions, TransportReader, Turn } from '../../ports/index.js'
 import type { HandshakesOwner, Hello } from './handshakes-owner.js'
+import type { KnownBefore, Link } from './link.js'
 import type { Outbox } from './outbox.js'
 import { describeStaleDisk } from '../persistence/stale-disk.js'
 
@@ -38,37 +39,6 @@ export type { Hello }
 /** The highest level of commands that the sender of a handshake knows. */
 export const levelKnownBy = ({ level = 1 }: Hello): number => level
 
-interface Link {
-  hello: Hello | undefined
-  /**
-   * The time from which the connection's timeouts are measured. It is reset when the connection opens, when the peer sends a handshake, and when this
-   * node's cluster or lineage (see `Handshakes`) changes. Repeated handshakes of a member of another cluster do not count.
-   */
-  sinceMs: number
-  /** The time at which this node last sent its handshake. */
-  sentMs: number
-  /**
-   * A node numbers its disk writes (batches), and announces the newest durable one. This is the highest number that the peer had announced before the
-   * connection opened. If the peer's handshake contains a lower number, the peer's disk was rolled back to an older state.
-   */
-  readonly heardBefore: BatchNumber
-  /** Whether both sides belong to the same cluster. If not, this node reads only the cluster channel. */
-  accepted: boolean
-  /** Whether the peer has accepted this process as the original node, not as a process on a copy of its disk. */
-  hasWelcomed: boolean
-}
-
-/**
- * What this node knew about a peer's disk before the peer's newest process connected. This knowledge is restored if another member reports that the
- * process runs on a copy of the disk.
- */
-interface KnownBefore {
-  readonly mark: LineageMark | undefined
-  readonly heardBatch: BatchNumber
-  /** The time at which the first handshake of the newest process arrived. */
-  readonly sinceMs: number
-}
-
 /** The parts of the node that `Handshakes` works with. */
 export interface HandshakesParts {
   readonly cluster: HandshakesOwner
@@ -87,7 +57,7 @@ export interface HandshakesParts {
  */
 export class Handshakes {
   readonly #parts: HandshakesParts
-  readonly #options: Pick<NodeOptions, 'name' | 'http'>
+  readonly #options: Pick<NodeOptions, 'name' | 'http' | 'invite'>
   readonly #links = new Map<PeerId, Link>()
   /** The number of the newest durable storage batch that each peer ever announced. */
   readonly #heard = new Map<PeerId, BatchNumber>()
@@ -105,7 +75,7 @@ export class Handshakes {
   #checkAtMs = Infinity
 
   /** @param known the records about other nodes that earlier processes of this node have stored */
-  constructor (parts: HandshakesParts, options: Pick<NodeOptions, 'name' | 'http'>, known: ReadonlyMap<PeerId, Pick<KnownPeerRecord, 'heardBatch' | 'mark' | 'rolledBack'>>) {
+  constructor (parts: HandshakesParts, options: Pick<NodeOptions, 'name' | 'http' | 'invite'>, known: ReadonlyMap<PeerId, Pick<KnownPeerRecord, 'heardBatch' | 'mark' | 'rolledBack'>>) {
     this.#parts = parts
     this.#options = options
     for (const [peer, { heardBatch, mark, rolledBack }] of known) {
@@ -199,7 +169,7 @@ export class Handshakes {
 
   connected (peer: PeerId, nowMs: number): void {
     if (this.#links.has(peer)) return // a dial reused the open connection
-    const link: Link = { hello: undefined, accepted: false, hasWelcomed: false, sinceMs: nowMs, sentMs: nowMs, heardBefore: this.heardBatch(peer) }
+    const link: Link = { hello: undefined, accepted: false, hasWelcomed: false, isShutOut: false, sinceMs: nowMs, sentMs: nowMs, heardBefore: this.heardBatch(peer) }
     this.#links.set(peer, link)
     this.#checkAtMs = Math.min(this.#checkAtMs, nowMs + REPEAT_MS)
     this.#introduce(peer, link, nowMs)
@@ -247,6 +217,27 @@ export class Handshakes {
     }
   }
 
+  /** Closes the connections of peers that may no longer be here, because the map has changed or their invites have expired. */
+  checkEntries (nowMs: number): void {
+    for (const [peer, link] of this.#links) if (link.hello !== undefined) this.#mayEnter(peer, link, link.hello, nowMs)
+  }
+
+  /** If the peer may not enter, its handshake is forgotten, so that its other messages are ignored. */
+  #mayEnter (peer: PeerId, link: Link, hello: Hello, nowMs: number): boolean {
+    const { cluster, outbox } = this.#parts
+    const verdict = cluster.entryVerdict(peer, hello)
+    if (verdict === 'accept') return true
+    if (verdict !== 'wait') {
+      this.#introduce(peer, link, nowMs) // the peer weighs the refusal by the epoch in here
+      outbox.cluster(peer, { kind: 'refuse', ...verdict, clusterId: cluster.introduction.clusterId })
+      cluster.peerRefused(peer, verdict.code, verdict.reason, hello.name)
+      link.isShutOut = true
+    }
+    if (link.isShutOut || link.hello !== undefined) this.#hangUpSoon(link, nowMs)
+    Object.assign(link, { hello: undefined, accepted: false, hasWelcomed: false })
+    return false
+  }
+
   /** The map has changed: trusts connected peers that have become members, and remembers their marks. */
   mapChanged (nowMs: number): void {
     for (const [peer, { accepted, hello, sinceMs }] of this.#links) {
@@ -258,7 +249,7 @@ export class Handshakes {
 
   hello (from: PeerId, hello: Hello, nowMs: number): void {
     const link = this.#links.get(from)
-    if (link === undefined) return
+    if (link === undefined || link.isShutOut) return
     const { durableBatch, version, level = 1 } = this.#parts.cluster.introduction
     if (hello.version < 1 || hello.version > level) {
       this.refuse(from, 'version', `this node knows commands up to level ${level}, and the cluster of ${hello.name} uses level ${hello.version}: upgrade this node`)
@@ -268,6 +259,7 @@ export class Handshakes {
       this.#parts.cluster.peerRefused(from, 'version', this.#tellOlder(from, link, hello, version, nowMs), hello.name)
       return
     }
+    if (!this.#mayEnter(from, link, hello, nowMs)) return
     if (hello.heardBatch > durableBatch && this.#mayJudge(from, hello)) {
       this.#parts.turn.fatal(describeStaleDisk(`${hello.name} knows that this node announced batch ${hello.heardBatch} as durable, and the disk ends at batch ${durableBatch}`))
       return
@@ -310,7 +302,7 @@ export class Handshakes {
    * handshake is shortened to `REFUSAL_READ_MS`, after which `tick` closes the connection.
    */
   #hangUpSoon (link: Link, nowMs: number): void {
-    link.sinceMs = nowMs + REFUSAL_READ_MS - HANDSHAKE_MS_MAX
+    link.sinceMs = Math.min(link.sinceMs, nowMs + REFUSAL_READ_MS - HANDSHAKE_MS_MAX)
     this.#checkAtMs = Math.min(this.#checkAtMs, nowMs + REFUSAL_READ_MS)
   }
 
@@ -428,8 +420,10 @@ export class Handshakes {
   /** The handshake that this node sends to a peer. */
   introduction (peer: PeerId): Hello {
     const { transport } = this.#parts
+    const { invite } = this.#options
     return {
       kind: 'hello',
+      ...invite === undefined ? {} : { invite: invite.proof },
       ...this.#parts.cluster.introduction,
       name: this.#options.name,
       multiaddrs: transport.multiaddrs().map(withoutPeer),

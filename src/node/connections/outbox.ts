@@ -19,6 +19,14 @@ const WAITING_REPLICATION_MAX = 32
 /** Requests and answers whose value is longer than this use a separate stream, so that other requests and answers do not wait behind them. */
 export const SMALL_VALUE_BYTES_MAX = 16 * 1024
 
+/** Tells which peers must not get everything (`EntryCheck`). */
+interface Audience {
+  isTrusted (peer: PeerId): boolean
+  isRevoked (peer: PeerId): boolean
+}
+
+const EVERYBODY: Audience = { isTrusted: () => true, isRevoked: () => false }
+
 class PeerBox {
   readonly cluster: ClusterMessage[] = []
   readonly membership: MembershipMessage[] = []
@@ -33,6 +41,14 @@ class PeerBox {
     const count = this.cluster.length + this.replication.length + this.urgent.length + this.kv.length
     return count === 0 && this.values === undefined && this.membership.every(({ kind }) => kind === 'ack' || kind === 'nack')
   }
+
+  /** The messages that an untrusted peer may get: none about keys. A revoked peer only learns why it is refused. */
+  censored (isRevoked: boolean): PeerBox {
+    const box = new PeerBox()
+    for (const message of this.cluster) if (!isRevoked || message.kind === 'hello' || message.kind === 'refuse') box.cluster.push(message)
+    if (!isRevoked) for (const message of this.membership) box.membership.push(message)
+    return box
+  }
 }
 
 /**
@@ -43,10 +59,12 @@ export class Outbox {
   readonly #transport: Pick<TransportReader, 'isConnected'>
   readonly #effects: Effects
   readonly #sent: (to: PeerId, isAnswer: boolean) => void
+  readonly #audience: () => Audience
   #boxes = new Map<PeerId, PeerBox>()
 
   /** @param sent called for each peer that a flush sends frames to. `isAnswer` is true if the frames only contain answers to the peer's probes */
-  constructor (transport: Pick<TransportReader, 'isConnected'>, effects: Effects, sent: (to: PeerId, isAnswer: boolean) => void = () => {}) {
+  constructor (transport: Pick<TransportReader, 'isConnected'>, effects: Effects, sent: (to: PeerId, isAnswer: boolean) => void = () => {}, audience = (): Audience => EVERYBODY) {
+    this.#audience = audience
     this.#transport = transport
     this.#effects = effects
     this.#sent = sent
@@ -78,7 +96,9 @@ export class Outbox {
   /** Hands every frame to the transport. */
   flush (): void {
     if (this.#boxes.size === 0) return
-    for (const [peer, box] of this.#boxes) {
+    const audience = this.#audience()
+    for (const [peer, all] of this.#boxes) {
+      const box = audience.isTrusted(peer) ? all : all.censored(audience.isRevoked(peer))
       this.#sent(peer, box.isAnswer)
       if (box.replication.length > WAITING_REPLICATION_MAX && !this.#transport.isConnected(peer)) box.replication.length = WAITING_REPLICATION_MAX
       this.#send(peer, 'cluster', box.cluster, encodeClusterFrames)

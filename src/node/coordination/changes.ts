@@ -16,7 +16,7 @@ const FORGET_MS = 10_000
 const UNDECIDABLE_MS = 3000
 
 /** Changes that clients may request. Members may also request that a node is admitted. All other changes are made by the coordinator itself. */
-const ASKABLE: ReadonlyArray<MapCommand['kind']> = ['leave', 'stay', 'scale', 'cancel', 'recover', 'add-token', 'revoke-token']
+const ASKABLE: ReadonlyArray<MapCommand['kind']> = ['leave', 'stay', 'scale', 'cancel', 'recover', 'add-token', 'revoke-token', 'add-invite', 'cancel-invites', 'revoke-node']
 
 export type Refused = Extract<ChangeOutcome, { readonly kind: 'refused' }>
 

@@ -1,9 +1,10 @@
 import { partitionCountProblem, SYSTEM_PARTITION } from '../../base/index.js'
-import type { Generation, KvErrorDetail, NodeName, PeerId } from '../../base/index.js'
+import type { Generation, KvErrorDetail } from '../../base/index.js'
 import { memberById } from '../../cluster-map/index.js'
 import { CANCELLED_BY_OPERATOR } from '../../../protocols/cluster/index.js'
 import type { MapCommand, MapMember } from '../../../protocols/cluster/index.js'
 import type { ChangeCallback, ChangeMemberOptions, PlanCallback } from '../../ports/index.js'
+import type { Joining } from '../cluster/admission.js'
 import type { ClusterView } from '../cluster/cluster-view.js'
 import type { MemberHealth } from '../presence/member-health.js'
 import type { Outbox } from '../connections/outbox.js'
@@ -90,11 +91,11 @@ export class CoordinatorClient {
   }
 
   /** Forwards a peer's request for admission to the coordinator, which the peer may be unable to reach. */
-  passAdmission (peer: PeerId, name: NodeName, nowMs: number): void {
+  passAdmission (joining: Joining, nowMs: number): void {
     const { changes, cluster, outbox } = this.#parts
     if (changes.count >= ADMISSIONS_MAX) return
-    changes.ask({ kind: 'admit', name, peer }, ADMIT_MS, nowMs, (answer) => {
-      if (answer.kind === 'refused') outbox.cluster(peer, { kind: 'refuse', code: answer.code, reason: answer.reason, clusterId: cluster.map?.clusterId })
+    changes.ask({ kind: 'admit', ...joining }, ADMIT_MS, nowMs, (answer) => {
+      if (answer.kind === 'refused') outbox.cluster(joining.peer, { kind: 'refuse', code: answer.code, reason: answer.reason, clusterId: cluster.map?.clusterId })
     })
   }
 

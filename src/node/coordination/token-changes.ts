@@ -3,39 +3,17 @@ import { tokenProblem } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, MapCommand, MapToken } from '../../../protocols/cluster/index.js'
 import { COMMAND_LEVEL } from '../../../protocols/kv/index.js'
 import type { ChangeCallback, TokenChange } from '../../ports/index.js'
-import type { Cluster } from '../cluster/cluster.js'
-import type { MapWatches } from '../cluster/map-watches.js'
-import type { CoordinatorClient } from './coordinator-client.js'
+import { changeAndSee } from './seen-changes.js'
+import type { SeenChangeParts } from './seen-changes.js'
 
-interface TokenParts {
-  readonly cluster: Pick<Cluster, 'map' | 'level' | 'whyLevelIsLow'>
-  readonly client: CoordinatorClient
-  readonly watches: MapWatches
-}
-
-/**
- * Adds or revokes a token (`NodeApi.changeTokens`). The answer waits until this node's own map shows the change, but not beyond the timeout. So the
- * client's next request to this node already meets it.
- */
-export function changeTokens ({ cluster, client, watches }: TokenParts, change: TokenChange, timeoutMs: number, nowMs: number, answer: ChangeCallback): void {
-  const { map } = cluster
-  if (map === undefined) return answer({ code: 'not_ready', reason: 'it belongs to no cluster yet' })
-  if (cluster.level < COMMAND_LEVEL.tokens) return answer({ code: 'upgrade_pending', feature: 'a token', reason: cluster.whyLevelIsLow() })
-  const command = change.kind === 'add' ? addition(map, change.token) : revocation(map, change.name)
-  if ('code' in command) return answer(command)
-  const hash = command.kind === 'add-token' ? command.token.hash : command.hash
-  const answerWhenSeen = (): void => {
-    const { tokens = [], epoch } = cluster.map ?? map
-    if (tokens.some((token) => token.hash === hash) === (change.kind === 'add')) return answer(undefined)
-    watches.watch(epoch, timeoutMs, nowMs, () => {
-      if (cluster.map?.epoch === epoch) answer(undefined)
-      else answerWhenSeen()
-    })
-  }
-  client.change(command, timeoutMs, nowMs, (failure) => {
-    if (failure === undefined) answerWhenSeen()
-    else answer(failure)
-  })
+/** Adds or revokes a token (`NodeApi.changeTokens`). */
+export function changeTokens (parts: SeenChangeParts, change: TokenChange, timing: { readonly timeoutMs: number, readonly nowMs: number }, answer: ChangeCallback): void {
+  changeAndSee<MapCommand & { readonly kind: 'add-token' | 'revoke-token' }>(parts, {
+    level: COMMAND_LEVEL.tokens,
+    feature: 'a token',
+    commandFor: (map) => change.kind === 'add' ? addition(map, change.token) : revocation(map, change.name),
+    isSeen: ({ tokens = [] }, command) => command.kind === 'add-token' ? tokens.some(({ hash }) => hash === command.token.hash) : tokens.every(({ hash }) => hash !== command.hash)
+  }, timing, answer)
 }
 
 function addition ({ epoch }: ClusterMap, token: MapToken): (MapCommand & { readonly kind: 'add-token' }) | KvErrorDetail {

@@ -162,12 +162,11 @@ export class PeerManager implements PeerHealth {
 
   /**
    * The time (ms) at which a peer died or left, according to membership. Returns undefined if the peer is present, and -Infinity if this node has
-   * never heard of it.
+   * never heard of it, or if it is revoked.
    */
   goneSinceMs (peer: PeerId): number | undefined {
-    const view = this.#membership.get(peer)
-    if (isAliveOrSuspect(view)) return undefined
-    return view?.sinceMs ?? -Infinity
+    const view = this.#parts.cluster.entry.isRevoked(peer) ? undefined : this.#membership.get(peer)
+    return isAliveOrSuspect(view) ? undefined : view?.sinceMs ?? -Infinity
   }
 
   /** Whether the cluster map has a peer id for this member, and that peer is alive or only suspected. */
@@ -436,9 +435,9 @@ export class PeerManager implements PeerHealth {
   }
 
   #store (record: MemberRecord): void {
-    const { commit, cluster } = this.#parts
+    const { commit, cluster: { disks } } = this.#parts
     const { peer, health } = record
-    commit.put(peerKey(peer), encodeKnownPeer(peer, { ...record, left: health === 'left', heardBatch: cluster.heardBatch(peer), mark: cluster.markOf(peer), rolledBack: cluster.rolledBackOf(peer) }))
+    commit.put(peerKey(peer), encodeKnownPeer(peer, { ...record, left: health === 'left', heardBatch: disks.heardBatch(peer), mark: disks.markOf(peer), rolledBack: disks.rolledBackOf(peer) }))
   }
 
   /** Carries out the actions that `Membership` has requested since the last call, such as sending messages and storing records. */

@@ -1,5 +1,6 @@
-import type { MemberId, PartitionId } from '../../base/index.js'
-import { isInConfiguredGroup, memberById, placedByFileText, stayingMembers } from '../../cluster-map/index.js'
+import { SYSTEM_PARTITION } from '../../base/index.js'
+import type { MemberId, PartitionId, PeerId } from '../../base/index.js'
+import { isInConfiguredGroup, memberById, memberByPeer, placedByFileText, rolesOf, stayingMembers } from '../../cluster-map/index.js'
 import type { ClusterMap, MapMember, MapPartition } from '../../../protocols/cluster/index.js'
 import type { Attendance } from '../presence/attendance.js'
 import { absentNames } from '../presence/member-health.js'
@@ -119,6 +120,19 @@ export class ChangeProblems {
     if (unmovable !== undefined) return `${name} has a copy of partition ${map.partitions.indexOf(unmovable)}, which cannot be moved, since too few other members can use one, or have room for it: the health checks of the others say why`
     if (presentCount >= Math.min(map.replicaCount, others.length)) return undefined
     return `without ${name} only ${presentCount} of ${map.replicaCount} replicas of each partition could be placed, since ${gone.map((each) => each.name).join(', ')} cannot be reached`
+  }
+
+  /** Which group would have no quorum if this peer were shut out, and what to do about that. Undefined if all keep theirs. */
+  ofRevocation (map: ClusterMap, peer: PeerId, isRunning: (voter: MemberId) => boolean): string | undefined {
+    const member = memberByPeer(map, peer)
+    if (member === undefined) return undefined
+    const groups = [this.#reports.of(SYSTEM_PARTITION)?.voters ?? rolesOf(map.systemVoters).voters, ...map.partitions.map((partition) => this.#reports.votersOf(partition))]
+    const isLeft = (voter: MemberId): boolean => voter !== member.id && isRunning(voter)
+    const at = groups.findIndex((voters) => voters.includes(member.id) && 2 * voters.filter(isLeft).length <= voters.length)
+    if (at < 0) return undefined
+    const absent = absentNames(map, groups[at] ?? [], (voter) => voter === member.id || isRunning(voter))
+    return `without ${member.name}, ${at === 0 ? 'the cluster map' : `partition ${at - 1}`} has no quorum. First ${absent.length === 0 ? 'let more nodes join' : `start ${absent.join(', ')}`}. ` +
+      `Or revoke it with --force, and if the quorum cannot come back: gokeydb recover HOST:PORT --lost ${[member.name, ...absent].join(',')}`
   }
 
   /**

@@ -1,8 +1,8 @@
-import type { Logger, MemberId, NodeName, PeerId } from '../../base/index.js'
-import { desiredShapeOf } from '../../cluster-map/index.js'
+import type { Logger, MemberId } from '../../base/index.js'
+import { desiredShapeOf, isRevoked } from '../../cluster-map/index.js'
 import type { ClusterMap, MapCommand, SettingRequest } from '../../../protocols/cluster/index.js'
 import { admissionOf } from '../cluster/admission.js'
-import type { Admission, Presence } from '../cluster/admission.js'
+import type { Admission, Joining, Presence } from '../cluster/admission.js'
 import type { ChangeReview, Refused } from '../coordination/changes.js'
 import type { PlanAnswer, PlanSource } from '../coordination/plan-questions.js'
 import type { MemberHealth } from '../presence/member-health.js'
@@ -82,6 +82,10 @@ export class CoordinatorService implements ChangeReview, PlanSource {
         return { kind: 'scale', partitionCount, placement: command.placement, ...coordinator.estimate(map, partitionCount, nowMs) }
       }
       case 'recover': return recovery.complete(map, command)
+      case 'revoke-node': {
+        const problem = isRevoked(map, command.peer) ? undefined : coordinator.problems.ofRevocation(map, command.peer, (voter) => health.isRunning(voter))
+        return problem === undefined || command.force ? { ...command, force: problem !== undefined } : { kind: 'refused', code: 'placement_impossible', reason: problem }
+      }
       case 'leave':
         if (health.isPresent(command.member)) return command
         // `generation` is set if the member asks to leave because its process is being stopped. Do not declare such a member lost: it may have the
@@ -97,7 +101,7 @@ export class CoordinatorService implements ChangeReview, PlanSource {
   }
 
   /** How to answer a peer that asks to be admitted. */
-  admissionOf (map: ClusterMap, joining: { readonly name: NodeName, readonly peer: PeerId }, nowMs: number): Admission {
+  admissionOf (map: ClusterMap, joining: Joining, nowMs: number): Admission {
     return admissionOf(map, joining, (member) => this.#presenceOf(map, member, nowMs), this.#replaceAfterMs)
   }
 

@@ -1,6 +1,6 @@
 import { unreachable } from '../../base/index.js'
 import type { MemberId, Multiaddr } from '../../base/index.js'
-import { memberById } from '../../cluster-map/index.js'
+import { memberById, memberByPeer } from '../../cluster-map/index.js'
 import type { MemberReport, NodeCounts, NodeOptions, PartitionReport } from '../../ports/index.js'
 import type { BootState } from '../persistence/boot.js'
 import type { Cluster } from '../cluster/cluster.js'
@@ -60,12 +60,12 @@ export function memberReports ({ options, cluster, peerManager, nowMs }: NodeVie
     map && map.partitions.reduce((count, { replicas }) => count + Number(id !== undefined && replicas.includes(id)), 0)
   const isLeaving = (id: MemberId | undefined): boolean => map !== undefined && id !== undefined && memberById(map, id)?.leaving === true
   for (const { record, sinceMs, rttMs, localHealth } of peerManager.members()) {
-    const memberId = cluster.memberOf(record.peer)
+    const memberId = map && memberByPeer(map, record.peer)?.id // also of a revoked node
     reports.set(record.peer, {
       name: (memberId === undefined || map === undefined ? undefined : memberById(map, memberId)?.name) ?? record.name,
       peer: record.peer,
       memberId,
-      health: record.health,
+      health: cluster.entry.isRevoked(record.peer) ? 'dead' : record.health,
       sinceMs: Math.max(0, Math.round(nowMs - sinceMs)),
       generation: record.generation,
       incarnation: record.incarnation,

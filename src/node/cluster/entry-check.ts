@@ -1,0 +1,128 @@
+import type { MemberId, PeerId, Signatures } from '../../base/index.js'
+import { inviteProblem, isClosed, isRevoked, memberByPeer, NEW_INVITE_ADVICE, REVOKED_TEXT } from '../../cluster-map/index.js'
+import { certificateStatement, proofStatement } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, InviteProof, RefusalCode } from '../../../protocols/cluster/index.js'
+import type { OwnInvite, Turn } from '../../ports/index.js'
+import type { EntryVerdict, Hello } from '../connections/handshakes-owner.js'
+import type { ClusterTime } from './cluster-time.js'
+import type { ClusterView } from './cluster-view.js'
+
+/** A member that has left keeps its rights for this many ms. It has to learn that it has left, and to finish its clients' requests. */
+const LEAVER_MS = 60_000
+/** How often the accepted peers are checked again, in ms. Invites expire, and so do the rights of former members. */
+const CHECK_EVERY_MS = 1000
+
+/** The parts of the node that `EntryCheck` works with. */
+export interface EntryCheckParts {
+  readonly cluster: Pick<ClusterView, 'map' | 'epoch' | 'selfMember' | 'memberOf'>
+  readonly time: Pick<ClusterTime, 'timeMs'>
+  readonly signatures: Pick<Signatures, 'verify'>
+  readonly turn: Pick<Turn, 'nowMs'>
+  /** Whether to believe a peer that is no member, and claims to have a newer map (`MapTrust`). */
+  believes (peer: PeerId): boolean
+}
+
+const notInvited = (reason: string): EntryVerdict => ({ code: 'not_invited', reason })
+
+/**
+ * Decides which peers this node talks to, by its own copy of the cluster map (`../../cluster-map/DESIGN.md`, "Invites and revoked nodes"). Revoked
+ * peers get nothing. If the cluster is closed, a peer with an invite gets the map and gossip, and only members get keys and may ask for changes.
+ */
+export class EntryCheck {
+  readonly #parts: EntryCheckParts
+  readonly #invite: OwnInvite | undefined
+  /** The time until which each former member keeps its rights. */
+  readonly #leavers = new Map<PeerId, number>()
+  #checkAtMs = 0
+
+  /** @param invite the one with which this node was started */
+  constructor (parts: EntryCheckParts, invite: OwnInvite | undefined) {
+    this.#parts = parts
+    this.#invite = invite
+  }
+
+  isRevoked (peer: PeerId): boolean {
+    return isRevoked(this.#parts.cluster.map, peer)
+  }
+
+  /** Whether a peer may read and write keys, and ask for reports and changes, once its handshake is accepted. */
+  isTrusted (peer: PeerId): boolean {
+    const { cluster: { map }, turn } = this.#parts
+    if (map?.admission === undefined) return true
+    if (isRevoked(map, peer)) return false
+    return !isClosed(map) || memberByPeer(map, peer) !== undefined || turn.nowMs < (this.#leavers.get(peer) ?? -Infinity)
+  }
+
+  /** To be called when `map` replaces `before`. @returns the members whose nodes `map` has revoked */
+  mapTaken (before: ClusterMap, map: ClusterMap): MemberId[] {
+    if (!isClosed(map) || (before.members === map.members && before.admission === map.admission)) return []
+    const { nowMs } = this.#parts.turn
+    for (const [peer, untilMs] of this.#leavers) if (untilMs <= nowMs) this.#leavers.delete(peer)
+    for (const { peer } of before.members) if (peer !== undefined && memberByPeer(map, peer) === undefined) this.#leavers.set(peer, nowMs + LEAVER_MS)
+    return before.members.flatMap(({ id, peer }) => peer !== undefined && isRevoked(map, peer) && !isRevoked(before, peer) ? id : [])
+  }
+
+  /** Whether it is time to ask for the verdicts on the accepted peers again. True once in each interval. */
+  isCheckDue (): boolean {
+    const { nowMs } = this.#parts.turn
+    if (nowMs < this.#checkAtMs) return false
+    this.#checkAtMs = nowMs + CHECK_EVERY_MS
+    return true
+  }
+
+  verdict (peer: PeerId, hello: Hello): EntryVerdict {
+    const { map } = this.#parts.cluster
+    if (map === undefined || this.isTrusted(peer)) return 'accept'
+    if (isRevoked(map, peer)) return { code: 'revoked', reason: REVOKED_TEXT }
+    const problem = this.#problemOf(map, peer, hello.invite)
+    if (problem === undefined) return 'accept'
+    // The peer may have been admitted, or invited, after the epoch of this node's map.
+    if (hello.clusterId === map.clusterId && hello.epoch > map.epoch) return this.#parts.believes(peer) && this.#isVouchedFor(map, peer, hello.invite) ? 'accept' : 'wait'
+    const isUnknown = map.admission?.invites.some(({ key }) => key === hello.invite?.certificate.key) !== true
+    return isUnknown && (hello.invite?.certificate.epoch ?? 0) > map.epoch ? 'wait' : notInvited(problem)
+  }
+
+  /** Why an invite does not let this peer in now, or undefined if it does. */
+  #problemOf (map: ClusterMap, peer: PeerId, proof: InviteProof | undefined): string | undefined {
+    if (proof === undefined) return inviteProblem(map, undefined)
+    const { key, expiresAtMs } = proof.certificate
+    // The certificate's time only serves the message: the map forgets invites that have expired.
+    const known = map.admission?.invites.find((invite) => invite.key === key) ?? { state: 'unused', expiresAtMs }
+    if (known.state === 'unused' && known.expiresAtMs <= this.#parts.time.timeMs(this.#parts.turn.nowMs)) return `the invite has expired: ${NEW_INVITE_ADVICE}`
+    return inviteProblem(map, key) ?? (this.#isHolder(map, peer, proof) ? undefined : `the invite is forged, or was not signed for this node: ${NEW_INVITE_ADVICE}`)
+  }
+
+  #isHolder ({ clusterId }: ClusterMap, peer: PeerId, { certificate, signature }: InviteProof): boolean {
+    return this.#parts.signatures.verify(certificate.key, proofStatement(clusterId, peer), signature)
+  }
+
+  /**
+   * Whether a member of this map has invited the peer, for all that this map knows. If no such member is left to send the newer map, this is the only
+   * way to tell a node that joined in the meantime from an outsider.
+   */
+  #isVouchedFor (map: ClusterMap, peer: PeerId, proof: InviteProof | undefined): boolean {
+    if (proof === undefined) return false
+    const { cluster, signatures } = this.#parts
+    const { certificate } = proof
+    const state = map.admission?.invites.find(({ key }) => key === certificate.key)?.state
+    return (state === undefined ? certificate.epoch > map.epoch : state === 'unused') && cluster.memberOf(certificate.issuer) !== undefined &&
+      signatures.verify(certificate.issuer, certificateStatement(map.clusterId, certificate), certificate.signature) && this.#isHolder(map, peer, proof)
+  }
+
+  /** Whether a node without a cluster may adopt this map. An invited node takes it only from the members that its invite names. */
+  mayAdopt (from: PeerId, { clusterId }: ClusterMap): boolean {
+    return this.#invite === undefined || (this.#invite.clusterId === clusterId && this.#invite.members.includes(from))
+  }
+
+  /**
+   * Whether a refusal shows that this node will never get in, so that its process should end.
+   * @param epoch of the refusing peer's map
+   */
+  isFinal (from: PeerId, code: RefusalCode, epoch: number): boolean {
+    const { cluster } = this.#parts
+    const isJudge = cluster.map === undefined ? this.#invite?.members.includes(from) === true : cluster.memberOf(from) !== undefined
+    if (!isJudge || code !== 'not_invited') return isJudge && code === 'revoked'
+    // A newer map that lacks this member has removed it. An older one may not know it yet.
+    return cluster.selfMember === undefined ? this.#invite !== undefined && epoch >= cluster.epoch : epoch > cluster.epoch
+  }
+}
