@@ -125,7 +125,7 @@ suite('local', ({ test }) => {
   test('refuses the option to leave the cluster, since it stops all nodes together', () => {
     const command = parseCommandLine(['local', '-config=c.yaml'], { GOKEYDB_LEAVE: '1' })
     if (command.kind !== 'local') throw new Error(JSON.stringify(command))
-    expect.match(problems(resolveLocal(command.options, () => SAMPLE)).join(), /^GOKEYDB_LEAVE: applies to a single node/)
+    expect.match(problems(resolveLocal(command.options, oneFile(SAMPLE))).join(), /^GOKEYDB_LEAVE: applies to a single node/)
   })
 
   test('refuses a file for several machines if nodes would share a port on this one', () => {

@@ -30,6 +30,9 @@ const decoders: Record<ChannelName, (payload: Uint8Array) => readonly unknown[]>
  */
 const POWERFUL: ReadonlyArray<ClusterMessage['kind']> = ['hello', 'refuse', 'mark', 'map', 'map-changes']
 
+/** Nor does it revoke nodes, or close the cluster, which ends the nodes that a forged map omits. By design, every member may do both. */
+const isHarmless = (sample: unknown): boolean => !/"revoke-node"|"add-invite"/.test(JSON.stringify(sample, (_key, value: unknown) => typeof value === 'bigint' ? 0 : value))
+
 /** One member of a cluster sends well-formed messages that no correct member would send. Many of their values are those of real messages. */
 class Liar {
   readonly #world: World
@@ -82,7 +85,7 @@ class Liar {
   }
 
   #sample<Value> (arbitrary: fc.Arbitrary<Value>): Value {
-    return this.#imitate(fc.sample(arbitrary, { seed: this.#random.below(2 ** 31), numRuns: 1 })[0] as Value)
+    return this.#imitate(fc.sample(arbitrary.filter(isHarmless), { seed: this.#random.below(2 ** 31), numRuns: 1 })[0] as Value)
   }
 
   #payload (kind: EntryKind): Uint8Array {
@@ -174,7 +177,7 @@ class Liar {
       const peers = map.members.map(({ peer }): PeerId | undefined => peer)
       if (this.#random.chance(1, 2)) for (let count = 0; count < 20; count++) ({ map } = applyMapCommand(map, this.#sample(mapCommand)))
       else {
-        const other = fc.sample(clusterMap, { seed: this.#random.below(2 ** 31), numRuns: 1 })[0] as ClusterMap
+        const { admission: _, ...other } = fc.sample(clusterMap, { seed: this.#random.below(2 ** 31), numRuns: 1 })[0] as ClusterMap
         map = { ...other, clusterId: map.clusterId, epoch: toEpoch(map.epoch + 1 + this.#random.below(3)), members: other.members.map((member, place) => ({ ...member, peer: peers[place] })) }
       }
       this.send('cluster', encodeClusterFrames([{ kind: 'map', map }]))

@@ -102,7 +102,7 @@ suite('the level in an upgrade', ({ test }) => {
     world.crash('b')
     world.node('b').commandLevel = 1
     world.start('b')
-    expect.match(world.node('b').fatal ?? '', /uses commands of level 3, and this version knows only level 1/)
+    expect.match(world.node('b').fatal ?? '', /uses commands of level 4, and this version knows only level 1/)
   })
 
   test('waits for an absent member, until it is removed', async () => {
