@@ -34,41 +34,84 @@ export type CredentialsResult =
 
 const WHAT: Readonly<Record<TlsFileKind, string>> = { cert: 'the certificate file', key: 'the key file', ca: 'the file of certificate authorities' }
 
+/** Returns the text of a file, or throws. */
+type Read = (path: string) => string
+
+/** The node's own certificate and key, and the authorities for clients. Neither part depends on the other. */
+type Pair = Pick<TlsFiles, 'cert' | 'key'> & Pick<Credentials, 'certificate'>
+type Trust = Pick<TlsFiles, 'ca'> & Pick<Credentials, 'authorities'>
+
+const NO_TRUST: Trust = { ca: undefined, authorities: [] }
+
+/** Checks that the files are whole and fit together, and reports all problems. An expired certificate is none: the node also serves its peers. */
+export function checkCredentials (paths: TlsFiles, read: Read): CredentialsResult {
+  const files = new Files(paths, read)
+  const [pair, trust] = [pairIn(files), trustIn(files)]
+  const { problems } = files
+  return pair === undefined || problems.length > 0 ? { ok: false, problems } : { ok: true, credentials: joined(paths, pair, trust ?? NO_TRUST) }
+}
+
 /**
- * Checks that the files are whole and fit together, and reports all problems. An expired certificate is none: the node also serves its peers.
- * @param read returns the text of a file, or throws
+ * The credentials after their files have changed. Only a part that cannot be used stays as it was, so that a failed renewal does not keep a removed
+ * authority trusted, and a missing `ca` does not stop a renewal.
  */
-export function checkCredentials (paths: TlsFiles, read: (path: string) => string): CredentialsResult {
-  const problems: CredentialsProblem[] = []
-  const complain = (file: TlsFileKind, text: string): undefined => {
-    problems.push({ file, message: `${WHAT[file]} "${paths[file] ?? ''}" ${text}` })
+export function reloadCredentials (previous: Credentials, read: Read): { readonly credentials: Credentials, readonly problems: readonly CredentialsProblem[] } {
+  const files = new Files(previous.paths, read)
+  const kept = { ...previous, ...previous.texts }
+  return { credentials: joined(previous.paths, pairIn(files) ?? kept, trustIn(files) ?? kept), problems: files.problems }
+}
+
+const joined = (paths: TlsFiles, { cert, key, certificate }: Pair, { ca, authorities }: Trust): Credentials =>
+  ({ paths, texts: { cert, key, ca }, certificate, authorities })
+
+/** Reads the files, and collects their problems. */
+class Files {
+  readonly paths: TlsFiles
+  readonly problems: CredentialsProblem[] = []
+  readonly #read: Read
+
+  constructor (paths: TlsFiles, read: Read) {
+    this.paths = paths
+    this.#read = read
   }
-  const load = <Parsed extends object>(file: TlsFileKind, parse: (text: string) => Parsed | string): { text: string, parsed: Parsed } | undefined => {
-    const path = paths[file]
+
+  complain (file: TlsFileKind, text: string): undefined {
+    this.problems.push({ file, message: `${WHAT[file]} "${this.paths[file] ?? ''}" ${text}` })
+  }
+
+  /** Undefined if the file is not configured, cannot be read, or `parse` returns a problem. */
+  load<Parsed extends object> (file: TlsFileKind, parse: (text: string) => Parsed | string): { text: string, parsed: Parsed } | undefined {
+    const path = this.paths[file]
     if (path === undefined) return undefined
     let text: string
     try {
-      text = read(path)
+      text = this.#read(path)
     } catch (error) {
-      return complain(file, `cannot be read (${messageOf(error)}); check the path, which begins at the working directory, and this user's permission`)
+      return this.complain(file, `cannot be read (${messageOf(error)}); check the path, which begins at the working directory, and this user's permission`)
     }
     const parsed = parse(text)
-    return typeof parsed === 'string' ? complain(file, parsed) : { text, parsed }
+    return typeof parsed === 'string' ? this.complain(file, parsed) : { text, parsed }
   }
-  const [cert, key, ca] = [load('cert', certificatesIn), load('key', keyIn), load('ca', certificatesIn)]
+}
+
+function pairIn (files: Files): Pair | undefined {
+  const [cert, key] = [files.load('cert', certificatesIn), files.load('key', keyIn)]
   const certificate = cert?.parsed[0]
-  if (certificate !== undefined && key !== undefined && !certificate.checkPrivateKey(key.parsed)) {
-    complain('key', `does not match the first certificate in "${paths.cert}"; give the key that it was made for, and put the node's own certificate before those of its issuers`)
+  if (cert === undefined || certificate === undefined || key === undefined) return undefined
+  if (!certificate.checkPrivateKey(key.parsed)) {
+    return files.complain('key', `does not match the first certificate in "${files.paths.cert}"; give the key that it was made for, and put the node's own certificate before those of its issuers`)
   }
-  if (problems.length > 0 || cert === undefined || certificate === undefined || key === undefined) return { ok: false, problems }
-  const texts = { cert: cert.text, key: key.text, ca: ca?.text }
   try {
-    createSecureContext(texts)
+    createSecureContext({ cert: cert.text, key: key.text })
   } catch (error) {
-    complain('cert', `cannot be used for TLS (${messageOf(error)}); "gokeydb tls self-signed" makes one that can`)
-    return { ok: false, problems }
+    return files.complain('cert', `cannot be used for TLS (${messageOf(error)}); "gokeydb tls self-signed" makes one that can`)
   }
-  return { ok: true, credentials: { paths, texts, certificate, authorities: ca?.parsed.map(({ fingerprint256 }) => fingerprint256) ?? [] } }
+  return { cert: cert.text, key: key.text, certificate }
+}
+
+function trustIn (files: Files): Trust | undefined {
+  const ca = files.load('ca', certificatesIn)
+  return ca && { ca: ca.text, authorities: ca.parsed.map(({ fingerprint256 }) => fingerprint256) }
 }
 
 /** The certificates of a PEM file, or what is wrong with it. Each is parsed here, because Node.js ignores the rest of a `ca` after a damaged one. */

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import type { Logger } from '../base/index.js'
-import { checkCredentials } from './credentials.js'
+import { reloadCredentials } from './credentials.js'
 import type { Credentials } from './credentials.js'
 
 const DAY_MS = 86_400_000
@@ -87,18 +87,17 @@ export class CredentialsWatcher {
   }
 
   #load (reading: Reading): void {
-    const { paths, texts } = this.#credentials
-    const result = checkCredentials(paths, (path) => {
+    const { credentials, problems } = reloadCredentials(this.#credentials, (path) => {
       const text = reading.get(path) ?? ''
       if (text instanceof Error) throw text
       return text
     })
-    this.#reloadProblem = result.ok ? undefined : result.problems.map(({ message }) => message).join('. ')
-    if (!result.ok) return this.#log.warn('the TLS files have changed, but cannot be used; the previous ones stay in use', { problem: this.#reloadProblem ?? '' })
-    if (JSON.stringify(result.credentials.texts) === JSON.stringify(texts)) return
-    this.#credentials = result.credentials
-    this.#onChange(result.credentials)
-    const { validTo, fingerprint256 } = result.credentials.certificate
+    this.#reloadProblem = problems.length === 0 ? undefined : problems.map(({ message }) => message).join('. ')
+    if (this.#reloadProblem !== undefined) this.#log.warn('the TLS files have changed, but not all of them can be used (docs/tls.md)', { problem: this.#reloadProblem })
+    if (JSON.stringify(credentials.texts) === JSON.stringify(this.#credentials.texts)) return
+    this.#credentials = credentials
+    this.#onChange(credentials)
+    const { validTo, fingerprint256 } = credentials.certificate
     this.#log.info('the TLS files were reloaded', { expires: validTo, fingerprint: fingerprint256 })
   }
 

@@ -1,7 +1,8 @@
 import { X509Certificate } from 'node:crypto'
-import { mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { silentLogger } from '../../src/base/index.js'
+import { reloadCredentials } from '../../src/certificates/credentials.js'
 import { CredentialsWatcher } from '../../src/certificates/index.js'
 import type { TlsFiles } from '../../src/certificates/index.js'
 import { parseCommandLine, resolveStart } from '../../src/cli/index.js'
@@ -93,6 +94,19 @@ suite('changed files', ({ test }) => {
     writeFileSync(paths.key, NEXT.key)
     await settle()
     expect.equal([used, watcher.report().reloadProblem], [['CN=next'], undefined])
+  })
+
+  test('are used in part: a broken pair does not keep an authority trusted, and a missing ca does not stop a renewal', () => {
+    const before = credentialsOf(writeFiles(OWN, OWN.cert))
+    const after = (): unknown => {
+      const { credentials: { certificate, authorities }, problems } = reloadCredentials(before, (path) => readFileSync(path, 'utf8'))
+      return [certificate.subject, authorities, problems.map(({ file }) => file)]
+    }
+    writeFiles({ cert: NEXT.cert, key: OWN.key }, NEXT.cert, dirname(before.paths.cert))
+    expect.equal(after(), ['CN=node', [new X509Certificate(NEXT.cert).fingerprint256], ['key']])
+    writeFileSync(before.paths.key, NEXT.key)
+    rmSync(before.paths.ca as string)
+    expect.equal(after(), ['CN=next', before.authorities, ['ca']])
   })
 
   test('cause no warning if they are only seen half-written once', async () => {
