@@ -6,7 +6,7 @@ import { createSecureContext } from 'node:tls'
 export interface TlsFiles {
   readonly cert: string
   readonly key: string
-  /** Undefined if clients are not asked for certificates. */
+  /** Undefined if clients are not asked for certificates. As a text, it has only the authorities that are in force. */
   readonly ca: string | undefined
 }
 
@@ -95,7 +95,7 @@ class Files {
 }
 
 function pairIn (files: Files): Pair | undefined {
-  const [cert, key] = [files.load('cert', certificatesIn), files.load('key', keyIn)]
+  const [cert, key] = [files.load('cert', chainIn), files.load('key', keyIn)]
   const certificate = cert?.parsed[0]
   if (cert === undefined || certificate === undefined || key === undefined) return undefined
   if (!certificate.checkPrivateKey(key.parsed)) {
@@ -109,21 +109,38 @@ function pairIn (files: Files): Pair | undefined {
   return { cert: cert.text, key: key.text, certificate }
 }
 
+/**
+ * The authorities are the whole certificates in the file, whatever else is wrong with it: a mistake in removing one must not leave it trusted. TLS
+ * gets these and not the file's text, in which OpenSSL could find more.
+ */
 function trustIn (files: Files): Trust | undefined {
-  const ca = files.load('ca', certificatesIn)
-  return ca && { ca: ca.text, authorities: ca.parsed.map(({ fingerprint256 }) => fingerprint256) }
+  const found = files.load('ca', certificatesIn)?.parsed
+  if (found === undefined) return undefined
+  const { whole, problem } = found
+  if (problem !== undefined) files.complain('ca', problem)
+  // Never an empty text: Node.js would take it for its own list of public authorities.
+  return whole.length === 0 ? NO_TRUST : { ca: whole.map(String).join(''), authorities: whole.map(({ fingerprint256 }) => fingerprint256) }
 }
 
-/** The certificates of a PEM file, or what is wrong with it. Each is parsed here, because Node.js ignores the rest of a `ca` after a damaged one. */
-function certificatesIn (text: string): X509Certificate[] | string {
+/** The certificates of a PEM file, and what is wrong with it. As for OpenSSL, one begins only at the start of a line, so `#` comments it out. */
+function certificatesIn (text: string): { readonly whole: readonly X509Certificate[], readonly problem: string | undefined } {
   const begin = '-----BEGIN CERTIFICATE-----'
-  const blocks = text.split(begin).slice(1)
-  if (blocks.length === 0) return `is not PEM, or holds no certificate: it needs a line "${begin}"; "openssl x509 -inform der -in FILE" converts a binary one`
-  try {
-    return blocks.map((block) => new X509Certificate(begin + block))
-  } catch {
-    return 'holds a certificate that is damaged or cut short; copy the file again'
-  }
+  const blocks = text.split(new RegExp(`^\ufeff?${begin}`, 'm')).slice(1)
+  const whole = blocks.flatMap((block) => {
+    try {
+      return [new X509Certificate(begin + block)]
+    } catch {
+      return [] // reported below
+    }
+  })
+  if (/^-----BEGIN TRUSTED CERTIFICATE/m.test(text)) return { whole, problem: 'holds a TRUSTED CERTIFICATE; "openssl x509 -in FILE" prints it as a plain one' }
+  if (blocks.length === 0) return { whole, problem: `is not PEM, or holds no certificate: it needs a line "${begin}"; "openssl x509 -inform der -in FILE" converts a binary one` }
+  return { whole, problem: whole.length < blocks.length ? 'holds a certificate that is damaged or cut short; copy the file again' : undefined }
+}
+
+function chainIn (text: string): readonly X509Certificate[] | string {
+  const { whole, problem } = certificatesIn(text)
+  return problem ?? whole
 }
 
 /** The private key of a PEM file, or what is wrong with it. */

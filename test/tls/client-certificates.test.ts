@@ -83,6 +83,19 @@ for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const) suite(`the certified n
 suite('the certified name', ({ test }) => {
   test('does not exist without ca', () => withTls({}, async (fixture) => { expect.is((await visit(fixture, client())).name, undefined) }))
 
+  for (const [how, text] of Object.entries({
+    'the file is emptied': '',
+    'it is commented out': OTHER_CA.cert + CA.cert.replace(/^(?=.)/gm, '# '),
+    'a part of it is left': OTHER_CA.cert + CA.cert.slice(0, 200),
+    'it is in a form that only OpenSSL reads': OTHER_CA.cert + CA.cert.replaceAll('CERTIFICATE', 'TRUSTED CERTIFICATE')
+  })) test(`ends with its authority if ${how}`, () => withTls({ ca: CA.cert }, async (fixture) => {
+    const { accepted, session } = await visit(fixture, client())
+    writeFileSync(fixture.paths.ca as string, text)
+    await until('the connection is closed', () => accepted.destroyed)
+    expect.is((await visit(fixture, { ...client(), session })).name, undefined)
+    expect.is((await visit(fixture, client({ issuer: OTHER_CA }))).name, text === '' ? undefined : 'web')
+  }))
+
   test('ends with its certificate, on an open connection too', () => withTls({ ca: CA.cert }, async (fixture) => {
     const { accepted } = await visit(fixture, client({ toMs: Date.now() + DAY_MS }))
     const { now } = Date
