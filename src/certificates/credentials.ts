@@ -41,6 +41,7 @@ type Read = (path: string) => string
 type Pair = Pick<TlsFiles, 'cert' | 'key'> & Pick<Credentials, 'certificate'>
 type Trust = Pick<TlsFiles, 'ca'> & Pick<Credentials, 'authorities'>
 
+const NO_ROOT = 'holds no root, so no client would be accepted; add the root only if all that it signs may choose a name, or else make a root for clients alone'
 const NO_TRUST: Trust = { ca: undefined, authorities: [] }
 
 /** Checks that the files are whole and fit together, and reports all problems. An expired certificate is none: the node also serves its peers. */
@@ -118,6 +119,7 @@ function trustIn (files: Files): Trust | undefined {
   if (found === undefined) return undefined
   const { whole, problem } = found
   if (problem !== undefined) files.complain('ca', problem)
+  else if (!whole.some(({ subject, issuer }) => subject === issuer)) files.complain('ca', NO_ROOT)
   // Never an empty text: Node.js would take it for its own list of public authorities.
   return whole.length === 0 ? NO_TRUST : { ca: whole.map(String).join(''), authorities: whole.map(({ fingerprint256 }) => fingerprint256) }
 }

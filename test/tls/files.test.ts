@@ -19,6 +19,7 @@ const NEXT = issue('next')
 suite('network.tls', ({ test }) => {
   const files: Readonly<Record<string, string>> = {
     cert: OWN.cert, key: OWN.key, both: OWN.key + OWN.cert, other: NEXT.key, text: 'hello', cut: OWN.cert + NEXT.cert.slice(0, 200),
+    middle: issue('middle', { use: 'authority', issuer: issue('root', { use: 'authority' }) }).cert,
     locked: OWN.key.replaceAll('PRIVATE', 'ENCRYPTED PRIVATE')
   }
   const resolve = (tls: string, env = {}): ReturnType<typeof resolveStart> => {
@@ -39,6 +40,7 @@ suite('network.tls', ({ test }) => {
     ['{cert: key, key: cert}', /^c.yaml:3:15: .* holds no certificate/, /^c.yaml:3:25: .* holds no private key/],
     ['{cert: cert, key: locked}', /^c.yaml:3:26: .* needs a passphrase/],
     ['{cert: cert, key: key, ca: cut}', /^c.yaml:3:35: the file of certificate authorities "cut" .* cut short/],
+    ['{cert: cert, key: key, ca: middle}', /^c.yaml:3:35: .* holds no root/],
     ['{cert: cert, kye: key}', /^c.yaml:3:3: network.tls needs both cert and key/, /^c.yaml:3:21: there is no key "network.tls.kye"/],
     ['', /^c.yaml:3:3: network.tls needs both cert and key/],
     ['true', /^c.yaml:3:3: network.tls needs both/, /^c.yaml:3:8: network.tls must be a mapping/]
