@@ -18,6 +18,8 @@ export interface Credentials {
   readonly texts: TlsFiles
   /** The node's own certificate, the first in its file. */
   readonly certificate: X509Certificate
+  /** The other certificates in that file. */
+  readonly issuers: readonly X509Certificate[]
   /** The SHA-256 fingerprints of the certificates in `ca`. */
   readonly authorities: readonly string[]
 }
@@ -38,7 +40,7 @@ const WHAT: Readonly<Record<TlsFileKind, string>> = { cert: 'the certificate fil
 type Read = (path: string) => string
 
 /** The node's own certificate and key, and the authorities for clients. Neither part depends on the other. */
-type Pair = Pick<TlsFiles, 'cert' | 'key'> & Pick<Credentials, 'certificate'>
+type Pair = Pick<TlsFiles, 'cert' | 'key'> & Pick<Credentials, 'certificate' | 'issuers'>
 type Trust = Pick<TlsFiles, 'ca'> & Pick<Credentials, 'authorities'>
 
 const NO_ROOT = 'holds no root, so no client would be accepted; add the root only if all that it signs may choose a name, or else make a root for clients alone'
@@ -62,8 +64,8 @@ export function reloadCredentials (previous: Credentials, read: Read): { readonl
   return { credentials: joined(previous.paths, pairIn(files) ?? kept, trustIn(files) ?? kept), problems: files.problems }
 }
 
-const joined = (paths: TlsFiles, { cert, key, certificate }: Pair, { ca, authorities }: Trust): Credentials =>
-  ({ paths, texts: { cert, key, ca }, certificate, authorities })
+const joined = (paths: TlsFiles, { cert, key, certificate, issuers }: Pair, { ca, authorities }: Trust): Credentials =>
+  ({ paths, texts: { cert, key, ca }, certificate, issuers, authorities })
 
 /** Reads the files, and collects their problems. */
 class Files {
@@ -107,7 +109,7 @@ function pairIn (files: Files): Pair | undefined {
   } catch (error) {
     return files.complain('cert', `cannot be used for TLS (${messageOf(error)}); "gokeydb tls self-signed" makes one that can`)
   }
-  return { cert: cert.text, key: key.text, certificate }
+  return { cert: cert.text, key: key.text, certificate, issuers: cert.parsed.slice(1) }
 }
 
 /**

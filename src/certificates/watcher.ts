@@ -13,7 +13,7 @@ const NEAR_SHARE = 1 / 6
 
 /** The certificate that new connections get, as `/status` shows it. */
 export interface CertificateReport {
-  /** In ms since 1970. */
+  /** In ms since 1970. If an issuer's certificate in the same file expires earlier, it is that time. */
   readonly expiresAtMs: number
   /** SHA-256, as `openssl x509 -fingerprint -sha256` prints it. */
   readonly fingerprint: string
@@ -64,7 +64,7 @@ export class CredentialsWatcher {
   report (): CertificateReport {
     const { certificate, paths } = this.#credentials
     return {
-      expiresAtMs: Date.parse(certificate.validTo),
+      expiresAtMs: Date.parse(firstToExpireOf(this.#credentials).validTo),
       fingerprint: certificate.fingerprint256,
       clientCertificates: paths.ca !== undefined,
       warning: this.#expiryWarning(),
@@ -102,12 +102,15 @@ export class CredentialsWatcher {
   }
 
   #expiryWarning (): string | undefined {
-    const { certificate: { validFrom, validTo }, paths } = this.#credentials
+    const { certificate, paths } = this.#credentials
+    const firstToExpire = firstToExpireOf(this.#credentials)
+    const { validFrom, validTo, subject } = firstToExpire
+    const which = firstToExpire === certificate ? 'the TLS certificate' : `the TLS certificate's issuer ${subject.replaceAll('\n', ', ')}`
     const [fromMs, toMs, nowMs] = [Date.parse(validFrom), Date.parse(validTo), Date.now()]
     const advice = `replace "${paths.cert}" and its key; no restart is needed`
-    if (nowMs < fromMs) return `the TLS certificate is not valid before ${validFrom}, so clients may refuse it; check the clocks`
-    if (nowMs > toMs) return `the TLS certificate expired on ${validTo}, so clients refuse it; ${advice}`
-    return toMs - nowMs < Math.min(NEAR_MS_MAX, NEAR_SHARE * (toMs - fromMs)) ? `the TLS certificate expires on ${validTo}; ${advice}` : undefined
+    if (nowMs < Date.parse(certificate.validFrom)) return `the TLS certificate is not valid before ${certificate.validFrom}, so clients may refuse it; check the clocks`
+    if (nowMs > toMs) return `${which} expired on ${validTo}, so clients refuse it; ${advice}`
+    return toMs - nowMs < Math.min(NEAR_MS_MAX, NEAR_SHARE * (toMs - fromMs)) ? `${which} expires on ${validTo}; ${advice}` : undefined
   }
 
   #warnOfExpiry (): void {
@@ -117,5 +120,9 @@ export class CredentialsWatcher {
     this.#log.warn(text)
   }
 }
+
+/** Clients refuse a chain once any of its certificates has expired. */
+const firstToExpireOf = ({ certificate, issuers }: Credentials): Credentials['certificate'] =>
+  issuers.reduce((first, each) => Date.parse(each.validTo) < Date.parse(first.validTo) ? each : first, certificate)
 
 const summaryOf = (reading: Reading): string => [...reading.values()].map(String).join('\0')

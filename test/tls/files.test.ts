@@ -134,6 +134,14 @@ suite('changed files', ({ test }) => {
 })
 
 suite('a certificate', ({ test }) => {
+  test('expires with its issuer, if that is earlier', () => {
+    const issuer = issue('middle', { use: 'authority', fromMs: Date.now() - 300 * DAY_MS, toMs: Date.now() + DAY_MS })
+    const { cert, key } = issue('a', { issuer })
+    const { expiresAtMs, warning } = watch(writeFiles({ cert: cert + issuer.cert, key })).watcher.report()
+    expect.is(expiresAtMs, Date.parse(new X509Certificate(issuer.cert).validTo))
+    expect.match(warning ?? '', 'issuer CN=middle expires on')
+  })
+
   for (const [fromDays, toDays, warning] of [[-300, 15], [-300, 13, 'expires on'], [-4, 2], [-5.5, 0.5, 'expires on'], [-9, -1, 'expired on'], [1, 90, 'not valid before']] as const) {
     test(`from day ${fromDays} to day ${toDays} causes ${warning === undefined ? 'no' : 'one'} warning`, async () => {
       const { watcher, warnings, settle } = watch(writeFiles(issue('a', { fromMs: Date.now() + fromDays * DAY_MS, toMs: Date.now() + toDays * DAY_MS })))
