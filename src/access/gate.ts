@@ -1,6 +1,6 @@
 import type { KvErrorDetail, Logger, Signatures } from '../base/index.js'
 import type { NodeApi } from '../ports/index.js'
-import { certifiedName } from '../sockets/index.js'
+import { certificateProblem, certifiedName } from '../sockets/index.js'
 import type { MapToken } from '../../protocols/cluster/index.js'
 import type { Caller } from './caller.js'
 import { ADMIN_RIGHTS, Principal } from './principal.js'
@@ -81,6 +81,8 @@ export class Gate {
     const { trusts } = this.#options
     if (trusts === 'local' && caller.isLocal && !isForwarded) return LOCAL
     if (trusts === 'all') return INSECURE
+    const problem = certificateProblem(caller.socket)
+    if (problem !== undefined) return unauthorized(`the client's certificate is not accepted (${problem}); present a valid one of an authority in network.tls.ca, or a token`)
     return secret !== undefined ? UNKNOWN : trusts === 'none' ? ALL_NEED_TOKEN : REMOTE_NEEDS_TOKEN
   }
 

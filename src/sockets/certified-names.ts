@@ -2,6 +2,7 @@ import type { Socket } from 'node:net'
 import type { PeerCertificate, TLSSocket } from 'node:tls'
 
 const certified = new WeakMap<Socket, { readonly name: string, readonly expiresAtMs: number }>()
+const refused = new WeakMap<Socket, string>()
 
 /**
  * The common name (CN) in the client's certificate, if an authority of `network.tls.ca` has signed that. Undefined for a plain connection, for a
@@ -13,6 +14,10 @@ export function certifiedName (socket: Socket): string | undefined {
   return found !== undefined && Date.now() <= found.expiresAtMs ? found.name : undefined
 }
 
+/** Why the certificate that a client has presented gives it no name, such as `CERT_HAS_EXPIRED`. Undefined if it has a name, or has presented none. */
+export const certificateProblem = (socket: Socket): string | undefined =>
+  refused.get(socket) ?? (certified.has(socket) && certifiedName(socket) === undefined ? 'CERT_HAS_EXPIRED' : undefined)
+
 /** The open connections that have a certified name. */
 export class CertifiedSockets {
   readonly #sockets = new Set<Socket>()
@@ -23,8 +28,9 @@ export class CertifiedSockets {
     const certificate = socket.getPeerCertificate() as Partial<PeerCertificate> | null
     // `authorized` alone proves nothing: it is also true for a resumed TLS 1.3 session that never had a certificate.
     const name: unknown = certificate?.subject?.CN
-    if (!socket.authorized || typeof name !== 'string') return
-    certified.set(socket, { name, expiresAtMs: Date.parse(certificate?.valid_to ?? '') })
+    if (certificate?.raw === undefined) return
+    if (!socket.authorized || typeof name !== 'string') return void refused.set(socket, socket.authorized ? 'it needs exactly one CN' : String(socket.authorizationError))
+    certified.set(socket, { name, expiresAtMs: Date.parse(certificate.valid_to ?? '') })
     this.#sockets.add(socket)
     socket.once('close', () => { this.#sockets.delete(socket) })
   }

@@ -1,5 +1,5 @@
 /** What the front ends for HTTP and Redis have in common: they listen, speak TLS, and read and write with less work than Node.js's streams need. */
-export { certifiedName } from './certified-names.js'
+export { certificateProblem, certifiedName } from './certified-names.js'
 export { keepFromHttpParser, restOfWriteBytes } from './handle.js'
 export { Incoming } from './incoming.js'
 export { type ListenAddress, ListenError, listen } from './listen.js'

@@ -105,6 +105,14 @@ suite('the certified name', ({ test }) => {
     expect.equal([certifiedName(accepted), later], ['web', undefined])
   }))
 
+  test('is missing for a reason that the refusal gives', () => withTls({ ca: CA.cert }, async (fixture) => {
+    const gate = new Gate({ accessList: () => undefined }, silentLogger, { trusts: 'none' })
+    const expired = client({ fromMs: Date.now() - 2 * DAY_MS, toMs: Date.now() - DAY_MS })
+    for (const [options, reason] of [[expired, /CERT_HAS_EXPIRED/], [client({ issuer: OTHER_CA }), /not accepted \(UNABLE_TO/], [{}, /asks every client for a token/]] as const) {
+      expect.match(JSON.stringify(gate.identify(callerOf((await visit(fixture, options)).accepted), {})), reason)
+    }
+  }))
+
   test('has the rights of the token with that name, until the token or the certificate ends', () => withTls({ ca: CA.cert }, async (fixture) => {
     const caller = callerOf((await visit(fixture, client({ toMs: Date.now() + DAY_MS }))).accepted)
     const web: MapToken = { name: 'web', hash: newSecret().hash, createdAtMs: 0, expiresAtMs: undefined, isAdmin: false, read: ['a'], write: [], databases: [] }
