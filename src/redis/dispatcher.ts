@@ -118,7 +118,11 @@ export class Dispatcher implements Context {
     pending.name = command?.name ?? ''
     const need = command === undefined || command.kind === 'keyed' ? undefined : command.need
     const denial = need === 'nothing' ? undefined : session.admissionProblem() ?? need?.(session.principal, words.slice(1), session.database)
-    if (denial !== undefined) return this.#deny(pending, denial)
+    if (denial !== undefined) {
+      const act = denial.code === 'forbidden' ? command?.act?.(words.slice(1), session.database) : undefined
+      if (act !== undefined) session.audit(act, denial.code)
+      return this.#deny(pending, denial)
+    }
     if (command === undefined) return this.#refuse(pending, unknownCommand(words, queued !== undefined))
     if (command.arity < 0 ? words.length < -command.arity : words.length !== command.arity) return this.#refuse(pending, wrongArity(command.name))
     try {

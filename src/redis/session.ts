@@ -74,6 +74,11 @@ export class Session {
     this.#refusal = { code: 'unauthorized', reason }
   }
 
+  /** Logs an administrative act of this client. @param outcome `done`, or the code of the error */
+  audit (act: string, outcome: string): void {
+    this.#gate.audit(this.principal, this.caller.address, act, outcome)
+  }
+
   /** For how many ms the client has not been authenticated, as far as calls of this method have seen. */
   anonymousMs (nowMs: number): number {
     if (this.admissionProblem() === undefined) this.#admittedMs = nowMs

@@ -1,6 +1,7 @@
 /** Both front ends in this process, before a real node with a simulated disk and clock. The test decides which tokens exist, and everybody needs one. */
 import { Gate, newSecret } from '../../src/access/index.js'
 import { silentLogger } from '../../src/base/index.js'
+import type { Logger } from '../../src/base/index.js'
 import { createHttpServer, httpOptionsDefault } from '../../src/http/index.js'
 import type { HttpOptions } from '../../src/http/index.js'
 import { RedisServer, redisOptionsDefault } from '../../src/redis/index.js'
@@ -14,6 +15,8 @@ export interface Guarded {
   readonly node: GatedNode
   readonly redis: RedisServer
   readonly port: number
+  /** The audit lines so far, as `WHO: ACT: OUTCOME`. */
+  readonly audited: readonly string[]
   /** Makes a token, and returns its secret. */
   readonly grant: (name: string, rights: Partial<MapToken>) => string
   readonly revoke: (name: string) => void
@@ -32,14 +35,16 @@ interface Options {
 export async function withGuarded ({ trusts = 'none', ...options }: Options, body: (guarded: Guarded) => Promise<void>): Promise<void> {
   const node = await startGatedNode()
   let tokens: readonly MapToken[] = []
-  const gate = new Gate({ accessList: () => ({ members: [], tokens }) }, silentLogger, { trusts })
+  const audited: string[] = []
+  const log: Logger = { ...silentLogger, info: (_text, fields) => { audited.push([fields?.['who'], fields?.['act'], fields?.['outcome']].join(': ')) } }
+  const gate = new Gate({ accessList: () => ({ members: [], tokens }) }, log, { trusts })
   const redis = new RedisServer(node, { ...redisOptionsDefault, ...options.redis }, silentLogger, gate)
   const http = createHttpServer(node.api, { ...httpOptionsDefault, ...options.http }, silentLogger, undefined, redis, gate)
   const { port } = await http.listen('127.0.0.1', 0)
   const clients: RespClient[] = []
   try {
     await body({
-      node, redis, port,
+      node, redis, port, audited,
       grant: (name, rights) => {
         const { secret, hash } = newSecret()
         tokens = [...tokens, { name, hash, createdAtMs: 0, expiresAtMs: undefined, isAdmin: false, read: [], write: [], databases: [], ...rights }]

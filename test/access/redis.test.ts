@@ -18,6 +18,13 @@ suite('tokens over the Redis protocol', ({ test }) => {
     }
   }))
 
+  test('administrative commands of a known client are audited, also if they are refused', () => withGuarded({}, async ({ grant, connect, audited }) => {
+    const commands = ['SELECT 3', 'FLUSHDB', 'FLUSHALL', 'SLOWLOG RESET', 'SLOWLOG LEN', 'DBSIZE']
+    await connect().pipeline([...commands, `AUTH ${grant('web', { read: ['a'] })}`, ...commands, `AUTH ${grant('root', { isAdmin: true })}`, ...commands])
+    const acts = ['clear database 3', 'clear all databases', 'reset the slow log']
+    expect.equal(audited, [...acts.map((act) => `web: ${act}: forbidden`), ...acts.map((act) => `root: ${act}: done`)])
+  }))
+
   test('a handshake with a wrong token gets all its replies, without which ioredis 6 shows no error', () => withGuarded({}, async ({ connect }) => {
     const replies = await connect().pipeline(['HELLO 3 AUTH default gkdb_wrong', 'SELECT 1', 'CLIENT SETINFO LIB-NAME ioredis'])
     expect.equal(replies.map((reply) => reply.split(' ')[0]), ['-WRONGPASS', '+OK', '-NOAUTH'])

@@ -34,6 +34,8 @@ interface Description {
   readonly summary: string
   /** The positions of the first and the last key, and the step between keys. -1 is the last argument. Default: none, and the first for `keyed`. */
   readonly keys?: readonly [first: number, last: number, step: number]
+  /** For an administrative command: what it asks for, in words for the audit log. The dispatcher logs its refusals, and the command its outcome. */
+  readonly act?: (args: Args, database: number) => string | undefined
 }
 
 /** Each function may throw a `CommandError`. */

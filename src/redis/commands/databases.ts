@@ -125,15 +125,18 @@ function placeBetween (lowest: Uint8Array, highest: Uint8Array): Uint8Array {
   return Uint8Array.of(...highest.subarray(0, at), randomInt(Math.min(from, to), to + 1))
 }
 
-function flush (which: 'selected' | 'all'): (args: Args, command: Exclusive) => void {
-  return (args, command) => {
+function flush (usage: string, summary: string, cleared: (selected: number) => number | 'all'): Command {
+  const act = (_args: Args, selected: number): string => cleared(selected) === 'all' ? 'clear all databases' : `clear database ${selected}`
+  const run = (args: Args, command: Exclusive): void => {
     if (args.length > 1 || !args.every((arg) => word(arg) === 'sync' || word(arg) === 'async')) throw new CommandError(SYNTAX)
-    const { principal, caller, database } = command.session
-    command.store.clear(which === 'all' ? { database: 'all' } : { database }, (answer) => {
-      command.server.gate.audit(principal, caller.address, `clear ${which === 'all' ? 'all databases' : `database ${database}`}`, answer.kind === 'failed' ? answer.detail.code : 'done')
+    const { session } = command
+    const [database, asked] = [cleared(session.database), act(args, session.database)]
+    command.store.clear(database === 'all' ? { database: 'all' } : { database }, (answer) => {
+      session.audit(asked, answer.kind === 'failed' ? answer.detail.code : 'done')
       command.done(answer.kind === 'failed' ? failureReply(answer.detail) : OK)
     })
   }
+  return { ...exclusive(usage, -1, summary, (principal, _args, selected) => principal.prefixProblem('write', cleared(selected)), true, run), act }
 }
 
 export const DATABASE_COMMANDS: readonly Command[] = [
@@ -143,6 +146,6 @@ export const DATABASE_COMMANDS: readonly Command[] = [
   exclusive('DBSIZE', 1, 'Counts the keys of the database', wholeDatabase('read'), false, (_args, command) => {
     command.store.count(command.session.database, (answer) => { command.done(answer.kind === 'failed' ? failureReply(answer.detail) : answer.keyCount) })
   }),
-  exclusive('FLUSHDB [ASYNC|SYNC]', -1, 'Deletes all keys of the database', wholeDatabase('write'), true, flush('selected')),
-  exclusive('FLUSHALL [ASYNC|SYNC]', -1, 'Deletes all keys of all databases', (principal) => principal.prefixProblem('write', 'all'), true, flush('all'))
+  flush('FLUSHDB [ASYNC|SYNC]', 'Deletes all keys of the database', (selected) => selected),
+  flush('FLUSHALL [ASYNC|SYNC]', 'Deletes all keys of all databases', () => 'all')
 ]

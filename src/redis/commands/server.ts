@@ -69,6 +69,8 @@ function configGet (patterns: Args, { options }: ServerState): Reply {
   return new MapReply(found)
 }
 
+const SLOW_LOG_RESET = 'reset the slow log'
+
 const slowLog = subcommands('slowlog', {
   get: [0, 1, ([given], { server }) => {
     const count = given === undefined ? 10 : Number(integer(given))
@@ -76,8 +78,9 @@ const slowLog = subcommands('slowlog', {
     return server.slowCommands.slice(0, count < 0 ? undefined : count)
   }],
   len: [0, 0, (_args, { server }) => server.slowCommands.length],
-  reset: [0, 0, (_args, { server }) => {
+  reset: [0, 0, (_args, { server, session }) => {
     server.slowCommands.length = 0
+    session.audit(SLOW_LOG_RESET, 'done')
     return OK
   }]
 })
@@ -89,7 +92,10 @@ export const SERVER_COMMANDS: readonly Command[] = [
     const ms = server.node.timeMs()
     return [String(Math.floor(ms / 1000)), String(ms % 1000 * 1000)]
   }),
-  local('SLOWLOG GET [count]|LEN|RESET', -2, `Lists the commands that took ${SLOW_MS} ms or longer`, admin, slowLog),
+  {
+    ...local('SLOWLOG GET [count]|LEN|RESET', -2, `Lists the commands that took ${SLOW_MS} ms or longer`, admin, slowLog),
+    act: ([subcommand]) => word(subcommand) === 'reset' ? SLOW_LOG_RESET : undefined
+  },
   local('LATENCY LATEST', -2, 'Answers as Redis does with its latency monitor off', anyToken, subcommands('latency', { latest: [0, 0, () => []] })),
   local('MODULE LIST', -2, 'There are no modules', anyToken, subcommands('module', { list: [0, 0, () => []] }))
 ]
