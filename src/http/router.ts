@@ -47,7 +47,7 @@ const routes: ReadonlyMap<string, ReadonlyMap<string, Entry>> = new Map([
   ['/set', methods({ POST: ['write', set] })],
   ['/get', methods(getting('read', get))],
   ['/delete', methods({ POST: ['write', deleteByBody], DELETE: ['write', deleteByQuery] })],
-  ['/v1/kv', methods({ ...getting('read', oneKeyOr(scan)), PUT: ['write', oneKey], DELETE: ['write', withoutBody(oneKeyOr(clear))] })],
+  ['/v1/kv', methods({ ...getting('read', oneKeyOr(scan)), PUT: ['write', oneKey], DELETE: ['read', withoutBody(oneKeyOr(clear))] })],
   [KEY_PATH, methods({ ...getting('read', oneKey), PUT: ['write', oneKey], DELETE: ['write', withoutBody(oneKey)] })],
   ['/v1/batch', methods({ POST: ['read', (exchange, query) => { batch(exchange, queryBytes(query)) }] })],
   [WATCH_PATH, methods({ GET: ['read', watch], POST: ['read', watchByForm] })],

@@ -42,10 +42,16 @@ suite('tokens over HTTP', ({ test }) => {
 
   test('rights hold only in their databases, a key is no prefix, and a reader clears nothing', () => withGuarded({}, async ({ grant, send }) => {
     const [reader, one] = [grant('reader', { read: ['*'], write: ['own'], databases: [0] }), grant('one', { read: ['motd'] })]
-    for (const request of ['GET /v1/kv?db=1', 'GET /v1/databases/1', 'DELETE /v1/kv?prefix=a', 'DELETE /v1/kv?prefix=own', 'DELETE /v1/kv?db=0&all=true']) {
+    for (const request of ['DELETE /v1/kv?key=a', 'GET /v1/kv?db=1', 'GET /v1/databases/1', 'DELETE /v1/kv?prefix=a', 'DELETE /v1/kv?prefix=own', 'DELETE /v1/kv?db=0&all=true']) {
       expect.match(await send(request, reader), /^403/, request)
     }
+    for (const query of ['key=motd', 'prefix=motd']) expect.match(await send(`DELETE /v1/kv?${query}`, one), /^403/, query)
     expect.match(await send('GET /v1/watch?prefix=motd&since=wrong', one), /^403/)
+  }))
+
+  test('a clear of a whole database is audited, whichever right is missing', () => withGuarded({}, async ({ grant, send, audited }) => {
+    for (const token of [undefined, grant('reader', { read: ['*'] }), grant('web', { write: ['a'] }), grant('all', { write: ['*'] })]) await send('DELETE /v1/kv?db=1&all=true', token)
+    expect.equal(audited, ['reader: clear database 1: forbidden', 'web: clear database 1: forbidden', 'all: clear database 1: done'])
   }))
 
   test('a pipelined read that has waited for an earlier write is refused after a revocation', () => withGuarded({}, async ({ grant, revoke, connect, node }) => {

@@ -4,7 +4,10 @@ import type { KvErrorDetail } from '../../base/index.js'
 import type { NodeApi } from '../../ports/index.js'
 import type { AnsweredRequest, ArrivingRequest, Middleware } from './hooks.js'
 
-/** What a client needs before a route is run. Which keys it may read and write is checked later, by the API that the route is given. */
+/**
+ * What a client needs before a route is run. Which keys it may read and write is checked later, by the API that the route is given. A route that
+ * writes and may give an audit line needs only `read` here, or a reader would be refused before the route has named the act.
+ */
 export type Need = 'nothing' | 'read' | 'write' | 'admin'
 
 const BEARER = /^bearer +/i
