@@ -8,12 +8,15 @@ import { silentLogger } from '../../src/base/index.js'
 import { certifiedName } from '../../src/sockets/index.js'
 import type { MapToken } from '../../protocols/cluster/index.js'
 import { expect, suite } from '../harness.js'
+import { converse } from '../redis/fixture.js'
+import { RespClient } from '../redis/resp-client.js'
 import { until } from '../waiting.js'
 import { DAY_MS, issue, withTls } from './fixture.js'
 import type { TlsFixture } from './fixture.js'
 
 const authority = (name: string, order: Parameters<typeof issue>[1] = {}): ReturnType<typeof issue> => issue(name, { use: 'authority', hosts: [], ...order })
 const [CA, OTHER_CA] = [authority('ca'), authority('other ca')]
+const WEB: MapToken = { name: 'web', hash: newSecret().hash, createdAtMs: 0, expiresAtMs: undefined, isAdmin: false, read: ['a'], write: [], databases: [] }
 
 function client (order: Parameters<typeof issue>[1] = {}): { readonly cert: string, readonly key: string } {
   const { cert, key } = issue('web', { use: 'client', hosts: [], issuer: CA, ...order })
@@ -105,6 +108,13 @@ suite('the certified name', ({ test }) => {
     expect.equal([certifiedName(accepted), later], ['web', undefined])
   }))
 
+  test('may be given as the user without a password, as ioredis does, and no other may', async () => {
+    const tokens = [WEB, { ...WEB, name: 'root', hash: newSecret().hash, isAdmin: true }]
+    await withTls({ ca: CA.cert, access: new Gate({ accessList: () => ({ members: [], tokens }) }, silentLogger) }, ({ secure }) => converse(new RespClient(secure(client())), [
+      [['HELLO', '2', 'AUTH', 'web', ''], /redis/], [['AUTH', 'root', ''], /^-WRONGPASS/], ['GET a', 'nil'], ['GET b', /^-NOPERM/]
+    ]))
+  })
+
   test('is missing for a reason that the refusal gives', () => withTls({ ca: CA.cert }, async (fixture) => {
     const gate = new Gate({ accessList: () => undefined }, silentLogger, { trusts: 'none' })
     const expired = client({ fromMs: Date.now() - 2 * DAY_MS, toMs: Date.now() - DAY_MS })
@@ -115,8 +125,7 @@ suite('the certified name', ({ test }) => {
 
   test('has the rights of the token with that name, until the token or the certificate ends', () => withTls({ ca: CA.cert }, async (fixture) => {
     const caller = callerOf((await visit(fixture, client({ toMs: Date.now() + DAY_MS }))).accepted)
-    const web: MapToken = { name: 'web', hash: newSecret().hash, createdAtMs: 0, expiresAtMs: undefined, isAdmin: false, read: ['a'], write: [], databases: [] }
-    let tokens = [web]
+    let tokens = [WEB]
     const gate = new Gate({ accessList: () => ({ members: [], tokens }) }, silentLogger, { timeMs: () => 1 })
     const principal = gate.identify(caller, {}) as Principal
     expect.equal([principal.name, principal.isAdmin, principal.hasRight('read'), principal.lapse?.()], ['web', false, true, undefined])
@@ -125,7 +134,7 @@ suite('the certified name', ({ test }) => {
     const later = principal.lapse?.()
     Date.now = now
     expect.is(later?.code, 'unauthorized')
-    for (tokens of [[], [{ ...web, hash: newSecret().hash, expiresAtMs: 1 }]]) {
+    for (tokens of [[], [{ ...WEB, hash: newSecret().hash, expiresAtMs: 1 }]]) {
       expect.equal([principal.lapse?.()?.code, gate.identify(caller, {}) instanceof Principal], ['unauthorized', false])
     }
   }))

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { Duplex } from 'node:stream'
 import { connect as connectTls } from 'node:tls'
 import type { ConnectionOptions, TLSSocket } from 'node:tls'
+import type { Gate } from '../../src/access/index.js'
 import { silentLogger } from '../../src/base/index.js'
 import { checkCredentials } from '../../src/certificates/index.js'
 import type { Credentials, TlsFiles } from '../../src/certificates/index.js'
@@ -66,6 +67,8 @@ interface Options {
   readonly redis?: Partial<RedisOptions>
   readonly gate?: Partial<TlsGateOptions>
   readonly ca?: string
+  /** Without it, every client is an administrator. */
+  readonly access?: Gate
 }
 
 /** The gate's options with which every client counts as one on another machine. */
@@ -82,8 +85,8 @@ export async function withTls (options: Options, body: (fixture: TlsFixture) => 
   const gate = new TlsGate(credentialsOf(paths), log, { ...tlsGateOptionsDefault, reloadIntervalMs: 5, ...options.gate })
   const node = new FakeNode()
   const redisNode = await (sharedNode ??= startGatedNode())
-  const redis = new RedisServer(redisNode, { ...redisOptionsDefault, ...options.redis }, log)
-  const http = createHttpServer(node, { ...httpOptionsDefault, ...options.http, tls: gate }, log, undefined, redis)
+  const redis = new RedisServer(redisNode, { ...redisOptionsDefault, ...options.redis }, log, options.access)
+  const http = createHttpServer(node, { ...httpOptionsDefault, ...options.http, tls: gate }, log, undefined, redis, options.access)
   const { port } = await http.listen('127.0.0.1', 0)
   const ownPort = await redis.listen('127.0.0.1', 0, (socket, to) => { http.admit(socket, to) })
   const sockets: Socket[] = []

@@ -18,7 +18,7 @@ const WRONG_PASSWORD = 'WRONGPASS invalid username-password pair or user is disa
 
 /**
  * Takes a token as the password. A client that is admitted without one may still be configured with some password. It gets what Redis does without a
- * password: the user `default` gets in with any, and there is no other.
+ * password: the user `default` gets in with any, and there is no other. With a client certificate, so does the user that it names.
  */
 function authenticate (user: Buffer | undefined, password: Buffer | undefined, { session, server: { gate } }: Context): void {
   const [name, secret] = [user?.toString('latin1'), required(password).toString('latin1')]
@@ -29,7 +29,7 @@ function authenticate (user: Buffer | undefined, password: Buffer | undefined, {
     gate.noteRefusal(session.caller.address)
     throw new CommandError(`${WRONG_PASSWORD}: ${found.reason}`)
   }
-  if (isOwnSecret(secret)) session.principal = found
+  if (isOwnSecret(secret) || name === found.name) session.principal = found
   else if (name === undefined) throw new CommandError('ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?')
   else if (name !== 'default') throw new CommandError(`${WRONG_PASSWORD}.`)
 }
