@@ -8,6 +8,7 @@ import { silentLogger } from '../../src/base/index.js'
 import { certifiedName } from '../../src/sockets/index.js'
 import type { MapToken } from '../../protocols/cluster/index.js'
 import { expect, suite } from '../harness.js'
+import { RawClient } from '../http/fixture.js'
 import { converse } from '../redis/fixture.js'
 import { RespClient } from '../redis/resp-client.js'
 import { until } from '../waiting.js'
@@ -80,6 +81,14 @@ for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const) suite(`the certified n
     await until('the connection is closed', () => named.accepted.destroyed)
     const again = await visit(fixture, { ...client(), maxVersion, session })
     expect.equal([certifiedName(named.accepted), nameless.accepted.destroyed, again.isResumed, again.name], [undefined, false, false, undefined])
+  }))
+})
+
+suite('a browser with TLS and a certificate', ({ test }) => {
+  test('serves only pages of the node\'s own origin, which is https', () => withTls({ ca: CA.cert }, async ({ secure }) => {
+    const statusFor = async (origin: string): Promise<number> =>
+      (await new RawClient(secure(client())).send(`GET /livez HTTP/1.1\r\nHost: localhost\r\nOrigin: ${origin}\r\n\r\n`).answer()).status
+    expect.equal(await Promise.all(['https://localhost', 'http://localhost', 'https://evil.example'].map(statusFor)), [200, 403, 403])
   }))
 })
 

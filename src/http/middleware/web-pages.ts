@@ -1,4 +1,5 @@
 import { isIP } from 'node:net'
+import { TLSSocket } from 'node:tls'
 import type { KvErrorDetail } from '../../base/index.js'
 import { quote } from '../refusal.js'
 import type { ArrivingRequest, Middleware } from './hooks.js'
@@ -103,5 +104,5 @@ const originOf = (url: string | undefined): string | undefined => url !== undefi
 function isFromOwnPage (request: ArrivingRequest, host: string, origin: string | undefined): boolean {
   const site = request.header('sec-fetch-site')
   if (site !== undefined) return site === 'same-origin' || site === 'none'
-  return origin === undefined || origin.toLowerCase() === `http://${host.toLowerCase()}`
+  return origin === undefined || origin.toLowerCase() === `${request.caller.socket instanceof TLSSocket ? 'https' : 'http'}://${host.toLowerCase()}`
 }
