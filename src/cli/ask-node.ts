@@ -1,4 +1,5 @@
 import { tlsProblemOf } from '../client/index.js'
+import { isLoopbackHost } from '../sockets/index.js'
 
 /** Milliseconds to wait for one answer of a node. */
 const TIMEOUT_MS = 10_000
@@ -84,7 +85,7 @@ export class NodeClient {
   }
 }
 
-export const isLoopback = (url: string): boolean => /^https?:\/\/(127\.[\d.]+|\[::1\]|localhost):/.test(url)
+export const isLoopback = (url: string): boolean => URL.canParse(url) && isLoopbackHost(new URL(url).hostname.replace(/^\[|\]$/g, ''))
 
 /** A node with TLS also serves plain connections on the loopback address, for which nobody has to trust its certificate. */
 export const plainIfLocal = (url: string): string => isLoopback(url) ? url.replace(/^https/, 'http') : url

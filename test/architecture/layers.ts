@@ -44,7 +44,7 @@ export const RULES: Readonly<Record<string, RoomRules>> = {
   // a client speaks only HTTP, and knows nothing of a node's inside
   client: { rooms: ['base'], packages: ['node:'], pure: false },
   level: { rooms: ['client'], packages: ['abstract-level'], pure: false },
-  cli: { rooms: ['base', 'protocols', 'certificates', 'config', 'client'], packages: ['node:'], pure: false },
+  cli: { rooms: ['base', 'protocols', 'certificates', 'sockets', 'config', 'client'], packages: ['node:'], pure: false },
   // the files directly in src: the program and the entry point for embedding. Only they create adapters.
   program: { rooms: ROOMS, packages: ['node:'], pure: false },
   // the simulator runs the real main loop of a node in a virtual world, without real adapters or a command line

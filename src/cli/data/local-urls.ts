@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs'
 import { parseConfig } from '../../config/index.js'
+import { isLoopbackHost } from '../../sockets/index.js'
 import { nodeUrl } from '../members.js'
 
 /** The file that `npm start` runs. */
 const CONFIG_FILE = 'config.yaml'
-const LOOPBACK = /^(127\.[\d.]+|::1|localhost)$/
 
 /**
  * The cluster on this machine: the nodes that a `config.yaml` in the working directory places on the loopback address, or else the default address.
@@ -24,5 +24,5 @@ function listedUrls (readFile: () => string): string[] {
   }
   const parsed = parseConfig(text, CONFIG_FILE, [])
   if (!parsed.ok) return [] // many programs have a file of this name
-  return parsed.config.nodes.filter(({ host, httpPort }) => LOOPBACK.test(host) && httpPort !== 0).map(({ host, httpPort }) => `http://${host === '::1' ? '[::1]' : host}:${httpPort}`)
+  return parsed.config.nodes.filter(({ host, httpPort }) => isLoopbackHost(host) && httpPort !== 0).map(({ host, httpPort }) => `http://${host === '::1' ? '[::1]' : host}:${httpPort}`)
 }
