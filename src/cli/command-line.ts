@@ -66,7 +66,7 @@ export type Command =
   | { readonly kind: 'help', readonly command: CommandName | undefined }
   | { readonly kind: 'version' }
 
-/** What a command presents to the nodes: the value of `GOKEYDB_TOKEN`, or with `--data` a proof of the key in that directory. */
+/** What a command presents to the nodes: the value of `GOKEYDB_TOKEN`, or with `--data` or `GOKEYDB_DATA` a proof of the key in that directory. */
 export type Access = { readonly token: string } | { readonly directory: string }
 
 /** The command line is invalid: show the problems and exit with 2. */
@@ -122,12 +122,16 @@ export function parseCommandLine (argv: readonly string[], env: Environment): (C
   return problems.length > 0 ? usageError(problems) : { ...data, ...access }
 }
 
-/** There is no flag for the token, because other users of the machine can see a command line. */
+/**
+ * There is no flag for the token, because other users of the machine can see a command line. A token counts before `GOKEYDB_DATA`, since it is set to
+ * have fewer rights. A node's `GOKEYDB_STORAGE_PATH` does not count: every command in its container would send an administrator's proof, to any URL.
+ */
 function readAccess (given: GivenFlags, env: Environment, problems: ConfigProblem[]): { readonly access?: Access } {
   const [directory] = given.get('data') ?? []
   if (directory !== undefined) return { access: { directory } }
   const token = env['GOKEYDB_TOKEN']?.trim() ?? ''
-  if (token === '') return {}
+  const variable = env['GOKEYDB_DATA'] ?? ''
+  if (token === '') return variable === '' ? {} : { access: { directory: variable } }
   if (!/^gkdb_[\w.-]+$/.test(token)) problems.push(problem('GOKEYDB_TOKEN', 'is not what "gokeydb token create" has printed, which begins with gkdb_'))
   return { access: { token } }
 }

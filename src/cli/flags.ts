@@ -44,7 +44,7 @@ export const FLAGS = {
   name: { commands: ONE_NODE, value: 'NAME', variable: 'GOKEYDB_NAME', help: 'this node\'s name (without --config); "node-" and the end of its peer id if left out' },
   data: {
     commands: [...NODE_COMMANDS, ...CLIENT_COMMANDS], value: 'DIR', key: 'storage.path', help: `where data is stored; with --config in DIR/<node> (${SETTINGS['storage.path'].default})`,
-    helpFor: Object.fromEntries(CLIENT_COMMANDS.map((name) => [name, 'a member\'s data directory, whose key makes you an administrator; or else set GOKEYDB_TOKEN']))
+    helpFor: Object.fromEntries(CLIENT_COMMANDS.map((name) => [name, 'a member\'s data directory, whose key makes you an administrator; or else set GOKEYDB_DATA or GOKEYDB_TOKEN']))
   },
   memory: { commands: NODE_COMMANDS, value: 'SIZE', key: 'storage.memory', help: 'the memory that a node may use, such as 256MiB (default: its container\'s limit)' },
   port: { commands: ONE_NODE, value: 'PORT', key: 'network.port', help: `the HTTP port; 0 lets the system choose (${SETTINGS['network.port'].default})` },
