@@ -1,11 +1,13 @@
 import type { Socket } from 'node:net'
-import { callerOf, Gate, newSecret, Principal, signedProof } from '../../src/access/index.js'
+import { callerOf, Gate, guardedApi, newSecret, Principal, signedProof, transactionProblem } from '../../src/access/index.js'
 import type { Caller, GateOptions, Presented } from '../../src/access/index.js'
 import { silentLogger, toMemberId, toNodeName } from '../../src/base/index.js'
-import type { AccessList } from '../../src/ports/index.js'
+import type { AccessList, NodeApi } from '../../src/ports/index.js'
 import { createIdentity, createSignatures } from '../../src/transport/index.js'
 import type { MapToken } from '../../protocols/cluster/index.js'
+import type { Transaction } from '../../protocols/kv/index.js'
 import { expect, suite } from '../harness.js'
+import { until } from '../waiting.js'
 
 const from = (remoteAddress: string | undefined, localAddress = '10.0.0.1'): Caller => callerOf({ remoteAddress, localAddress } as Socket)
 const [NEAR, FAR] = [from('127.0.0.1'), from('10.0.0.2')]
@@ -58,6 +60,21 @@ suite('who a client is', ({ test }) => {
     expect.is(who(FAR, { secret }), 'not_ready')
   })
 
+  test('without a clock, a token that expires counts as expired', () => {
+    expect.not.ok(new Gate({ accessList: () => ({ members: [], tokens: [WEB] }) }, silentLogger).identify(FAR, { secret }) instanceof Principal)
+  })
+
+  test('a lasting request is ended by a revocation also after another one has finished', async () => {
+    const state = gateOf()
+    const principal = state.gate.identify(FAR, { secret }) as Principal
+    const ended: string[] = []
+    state.gate.whenLapsed(principal, () => ended.push('lasting'))
+    state.gate.whenLapsed(principal, () => ended.push('finished'))()
+    state.list = { members: [] }
+    await until('it is ended', () => ended.length > 0)
+    expect.equal(ended, ['lasting'])
+  })
+
   test('a proof counts for a minute, if a member has signed it', async () => {
     const [member, stranger] = [await createIdentity(), await createIdentity()]
     const [own, foreign] = [createSignatures(member.privateKey), createSignatures(stranger.privateKey)]
@@ -84,6 +101,31 @@ suite('what a token may do', ({ test }) => {
     expect.equal(keys.filter((key) => web.may('read', 2, bytes(key))), ['session:', 'session:1', 'config:a', 'motd'])
     expect.equal(keys.filter((key) => web.may('write', 0, bytes(key))), ['session:', 'session:1'])
     expect.equal(keys.filter((key) => web.may('read', 1, bytes(key))), [])
+  })
+
+  test('a transaction is refused wherever its forbidden key stands', () => {
+    const transactions = [['x', 'motd'], ['motd', 'x']].map((keys) => keys.map(bytes)).flatMap((keys): Array<Pick<Transaction, 'checks' | 'operations'>> =>
+      [{ checks: [], operations: keys.map((key) => ({ op: 'get', key })) }, { checks: keys.map((key) => ({ kind: 'absent', key })), operations: [] }])
+    for (const each of transactions) expect.is(transactionProblem(web, { ...each, database: 0, onFailure: 'abort' })?.code, 'forbidden')
+  })
+
+  test('idempotency keys differ with the right to write', () => {
+    const keyOf = (write: string): Uint8Array => new Principal('a', { isAdmin: false, read: [], write: [write], databases: [] }).ownIdempotencyKey(0, bytes('order-1'))
+    expect.not.equal(keyOf('a*'), keyOf('b*'))
+  })
+
+  test('no change of the cluster and no burst of reads reaches the node, whatever a route has let through', () => {
+    const reached: unknown[] = []
+    const api = guardedApi(new Proxy({} as NodeApi, { get: (_target, name) => () => reached.push(name) }), web)
+    const [options, ignore] = [{ timeoutMs: 1 }, (): void => {}]
+    const unread = undefined as never
+    api.scale(unread, options, ignore)
+    api.recover(unread, options, ignore)
+    api.changeTokens(unread, options, ignore)
+    api.changeMember(unread, unread, options, ignore)
+    api.cancelPlan(options, ignore)
+    api.getNearby({ database: 0, keys: [bytes('x')], bytesMax: 1, timeoutMs: 1 }, ignore)
+    expect.equal([api.accessList(), reached], [undefined, []])
   })
 
   test('prefixes and databases', () => {

@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { writeFileSync } from 'node:fs'
+import { appendFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import type { AddressInfo, Socket } from 'node:net'
 import type { ConnectionOptions } from 'node:tls'
@@ -12,7 +12,7 @@ import { RawClient } from '../http/fixture.js'
 import { converse } from '../redis/fixture.js'
 import { RespClient } from '../redis/resp-client.js'
 import { until } from '../waiting.js'
-import { DAY_MS, issue, withTls } from './fixture.js'
+import { clientHello, DAY_MS, issue, withTls } from './fixture.js'
 import type { TlsFixture } from './fixture.js'
 
 const authority = (name: string, order: Parameters<typeof issue>[1] = {}): ReturnType<typeof issue> => issue(name, { use: 'authority', hosts: [], ...order })
@@ -71,7 +71,7 @@ for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const) suite(`the certified n
   test('outlasts the addition of an authority, but not the removal of its own', () => withTls({ ca: CA.cert }, async (fixture) => {
     const ca = fixture.paths.ca as string
     const [named, nameless] = [await visit(fixture, { ...client(), maxVersion }), await visit(fixture, { maxVersion })]
-    writeFileSync(ca, CA.cert + OTHER_CA.cert)
+    appendFileSync(ca, OTHER_CA.cert)
     let other: Visit | undefined
     while (other?.name !== 'web') other = await visit(fixture, { ...client({ issuer: OTHER_CA }), maxVersion })
     expect.equal([certifiedName(named.accepted), named.accepted.destroyed], ['web', false])
@@ -123,6 +123,25 @@ suite('the certified name', ({ test }) => {
       [['HELLO', '2', 'AUTH', 'web', ''], /redis/], [['AUTH', 'root', ''], /^-WRONGPASS/], ['GET a', 'nil'], ['GET b', /^-NOPERM/]
     ]))
   })
+
+  test('must be a token\'s name exactly, and yields to a token that the client sends', () => withTls({ ca: CA.cert }, async (fixture) => {
+    const caller = callerOf((await visit(fixture, client())).accepted)
+    const { secret, hash } = newSecret()
+    let tokens = ['WEB', 'web2', 'we'].map((name) => ({ ...WEB, name, hash: newSecret().hash }))
+    const gate = new Gate({ accessList: () => ({ members: [], tokens }) }, silentLogger)
+    const who = (given?: string): unknown => Reflect.get(gate.identify(caller, { secret: given }), 'name')
+    expect.is(who(), undefined)
+    tokens = [WEB, { ...WEB, name: 'other', hash }]
+    expect.equal([who(), who(secret), who('gkdb_wrong')], ['web', 'other', undefined])
+  }))
+
+  test('cannot come from a handshake that began before its authority was removed', () => withTls({ ca: CA.cert, gate: { handshakeTimeoutMs: 3_600_000 } }, async ({ plain, paths }) => {
+    const socket = plain()
+    socket.write(await clientHello())
+    await once(socket, 'data')
+    writeFileSync(paths.ca as string, OTHER_CA.cert)
+    await until('the connection is closed', () => socket.destroyed)
+  }))
 
   test('is missing for a reason that the refusal gives', () => withTls({ ca: CA.cert }, async (fixture) => {
     const gate = new Gate({ accessList: () => undefined }, silentLogger, { trusts: 'none' })
