@@ -1,8 +1,10 @@
 import { ANONYMOUS } from '../access/index.js'
 import type { KvErrorDetail } from '../base/index.js'
+import { METRICS_CONTENT_TYPE, metricsText } from '../metrics/index.js'
 import type { MemberReport } from '../ports/index.js'
 import type { Exchange } from './exchange.js'
 import { errorObject } from './error-status.js'
+import { CommonHeaders } from './reply.js'
 
 /**
  * `/status` waits until `failureTolerance` (how many nodes may fail now) is known. It checks again up to `RECHECKS_MAX` times, every
@@ -26,6 +28,17 @@ export function status (exchange: Exchange): void {
     else setTimeout(() => { answer(rechecks - 1) }, RECHECK_EVERY_MS)
   }
   answer(RECHECKS_MAX)
+}
+
+const metricsHeaders = new CommonHeaders('Content-Type', METRICS_CONTENT_TYPE, 'Cache-Control', 'no-store')
+
+/** `GET /metrics`: for Prometheus. A node that is still starting answers too, with what it has. */
+export function metrics (exchange: Exchange): void {
+  const { counts, options } = exchange.shared
+  metricsText({ routes: counts.all(), requests: exchange.api.status()?.requests, certificate: options.tls?.report() }).then(
+    exchange.awaitAnswer((text) => { exchange.succeed(Buffer.from(text), metricsHeaders) }),
+    exchange.awaitAnswer((error: unknown) => { throw error })
+  )
 }
 
 const isVerbose = (query: string): boolean => /(?:^|&)verbose(?:=|&|$)/.test(query)

@@ -12,7 +12,7 @@ import { openApiDocument } from './openapi/document.js'
 import { DATABASE_PATH, KEY_PATH, WATCH_PATH } from './paths.js'
 import { badRequest, quote } from './refusal.js'
 import { answersOverloaded, readJsonHeaders } from './reply.js'
-import { livez, members, partitions, readyz, status } from './report-routes.js'
+import { livez, members, metrics, partitions, readyz, status } from './report-routes.js'
 import { batch } from './store/batch-route.js'
 import { clear, count } from './store/database-routes.js'
 import { keyRequest, namesKey } from './store/key-routes.js'
@@ -53,6 +53,7 @@ const routes: ReadonlyMap<string, ReadonlyMap<string, Entry>> = new Map([
   [WATCH_PATH, methods({ GET: ['read', watch], POST: ['read', watchByForm] })],
   [DATABASE_PATH, methods(getting('read', count))],
   ['/status', methods(getting('read', status))],
+  ['/metrics', methods(getting('read', metrics))],
   ['/v1/members', methods(getting('read', members))],
   ['/v1/partitions', methods(getting('read', partitions))],
   ['/v1/cluster/leave', methods({ POST: ['admin', leave] })],
@@ -78,7 +79,7 @@ export const paths = (): Iterable<string> => routes.keys()
 export const needOf = (method: string, path: string): Need => method === 'OPTIONS' ? 'nothing' : routes.get(path)?.get(method)?.[0] ?? 'read'
 
 /** Paths of the HTTP contract that are not implemented yet. These paths, and all paths below them, get 501. */
-const notImplementedPaths = ['/metrics', '/v1/cluster/transfer']
+const notImplementedPaths = ['/v1/cluster/transfer']
 
 /** Sends a request to its route. */
 export function route (exchange: Exchange): void {

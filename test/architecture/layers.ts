@@ -23,7 +23,7 @@ const POLYFILL = 'src/runtime/polyfill.ts'
 
 const core: RoomRules = { rooms: ['base', 'protocols'], packages: PURE_MODULES, pure: true }
 const adapter: RoomRules = { rooms: ['base', 'protocols', 'ports'], packages: ['node:'], pure: false }
-const ROOMS = ['base', 'protocols', 'ports', ...CORES, 'node', 'storage', 'transport', 'runtime', 'certificates', 'sockets', 'access', 'http', 'redis', 'config', 'client', 'cli']
+const ROOMS = ['base', 'protocols', 'ports', ...CORES, 'node', 'storage', 'transport', 'runtime', 'certificates', 'sockets', 'access', 'metrics', 'http', 'redis', 'config', 'client', 'cli']
 
 /** Imports go only downward (`README.md`, "The rooms"). Most npm packages may be used in only one room. */
 export const RULES: Readonly<Record<string, RoomRules>> = {
@@ -38,7 +38,8 @@ export const RULES: Readonly<Record<string, RoomRules>> = {
   certificates: { rooms: ['base'], packages: ['node:', '@peculiar/asn1-schema', '@peculiar/asn1-x509'], pure: false },
   sockets: { ...adapter, rooms: [...adapter.rooms, 'certificates'] },
   access: { ...adapter, rooms: [...adapter.rooms, 'sockets'] },
-  http: { ...adapter, rooms: [...adapter.rooms, 'sockets', 'access'], packages: ['node:', '@remix-run/multipart-parser'] },
+  metrics: { rooms: ['ports', 'certificates'], packages: ['prom-client'], pure: false },
+  http: { ...adapter, rooms: [...adapter.rooms, 'sockets', 'access', 'metrics'], packages: ['node:', '@remix-run/multipart-parser'] },
   redis: { ...adapter, rooms: [...adapter.rooms, 'sockets', 'access', 'placement'] },
   config: { rooms: ['base', 'protocols', 'ports', 'certificates'], packages: ['node:', 'yaml', 'valibot', '@multiformats/multiaddr'], pure: false },
   // a client speaks only HTTP, and knows nothing of a node's inside

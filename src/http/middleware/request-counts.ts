@@ -1,20 +1,11 @@
+import type { RouteCounts } from '../../metrics/index.js'
 import type { AnsweredRequest, Middleware } from './hooks.js'
 
-/** Counters for the answers (HTTP responses) to requests for one path, since the server started. */
-interface PathCounts {
-  '2xx': number
-  '4xx': number
-  '5xx': number
-  answerBytes: number
-  /** Milliseconds from each request to its answer, added up. */
-  totalMs: number
-}
+const none = (): RouteCounts => ({ '2xx': 0, '4xx': 0, '5xx': 0, answerBytes: 0, totalMs: 0 })
 
-const none = (): PathCounts => ({ '2xx': 0, '4xx': 0, '5xx': 0, answerBytes: 0, totalMs: 0 })
-
-/** Counts the answers of each route by the class of their status, for `/status`. */
+/** Counts the answers of each route by the class of their status, for `/status` and `/metrics`. */
 export class RequestCounts implements Middleware {
-  readonly #byPath: ReadonlyMap<string, PathCounts>
+  readonly #byPath: ReadonlyMap<string, RouteCounts>
   /** Malformed requests and unknown paths, counted together: a client could invent any number of paths. */
   readonly #others = none()
 
@@ -31,9 +22,14 @@ export class RequestCounts implements Middleware {
     counts.totalMs += durationMs
   }
 
+  /** The counts of all paths. */
+  all (): ReadonlyMap<string, Readonly<RouteCounts>> {
+    return new Map([...this.#byPath, ['other', this.#others]])
+  }
+
   /** The counts of each path that has had a request. */
-  report (): Readonly<Record<string, Readonly<PathCounts>>> {
-    const used = [...this.#byPath, ['other', this.#others] as const].filter(([, counts]) => counts['2xx'] + counts['4xx'] + counts['5xx'] > 0)
+  report (): Readonly<Record<string, Readonly<RouteCounts>>> {
+    const used = [...this.all()].filter(([, counts]) => counts['2xx'] + counts['4xx'] + counts['5xx'] > 0)
     return Object.fromEntries(used.map(([path, counts]) => [path, { ...counts, totalMs: Math.round(counts.totalMs) }]))
   }
 }

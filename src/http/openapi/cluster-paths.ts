@@ -25,6 +25,13 @@ const readyz: Operation = {
   }
 }
 
+const metrics: Operation = {
+  operationId: 'metrics',
+  summary: 'The figures of this node, for Prometheus',
+  parameters: [],
+  responses: { 200: { description: 'In the text format of Prometheus, version 0.0.4.', content: { 'text/plain': { schema: text() } } } }
+}
+
 const patterns = (what: string): Schema => list(text(), `The keys that may be ${what}. One that ends with \`*\` stands for all keys with that prefix.`)
 const rights = { admin: flag('May do everything.'), read: patterns('read'), write: patterns('written and read'), db: list(whole(), 'The databases in which `read` and `write` hold. By default all.') }
 const token = { name: text(), ...rights, createdAt: whole('In ms since 1970.'), expiresAt: orNull(whole()), expired: flag() }
@@ -83,6 +90,7 @@ export const clusterPaths: Paths = {
   '/livez': report('livez', 'The process runs', object({ live: flag() })),
   '/readyz': { get: readyz },
   '/status': report('status', 'The state of this node', ref('Status')),
+  '/metrics': { get: metrics },
   '/v1/members': report('members', 'The members as this node sees them', object({ members: list(ref('Member')) }), verbose('Also ask each member about itself.')),
   '/v1/partitions': report('partitions', 'All partitions with their masters', object({ partitions: list(ref('Partition')) })),
   '/v1/cluster/map': report('map', 'The cluster map, or its changes', anyOf(ref('ClusterMap'), ref('MapChanges')),

@@ -87,7 +87,7 @@ suite('intruders on a real cluster', ({ test }) => {
     const { paths } = JSON.parse((await send(urls[1], 'GET /openapi.json')).text) as { paths: Record<string, object> }
     const requests = Object.entries(paths).filter(([path]) => !OPEN_PATHS.includes(path)).flatMap(([path, methods]) => Object.keys(methods).map((method) => `${method.toUpperCase()} ${path.replace(/\{.*/, '0')}?key=x`))
     expect.ok(requests.length >= 30)
-    for (const request of [...requests, 'GET /nothing', 'GET /livez/..%2Fget?key=x', 'GET //get?key=x', 'PATCH /livez', 'GET /metrics']) {
+    for (const request of [...requests, 'GET /nothing', 'GET /livez/..%2Fget?key=x', 'GET //get?key=x', 'PATCH /livez']) {
       for (const name of ['none', 'wrong', 'expired', 'revoked']) {
         const { status, headers } = await send(urls[1], request, tokens[name], request.startsWith('P') ? 'key=x&value=1' : undefined)
         expect.equal([status, headers.get('www-authenticate')], [401, 'Bearer realm="gokeydb"'], `${request} with ${name}`)
