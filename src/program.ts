@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { isatty } from 'node:tty'
-import { completionScript, configText, DECISION_MS_MAX, drainMsOf, firstWords, STOP_SIGNALS, StopSignals, helpText, inviteOutput, leaveCluster, membersText, onSupervisorGone, parseCommandLine, partitionsText, printStartLines, recoverCluster, resolveStart, revokeOutput, runDataCommand, runLocal, scaleCluster, surviveClosedOutput, Terminal, tokenText, writeSelfSigned } from './cli/index.js'
+import { completionScript, configText, DECISION_MS_MAX, drainMsOf, firstWords, STOP_SIGNALS, StopSignals, helpText, inviteOutput, leaveCluster, membersText, onSupervisorGone, parseCommandLine, partitionsText, printStartLines, readClientCertificate, recoverCluster, resolveStart, revokeOutput, runDataCommand, runLocal, scaleCluster, surviveClosedOutput, Terminal, tokenText, writeSelfSigned } from './cli/index.js'
 import type { Access, Command, Options, ScaleAction, StartSettings, StopSignal, WithToken } from './cli/index.js'
 import type { Logger } from './base/index.js'
 import { chooseMemory, formatProblem } from './config/index.js'
@@ -63,16 +63,16 @@ export async function run (main: string): Promise<void> {
 
 /** Runs a command that asks running nodes, and returns its exit code. */
 async function askNodes (command: ClientCommand, terminal: Terminal): Promise<number> {
-  const token = await tokenOf(command.access)
-  const io = Object.assign(terminal, { token })
+  const presented = { token: await tokenOf(command.access), certificate: readClientCertificate(process.env) }
+  const io = Object.assign(terminal, presented)
   switch (command.kind) {
-    case 'data': return await runDataCommand(command, process, token)
-    case 'members': process.stdout.write(await membersText(command.url, { ...command, token })); break
-    case 'partitions': process.stdout.write(await partitionsText(command.url, { ...command, token })); break
-    case 'config': process.stdout.write(await configText(command.url, { ...command, token })); break
-    case 'token': process.stdout.write(await tokenText(command.url, command.action, { ...command, token })); break
-    case 'invite': process.stdout.write(await inviteOutput(command.url, command.action, { ...command, token, note: (line) => { process.stderr.write(`${line}\n`) } })); break
-    case 'revoke': process.stdout.write(await revokeOutput(command.url, command.member, { ...command, token })); break
+    case 'data': return await runDataCommand(command, process, presented)
+    case 'members': process.stdout.write(await membersText(command.url, { ...command, ...presented })); break
+    case 'partitions': process.stdout.write(await partitionsText(command.url, { ...command, ...presented })); break
+    case 'config': process.stdout.write(await configText(command.url, { ...command, ...presented })); break
+    case 'token': process.stdout.write(await tokenText(command.url, command.action, { ...command, ...presented })); break
+    case 'invite': process.stdout.write(await inviteOutput(command.url, command.action, { ...command, ...presented, note: (line) => { process.stderr.write(`${line}\n`) } })); break
+    case 'revoke': process.stdout.write(await revokeOutput(command.url, command.member, { ...command, ...presented })); break
     case 'leave': await leaveCluster(command.url, command.member, io); break
     case 'recover': await recoverCluster(command.url, command.lost, io); break
     case 'scale': await scale(command.url, command.action, io)

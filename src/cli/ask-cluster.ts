@@ -66,7 +66,7 @@ export class ClusterClient {
   }
 
   async #try (url: string, path: string, method: 'GET' | 'POST'): Promise<NodeAnswer | Error> {
-    const node = new NodeClient(url, this.#command, this.#flags, this.#io.token)
+    const node = new NodeClient(url, this.#command, this.#flags, this.#io)
     try {
       await this.#updateUrls(node)
       const answer = await node.ask(path, method)
@@ -74,7 +74,8 @@ export class ClusterClient {
     } catch (error) {
       if (this.#nextUpdateMs === -Infinity) throw error
       // A command on a member's machine needs no token there, but at the other nodes. It waits for its own node to come back.
-      if (error instanceof AccessDenied && this.#io.token !== undefined) throw error
+      const hasPresented = this.#io.token !== undefined || (this.#needsTls && this.#io.certificate !== undefined)
+      if (error instanceof AccessDenied && hasPresented) throw error
       return new Error(`${url} no longer answers`, { cause: error })
     }
   }

@@ -1,10 +1,15 @@
-import { tlsProblemOf } from '../client/index.js'
+import { request as httpRequest } from 'node:http'
+import type { IncomingMessage } from 'node:http'
+import { request as httpsRequest } from 'node:https'
+import { text } from 'node:stream/consumers'
+import { parseObject, tlsProblemOf } from '../client/index.js'
+import type { ClientCertificate } from '../client/index.js'
 import { isLoopbackHost } from '../sockets/index.js'
 
 /** Milliseconds to wait for one answer of a node. */
 const TIMEOUT_MS = 10_000
 
-/** What a node answered; `body` is undefined if the answer is not JSON. */
+/** What a node answered; `body` is undefined if the answer is not a JSON object. */
 export interface NodeAnswer {
   readonly status: number
   readonly body: unknown
@@ -13,6 +18,7 @@ export interface NodeAnswer {
 export interface WithToken {
   /** Gives what each request presents. Undefined if the command was given no token. */
   readonly token?: (() => string) | undefined
+  readonly certificate?: ClientCertificate | undefined
 }
 
 /** The node has refused the client for who it is. Asking again, or asking another node, does not help. */
@@ -22,19 +28,19 @@ export class AccessDenied extends Error {
 
 /** HTTP client for one running node. */
 export class NodeClient {
-  readonly #url: string
+  readonly url: string
   readonly #command: string
   readonly #flags: readonly string[]
-  readonly #token: WithToken['token']
+  readonly #presented: WithToken
 
   /**
    * @param url `http://HOST:PORT` or `https://HOST:PORT`
    * @param command the command's name. If the node does not answer, the error message suggests running this command with another address
    * @param flags flags to include in that suggestion, so that the command has the same effect at the other address
    */
-  constructor (url: string, command: string, flags: readonly string[], token: WithToken['token']) {
-    this.#token = token
-    this.#url = url
+  constructor (url: string, command: string, flags: readonly string[], presented: WithToken) {
+    this.#presented = presented
+    this.url = url
     this.#command = command
     this.#flags = flags
   }
@@ -44,9 +50,9 @@ export class NodeClient {
    * @throws {Error} if there is no answer, and {AccessDenied}; the message says what to do
    */
   async ask (path: string, method: 'GET' | 'POST' | 'DELETE' = 'GET', timeoutMs = TIMEOUT_MS, json?: object): Promise<NodeAnswer> {
-    const answer = await this.#send(path, { method, signal: AbortSignal.timeout(timeoutMs), body: json === undefined ? null : JSON.stringify(json) })
+    const answer = await this.#send(path, method, AbortSignal.timeout(timeoutMs), json)
     const denial = answer.status === 401 || answer.status === 403 ? refusalOf(answer.body) : undefined
-    if (denial !== undefined) throw new AccessDenied(`${this.#url}: ${denial.message}`)
+    if (denial !== undefined) throw new AccessDenied(`${this.url}: ${denial.message}`)
     return answer
   }
 
@@ -55,16 +61,23 @@ export class NodeClient {
     return this.ask(path, 'POST', TIMEOUT_MS, json)
   }
 
-  async #send (path: string, request: RequestInit): Promise<NodeAnswer> {
+  /** Not with `fetch`, which cannot present a certificate. */
+  async #send (path: string, method: string, signal: AbortSignal, json: object | undefined): Promise<NodeAnswer> {
+    const { token, certificate } = this.#presented
+    const headers = { ...token === undefined ? {} : { authorization: `Bearer ${token()}` }, ...json === undefined ? {} : { 'content-type': 'application/json' } }
+    const request = this.url.startsWith('https:') ? httpsRequest : httpRequest
     try {
-      const response = await fetch(`${this.#url}${path}`, { ...request, headers: this.#token === undefined ? {} : { authorization: `Bearer ${this.#token()}` } })
-      return { status: response.status, body: await response.json().catch(() => undefined) }
+      const response = await new Promise<IncomingMessage>((resolve, reject) => {
+        request(`${this.url}${path}`, { method, headers, signal, agent: false, ...certificate }, resolve).on('error', reject).end(JSON.stringify(json))
+      })
+      return { status: response.statusCode ?? 0, body: parseObject(await text(response)) }
     } catch (error) {
-      const tlsProblem = error instanceof Error ? tlsProblemOf(this.#url, error.cause) : undefined
+      const tlsProblem = tlsProblemOf(this.url, error)
       if (tlsProblem !== undefined) throw new Error(tlsProblem, { cause: error })
-      const cause = error instanceof Error && error.cause instanceof Error ? error.cause.message : String(error)
+      const { message, code = '' } = (signal.aborted ? signal.reason : error) as NodeJS.ErrnoException
+      const cause = message === '' ? code : message // there is no message if each of a name's addresses has failed
       const command = ['gokeydb', this.#command, 'HOST:PORT', ...this.#flags].join(' ')
-      throw new Error(`no node answers at ${this.#url} (${cause}); give the HTTP address of a running node: ${command}`, { cause: error })
+      throw new Error(`no node answers at ${this.url} (${cause}); give the HTTP address of a running node: ${command}`, { cause: error })
     }
   }
 
@@ -81,7 +94,7 @@ export class NodeClient {
 
   /** The error for an answer that does not come from a GoKeyDB node. */
   unexpectedAnswer (status: number): Error {
-    return new Error(`${this.#url} does not answer like a GoKeyDB node (HTTP ${status}); check the address`)
+    return new Error(`${this.url} does not answer like a GoKeyDB node (HTTP ${status}); check the address`)
   }
 }
 

@@ -24,8 +24,8 @@ export interface Settings {
  * Asks the node at `url` for the cluster's settings, and renders them as tables with explanations, or as JSON.
  * @throws {Error} if the node does not answer, or cannot answer this question; the message says what to do
  */
-export async function configText (url: string, { json, token }: WithToken & { readonly json: boolean }): Promise<string> {
-  const node = new NodeClient(url, 'config', json ? ['--json'] : [], token)
+export async function configText (url: string, { json, ...presented }: WithToken & { readonly json: boolean }): Promise<string> {
+  const node = new NodeClient(url, 'config', json ? ['--json'] : [], presented)
   const { status, body } = await node.ask('/v1/cluster/config?timeout=3000')
   if (status === 404 && refusalOf(body) !== undefined) throw new Error(`the node at ${url} runs an older version, which has no such report; ask an upgraded node`)
   if (status !== 200 || !isSettings(body)) throw refusalOf(body) ?? node.unexpectedAnswer(status)

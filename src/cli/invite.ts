@@ -35,8 +35,8 @@ async function ask (node: NodeClient, method: 'GET' | 'POST' | 'DELETE', path: s
  * @param note gets what is meant for a person
  * @throws {Error} if the node refuses or does not answer; the message says what to do
  */
-export async function inviteOutput (url: string, action: InviteAction, { json, token, note }: WithToken & { readonly json: boolean, readonly note: (line: string) => void }): Promise<string> {
-  const node = new NodeClient(url, action.kind === 'create' ? 'invite' : `invite ${action.kind}`, [], token)
+export async function inviteOutput (url: string, action: InviteAction, { json, note, ...presented }: WithToken & { readonly json: boolean, readonly note: (line: string) => void }): Promise<string> {
+  const node = new NodeClient(url, action.kind === 'create' ? 'invite' : `invite ${action.kind}`, [], presented)
   if (action.kind === 'cancel' || action.kind === 'off') {
     const body = await ask(node, 'DELETE', `/v1/invites?required=${action.kind === 'cancel'}`)
     return json ? jsonText(body) : `all unused invites are cancelled${action.kind === 'off' ? '; ANY node that knows cluster.secret may join now, or any node at all if there is no secret' : ''}\n`
@@ -58,8 +58,8 @@ function listText ({ required, invites, revoked }: Listed): string {
  * Shuts a node out, and returns what the command prints.
  * @throws {Error} if the node refuses or does not answer; the message says what to do
  */
-export async function revokeOutput (url: string, member: string, { force, token }: WithToken & { readonly force: boolean }): Promise<string> {
-  await ask(new NodeClient(url, `revoke ${member}`, force ? ['--force'] : [], token), 'POST', `/v1/cluster/revoke?member=${encodeURIComponent(member)}&force=${force}`)
+export async function revokeOutput (url: string, member: string, { force, ...presented }: WithToken & { readonly force: boolean }): Promise<string> {
+  await ask(new NodeClient(url, `revoke ${member}`, force ? ['--force'] : [], presented), 'POST', `/v1/cluster/revoke?member=${encodeURIComponent(member)}&force=${force}`)
   return `${member} is revoked. Unused invites are cancelled, and only invited nodes are admitted from now on.
 "gokeydb members" shows how its copies are replaced; if that needs another machine, run "gokeydb invite".
 If it was stolen, the thief has its data, the cluster's secret and its TLS key, and was an administrator until now:

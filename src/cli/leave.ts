@@ -102,7 +102,7 @@ function freeNameLines (member: string, peers: readonly Member[]): readonly stri
  * Creates a client for the node at `url`. If that node does not answer, the client's error suggests repeating the command at another address. The
  * suggested command must name the leaving member with `-node`, or else the node at the other address would leave instead.
  */
-const clientFor = (url: string, member: string, { token }: WithToken): NodeClient => new NodeClient(url, 'leave', [`-node=${member}`], token)
+const clientFor = (url: string, member: string, presented: WithToken): NodeClient => new NodeClient(url, 'leave', [`-node=${member}`], presented)
 
 /**
  * Returns a message that names the other members that should hold replicas but are unreachable, or undefined if there are none. A leave may be

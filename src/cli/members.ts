@@ -44,8 +44,8 @@ export function nodeUrl (address = ADDRESS_DEFAULT): string | undefined {
  * Asks the node at `url` for the members and its status, and renders them as a table with advice below, or as JSON.
  * @throws {Error} if the node does not answer, or its answer is not that of a GoKeyDB node; the message says what to do
  */
-export async function membersText (url: string, { json, token }: WithToken & { readonly json: boolean } = { json: false }): Promise<string> {
-  const node = new NodeClient(url, 'members', json ? ['--json'] : [], token)
+export async function membersText (url: string, { json, ...presented }: WithToken & { readonly json: boolean } = { json: false }): Promise<string> {
+  const node = new NodeClient(url, 'members', json ? ['--json'] : [], presented)
   const members = await node.members<Member>('?verbose')
   const { body } = await node.ask('/status')
   const status = isObject(body) ? body : {}

@@ -21,8 +21,8 @@ const COLUMN_NAMES = ['PARTITION', 'MASTER', 'SLAVES', 'PREFERRED', 'TERM', 'REV
  * Asks the node at `url` for the partitions, and renders them as a table with explanations below, or as JSON.
  * @throws {Error} if the node does not answer, or its answer is not that of a GoKeyDB node; the message says what to do
  */
-export async function partitionsText (url: string, { json, token }: WithToken & { readonly json: boolean }): Promise<string> {
-  const node = new NodeClient(url, 'partitions', json ? ['--json'] : [], token)
+export async function partitionsText (url: string, { json, ...presented }: WithToken & { readonly json: boolean }): Promise<string> {
+  const node = new NodeClient(url, 'partitions', json ? ['--json'] : [], presented)
   const { status, body } = await node.ask('/v1/partitions')
   if (status !== 200 || !isObject(body) || !Array.isArray(body['partitions'])) throw node.unexpectedAnswer(status)
   const partitions = body['partitions'] as readonly Partition[]

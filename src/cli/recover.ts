@@ -20,7 +20,7 @@ interface Recovery {
  * @throws {Error} if the cluster refuses, or partitions still have no master after `PATIENCE_MS`; the message says why, and what to do
  */
 export async function recoverCluster (url: string, lost: readonly string[], io: LeaveIo): Promise<void> {
-  const node = new NodeClient(url, 'recover', [`--lost ${lost.join(',')}`], io.token)
+  const node = new NodeClient(url, 'recover', [`--lost ${lost.join(',')}`], io)
   const before = (await node.ask('/v1/cluster/map')).body
   const { status, body } = await node.ask(`/v1/cluster/recover?timeout=${DECISION_MS_MAX}&lost=${encodeURIComponent(lost.join(','))}`, 'POST', 2 * DECISION_MS_MAX)
   if (status !== 200) throw refusalOf(body) ?? node.unexpectedAnswer(status)

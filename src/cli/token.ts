@@ -50,8 +50,8 @@ export function readTokenAction (args: Arguments, words: string[]): TokenAction 
  * Returns what the command prints on stdout. For `create` that is the secret alone, so that a script can capture it.
  * @throws {Error} if the node refuses or does not answer; the message says what to do
  */
-export async function tokenText (url: string, action: TokenAction, { json, token }: WithToken & { readonly json: boolean }): Promise<string> {
-  const node = new NodeClient(url, `token ${action.kind}${action.kind === 'list' ? '' : ' NAME'}`, [], token)
+export async function tokenText (url: string, action: TokenAction, { json, ...presented }: WithToken & { readonly json: boolean }): Promise<string> {
+  const node = new NodeClient(url, `token ${action.kind}${action.kind === 'list' ? '' : ' NAME'}`, [], presented)
   const { status, body } = action.kind === 'list'
     ? await node.ask('/v1/tokens')
     : action.kind === 'create' ? await node.post('/v1/tokens', action.request) : await node.ask(`/v1/tokens?name=${encodeURIComponent(action.name)}`, 'DELETE')

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto'
+import type { ClientCertificate } from './certificate.js'
 import { ClientError, parseObject } from './errors.js'
 import { Nodes } from './nodes.js'
 import type { Answer, CallOptions, Request } from './nodes.js'
@@ -12,6 +13,8 @@ export interface ClientOptions {
   readonly urls: readonly string[]
   /** From `gokeydb token create`. By default, clients on a node's own machine need none. A function is asked before each request. */
   readonly token?: string | (() => string) | undefined
+  /** Presented to `https://` nodes. It gives the rights of the token that its CN names, unless `token` is set too. */
+  readonly certificate?: ClientCertificate | undefined
   /** For how long each request is tried, in ms. Default 15 s. */
   readonly timeoutMs?: number | undefined
   /**
@@ -60,8 +63,8 @@ export class Client {
   readonly #nodes: Nodes
   readonly #usesKeys: boolean
 
-  constructor ({ urls, token, timeoutMs, idempotencyKeys = true }: ClientOptions) {
-    this.#nodes = new Nodes(urls, timeoutMs, token)
+  constructor ({ urls, token, certificate, timeoutMs, idempotencyKeys = true }: ClientOptions) {
+    this.#nodes = new Nodes(urls, timeoutMs, token, certificate)
     this.#usesKeys = idempotencyKeys
   }
 

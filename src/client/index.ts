@@ -1,3 +1,5 @@
+export { certificateProblemOf } from './certificate.js'
+export type { ClientCertificate } from './certificate.js'
 export { Client } from './client.js'
 export type { Bound, ClientOptions, ScanRequest } from './client.js'
 export { ClientError, errorIn, isObject, parseObject } from './errors.js'

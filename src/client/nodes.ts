@@ -2,6 +2,8 @@ import { Agent, request as httpRequest } from 'node:http'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { Agent as TlsAgent, request as httpsRequest } from 'node:https'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { certificateProblemOf } from './certificate.js'
+import type { ClientCertificate } from './certificate.js'
 import { ClientError, errorIn, isTemporary, parseObject, tlsProblemOf, unexpectedAnswer } from './errors.js'
 
 /** The default of `timeoutMs`: three attempts with the nodes' own default deadline. */
@@ -57,15 +59,18 @@ export class Nodes {
   readonly #timeoutMs: number
   readonly #token: (() => string) | undefined
   readonly #agent = new Agent({ keepAlive: true, timeout: IDLE_MS_MAX })
-  readonly #tlsAgent = new TlsAgent({ keepAlive: true, timeout: IDLE_MS_MAX })
+  readonly #tlsAgent: TlsAgent
   #current = 0
   #hasAnswered = false
 
   /** @param urls at least one `http://HOST:PORT` or `https://HOST:PORT` */
-  constructor (urls: readonly string[], timeoutMs = TIMEOUT_MS_DEFAULT, token?: string | (() => string)) {
+  constructor (urls: readonly string[], timeoutMs = TIMEOUT_MS_DEFAULT, token?: string | (() => string), certificate?: ClientCertificate) {
     if (urls.length === 0) throw new TypeError('the address of at least one node is needed')
     this.#urls = urls.map((url) => new URL(url).origin)
     if (typeof token === 'string' && !/^[!-~]+$/.test(token)) throw new TypeError('the token is empty, or has spaces or other characters that no token has')
+    const problem = certificate === undefined ? undefined : certificateProblemOf(certificate)
+    if (problem !== undefined) throw new TypeError(problem)
+    this.#tlsAgent = new TlsAgent({ keepAlive: true, timeout: IDLE_MS_MAX, cert: certificate?.cert, key: certificate?.key })
     this.#timeoutMs = timeoutMs
     this.#token = typeof token === 'string' ? () => token : token
   }

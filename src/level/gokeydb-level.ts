@@ -45,10 +45,10 @@ export class GoKeyDbLevel<K = string, V = string> extends AbstractLevel<Buffer, 
   /** The requests that `close` waits for. */
   readonly #running = new Set<Promise<unknown>>()
 
-  /** @throws {TypeError} if `urls` or `database` is wrong */
-  constructor ({ urls, token, timeoutMs, idempotencyKeys, database, largeBatches, ...options }: GoKeyDbLevelOptions<K, V>) {
+  /** @throws {TypeError} if `urls`, `database`, `token` or `certificate` is wrong */
+  constructor ({ urls, token, certificate, timeoutMs, idempotencyKeys, database, largeBatches, ...options }: GoKeyDbLevelOptions<K, V>) {
     if (!Number.isInteger(database) || database < 1 || database > DATABASE_MAX) throw new TypeError(`database must be a whole number from 1 to ${DATABASE_MAX}`)
-    const client = new Client({ urls, token, timeoutMs, idempotencyKeys })
+    const client = new Client({ urls, token, certificate, timeoutMs, idempotencyKeys })
     super(MANIFEST, options)
     this.database = database
     this.#client = client

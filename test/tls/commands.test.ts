@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto'
 import { existsSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { ClusterClient } from '../../src/cli/ask-cluster.js'
+import { NodeClient } from '../../src/cli/ask-node.js'
 import { membersText, parseCommandLine, writeSelfSigned } from '../../src/cli/index.js'
 import { parseConfig } from '../../src/config/index.js'
 import { runInProcess } from '../cli/in-process.js'
@@ -77,15 +78,14 @@ suite('the command line', ({ test }) => {
 
   test('goes on at other members with TLS if it began with it, and without on this machine if it did not', async () => {
     const members = ['http://10.0.0.1:1', 'https://10.0.0.2:1', 'https://127.0.0.1:2'].map((http) => ({ http, health: 'alive' }))
-    const { fetch } = globalThis
+    const original = Object.getOwnPropertyDescriptors(NodeClient.prototype)
     for (const [first, ...others] of [['https://localhost:1', 'https://10.0.0.2:1', 'https://127.0.0.1:2'], ['http://localhost:1', 'http://10.0.0.1:1', 'https://10.0.0.2:1', 'http://127.0.0.1:2']] as const) {
       const asked: string[] = []
-      globalThis.fetch = (url) => {
-        const { origin, pathname } = new URL(url as string)
-        if (pathname === '/x') asked.push(origin)
-        return Promise.resolve(Response.json({ members }, { status: pathname === '/x' && asked.length <= others.length ? 503 : 200 }))
+      NodeClient.prototype.ask = function (path) {
+        if (path === '/x') asked.push(this.url)
+        return Promise.resolve({ body: { members }, status: path === '/x' && asked.length <= others.length ? 503 : 200 })
       }
-      await new ClusterClient(first, 'scale', [], { say: () => {}, nowMs: () => 0, wait: () => Promise.resolve() }).ask('/x').finally(() => { globalThis.fetch = fetch })
+      await new ClusterClient(first, 'scale', [], { say: () => {}, nowMs: () => 0, wait: () => Promise.resolve() }).ask('/x').finally(() => { Object.defineProperties(NodeClient.prototype, original) })
       expect.equal(asked, [first, ...others])
     }
   })

@@ -1,4 +1,5 @@
 import { Client, ClientError } from '../../client/index.js'
+import type { WithToken } from '../ask-node.js'
 import { batch } from './batch.js'
 import { EXIT } from './exit-codes.js'
 import { scan, watch } from './listings.js'
@@ -13,10 +14,10 @@ import { Streams } from './streams.js'
 import type { Stdio } from './streams.js'
 
 /** Runs `get`, `set`, `del`, `incr`, `scan`, `watch`, `batch` or `lock`. @returns the exit code */
-export async function runDataCommand (command: DataCommand, stdio: Stdio, token?: () => string): Promise<number> {
+export async function runDataCommand (command: DataCommand, stdio: Stdio, { token, certificate }: WithToken = {}): Promise<number> {
   const { database = 0, timeoutMs, json } = command
   const urls = command.urls.length > 0 ? command.urls : localUrls()
-  const session: Session = { client: new Client({ urls, token, timeoutMs }), urls, database, json, streams: new Streams(stdio) }
+  const session: Session = { client: new Client({ urls, token, certificate, timeoutMs }), urls, database, json, streams: new Streams(stdio) }
   try {
     return await runAction(session, command)
   } catch (error) {
