@@ -29,6 +29,10 @@ interface Inside extends Socket {
 export const plainHandleOf = (socket: Inside): Handle | undefined =>
   Object.getPrototypeOf(socket) === Socket.prototype && socket[CARRIES_TLS] === undefined ? socket._handle ?? undefined : undefined
 
+/** The part of a handle that delivers a socket's input. A TLS socket's delivers it decrypted. */
+export const inputHandleOf = (socket: Inside): Pick<Handle, 'useUserBuffer'> | undefined =>
+  socket[CARRIER] === undefined ? plainHandleOf(socket) : socket._handle ?? undefined
+
 /** From now on a TCP socket carries TLS, and has no plain handle. */
 export function reserveForTls (carrier: Inside): void {
   carrier[CARRIES_TLS] = true

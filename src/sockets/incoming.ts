@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net'
-import { plainHandleOf } from './handle.js'
+import { Duplex } from 'node:stream'
+import { inputHandleOf, plainHandleOf } from './handle.js'
 
 /** Size of the buffer for reading. libuv reads at most 64 KiB at a time. */
 const BUFFER_BYTES = 64 * 1024
@@ -31,12 +32,13 @@ function copyOf (buffer: Buffer, size: number): Buffer {
 /**
  * Reads an accepted socket without 'data' events. For each such event, `net` allocates a 64 KiB buffer and then shrinks it, which accounts for a
  * tenth of the cost of a small request. The socket option `onread` avoids that, but a server cannot set this option for the sockets that it accepts.
- * So this class sets the socket's internal fields directly. With TLS, or if Node.js lacks those fields, it falls back to 'data' events.
+ * So this class sets the socket's internal fields directly. If Node.js lacks those fields, it falls back to 'data' events.
  */
 export class Incoming {
   readonly #socket: Socket
   readonly #take: Take
   readonly #isShared: boolean
+  readonly #usesStream: boolean
   #isReleased = false
 
   /** @param take is called with the received bytes, which it can keep: later reads do not overwrite them */
@@ -44,7 +46,9 @@ export class Incoming {
     this.#socket = socket
     this.#take = take
     this.#isShared = this.#share(socket)
-    if (!this.#isShared) socket.on('data', take)
+    this.#usesStream = !this.#isShared || plainHandleOf(socket) === undefined
+    if (this.#isShared && this.#usesStream) keepStreamMethods(socket)
+    if (this.#usesStream) socket.on('data', take)
   }
 
   /** Whether the socket is read into the shared buffer. */
@@ -52,15 +56,23 @@ export class Incoming {
     return this.#isShared
   }
 
+  /**
+   * Whether input may wait in the socket's stream, which then delivers it by 'data' events. A TLS socket passes on all records of one read, even if
+   * it is paused after the first.
+   */
+  get usesStream (): boolean {
+    return this.#usesStream
+  }
+
   /** From now on the socket is an ordinary stream again. */
   release (): void {
     this.#isReleased = true
-    if (!this.#isShared) this.#socket.off('data', this.#take)
+    if (this.#usesStream) this.#socket.off('data', this.#take)
   }
 
   /** Sets the same fields as the option `onread: { buffer, callback }` of `net.Socket`. */
   #share (socket: Socket): boolean {
-    const handle = plainHandleOf(socket)
+    const handle = inputHandleOf(socket)
     if (typeof handle?.useUserBuffer !== 'function') return false
     fields ??= fieldsOf(socket)
     const { buffer, callback } = fields
@@ -75,10 +87,19 @@ export class Incoming {
   /** Returns whether the socket should continue reading. */
   readonly #onread = (size: number, buffer: Buffer): boolean => {
     const bytes = copyOf(buffer, size)
-    if (this.#isReleased) return this.#socket.push(bytes)
+    const socket = this.#socket
+    if (this.#isReleased || (this.#usesStream && (socket.readableFlowing !== true || socket.readableLength > 0))) return socket.push(bytes)
     this.#take(bytes)
     return true
   }
+}
+
+/**
+ * With `onread`, these methods of `net` start and stop the handle themselves, as if the stream never held input. A TLS socket's does, so it gets the
+ * methods of other streams, which read while there is room in the stream.
+ */
+function keepStreamMethods (socket: Socket): void {
+  for (const name of ['pause', 'resume', 'read']) Reflect.set(socket, name, Reflect.get(Duplex.prototype, name))
 }
 
 /** The socket fields in which `net` keeps `onread`. Looked up once rather than per socket, since some clients open a connection for each request. */

@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { connect, createServer } from 'node:net'
 import type { AddressInfo, Socket } from 'node:net'
@@ -97,11 +98,38 @@ suite('a socket that has passed the gate', ({ test }) => {
     await body(client, accepted, carrier).finally(() => accepted.destroy())
   })
 
-  test('has no handle to write to or to hook, nor has the socket beneath it', () => withEnds(async (client, accepted, carrier) => {
-    expect.equal([plainHandleOf(accepted), plainHandleOf(carrier), new Incoming(accepted, () => {}).isShared], [undefined, undefined, false])
+  test('has no handle to write to, nor has the socket beneath it', () => withEnds(async (client, accepted, carrier) => {
+    expect.equal([plainHandleOf(accepted), plainHandleOf(carrier)], [undefined, undefined])
     expect.is(accepted.remoteAddress, '127.0.0.1')
     writeDirectly(accepted, SECRET)
     expect.is(String(await once(client, 'data')), SECRET)
+  }))
+
+  test('is read into the shared buffer, in order, and no further than its stream holds while it is paused', () => withEnds(async (client, accepted) => {
+    const sent = randomBytes(4 * 1024 * 1024)
+    const taken: Buffer[] = []
+    let [heldBytesMax, takenWhilePaused] = [0, 0]
+    const incoming = new Incoming(accepted, (bytes) => {
+      if (accepted.isPaused()) takenWhilePaused++
+      if (taken.push(bytes) % 3 !== 0) return
+      accepted.pause()
+      setTimeout(() => {
+        heldBytesMax = Math.max(heldBytesMax, accepted.readableLength)
+        accepted.resume()
+      }, 1)
+    })
+    expect.ok(incoming.isShared, `Node.js ${process.version} has changed inside: reads with TLS cost more`)
+    client.end(sent)
+    await once(accepted, 'end')
+    expect.equal([Buffer.concat(taken).equals(sent), takenWhilePaused], [true, 0])
+    expect.ok(heldBytesMax > 0 && heldBytesMax <= accepted.readableHighWaterMark + 128 * 1024, `${heldBytesMax} bytes`)
+  }))
+
+  test('is closed if its client resets the connection', () => withTls({}, async ({ secure, plain, ownPort, redis }) => {
+    const carrier = plain(ownPort)
+    await new RespClient(secure({ socket: carrier })).ask('PING')
+    carrier.resetAndDestroy()
+    await until('it is closed', () => redis.connectionCount === 0)
   }))
 
   test('shows the progress of a slow reader within one large write', () => withEnds(async (client, accepted) => {

@@ -209,7 +209,7 @@ export class FastConnection {
 
   #pause (unread: Buffer): void {
     // A TLS socket reports the end of its input even while paused, unless it holds bytes. After the end, node:http could not take the connection.
-    const givesBack = !this.#incoming.isShared && !this.#isHalfClosed
+    const givesBack = this.#incoming.usesStream && !this.#isHalfClosed
     this.#unread = givesBack ? NOTHING : unread
     this.#paused = true
     this.#socket.pause()
