@@ -26,7 +26,8 @@ npm run bench -- redis [cluster] [http] [set] [get]    the Redis protocol: pipel
   --rounds 5  --seconds 3  --warm-up 10  --keys 100000  --partitions 4  --via master|other
 npm run bench -- tls    sets and gets over HTTPS beside plain HTTP, on one cluster
 npm run bench -- token  the same with a token and without
-  --rounds 5  --seconds 5  --warm-up 10  --connections 64  --partitions 4  --via master|other
+  --seconds 70  --slice-ms 100  --warm-up 10  --connections 64  --partitions 4  --via master|other
+  --reconnect  --rounds 5  --seconds 5        new connections for each round, handshakes included; also the way without wrk
 npm run bench -- against [CHECKOUT] [--clusters 12] [--seconds 10]    plain sets and gets beside another built checkout; default: the last build without transactions
 npm run bench -- memory [--limits 192,256,0] [--nodes 1,3] [--value-bytes 1000,100000,1048576] [--connections 64] [--partitions 16] [--seconds 5] [--flag]
                                               README's table: limits in MiB (0: none), set by cgroups if possible, or with --flag by --memory

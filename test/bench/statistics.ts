@@ -21,3 +21,27 @@ export function median (numbers: readonly number[]): number {
 export function quantile (sorted: ArrayLike<number>, share: number): number {
   return sorted[Math.max(0, Math.ceil(sorted.length * share) - 1)] ?? NaN
 }
+
+/** The true value is within `value ± error`, with a confidence of 95 %. */
+export interface Estimate {
+  readonly value: number
+  readonly error: number
+}
+
+type Sample = readonly [amount: number, per: number]
+
+/**
+ * Compares two rates, each the sum of its amounts divided by the sum of its `per`. Samples with the same index were taken together, so noise that
+ * they share cancels. The error is that of the delta method, which needs some dozens of pairs.
+ */
+export function ratioOfSums (first: readonly Sample[], second: readonly Sample[]): Estimate {
+  const rateOf = (samples: readonly Sample[]): { readonly rate: number, readonly influences: readonly number[] } => {
+    const amounts = samples.reduce((sum, [amount]) => sum + amount, 0)
+    const pers = samples.reduce((sum, [, per]) => sum + per, 0)
+    return { rate: amounts / pers, influences: samples.map(([amount, per]) => amount / amounts - per / pers) }
+  }
+  const [a, b] = [rateOf(first), rateOf(second)]
+  const squares = a.influences.reduce((sum, influence, at) => sum + (influence - (b.influences[at] ?? NaN)) ** 2, 0)
+  const value = a.rate / b.rate
+  return { value, error: 1.96 * value * Math.sqrt(squares * first.length / (first.length - 1)) }
+}

@@ -1,0 +1,122 @@
+/**
+ * Compares two loads on one running cluster, to a percent or two. Both generators keep their connections, and are stopped and continued in turn,
+ * several times a second. So whatever slows the machine for longer slows both, and no slice pays for starting a process or for handshakes.
+ */
+import type { ChildProcess } from 'node:child_process'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Contender, Load } from './contender.js'
+import { ratioOfSums } from './statistics.js'
+import type { Estimate } from './statistics.js'
+import { usageOf } from './usage.js'
+
+export interface Alternation {
+  readonly sliceMs: number
+  /** Both times are for the two loads together. */
+  readonly seconds: number
+  readonly warmUpSeconds: number
+}
+
+export interface Side {
+  readonly perSecond: number
+  /** CPU time for a request, in µs, of all servers and of the load generator. */
+  readonly serversUs: number
+  readonly generatorUs: number
+}
+
+export interface Comparison {
+  readonly sides: readonly [Side, Side]
+  /** The first load's rate, and its servers' CPU time for a request, as shares of the second's. */
+  readonly rate: Estimate
+  readonly serversCpu: Estimate
+  readonly pairCount: number
+  readonly failures: number
+}
+
+interface Slice {
+  readonly seconds: number
+  readonly requests: number
+  readonly serversSeconds: number
+}
+
+/** A generator ends by itself this many seconds after it should have been ended. */
+const SPARE_SECONDS = 120
+
+/** A running wrk that sends requests only during its slices. */
+class Generator {
+  readonly slices: Slice[] = []
+  readonly #process: ChildProcess
+  readonly #ended: ReturnType<Contender['run']>
+  #cpuSecondsBefore = 0
+
+  constructor (contender: Contender, load: Load, seconds: number) {
+    let started: ChildProcess | undefined
+    this.#ended = contender.run({ ...load, onStart: (child) => { started = child } }, seconds)
+    if (started === undefined) throw new Error('alternating in slices needs wrk')
+    this.#process = started
+    started.kill('SIGSTOP')
+  }
+
+  async runFor (ms: number): Promise<void> {
+    this.#process.kill('SIGCONT')
+    await sleep(ms)
+    this.#process.kill('SIGSTOP')
+  }
+
+  endWarmUp (): void {
+    this.slices.length = 0
+    this.#cpuSecondsBefore = this.#cpuSeconds
+  }
+
+  get #cpuSeconds (): number {
+    return usageOf([this.#process.pid as number]).cpuSeconds
+  }
+
+  get side (): Side {
+    const total = (name: keyof Slice): number => this.slices.reduce((sum, slice) => sum + slice[name], 0)
+    const requests = total('requests')
+    return { perSecond: requests / total('seconds'), serversUs: 1e6 * total('serversSeconds') / requests, generatorUs: 1e6 * (this.#cpuSeconds - this.#cpuSecondsBefore) / requests }
+  }
+
+  /** @returns how many of its requests failed */
+  async end (): Promise<number> {
+    this.#process.kill('SIGCONT')
+    this.#process.kill('SIGINT')
+    return (await this.#ended).failures
+  }
+}
+
+/** @param countAnswered how many requests of both loads the cluster has answered with success so far */
+export async function alternate (load: Load, contenders: readonly [Contender, Contender], effort: Alternation, countAnswered: () => Promise<number>): Promise<Comparison> {
+  const { seconds, sliceMs, warmUpSeconds } = effort
+  const lifeSeconds = warmUpSeconds + seconds + SPARE_SECONDS
+  const [first, second] = contenders.map((contender) => new Generator(contender, load, lifeSeconds)) as [Generator, Generator]
+  const read = async (): Promise<Slice> => ({ requests: await countAnswered(), seconds: performance.now() / 1000, serversSeconds: usageOf(contenders[0].pids).cpuSeconds })
+  const runPairs = async (forSeconds: number): Promise<void> => {
+    let before = await read()
+    const endSeconds = before.seconds + forSeconds
+    while (before.seconds < endSeconds) {
+      // In a random order, or periodic work of the nodes could keep falling on the same side.
+      for (const generator of Math.random() < 0.5 ? [first, second] : [second, first]) {
+        await generator.runFor(sliceMs)
+        const after = await read()
+        generator.slices.push({ seconds: after.seconds - before.seconds, requests: after.requests - before.requests, serversSeconds: after.serversSeconds - before.serversSeconds })
+        before = after
+      }
+    }
+  }
+  const end = async (): Promise<number> => await first.end() + await second.end()
+  let sides: Comparison['sides']
+  try {
+    await runPairs(warmUpSeconds)
+    first.endWarmUp()
+    second.endWarmUp()
+    await runPairs(seconds)
+    sides = [first.side, second.side]
+  } catch (error) {
+    await end()
+    throw error
+  }
+  const ratio = (amount: keyof Slice, per: keyof Slice): Estimate =>
+    ratioOfSums(first.slices.map((slice) => [slice[amount], slice[per]]), second.slices.map((slice) => [slice[amount], slice[per]]))
+  return { sides, rate: ratio('requests', 'seconds'), serversCpu: ratio('serversSeconds', 'requests'), pairCount: first.slices.length, failures: await end() }
+}
