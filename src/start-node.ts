@@ -14,7 +14,7 @@ import type { Failed, MemoryBudgets, MemoryGauge, NodeApi, NodeInput, NodeOption
 import type { NodePorts } from './node/index.js'
 import { RedisServer, redisOptionsDefault } from './redis/index.js'
 import type { RedisOptions } from './redis/index.js'
-import { createScheduler, descriptorsMax, nowMs, randomSeed, shareDescriptors, wallClock } from './runtime/index.js'
+import { createScheduler, descriptorsMax, nowMs, oncePerMs, randomSeed, shareDescriptors, wallClock } from './runtime/index.js'
 import { TlsGate } from './sockets/index.js'
 import { createSignatures, createTransport, transportLimits } from './transport/index.js'
 import { VERSION } from './version.js'
@@ -82,7 +82,7 @@ async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 
   const connections = connectionLimits(budgets, log)
   const timeMs = (): number => driver?.timeMs(nowMs()) ?? Math.round(nowMs() + wallClock.offsetMs())
   const signatures = createSignatures(identity.privateKey)
-  const gate = new Gate(api, log, { trusts: trustedBy(settings), timeMs, verify: signatures.verify })
+  const gate = new Gate(api, log, { trusts: trustedBy(settings), timeMs: oncePerMs(timeMs), verify: signatures.verify })
   const redis = new RedisServer({ ...api, timeMs }, redisOptionsOf(settings, connections.clients, budgets), log, gate)
   const httpServer = createHttpServer(api, { ...httpOptionsOf(settings, connections.clients, budgets), timeMs, tls: tlsGateOf(settings, log, undo), newInvite: () => newInvite({ api, signatures, secret: settings.secret }) }, log, middlewareOf(settings, log), redis, gate)
   const http = await listen(settings, httpServer, redis, undo)

@@ -47,3 +47,18 @@ export function createClock ({ monotonicMs, wallMs, uptimeMs }: ClockSources = s
 /** Returns the wall clock as its distance from the monotonic clock `nowMs`. The system's reading is rounded down to whole ms, so half a ms is added. */
 export const createWallClock = (nowMs: () => number, { wallMs }: Pick<ClockSources, 'wallMs'> = systemClocks): { offsetMs (): number } =>
   ({ offsetMs: () => wallMs() + 0.5 - nowMs() })
+
+/**
+ * Returns a clock that asks `readMs` once for each ms of the wall clock, and so is at most a ms late. For a reading that is needed for each request,
+ * and itself reads several clocks. If the wall clock is set, or the machine was suspended, it asks at once.
+ */
+export function oncePerMs (readMs: () => number, { wallMs }: Pick<ClockSources, 'wallMs'> = systemClocks): () => number {
+  let readAtMs = NaN
+  let value = NaN
+  return () => {
+    const atMs = wallMs()
+    if (atMs !== readAtMs) value = readMs()
+    readAtMs = atMs
+    return value
+  }
+}

@@ -1,3 +1,4 @@
+export { oncePerMs } from './clock.js'
 export { descriptorsMax, shareDescriptors } from './descriptors.js'
 export { createLogger, stderrStream } from './logger.js'
 export type { LoggerOptions, LogLevel, LogStream } from './logger.js'

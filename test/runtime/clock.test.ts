@@ -1,4 +1,4 @@
-import { createClock } from '../../src/runtime/clock.js'
+import { createClock, oncePerMs } from '../../src/runtime/clock.js'
 import { expect, suite } from '../harness.js'
 
 suite('the clock', ({ test }) => {
@@ -42,5 +42,16 @@ suite('the clock', ({ test }) => {
     time.monotonic = 50
     time.wall = 250
     expect.is(coarse(), 50)
+  })
+})
+
+suite('a clock that is read once a ms', ({ test }) => {
+  test('is read again whenever the wall clock has moved, also backwards', () => {
+    let [wallMs, readCount] = [0, 0]
+    const clock = oncePerMs(() => ++readCount, { wallMs: () => wallMs })
+    expect.equal([5, 5, 6, 6, 2, 2].map((atMs) => {
+      wallMs = atMs
+      return clock()
+    }), [1, 1, 2, 2, 3, 3])
   })
 })
