@@ -104,7 +104,7 @@ export async function alternate (load: Load, contenders: readonly [Contender, Co
       }
     }
   }
-  const end = async (): Promise<number> => await first.end() + await second.end()
+  const end = async (): Promise<number> => (await Promise.all([first.end(), second.end()])).reduce((sum, count) => sum + count)
   let sides: Comparison['sides']
   try {
     await runPairs(warmUpSeconds)
