@@ -8,6 +8,8 @@ import { residentMib } from './usage.js'
 export interface GoKeyDb extends System {
   /** The resident memory of the largest node process, in MiB. */
   memoryMib (): number
+  /** The warnings and errors that the nodes have logged. */
+  logLines (): string[]
 }
 
 export interface Layout {
@@ -50,6 +52,7 @@ export async function startGoKeyDb (directory: string, { nodes: nodeCount, parti
     get: { base, method: 'GET', path: '/get?key={key}', body: undefined },
     getLocal: { base, method: 'GET', path: '/get?key={key}&consistency=local', body: undefined },
     memoryMib: () => Math.max(...pids.map(residentMib)),
+    logLines: () => nodes.flatMap(({ err }) => err.split('\n')),
     stop: async () => { await Promise.all(nodes.map((node) => node.kill())) }
   }
 }

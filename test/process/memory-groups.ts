@@ -3,23 +3,31 @@ import { join } from 'node:path'
 
 let groupCount = 0
 
-/** A memory cgroup, like that of a container. It is nested in this process's cgroup, so the limits of that cgroup still apply. */
-export class MemoryGroup {
+/** A cgroup, like that of a container. It is nested in this process's cgroup, so the limits of that cgroup still apply. */
+class ControlGroup {
   readonly #directory: string
 
-  /** @throws if this machine or this user cannot make such a group */
-  constructor (limitMib: number) {
+  /**
+   * @param files what to write into which file, for each version of cgroups
+   * @throws if this machine or this user cannot make such a group
+   */
+  constructor (controller: 'memory' | 'cpu', files: Readonly<Record<'v1' | 'v2', Readonly<Record<string, string>>>>) {
     const own = readFileSync('/proc/self/cgroup', 'utf8')
-    const [, firstVersion] = /^\d+:memory:(.*)$/m.exec(own) ?? []
-    const parent = firstVersion === undefined ? join('/sys/fs/cgroup', /^0::(.*)$/m.exec(own)?.[1] ?? '') : join('/sys/fs/cgroup/memory', firstVersion)
+    const [, firstVersion] = new RegExp(`^\\d+:${controller}(?:,\\w+)?:(.*)$`, 'm').exec(own) ?? []
+    const parent = firstVersion === undefined ? join('/sys/fs/cgroup', /^0::(.*)$/m.exec(own)?.[1] ?? '') : join('/sys/fs/cgroup', controller, firstVersion)
     this.#directory = join(parent, `gokeydb-${process.pid}-${++groupCount}`)
     mkdirSync(this.#directory)
     try {
-      writeFileSync(join(this.#directory, firstVersion === undefined ? 'memory.max' : 'memory.limit_in_bytes'), `${limitMib}M`, { flag: 'r+' })
+      for (const [name, text] of Object.entries(firstVersion === undefined ? files.v2 : files.v1)) writeFileSync(join(this.#directory, name), text, { flag: 'r+' })
     } catch (error) {
       this.remove()
       throw error
     }
+  }
+
+  /** Moves a running process into the group. */
+  add (pid: number): void {
+    writeFileSync(join(this.#directory, 'cgroup.procs'), String(pid))
   }
 
   /** A command prefix for `NodeProcess` that runs the process in this cgroup. */
@@ -30,6 +38,27 @@ export class MemoryGroup {
   /** To be called when the processes in the group have ended. */
   remove (): void {
     rmdirSync(this.#directory)
+  }
+}
+
+export class MemoryGroup extends ControlGroup {
+  constructor (limitMib: number) {
+    super('memory', { v1: { 'memory.limit_in_bytes': `${limitMib}M` }, v2: { 'memory.max': `${limitMib}M` } })
+  }
+}
+
+/** Short, so that a process in a `CpuGroup` is slow, and not stopped for a heartbeat at a time. */
+const CPU_PERIOD_US = 20_000
+
+/** Its processes get no more than a share of a core, and by their weight not much less on a busy machine. */
+export class CpuGroup extends ControlGroup {
+  /** @param percent of one core, at least 5 */
+  constructor (percent: number) {
+    const quotaUs = CPU_PERIOD_US * percent / 100
+    super('cpu', {
+      v1: { 'cpu.cfs_period_us': `${CPU_PERIOD_US}`, 'cpu.cfs_quota_us': `${quotaUs}`, 'cpu.shares': '16384' },
+      v2: { 'cpu.max': `${quotaUs} ${CPU_PERIOD_US}`, 'cpu.weight': '1600' }
+    })
   }
 }
 
