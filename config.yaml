@@ -69,6 +69,12 @@ network:
   # access_log: true
   #   With true, each HTTP request and Redis command is logged, with its client and outcome, but without keys and
   #   values. That costs speed. Default false. Administrative acts are logged in any case.
+  # client_requests_per_second: 1000
+  # client_bytes_per_second: 10000000
+  # client_connections_max: 100
+  #   What each client may use of each node, with HTTP and Redis together; beyond that it gets 429 or -BUSY. A client is
+  #   a token, or else an address. Bytes count in both directions. Default: none, so a client may use all that the node
+  #   has, except a reserve for the others (docs/security.md).
   # hosts: {node1: 10.0.0.1, node2: 10.0.0.2, node3: db3.example.org, node4: /ip4/10.0.0.4/tcp/9999}
   #   Places nodes on different machines: an IP address, a host name or a multiaddr for each node, for all nodes or
   #   none. On each machine, ports are counted up from `port` and `p2p_port`; a multiaddr with a port sets the libp2p

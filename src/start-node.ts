@@ -1,5 +1,5 @@
 import './runtime/polyfill.js'
-import { Gate } from './access/index.js'
+import { Gate, Limits } from './access/index.js'
 import type { GateOptions } from './access/index.js'
 import { toClusterId } from './base/index.js'
 import type { Logger, Multiaddr, NodeName, PeerId } from './base/index.js'
@@ -82,7 +82,8 @@ async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 
   const connections = connectionLimits(budgets, log)
   const timeMs = (): number => driver?.timeMs(nowMs()) ?? Math.round(nowMs() + wallClock.offsetMs())
   const signatures = createSignatures(identity.privateKey)
-  const gate = new Gate(api, log, { trusts: trustedBy(settings), timeMs: oncePerMs(timeMs), verify: signatures.verify })
+  const limits = new Limits({ quota: settings.quota, connectionsMax: connections.clients, requestsMax: tuning.requestsMax })
+  const gate = new Gate(api, log, { trusts: trustedBy(settings), timeMs: oncePerMs(timeMs), verify: signatures.verify, limits })
   const redis = new RedisServer({ ...api, timeMs }, redisOptionsOf(settings, connections.clients, budgets), log, gate)
   const httpServer = createHttpServer(api, { ...httpOptionsOf(settings, connections.clients, budgets), timeMs, tls: tlsGateOf(settings, log, undo), newInvite: () => newInvite({ api, signatures, secret: settings.secret }) }, log, middlewareOf(settings, log), redis, gate)
   const http = await listen(settings, httpServer, redis, undo)

@@ -3,6 +3,7 @@ import type { NodeApi } from '../ports/index.js'
 import { certificateProblem, certifiedName } from '../sockets/index.js'
 import type { MapToken } from '../../protocols/cluster/index.js'
 import type { Caller } from './caller.js'
+import { Limits } from './limits.js'
 import { ADMIN_RIGHTS, Principal } from './principal.js'
 import { hashOf, isOwnSecret, parseProof, withoutSecrets } from './secrets.js'
 import type { Proof } from './secrets.js'
@@ -37,6 +38,8 @@ export interface GateOptions {
   readonly timeMs?: () => number
   /** Without it, no proof of a member's key is accepted. */
   readonly verify?: Signatures['verify']
+  /** Without it, clients have no quota. */
+  readonly limits?: Limits
 }
 
 /** What a request has brought along. */
@@ -50,8 +53,9 @@ export interface Presented {
 
 /** Finds out who a client is, from the tokens in this node's copy of the cluster map. It asks no other node. */
 export class Gate {
+  readonly limits: Limits
   readonly #node: Pick<NodeApi, 'accessList'>
-  readonly #options: Required<GateOptions>
+  readonly #options: Required<Omit<GateOptions, 'limits'>>
   readonly #log: Logger
   #tokens = NO_TOKENS
   #byHash = new Map<string, Principal>()
@@ -64,7 +68,8 @@ export class Gate {
   #refusedCount = 0
   #loggedAtMs = -Infinity
 
-  constructor (node: Pick<NodeApi, 'accessList'>, log: Logger, { trusts = 'local', timeMs = () => Infinity, verify = () => false }: GateOptions = {}) {
+  constructor (node: Pick<NodeApi, 'accessList'>, log: Logger, { trusts = 'local', timeMs = () => Infinity, verify = () => false, limits = new Limits() }: GateOptions = {}) {
+    this.limits = limits
     this.#node = node
     this.#log = log
     this.#options = { trusts, timeMs, verify }

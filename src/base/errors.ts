@@ -23,6 +23,7 @@ export type KvErrorDetail =
   /** Some members run a version that does not know the request. */
   | { readonly code: 'upgrade_pending', readonly feature: string, readonly reason: string }
   | { readonly code: 'reader_too_slow' }
+  | { readonly code: 'client_limited', readonly who: string, readonly limit: string, readonly retryAfterSeconds: number }
   | { readonly code: 'overloaded', readonly reason: string, readonly retryAfterSeconds: number }
   | { readonly code: 'no_quorum', readonly partition: number, readonly reason: string }
   | { readonly code: 'not_ready', readonly reason: string }
@@ -65,6 +66,7 @@ export const outcomeByCode = {
   operation_invalid: 'unchanged',
   upgrade_pending: 'unchanged',
   reader_too_slow: 'unchanged',
+  client_limited: 'unchanged',
   overloaded: 'unchanged',
   no_quorum: 'unchanged',
   not_ready: 'unchanged',
@@ -119,6 +121,7 @@ export function describeKvError (detail: KvErrorDetail): string {
     case 'operation_invalid': return `operation ${detail.operation} is impossible: ${detail.reason}`
     case 'upgrade_pending': return `${detail.feature} cannot be used until every member runs a version that knows it: ${detail.reason}`
     case 'reader_too_slow': return 'the changes were not read fast enough; continue from the last position, or ask for the latest changes only'
+    case 'client_limited': return `${detail.who} has reached its limit of ${detail.limit} at this node; try again after ${detail.retryAfterSeconds} s`
     case 'overloaded': return `this node is overloaded (${detail.reason}); try again after ${detail.retryAfterSeconds} s`
     case 'no_quorum': return `partition ${detail.partition} cannot answer: ${detail.reason}; nothing was changed, try again`
     case 'not_ready': return `this node is not ready: ${detail.reason}; nothing was changed, try again`

@@ -19,7 +19,7 @@ export class ClientError extends Error {
 
 /** Codes after which the same request may succeed a little later, or at another node. */
 const TEMPORARY_CODES: ReadonlySet<string> = new Set([
-  'unreachable', 'tls_failed', 'overloaded', 'no_quorum', 'not_ready', 'stopping', 'storage_failed', 'write_unknown', 'read_timeout', 'reader_too_slow'
+  'unreachable', 'tls_failed', 'client_limited', 'overloaded', 'no_quorum', 'not_ready', 'stopping', 'storage_failed', 'write_unknown', 'read_timeout', 'reader_too_slow'
 ])
 
 export const isTemporary = (error: unknown): error is ClientError => error instanceof ClientError && TEMPORARY_CODES.has(error.code)

@@ -41,6 +41,8 @@ export interface CommonSettings {
   /** Whether clients on the node's own machine need a token too. */
   readonly requiresToken: boolean
   readonly hasAccessLog: boolean
+  /** What each client may use of a node. Undefined means no limit. */
+  readonly quota: Readonly<Record<'requestsPerSecond' | 'bytesPerSecond' | 'connectionsMax', number | undefined>>
   /** The bytes of memory that the node may use, Infinity for no limit, or undefined if not given. */
   readonly memoryBytes: number | undefined
   readonly tuning: Tuning
@@ -111,6 +113,11 @@ export function commonSettings (keys: ConfigKeys): CommonSettings {
     redisDatabase: keys['network.redis_database']?.value ?? SETTINGS['network.redis_database'].default,
     requiresToken: keys['network.require_token']?.value === true,
     hasAccessLog: keys['network.access_log']?.value === true,
+    quota: {
+      requestsPerSecond: keys['network.client_requests_per_second']?.value,
+      bytesPerSecond: keys['network.client_bytes_per_second']?.value,
+      connectionsMax: keys['network.client_connections_max']?.value
+    },
     memoryBytes: keys['storage.memory']?.value,
     tuning: keys.tuning
   }

@@ -31,6 +31,8 @@ const structure: SettingReader<Located | undefined> = { read: (section, key) => 
 const DRAIN_MINUTES_MAX = 10
 /** Default of `network.drain`: enough for three health checks of a load balancer that checks every second, as most do. */
 const DRAIN_SECONDS = 3
+/** Maximum of each limit for clients: more than any node can serve. */
+const QUOTA_MAX = 100_000_000_000
 
 /**
  * One row for each key of the configuration file, with its valid values, its default, and a description for users (`comment`). The rows of the
@@ -139,6 +141,21 @@ export const SETTINGS = {
     usedIn: 'src/http/middleware/middleware.ts', usedAs: 'hasAccessLog',
     ...boolean,
     comment: 'With true, each HTTP request and Redis command is logged, with its client and outcome, but without keys and values. That costs speed. Default false. Administrative acts are logged in any case.'
+  },
+  'network.client_requests_per_second': {
+    usedIn: 'src/start-node.ts', usedAs: 'quota',
+    ...number(wholeNumber(1, QUOTA_MAX)),
+    comment: '' // described together with the next keys
+  },
+  'network.client_bytes_per_second': {
+    usedIn: 'src/start-node.ts', usedAs: 'quota',
+    ...number(wholeNumber(1, QUOTA_MAX)),
+    comment: '' // described together with the next key
+  },
+  'network.client_connections_max': {
+    usedIn: 'src/start-node.ts', usedAs: 'quota',
+    ...number(wholeNumber(1, QUOTA_MAX)),
+    comment: 'What each client may use of each node, with HTTP and Redis together; beyond that it gets 429 or -BUSY. A client is a token, or else an address. Bytes count in both directions. Default: none, so a client may use all that the node has, except a reserve for the others (docs/security.md).'
   },
   'network.bind_ip': {
     usedIn: 'src/start-node.ts', usedAs: 'httpHost',

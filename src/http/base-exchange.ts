@@ -1,11 +1,11 @@
-import { type Caller, ANONYMOUS, type Principal, callerOf } from '../access/index.js'
+import { type Caller, ANONYMOUS, type Client, type Principal } from '../access/index.js'
 import { AssertionError, type KvErrorDetail } from '../base/index.js'
 import type { NodeApi, RequestTrace } from '../ports/index.js'
 import type { Connection } from './connections.js'
 import { errorText, statusByCode } from './error-status.js'
 import { LARGE_ANSWER_BYTES_MIN, type LargeAnswer, awaitLargeAnswer } from './large-answer.js'
 import { WATCH_PATH } from './paths.js'
-import { type CommonHeaders, type FailOptions, type Header, type Reply, answersOverloaded, bodiesOverloaded, errorHeaders, jsonHeaders, logUnexpected, noHeaders, readJsonHeaders, unexpected } from './reply.js'
+import { type CommonHeaders, type FailOptions, type Header, type Reply, answersOverloaded, bodiesOverloaded, errorHeaders, jsonHeaders, logUnexpected, noHeaders, readJsonHeaders, requestsOverloaded, unexpected } from './reply.js'
 import type { AnsweredRequest, ArrivingRequest } from './middleware/hooks.js'
 import type { OrderedRequest } from './request-order.js'
 import type { HeaderName } from './fast/head.js'
@@ -41,6 +41,8 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   blocker: OrderedRequest | undefined
   isBegun = false
   principal = ANONYMOUS
+  /** Whose limits the request counts against. */
+  client: Client
   /** The node as `principal` may use it. Routes have no other way to it. */
   api: NodeApi
   act: string | undefined
@@ -52,8 +54,11 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   /** For `StoreOptions`. Undefined unless the client has asked for `Server-Timing`. */
   onTrace: ((trace: RequestTrace) => void) | undefined
   protected readonly connection: Connection
+  /** Whether the client may not have this connection, so that the answer closes it. */
+  protected isSurplus = false
   readonly #readAtMs: number
   #settled = false
+  #holdsRequest = false
   #releasedBodyBytes = 0
   #trace: RequestTrace | undefined
   #moreHeaders: Header[] | undefined
@@ -67,6 +72,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
     this.connection = connection
     this.shared = shared
     this.api = shared.publicApi
+    this.client = shared.gate.limits.anonymousClient
     this.#readAtMs = readAtMs
     connection.order.enter(this)
   }
@@ -96,16 +102,25 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
   }
 
   get clientAddress (): string | undefined {
-    return this.connection.caller?.address ?? this.connection.socket.remoteAddress
+    return this.connection.caller.address
   }
 
   get caller (): Caller {
-    return this.connection.caller ??= callerOf(this.connection.socket)
+    return this.connection.caller
   }
 
   admit (principal: Principal, api: NodeApi): void {
     this.principal = principal
     this.api = api
+  }
+
+  countAgainstLimits (hasRate: boolean): KvErrorDetail | undefined {
+    const { slot } = this.connection
+    const problem = slot.assign(this.principal)
+    this.isSurplus = problem !== undefined && slot.isAnonymous
+    if (problem !== undefined) return problem
+    this.client = slot.client
+    return hasRate ? slot.countRequest(this.#readAtMs) : undefined
   }
 
   addHeaders (...headers: Header[]): void {
@@ -129,7 +144,7 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
    * @returns false if the limit is exceeded; the request has then been answered with an error
    */
   reserveBodyBytes (sizeBytes: number): boolean {
-    if (!this.shared.bodies.reserve(sizeBytes)) {
+    if (!this.shared.bodies.take(this.client, sizeBytes)) {
       this.fail(bodiesOverloaded)
       return false
     }
@@ -139,12 +154,25 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
 
   /** Stops counting the body against the limit. A request that lasts long calls this once it has no more use for its body. */
   releaseBody (): void {
-    this.shared.bodies.release(this.bodyBytes - this.#releasedBodyBytes)
+    this.shared.bodies.release(this.client, this.bodyBytes - this.#releasedBodyBytes)
     this.#releasedBodyBytes = this.bodyBytes
   }
 
-  /** Runs `step`, which works on `key`, as soon as it no longer has to wait for an earlier request pipelined on this connection (`RequestOrder`). */
+  /** Stops counting the request among those that wait for the node. A request that lasts long calls this, since it has a limit of its own. */
+  releaseRequest (): void {
+    if (this.#holdsRequest) this.shared.gate.limits.requests.release(this.client, 1)
+    this.#holdsRequest = false
+  }
+
+  /**
+   * Runs `step`, which works on `key`, as soon as it no longer has to wait for an earlier request pipelined on this connection (`RequestOrder`).
+   * A request on keys is answered with an error instead if too many are waiting.
+   */
   runInOrder (key: Uint8Array | undefined, step: () => void): void {
+    if (key !== undefined && !this.#settled) {
+      this.#holdsRequest ||= this.shared.gate.limits.requests.take(this.client, 1)
+      if (!this.#holdsRequest) return this.fail(requestsOverloaded)
+    }
     this.connection.order.begin(this, key, step)
   }
 
@@ -211,8 +239,8 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
     const sizeBytes = typeof body === 'string' ? Buffer.byteLength(body) : body.length
     let large: LargeAnswer | undefined
     if (sizeBytes >= LARGE_ANSWER_BYTES_MIN && this.method !== 'HEAD' && !connection.socket.destroyed) {
-      if (!shared.answers.reserveOrTakeAll(sizeBytes)) return this.fail(answersOverloaded)
-      large = awaitLargeAnswer(connection, sizeBytes, shared)
+      if (!shared.answers.takeOrAll(this.client, sizeBytes)) return this.fail(answersOverloaded)
+      large = awaitLargeAnswer(connection, this.client, sizeBytes, shared)
     }
     this.outcome = 'done'
     this.#settle(status, sizeBytes, { status, common, headers: [...more, 'Content-Length', sizeBytes], body, large })
@@ -251,6 +279,8 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
     if (this.onTrace !== undefined) this.addHeaders('Server-Timing', serverTiming(this.#trace, this.durationMs))
     if (this.#moreHeaders !== undefined) answer?.headers.push(...this.#moreHeaders)
     this.shared.middleware.answered(this)
+    this.client.countBytes(this.bodyBytes + (answer !== undefined && status < 400 ? answerBytes : 0)) // a stream has counted its own
+    this.releaseRequest()
     this.releaseBody()
     if (this.#whenSettled !== undefined) for (const cleanUp of this.#whenSettled) cleanUp()
     this.send(answer)

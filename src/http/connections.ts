@@ -1,6 +1,8 @@
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
+import { callerOf, Limits, Slot } from '../access/index.js'
 import type { Caller } from '../access/index.js'
+import { writeDirectly } from '../sockets/index.js'
 import { RequestOrder } from './request-order.js'
 
 /** Maximum number of unanswered requests of one connection. At this limit, reading from the connection pauses until one is answered. */
@@ -17,8 +19,8 @@ interface NewestRequest {
 /** The state of a client's connection. */
 export interface Connection {
   readonly socket: Socket
-  /** Undefined until a request needs it. */
-  caller: Caller | undefined
+  readonly caller: Caller
+  readonly slot: Slot
   /** How many requests node:http has read, which is also the number of the newest one. */
   requestCount: number
   /** How many of these requests are not answered completely yet. */
@@ -85,6 +87,7 @@ export function keepOpen (connection: Connection): void {
 
 /** The open connections of one server. */
 export class Connections {
+  readonly #limits: Limits
   readonly #bySocket = new Map<Duplex, Connection>()
   #hasGivenUp = false
   /** Idle connections that `endIdle` will close later in this turn of the event loop, unless a request has arrived by then. */
@@ -92,10 +95,20 @@ export class Connections {
   /** The idle connections that `#findCandidates` found, each with its `activeAtMs` at that time. The one that has been idle longest is at the end. */
   #candidates: Array<readonly [connection: Connection, activeAtMs: number]> = []
 
-  /** Registers a new connection until it closes. */
-  open (socket: Socket): Connection {
+  constructor (limits = new Limits()) {
+    this.#limits = limits
+  }
+
+  /** Registers a new connection until it closes. @param lastWords what its client is sent if it has to make room while it is anonymous */
+  open (socket: Socket, lastWords?: string): Connection {
+    const caller = callerOf(socket)
+    const slot = new Slot(this.#limits, caller, () => {
+      if (lastWords !== undefined && socket.writable && socket.writableLength === 0) writeDirectly(socket, lastWords)
+      this.forget(connection)
+      socket.destroy()
+    })
     const connection: Connection = {
-      socket, caller: undefined, requestCount: 0, unansweredCount: 0, newestRequest: undefined, afterAnswer: undefined, isKept: false, closing: false, isIdle: () => false, bytesAnswered: 0, bytesSeen: 0, quietSinceMs: 0, activeAtMs: performance.now(), unreadAnswers: undefined, largeAnswers: new Set(), order: new RequestOrder(), onClose: new Set(), onEnd: new Set()
+      socket, caller, slot, requestCount: 0, unansweredCount: 0, newestRequest: undefined, afterAnswer: undefined, isKept: false, closing: false, isIdle: () => false, bytesAnswered: 0, bytesSeen: 0, quietSinceMs: 0, activeAtMs: performance.now(), unreadAnswers: undefined, largeAnswers: new Set(), order: new RequestOrder(), onClose: new Set(), onEnd: new Set()
     }
     this.#bySocket.set(socket, connection)
     // An 'error' event without a listener crashes the process, and node:http removes its own listener after a CONNECT.
@@ -117,6 +130,7 @@ export class Connections {
 
   /** The connection is closed, or belongs to another protocol from now on. */
   forget (connection: Connection): void {
+    connection.slot.release()
     this.#bySocket.delete(connection.socket)
     this.#ending.delete(connection)
   }

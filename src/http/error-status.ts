@@ -21,6 +21,7 @@ export const statusByCode = {
   unsupported_media_type: 415,
   idempotency_key_reused: 422,
   reader_too_slow: 429,
+  client_limited: 429,
   overloaded: 429,
   origin_refused: 403,
   host_unknown: 421,
@@ -40,6 +41,7 @@ export const statusByCode = {
 /** Seconds for `Retry-After`, or undefined if a retry alone does not help. */
 export function retryAfterSeconds (detail: KvErrorDetail): number | undefined {
   switch (detail.code) {
+    case 'client_limited':
     case 'overloaded': return Math.max(1, Math.ceil(detail.retryAfterSeconds))
     // An election takes a second or two (README.md, "Figures"), and so does a start or restart of a process.
     case 'no_quorum':
@@ -52,10 +54,14 @@ export function retryAfterSeconds (detail: KvErrorDetail): number | undefined {
 }
 
 const keyMissingText = text({ code: 'key_missing' })
+/** A flood of requests is refused with the same error again and again. */
+let last: { readonly detail: KvErrorDetail, readonly text: string } | undefined
 
 /** The JSON body of an error: code, message, and outcome (whether the request changed nothing, or its effect is unknown). */
 export function errorText (detail: KvErrorDetail): string {
-  return detail.code === 'key_missing' ? keyMissingText : text(detail)
+  if (detail.code === 'key_missing') return keyMissingText
+  if (detail !== last?.detail) last = { detail, text: text(detail) }
+  return last.text
 }
 
 /** The object under `error` in the body of an error. */

@@ -135,7 +135,7 @@ export class Exchange extends BaseExchange {
     if (answer === undefined || request.socket.destroyed) return
     const { status, common, headers, body, large } = answer
     const hasUnread = status >= 400 && this.#hasUnread()
-    if (hasUnread || (shared.stopping && this.isNewest)) {
+    if (hasUnread || ((shared.stopping || this.isSurplus) && this.isNewest)) {
       response.shouldKeepAlive = false
       connection.closing = true
     }

@@ -1,3 +1,4 @@
+import type { Client } from '../access/index.js'
 import type { Connection } from './connections.js'
 import type { HttpShared } from './shared.js'
 
@@ -17,11 +18,11 @@ export interface LargeAnswer {
 }
 
 /**
- * Tracks a large answer whose size the caller has reserved in `answers`. The reservation is released when the answer is sent or its connection
+ * Tracks a large answer whose size the caller has reserved in `answers` for `client`. The reservation is released when the answer is sent or its connection
  * closes. The connection is closed if the client does not read the answer within `answerTimeoutMs`. This timeout restarts whenever the client
  * finishes reading an earlier large answer on the same connection.
  */
-export function awaitLargeAnswer ({ largeAnswers, onClose, socket }: Connection, sizeBytes: number, { answers, options }: Pick<HttpShared, 'answers' | 'options'>): LargeAnswer {
+export function awaitLargeAnswer ({ largeAnswers, onClose, socket }: Connection, client: Client, sizeBytes: number, { answers, options }: Pick<HttpShared, 'answers' | 'options'>): LargeAnswer {
   let timer: NodeJS.Timeout | undefined
   function onWriteStart (): void {
     timer = setTimeout(() => { socket.destroy() }, options.answerTimeoutMs)
@@ -29,7 +30,7 @@ export function awaitLargeAnswer ({ largeAnswers, onClose, socket }: Connection,
   }
   function onFlushed (): void {
     if (!onClose.delete(onFlushed)) return
-    answers.release(sizeBytes)
+    answers.release(client, sizeBytes)
     if (timer === undefined) return
     clearTimeout(timer)
     largeAnswers.delete(timer)

@@ -1,4 +1,5 @@
-import type { Gate, Principal } from '../access/index.js'
+import { Budget, RESOURCES } from '../access/index.js'
+import type { Client, Gate, Principal } from '../access/index.js'
 import type { KvErrorDetail } from '../base/index.js'
 
 /** The share of all connections that lasting requests may have. The rest stays free for reads, writes and health checks. */
@@ -8,19 +9,21 @@ const CONNECTIONS_SHARE_MAX = 0.75
 interface LastingRequest {
   readonly settled: boolean
   readonly principal: Principal
+  readonly client: Client
+  releaseRequest (): void
   fail (detail: KvErrorDetail): void
   whenSettled (cleanUp: () => void): void
 }
 
 /** The requests that keep their connection busy for long: watches, scans as streams, and reads with `?wait=`. They end if their token lapses. */
 export class LastingRequests {
-  readonly #countMax: number
+  readonly #budget: Budget
   readonly #gate: Gate
   readonly #finishers = new Map<LastingRequest, () => void>()
 
   constructor (connectionsMax: number, gate: Gate) {
     this.#gate = gate
-    this.#countMax = Math.ceil(connectionsMax * CONNECTIONS_SHARE_MAX)
+    this.#budget = new Budget(RESOURCES.lastingRequests, Math.ceil(connectionsMax * CONNECTIONS_SHARE_MAX))
   }
 
   /**
@@ -29,12 +32,18 @@ export class LastingRequests {
    * @returns false if the request is settled, for example because there are too many and it was refused
    */
   enter (request: LastingRequest, finish: () => void): boolean {
-    if (this.#finishers.size >= this.#countMax) {
-      request.fail({ code: 'overloaded', reason: `it has ${this.#countMax} watches, streams and waiting reads`, retryAfterSeconds: 1 })
+    const { client } = request
+    if (!this.#budget.hasRoom(client, 1)) {
+      request.fail({ code: 'overloaded', reason: `it has ${this.#budget.held} watches, streams and waiting reads`, retryAfterSeconds: 1 })
     }
     if (request.settled) return false
+    request.releaseRequest()
+    this.#budget.add(client, 1)
     this.#finishers.set(request, finish)
-    request.whenSettled(() => { this.#finishers.delete(request) })
+    request.whenSettled(() => {
+      this.#budget.release(client, 1)
+      this.#finishers.delete(request)
+    })
     request.whenSettled(this.#gate.whenLapsed(request.principal, (detail) => { request.fail(detail) }))
     return true
   }

@@ -6,8 +6,8 @@ import type { TlsGate } from '../sockets/index.js'
 /** Limits and times of the HTTP front end. Start from `httpOptionsDefault`. */
 export interface HttpOptions {
   /**
-   * Maximum number of open connections. For each new connection above the limit, an idle one is closed. If none is idle, 16 more are accepted, so
-   * that health checks get through, and further ones are closed immediately. Default 4096, but at most two fifths of the process's file descriptor
+   * Maximum number of open connections. For each new connection above the limit, an anonymous or idle one is closed. If there is none, an eighth
+   * more are accepted, for health checks and for clients that have few, and further ones are closed immediately. Default 4096, but at most two fifths of the process's file descriptor
    * limit. A higher value allows more idle clients (about 20 KiB each); a lower one needs fewer descriptors.
    */
   readonly connectionsMax: number

@@ -72,6 +72,9 @@ export function errorHeaders (detail: KvErrorDetail, text: string, more: readonl
 /** The error that a client gets if this program has a bug. */
 export const unexpected: KvErrorDetail = { code: 'internal', reason: 'unexpected; the log of this node says more' }
 
+/** The error for when too many requests on keys have no answer yet. */
+export const requestsOverloaded: KvErrorDetail = { code: 'overloaded', reason: 'too many requests are waiting', retryAfterSeconds: 1 }
+
 /** The error for when the server already holds too many bytes of request bodies. */
 export const bodiesOverloaded: KvErrorDetail = { code: 'overloaded', reason: 'too many bytes of request bodies at once', retryAfterSeconds: 1 }
 

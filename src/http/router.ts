@@ -164,7 +164,7 @@ let openApiBytes: Buffer | undefined
 /** `GET /openapi.json` */
 function openApi (exchange: Exchange): void {
   const { answers } = exchange.shared
-  if (exchange.principal === ANONYMOUS && answers.heldBytes > OUTSIDERS_SHARE * answers.sizeBytesMax) exchange.fail(answersOverloaded)
+  if (exchange.principal === ANONYMOUS && answers.held > OUTSIDERS_SHARE * answers.max) exchange.fail(answersOverloaded)
   else exchange.succeed(openApiBytes ??= Buffer.from(JSON.stringify(openApiDocument())), readJsonHeaders)
 }
 

@@ -1,11 +1,10 @@
 import { type IncomingMessage, type Server, type ServerResponse, createServer } from 'node:http'
 import type { Socket } from 'node:net'
-import { Gate, ANONYMOUS, guardedApi } from '../access/index.js'
+import { ANONYMOUS, Budget, Gate, guardedApi, Limits, RESERVE_SHARE, RESOURCES, SPARE_CONNECTIONS } from '../access/index.js'
 import type { Logger } from '../base/index.js'
 import type { NodeApi } from '../ports/index.js'
 import { type Destination, type ListenAddress, type OtherProtocol, listen } from '../sockets/index.js'
 import { BodyQueue } from './body-queue.js'
-import { ByteBudget } from './budget.js'
 import { Connections } from './connections.js'
 import { Exchange } from './exchange.js'
 import { FastFront } from './fast/front.js'
@@ -13,15 +12,13 @@ import { LastingRequests } from './lasting-requests.js'
 import { type HttpOptions, assertHttpOptions } from './options.js'
 import { needOf, paths, route } from './router.js'
 import type { HttpShared } from './shared.js'
-import { answerSocketError, endWithError, plainRefusal } from './socket-errors.js'
+import { answerSocketError, endWithError, EVICTED, plainRefusal } from './socket-errors.js'
 import { AccessControl } from './middleware/access-control.js'
 import { type Middleware, MiddlewareChain } from './middleware/hooks.js'
 import { RequestCounts } from './middleware/request-counts.js'
 import { WebPages } from './middleware/web-pages.js'
 import { PageWriter } from './store/key-list.js'
 
-/** How many connections are accepted beyond `connectionsMax` if there is no idle connection that could be closed to make room. */
-const SPARE_CONNECTIONS = 16
 /** Milliseconds between two log lines about closed connections. */
 const DROP_LOG_INTERVAL_MS = 10_000
 /**
@@ -56,11 +53,11 @@ export class HttpServer {
       gate,
       options,
       log,
-      bodies: new ByteBudget(options.bodiesBytesMax),
+      bodies: new Budget(RESOURCES.bodyBytes, options.bodiesBytesMax),
       bodyQueue: options.queuedBodiesBytesMax === undefined ? undefined : new BodyQueue(options.queuedBodiesBytesMax),
-      answers: new ByteBudget(options.answersBytesMax),
+      answers: new Budget(RESOURCES.answerBytes, options.answersBytesMax),
       pages: new PageWriter(options.answersBytesMax / 4),
-      connections: new Connections(),
+      connections: new Connections(gate.limits),
       lasting: new LastingRequests(options.connectionsMax, gate),
       middleware: new MiddlewareChain([...middleware, new AccessControl(gate, api, needOf), counts]),
       counts,
@@ -95,7 +92,7 @@ export class HttpServer {
       for (const listener of listeners) Reflect.apply(listener, server, [socket])
     })
     const destination: Destination = {
-      open: (socket, unread) => { this.#front.open(shared.connections.open(socket), unread) },
+      open: (socket, unread) => { this.#front.open(shared.connections.open(socket, EVICTED), unread) },
       plainRefusal: (bytes) => plainRefusal(bytes, other)
     }
     server.on('connection', (socket) => { this.admit(socket, destination) })
@@ -191,15 +188,23 @@ export class HttpServer {
     })
   }
 
-  /** Closes idle connections to make room for a new one. @returns false if that has to be closed instead */
+  /**
+   * Makes room for a new connection. Anonymous connections go first if they are many, then idle ones, and at the end of the reserve any anonymous one.
+   * @returns false if the new one has to be closed instead
+   */
   #makeRoom (): boolean {
-    const { connections, options } = this.#shared
-    const countMax = options.connectionsMax - (this.#front.other?.connectionCount ?? 0)
-    const closed = connections.makeRoom(countMax)
-    if (closed > 0) this.#logClosedConnections('many http connections; idle ones are closed for new ones', closed)
-    if (connections.count < countMax + SPARE_CONNECTIONS) return true
-    this.#logClosedConnections('too many busy http connections; new ones are closed', 1)
-    return false
+    const { connections, gate: { limits }, options: { connectionsMax } } = this.#shared
+    const countMax = connectionsMax - (this.#front.other?.connectionCount ?? 0)
+    const reserveCount = Math.floor((connectionsMax + SPARE_CONNECTIONS) * (1 + RESERVE_SHARE)) - connectionsMax
+    if (connections.count < countMax) return true
+    if (limits.anonymous.size < reserveCount) {
+      const closed = connections.makeRoom(countMax)
+      if (closed > 0) this.#logClosedConnections('many http connections; idle ones are closed for new ones', closed)
+      if (connections.count < countMax + reserveCount) return true
+    }
+    const hasRoom = limits.evictAnonymous()
+    this.#logClosedConnections(hasRoom ? 'too many connections; those without an admitted client are closed for new ones' : 'too many busy http connections; new ones are closed', 1)
+    return hasRoom
   }
 
   #logClosedConnections (text: string, closed: number): void {
@@ -218,7 +223,8 @@ export class HttpServer {
  * @param gate says who a client is
  */
 export function createHttpServer (
-  api: NodeApi, options: HttpOptions, log: Logger, middleware: readonly Middleware[] = [new WebPages([], [])], other?: OtherProtocol, gate = new Gate(api, log)
+  api: NodeApi, options: HttpOptions, log: Logger, middleware: readonly Middleware[] = [new WebPages([], [])], other?: OtherProtocol,
+  gate = new Gate(api, log, { limits: new Limits({ connectionsMax: options.connectionsMax }) })
 ): HttpServer {
   return new HttpServer(api, options, log, middleware, other, gate)
 }

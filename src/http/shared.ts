@@ -1,8 +1,7 @@
-import type { Gate } from '../access/index.js'
+import type { Budget, Gate } from '../access/index.js'
 import type { Logger } from '../base/index.js'
 import type { NodeApi } from '../ports/index.js'
 import type { BodyQueue } from './body-queue.js'
-import type { ByteBudget } from './budget.js'
 import type { Connections } from './connections.js'
 import type { LastingRequests } from './lasting-requests.js'
 import type { HttpOptions } from './options.js'
@@ -18,11 +17,11 @@ export interface HttpShared {
   readonly options: HttpOptions
   readonly log: Logger
   /** Limits the total bytes of request bodies that are held at once. */
-  readonly bodies: ByteBudget
+  readonly bodies: Budget
   /** The queue in which large request bodies wait to be read. Undefined if they are read without queueing. */
   readonly bodyQueue: BodyQueue | undefined
   /** Limits the total bytes of large answers that are held at once. */
-  readonly answers: ByteBudget
+  readonly answers: Budget
   readonly pages: PageWriter
   readonly connections: Connections
   readonly lasting: LastingRequests

@@ -1,6 +1,6 @@
 import { STATUS_CODES } from 'node:http'
 import type { Duplex } from 'node:stream'
-import { ANONYMOUS } from '../access/index.js'
+import { ANONYMOUS, NO_CONNECTIONS_LEFT } from '../access/index.js'
 import type { OtherProtocol } from '../sockets/index.js'
 import type { Connection } from './connections.js'
 import { errorText } from './error-status.js'
@@ -83,8 +83,11 @@ export function endWithError (socket: Duplex, { status, field, reason }: SocketE
   })
 }
 
-const lastAnswer = (status: number, json: string): string => `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nContent-Type: application/json\r\n` +
-  `Content-Length: ${Buffer.byteLength(json)}\r\nCache-Control: no-store\r\nConnection: close\r\n\r\n${json}`
+const lastAnswer = (status: number, json: string, moreLines = ''): string => `HTTP/1.1 ${status} ${STATUS_CODES[status]}\r\nContent-Type: application/json\r\n` +
+  `Content-Length: ${Buffer.byteLength(json)}\r\nCache-Control: no-store\r\n${moreLines}Connection: close\r\n\r\n${json}`
+
+/** The last answer on an anonymous connection that has to make room. */
+export const EVICTED = lastAnswer(429, errorText(NO_CONNECTIONS_LEFT), 'Retry-After: 1\r\n')
 
 /** The error for a client that should have used TLS, in the protocol of its first bytes. Undefined if they do not tell yet. */
 export function plainRefusal (bytes: Buffer, other: OtherProtocol | undefined): string | undefined {

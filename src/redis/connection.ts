@@ -1,7 +1,8 @@
 import type { Socket } from 'node:net'
-import { callerOf, ANONYMOUS } from '../access/index.js'
+import { ANONYMOUS, callerOf, Slot } from '../access/index.js'
 import { Incoming, restOfWriteBytes, writeDirectly } from '../sockets/index.js'
 import { Dispatcher } from './dispatcher.js'
+import { TOO_MANY_CLIENTS } from './errors.js'
 import { BURST_COUNT_MAX } from './execution/get-burst.js'
 import { ReadAhead } from './read-ahead.js'
 import { ReplyQueue } from './reply-queue.js'
@@ -88,7 +89,9 @@ export class Connection implements ReplyListener {
     this.#onGone = onGone
     this.#socket = socket
     this.#server = server
-    this.#session = new Session(++server.connectionCount, `${socket.remoteAddress}:${socket.remotePort}`, server.options.database, callerOf(socket), server.gate)
+    const caller = callerOf(socket)
+    const slot = new Slot(server.gate.limits, caller, this.#onEvicted, server.connections)
+    this.#session = new Session(++server.connectionCount, `${socket.remoteAddress}:${socket.remotePort}`, server.options.database, caller, slot, server.gate)
     this.#replies = new ReplyQueue(server, this.#session, this)
     this.#dispatcher = new Dispatcher(server, this.#session, this.#replies)
     this.#ahead = new ReadAhead(server.readAhead)
@@ -119,6 +122,7 @@ export class Connection implements ReplyListener {
     this.#guardPutOffReads()
     this.#read(nowMs)
     if (!this.#isClosed || this.#replies.length > 0) return
+    this.#session.slot.release()
     this.#onGone?.()
     this.#onGone = undefined
   }
@@ -167,6 +171,12 @@ export class Connection implements ReplyListener {
     if (this.#isBehind) this.#ahead.add(chunk)
     else this.#reader.push(chunk)
     this.#read(performance.now())
+  }
+
+  readonly #onEvicted = (): void => {
+    this.#server.rejectedCount++
+    if (this.#socket.writable && this.isDrained) writeDirectly(this.#socket, `-${TOO_MANY_CLIENTS}\r\n`)
+    this.destroy()
   }
 
   readonly #onWritten = (): void => {
@@ -232,12 +242,12 @@ export class Connection implements ReplyListener {
 
   /** Takes commands as long as there is room and time for them. @returns whether the input is used up */
   #takeCommands (): boolean {
-    const { slice } = this.#server
+    const { slice } = this.#server.gate.limits
     let [needsInput, nowMs] = [false, performance.now()]
     while (!needsInput && !this.#session.isEnding && !this.#isAtEndPoint(false) && this.#hasRoom) {
       if (slice.isOver) {
         this.#isWaiting = true
-        slice.wait(this.#onWaited)
+        this.#session.slot.awaitSlice(this.#onWaited, 'wait')
         break
       }
       if (this.#replies.unansweredCount === 0 || this.#issuer.lapse === undefined) this.#issuer = this.#session.principal
@@ -273,11 +283,12 @@ export class Connection implements ReplyListener {
     const [replies, server] = [this.#replies, this.#server]
     if (this.#isWaiting || this.#dispatcher.isBlocked) return false
     if (replies.length === 0 && this.isDrained) return true
-    const { principal } = this.#session
+    const { principal, slot: { client } } = this.#session
     if (principal === ANONYMOUS && (replies.length >= OUTSIDER_COUNT_MAX || !this.isDrained)) return false
     if (principal !== this.#issuer && this.#issuer.lapse !== undefined && replies.unansweredCount > 0) return false
     if (replies.length >= PIPELINE_COUNT_MAX || replies.unansweredBytes >= PIPELINE_BYTES_MAX || !replies.room.admits(replies.nextOrder, 0)) return false
-    return replies.unansweredCount === 0 || (server.pendingCount < server.options.commandsMax && server.pendingBytes < server.options.commandsBytesMax / 2)
+    if (replies.unansweredCount === 0) return true
+    return server.gate.limits.requests.hasRoom(client, 1, server.options.commandsMax) && server.commandBytes.hasRoom(client, 1, server.commandBytes.max / 2)
   }
 
   #take (input: Input, nowMs: number): void {
@@ -302,9 +313,9 @@ export class Connection implements ReplyListener {
     if (this.#isTooLargeForOutsider(sizeBytes)) return 'command_too_large'
     const ownBytes = sizeBytes + this.#session.transactionBytes
     if (ownBytes <= ALLOWANCE_BYTES) return undefined
-    const { pendingBytes, options: { commandsBytesMax, timeoutMs } } = this.#server
+    const { commandBytes, options: { commandsBytesMax, timeoutMs } } = this.#server
     if (ownBytes > commandsBytesMax || this.#session.admissionProblem() !== undefined) return 'command_too_large'
-    if (pendingBytes - this.#arrivingBytes + ownBytes <= commandsBytesMax) return undefined
+    if (commandBytes.hasRoom(this.#session.slot.client, ownBytes - this.#arrivingBytes)) return undefined
     const nowMs = performance.now()
     this.#crampedSinceMs = Math.min(this.#crampedSinceMs, nowMs)
     return nowMs - this.#crampedSinceMs < timeoutMs ? 'wait' : 'no_room'
@@ -312,7 +323,7 @@ export class Connection implements ReplyListener {
 
   #countArriving (nowMs: number): void {
     const bytes = this.#session.isEnding ? 0 : this.#reader.unfinishedBytes + this.#session.transactionBytes
-    this.#server.pendingBytes += bytes - this.#arrivingBytes + this.#ahead.heldBytes - this.#aheadBytes
+    this.#session.slot.hold(this.#server.commandBytes, bytes - this.#arrivingBytes + this.#ahead.heldBytes - this.#aheadBytes)
     this.#arrivingBytes = bytes
     this.#aheadBytes = this.#ahead.heldBytes
     this.#arrivingSinceMs = bytes <= ALLOWANCE_BYTES ? Infinity : Math.min(this.#arrivingSinceMs, nowMs)

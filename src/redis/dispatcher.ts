@@ -7,7 +7,7 @@ import type { Args, Command, Context } from './commands/command.js'
 import { unknownCommand } from './commands/missing.js'
 import { actionProblem, rightsProblem } from './commands/needs.js'
 import { COMMANDS } from './commands/table.js'
-import { attempt, CommandError, errorOf, failureReply, notAtomic, tryAgain, wrongArity } from './errors.js'
+import { attempt, CommandError, errorOf, failureReply, notAtomic, wrongArity } from './errors.js'
 import type { Action } from './execution/action.js'
 import { BURST_BYTES_MAX, GetBurst } from './execution/get-burst.js'
 import type { BurstHost } from './execution/get-burst.js'
@@ -35,7 +35,7 @@ const SKIPPED: Readonly<Record<SkipReason, string>> = {
   argument_too_large: `ERR string exceeds maximum allowed size (${VALUE_BYTES_MAX} bytes)`,
   too_many_arguments: `ERR a command may have at most ${KEPT_ARGUMENT_COUNT_MAX} arguments; send fewer keys at once`,
   command_too_large: 'ERR the command is too large for this node; send fewer keys or values at once',
-  no_room: tryAgain('this node is receiving too many large commands').text
+  no_room: failureReply({ code: 'overloaded', reason: 'it is receiving too many large commands', retryAfterSeconds: 1 }).text
 }
 
 /** Decides what each command of one connection does, in their order: it is answered at once, queued for `EXEC`, or passed on to the store. */
@@ -89,7 +89,8 @@ export class Dispatcher implements Context {
 
   /** Whether a run of `GET`s may be given to `takeBurst` now. */
   get takesBurst (): boolean {
-    return this.session.queued === undefined && this.server.accessLog === undefined && this.#lanes.isIdle && this.#replies.room.admits(Infinity, BURST_BYTES_MAX)
+    const isCounted = this.server.accessLog !== undefined || this.server.gate.limits.hasRates
+    return this.session.queued === undefined && !isCounted && this.#lanes.isIdle && this.#replies.room.admits(Infinity, BURST_BYTES_MAX)
   }
 
   /** @param whole stands for all the `GET`s */
@@ -124,6 +125,8 @@ export class Dispatcher implements Context {
       return this.#deny(pending, denial)
     }
     if (command === undefined) return this.#refuse(pending, unknownCommand(words, queued !== undefined))
+    const excess = session.slot.client.hasRates ? this.#rateProblem(command, words, pending.sinceMs) : undefined
+    if (excess !== undefined) return this.#deny(pending, excess)
     if (command.arity < 0 ? words.length < -command.arity : words.length !== command.arity) return this.#refuse(pending, wrongArity(command.name))
     try {
       if (queued !== undefined && command.kind !== 'control' && command.kind !== 'exec') this.#queue(queued, command, words.slice(1), pending)
@@ -140,6 +143,15 @@ export class Dispatcher implements Context {
     if (denial !== undefined) return this.#deny(pending, denial)
     if (pending.name === 'watch') this.session.beginWatching().hasFailed = true
     this.#refuse(pending, SKIPPED[reason])
+  }
+
+  /** Only commands that reach the store count. Without a refused `MULTI` or `SELECT`, those behind it would do something else. */
+  #rateProblem ({ kind }: Command, words: Args, nowMs: number): KvErrorDetail | undefined {
+    if (kind !== 'keyed' && kind !== 'exclusive') return undefined
+    const { client } = this.session.slot
+    const problem = client.countRequest(nowMs)
+    if (problem === undefined) client.countBytes(words.reduce((sum, { length }) => sum + length, 0))
+    return problem
   }
 
   /** Refuses a command for who its client is. */
@@ -251,6 +263,10 @@ export class Dispatcher implements Context {
   /** After a refused `SELECT`, clients go on in the database in which they were, and would mix their keys with another application's. */
   #fail (pending: PendingCommand, error: ErrorReply): void {
     if (pending.name === 'select') this.session.isEnding = true
+    if (this.session.isSurplus) {
+      this.session.isEnding = true
+      this.server.rejectedCount++
+    }
     pending.done(error)
   }
 }

@@ -1,4 +1,5 @@
 /** The errors that more than one command gives. `docs/redis.md`, "Errors", lists the codes. */
+import { NO_CONNECTIONS_LEFT } from '../access/index.js'
 import { describeKvError, outcomeByCode } from '../base/index.js'
 import type { KvErrorCode, KvErrorDetail } from '../base/index.js'
 import { readableKey } from '../ports/index.js'
@@ -37,7 +38,7 @@ export const NO_REPLY_ROOM = tryAgain('the reply does not fit into the memory th
 export const mayHaveChanged = (error: ErrorReply): boolean => error === ANSWER_LOST || error.text.startsWith('UNKNOWN')
 
 /** Whether an error comes from the state of the cluster, so that the next command is likely to get it too. */
-export const isTransient = (error: ErrorReply): boolean => /^(?:TRYAGAIN|UNKNOWN)/.test(error.text)
+export const isTransient = (error: ErrorReply): boolean => /^(?:TRYAGAIN|BUSY|UNKNOWN)/.test(error.text)
 
 export const INVALID: Readonly<Record<InvalidReason, ErrorReply>> = {
   not_an_integer: new ErrorReply(NOT_AN_INTEGER),
@@ -51,13 +52,18 @@ export const notAtomic = (hint: string): string => `CROSSSLOT Keys in request do
 export const crossSlot = (first: Uint8Array, second: Uint8Array): string =>
   notAtomic(`give ${readableKey(first)} and ${readableKey(second)} a common {tag}, or use a database above 0 (SELECT 1, or network.redis_database)`)
 
-const TRANSIENT: ReadonlySet<KvErrorCode> = new Set(['overloaded', 'no_quorum', 'not_ready', 'stopping', 'read_timeout', 'storage_failed', 'upgrade_pending'])
+const TRANSIENT: ReadonlySet<KvErrorCode> = new Set(['no_quorum', 'not_ready', 'stopping', 'read_timeout', 'storage_failed', 'upgrade_pending'])
+
+/** Redis' own words, which clients know. */
+export const TOO_MANY_CLIENTS = 'ERR max number of clients reached'
 
 /** The reply to a failure of the store. Cluster clients repeat a command after `TRYAGAIN`, so that code is only used if nothing was written. */
 export function failureReply (detail: KvErrorDetail): ErrorReply {
   if (outcomeByCode[detail.code] === 'unknown') return new ErrorReply(`UNKNOWN ${describeKvError(detail)}`)
+  if (detail === NO_CONNECTIONS_LEFT) return new ErrorReply(TOO_MANY_CLIENTS)
   if (detail.code === 'unauthorized') return new ErrorReply(`NOAUTH Authentication required: ${detail.reason}`)
   if (detail.code === 'forbidden') return new ErrorReply(`NOPERM ${describeKvError(detail)}`)
+  if (detail.code === 'overloaded' || detail.code === 'client_limited') return new ErrorReply(`BUSY ${describeKvError(detail)}`)
   if (detail.code === 'batch_too_large') {
     const limit = detail.what === 'bytes' ? `${detail.countMax} bytes` : `${TRANSACTION_OPERATION_COUNT_MAX} ${detail.what}`
     return new ErrorReply(`ERR the transaction has ${detail.count} ${detail.what}, but at most ${limit} are atomic; nothing was changed, divide it`)

@@ -11,9 +11,9 @@ export interface RedisNode extends Pick<NodeApi, 'store' | 'get' | 'getNearby' |
 export interface RedisOptions {
   /** The database in which a connection begins (`network.redis_database`). */
   readonly database: number
-  /** Further clients get an error and are disconnected. They share the node's limit with HTTP, so this leaves some for health checks. */
+  /** Further connections get an error at their first command, and are closed, unless their client has few (`Budget`). HTTP shares the node's limit. */
   readonly connectionsMax: number
-  /** Above this many unanswered commands in all, a connection is read only once it has none. Below the node's limit, so that clients wait rather than fail. */
+  /** Above this many unanswered requests in all, a connection is read only once it has none. Below the node's limit, so that clients wait rather than fail. */
   readonly commandsMax: number
   /** Above this many bytes of unanswered commands in all, the same holds, and a large command waits for room, until `timeoutMs`. */
   readonly commandsBytesMax: number

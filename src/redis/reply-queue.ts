@@ -97,7 +97,7 @@ export class ReplyQueue implements ReplyOrder {
     this.#server = server
     this.#session = session
     this.#listener = listener
-    this.room = new ReplyRoom(server.replies, this)
+    this.room = new ReplyRoom(server.replies, session.slot, server.options.timeoutMs, this)
   }
 
   get length (): number {
@@ -149,6 +149,7 @@ export class ReplyQueue implements ReplyOrder {
       count++
       writer?.add(reply, protocol)
       this.room.hold(-heldBytes)
+      if (!(reply instanceof ErrorReply)) this.#session.slot.client.countBytes(heldBytes)
       if (accessLog !== undefined) this.#logAccess(accessLog, name, reply, nowMs - sinceMs)
       if (nowMs - sinceMs >= SLOW_MS && name !== '') this.#server.noteSlow(name, nowMs - sinceMs, this.#session)
     }
@@ -171,7 +172,7 @@ export class ReplyQueue implements ReplyOrder {
   count (commands: number, bytes: number): void {
     this.unansweredCount += commands
     this.unansweredBytes += bytes
-    this.#server.pendingCount += commands
-    this.#server.pendingBytes += bytes
+    this.#session.slot.hold(this.#server.gate.limits.requests, commands)
+    this.#session.slot.hold(this.#server.commandBytes, bytes)
   }
 }

@@ -1,15 +1,14 @@
+import { Budget, RESOURCES } from '../access/index.js'
 import type { Gate } from '../access/index.js'
 import type { Logger } from '../base/index.js'
 import { ComposingRoom } from './execution/composing-room.js'
 import { HotKeys } from './execution/hot-keys.js'
 import { PatientStore } from './execution/patient-store.js'
-import type { ReplyBudget } from './execution/reply-room.js'
 import { WriteBudget } from './execution/write-window.js'
 import type { RedisNode, RedisOptions } from './options.js'
 import type { ReadAheadBudget } from './read-ahead.js'
 import type { Reply } from './resp/reply.js'
 import type { Session } from './session.js'
-import { TimeSlice } from './time-slice.js'
 
 /** The version whose commands and replies these are. Clients choose by it what they send. */
 export const REDIS_VERSION = '7.0.15'
@@ -30,15 +29,16 @@ export class ServerState {
   readonly accessLog: Logger | undefined
   readonly hotKeys: HotKeys
   readonly writes: WriteBudget
-  readonly replies: ReplyBudget
+  /** Connections whose client has been admitted. */
+  readonly connections: Budget
+  /** The bytes of commands that have no reply yet, or are arriving or queued. */
+  readonly commandBytes: Budget
+  /** The bytes of replies that are neither sent nor dropped. */
+  readonly replies: Budget
   readonly readAhead: ReadAheadBudget
-  readonly slice = new TimeSlice()
   readonly sessions = new Set<Session>()
   /** The entries of `SLOWLOG GET`, newest first. */
   readonly slowCommands: Reply[] = []
-  /** The commands that have no reply yet, and the bytes of these and of those that are arriving or queued. */
-  pendingCount = 0
-  pendingBytes = 0
   /** Since the start. */
   connectionCount = 0
   rejectedCount = 0
@@ -53,7 +53,9 @@ export class ServerState {
     this.hotKeys = new HotKeys(new PatientStore(node, options.timeoutMs), new ComposingRoom(COMPOSED_SHARE * options.commandsBytesMax))
     this.writes = new WriteBudget(options.timeoutMs)
     this.readAhead = { bytesMax: READ_AHEAD_SHARE * options.commandsBytesMax, heldBytes: 0 }
-    this.replies = { bytesMax: options.repliesBytesMax, waitMsMax: options.timeoutMs, heldBytes: 0 }
+    this.connections = new Budget(RESOURCES.redisConnections, options.connectionsMax)
+    this.commandBytes = new Budget(RESOURCES.commandBytes, options.commandsBytesMax)
+    this.replies = new Budget(RESOURCES.replyBytes, options.repliesBytesMax)
   }
 
   /** Only the name is kept: keys and values may be secrets, such as the ids of sessions. */

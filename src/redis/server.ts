@@ -42,8 +42,8 @@ export class RedisServer implements OtherProtocol {
 
   /** What counts against the budgets of `RedisOptions` now. All are 0 once there is no connection and the store has answered. */
   get held (): { readonly commandCount: number, readonly commandBytes: number, readonly replyBytes: number } {
-    const { pendingCount, pendingBytes, replies } = this.#state
-    return { commandCount: pendingCount, commandBytes: pendingBytes, replyBytes: replies.heldBytes }
+    const { gate, commandBytes, replies } = this.#state
+    return { commandCount: gate.limits.requests.held, commandBytes: commandBytes.held, replyBytes: replies.held }
   }
 
   claims (bytes: Buffer): boolean | undefined {
@@ -54,10 +54,6 @@ export class RedisServer implements OtherProtocol {
     const { options } = this.#state
     socket.on('error', () => {}) // 'close' follows
     if (this.#stopped !== undefined) return void socket.destroy()
-    if (this.#connections.size >= options.connectionsMax) {
-      this.#state.rejectedCount++
-      return this.#refuse(socket, 'ERR max number of clients reached')
-    }
     if (unread.length > 0 && !beginsCommand(unread)) return this.#refuse(socket, 'ERR Protocol error: this is neither HTTP nor the Redis protocol')
     const connection: Connection = new Connection(socket, this.#state, unread, () => { this.#forget(connection) })
     this.#connections.add(connection)

@@ -1,5 +1,5 @@
 import { ANONYMOUS, Principal } from '../access/index.js'
-import type { Caller, Gate } from '../access/index.js'
+import type { Caller, Gate, Slot } from '../access/index.js'
 import type { KvErrorDetail } from '../base/index.js'
 import type { Check } from '../../protocols/kv/index.js'
 import type { Action } from './execution/action.js'
@@ -35,6 +35,7 @@ export class Session {
   readonly sinceMs = performance.now()
   readonly library = { name: '', version: '' }
   readonly caller: Caller
+  readonly slot: Slot
   readonly #gate: Gate
   readonly #firstDatabase: number
   /** `ANONYMOUS` until the client is admitted. One whose token has lapsed keeps it, and does not fall back on what it could do without a token. */
@@ -50,7 +51,8 @@ export class Session {
   /** No further command is read. The connection is closed after the last reply. */
   isEnding = false
 
-  constructor (id: number, address: string, database: number, caller: Caller, gate: Gate) {
+  constructor (id: number, address: string, database: number, caller: Caller, slot: Slot, gate: Gate) {
+    this.slot = slot
     this.caller = caller
     this.#gate = gate
     this.id = id
@@ -63,9 +65,20 @@ export class Session {
   admissionProblem (): KvErrorDetail | undefined {
     if (this.principal !== ANONYMOUS) return this.principal.lapse?.()
     const found = this.#refusal ?? this.#gate.identify(this.caller, {})
-    if (!(found instanceof Principal)) return found
-    this.principal = found
-    return undefined
+    return found instanceof Principal ? this.admit(found) : found
+  }
+
+  /** @returns the error if the client may not have another connection. That ends the rights that the connection had */
+  admit (principal: Principal): KvErrorDetail | undefined {
+    const problem = this.slot.assign(principal)
+    this.principal = problem === undefined ? principal : ANONYMOUS
+    if (problem !== undefined) this.#refusal = problem
+    return problem
+  }
+
+  /** Whether the client was refused because it has too many connections. */
+  get isSurplus (): boolean {
+    return this.principal === ANONYMOUS && this.#refusal !== undefined && this.#refusal.code !== 'unauthorized'
   }
 
   /** The client has shown a token that does not count. What it has pipelined behind that must not run with the rights that it had before, or without one. */

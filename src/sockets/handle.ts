@@ -44,11 +44,11 @@ export function setCarrier (secure: Inside, carrier: Socket): void {
 }
 
 /**
- * Makes node:http read a TLS socket through its stream; does nothing to a plain one. Its parser would take the handle, which passes on all records
- * of one read even if the parser has paused after the first. The client would then get "Parse Error: Paused" in the middle of its pipeline.
+ * Makes node:http read a socket through its stream, where the input can be held back. Its parser would take the handle. That of TLS also passes on all
+ * records of one read even if the parser has paused after the first. The client would then get "Parse Error: Paused" in the middle of its pipeline.
  */
 export function keepFromHttpParser (socket: Inside): void {
-  if (socket[CARRIER] === undefined || socket._handle == null) return
+  if (socket._handle == null) return
   socket._handle._consumed = true
   const resume = socket.resume.bind(socket)
   socket.resume = () => socket._paused === true ? socket : resume() // node:http asserts that no input comes meanwhile, and resumes by itself

@@ -4,7 +4,9 @@ import { createServer } from 'node:tls'
 import type { Server, TLSSocket } from 'node:tls'
 import type { Logger } from '../base/index.js'
 import type { Credentials } from '../certificates/index.js'
+import { addressBlockOf } from './address-block.js'
 import { CertifiedSockets } from './certified-names.js'
+import { FairQueue } from './fair-queue.js'
 import { reserveForTls, setCarrier } from './handle.js'
 
 /** Handshakes that begin in one turn of the event loop. Each takes a millisecond or more, and a crowd of clients must not hold up heartbeats. */
@@ -20,7 +22,8 @@ interface Handshake {
 export class Handshakes {
   readonly #log: Logger
   readonly #certified = new CertifiedSockets()
-  readonly #waiting = new Set<Handshake>()
+  /** By `addressBlockOf`, so that a flood from one address does not delay the handshakes of others. */
+  readonly #waiting = new FairQueue<string, Handshake>()
   /** By `endsOf`, the only public link between a TLS socket and the TCP socket that it was made of. */
   readonly #begun = new Map<string, Handshake>()
   #isScheduled = false
@@ -47,12 +50,13 @@ export class Handshakes {
   begin (carrier: Socket, firstBytes: Buffer, onSecure: Handshake['onSecure']): void {
     const handshake = { carrier, firstBytes, onSecure }
     const ends = endsOf(carrier)
+    const block = addressBlockOf(carrier.remoteAddress)
     reserveForTls(carrier)
     carrier.pause().once('close', () => {
-      this.#waiting.delete(handshake)
+      this.#waiting.delete(block, handshake)
       if (this.#begun.get(ends) === handshake) this.#begun.delete(ends)
     })
-    this.#waiting.add(handshake)
+    this.#waiting.add(block, handshake)
     this.#schedule()
   }
 
@@ -61,12 +65,7 @@ export class Handshakes {
     this.#isScheduled = true
     setImmediate(() => {
       this.#isScheduled = false
-      let count = 0
-      for (const handshake of this.#waiting) {
-        if (count++ === STARTS_PER_TURN_MAX) break
-        this.#waiting.delete(handshake)
-        this.#start(handshake)
-      }
+      for (let count = 0; count < STARTS_PER_TURN_MAX && this.#waiting.size > 0; count++) this.#start(this.#waiting.take() as Handshake)
       this.#schedule()
     })
   }

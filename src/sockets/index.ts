@@ -1,5 +1,7 @@
 /** What the front ends for HTTP and Redis have in common: they listen, speak TLS, and read and write with less work than Node.js's streams need. */
+export { addressBlockOf } from './address-block.js'
 export { certificateProblem, certifiedName } from './certified-names.js'
+export { FairQueue } from './fair-queue.js'
 export { keepFromHttpParser, restOfWriteBytes } from './handle.js'
 export { Incoming } from './incoming.js'
 export { type ListenAddress, ListenError, listen } from './listen.js'

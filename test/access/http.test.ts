@@ -99,7 +99,9 @@ suite('tokens over HTTP', ({ test }) => {
     const root = grant('root', { isAdmin: true })
     await send('PUT /v1/kv/a', root, 'x'.repeat(MIB))
     node.hold() // in place of full buffers in the kernel, the first request keeps the answers back
-    connect().write(get('/v1/databases/0', root) + get('/openapi.json').repeat(100) + get('/v1/databases/1', root))
+    const client = connect().write(get('/v1/databases/0', root))
+    await until('the first request is read', () => node.held.length === 1)
+    client.write(get('/openapi.json').repeat(80) + get('/v1/databases/1', root)) // node:http gets them in one piece
     await until('all requests are read', () => node.held.length === 2)
     node.onCall = (call) => { call.pass() }
     expect.match(await send('GET /v1/kv/a', root), /^200/)

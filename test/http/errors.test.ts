@@ -24,6 +24,7 @@ const details: { readonly [Code in KvErrorDetail['code']]: Extract<KvErrorDetail
   route_unknown: { code: 'route_unknown', method: 'GET', path: '/x' },
   method_not_allowed: { code: 'method_not_allowed', method: 'PUT', allowed: ['GET', 'HEAD'] },
   not_implemented: { code: 'not_implemented', feature: 'ttl' },
+  client_limited: { code: 'client_limited', who: 'the token web', limit: '10 requests a second', retryAfterSeconds: 3 },
   overloaded: { code: 'overloaded', reason: 'queue', retryAfterSeconds: 2.5 },
   no_quorum: { code: 'no_quorum', partition: 3, reason: 'no master' },
   not_ready: { code: 'not_ready', reason: 'no map' },
@@ -70,7 +71,7 @@ suite('errors', ({ test, before, after, beforeEach }) => {
           code: detail.code, message: describeKvError(detail), outcome: outcomeByCode[detail.code]
         })
         const retryAfter = response.headers.get('retry-after')
-        if (detail.code === 'overloaded') expect.is(retryAfter, '3')
+        if (detail.code === 'overloaded' || detail.code === 'client_limited') expect.is(retryAfter, '3')
         else if (response.status === 503) expect.match(retryAfter ?? '', /^[1-9]\d*$/)
         else expect.is(retryAfter, null)
         if (response.status === 405) expect.is(response.headers.get('allow'), 'GET, HEAD')

@@ -1,5 +1,5 @@
 import { Socket } from 'node:net'
-import { ByteBudget } from '../../src/http/budget.js'
+import { Budget, Client, RESOURCES } from '../../src/access/index.js'
 import { Connections } from '../../src/http/connections.js'
 import { httpOptionsDefault } from '../../src/http/index.js'
 import { awaitLargeAnswer } from '../../src/http/large-answer.js'
@@ -180,9 +180,10 @@ suite('the memory of large answers', ({ test }) => {
 
   test('is used for a limited time, which starts again whenever an earlier answer has been read', () => {
     const connection = new Connections().open(new Socket())
-    const shared = { answers: new ByteBudget(2), options: httpOptionsDefault }
-    shared.answers.reserve(2)
-    const [first, second] = [awaitLargeAnswer(connection, 1, shared), awaitLargeAnswer(connection, 1, shared)]
+    const shared = { answers: new Budget(RESOURCES.answerBytes, 2), options: httpOptionsDefault }
+    const client = new Client('one')
+    shared.answers.take(client, 2)
+    const [first, second] = [awaitLargeAnswer(connection, client, 1, shared), awaitLargeAnswer(connection, client, 1, shared)]
     first.onWriteStart()
     second.onWriteStart()
     let refreshed = 0
@@ -191,7 +192,7 @@ suite('the memory of large answers', ({ test }) => {
       timer.refresh = () => { refreshed++; return refresh() }
     }
     first.onFlushed()
-    expect.equal([refreshed, connection.largeAnswers.size, shared.answers.reserve(1)], [1, 1, true])
+    expect.equal([refreshed, connection.largeAnswers.size, shared.answers.take(client, 1)], [1, 1, true])
     second.onFlushed()
     expect.equal([refreshed, connection.largeAnswers.size], [1, 0])
   })

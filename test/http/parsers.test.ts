@@ -192,6 +192,7 @@ suite('error statuses', ({ test }) => {
       value_too_large: 413,
       body_too_large: 413,
       unsupported_media_type: 415,
+      client_limited: 429,
       overloaded: 429,
       internal: 500,
       not_implemented: 501,

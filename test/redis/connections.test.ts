@@ -64,7 +64,7 @@ suite('the ports for Redis clients', ({ test }) => {
 
   test('one client too many is told so', () => withRedis({ connectionsMax: 1 }, async ({ connect, ownPort }) => {
     await connect().ask('PING')
-    expect.equal(await connect(ownPort).replies(2), ['-ERR max number of clients reached', CLOSED])
+    expect.equal(await connect(ownPort).send('PING', 'PING').replies(2), ['-ERR max number of clients reached', CLOSED])
   }))
 
   test('a stopping server answers what it has read, and gives UNKNOWN to what takes too long', () => withRedis({}, async ({ connect, node, redis, ownPort }) => {

@@ -59,7 +59,7 @@ suite('what a Redis client gets when the store fails', ({ test }) => {
     const client = connect()
     const table: Array<[KvErrorDetail, RegExp]> = [
       [NO_QUORUM, /^-TRYAGAIN /], [{ code: 'stopping' }, /^-TRYAGAIN /], [{ code: 'read_timeout', reason: '' }, /^-TRYAGAIN /], [{ code: 'not_ready', reason: '' }, /^-TRYAGAIN /],
-      [OVERLOADED, /^-TRYAGAIN /], [{ code: 'disk_full', reason: '' }, /^-ERR .*nearly full/]
+      [OVERLOADED, /^-BUSY /], [{ code: 'disk_full', reason: '' }, /^-ERR .*nearly full/]
     ]
     for (const [detail, reply] of table) {
       node.onCall = (call) => { call.fail(detail) }

@@ -34,7 +34,7 @@ suite('Redis clients while others hold the room for commands', ({ test }) => {
   test('no EXEC succeeds after a WATCH that had no room', () => withRedis({ commandsBytesMax: 40 * KIB, timeoutMs: 20 }, async (fixture) => {
     await hog(fixture, 35 * KIB)
     await converse(fixture.connect(), [
-      [['WATCH', ...times(20, (at) => `{a}${at}`.padEnd(1000))], /^-TRYAGAIN/], ['MULTI', '+OK'], ['SET a 1', '+QUEUED'], ['EXEC', /^-EXECABORT/], ['GET a', 'nil']
+      [['WATCH', ...times(20, (at) => `{a}${at}`.padEnd(1000))], /^-BUSY/], ['MULTI', '+OK'], ['SET a 1', '+QUEUED'], ['EXEC', /^-EXECABORT/], ['GET a', 'nil']
     ])
   }))
 

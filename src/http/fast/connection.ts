@@ -46,7 +46,7 @@ export class FastConnection {
   readonly #exchanges: FastExchange[] = []
   /** Input that is not processed yet: an unfinished request or, if `#paused`, any number of requests. */
   #unread: Buffer | undefined
-  /** Reading is paused until answers are sent. */
+  /** Reading is paused until answers are sent, or until the next time slice. */
   #paused = false
   /**
    * Whether the current request was incomplete at the last read. If it is still incomplete at the next read, the client counts as slow. The
@@ -119,10 +119,16 @@ export class FastConnection {
   readonly #onData = (chunk: Buffer): void => {
     if (this.record.closing || this.#isCloseRequested) return
     this.record.activeAtMs = performance.now()
-    this.#read(this.#unread === undefined ? chunk : Buffer.concat([this.#unread, chunk]))
+    this.#read(this.#unread === undefined ? chunk : Buffer.concat([this.#unread, chunk]), this.record.activeAtMs)
   }
 
   readonly #onDrain = (): void => { if (this.#paused) this.#resume() }
+  readonly #onSlice = (): void => {
+    if (!this.#paused || this.#socket.destroyed) return
+    this.#resume()
+    if (this.#socket.readableLength > 0 && !this.#socket.isPaused()) this.#socket.read() // emits what `#pause` has given back at once, within this slice
+  }
+
   readonly #onEnd = (): void => {
     this.#isHalfClosed = true
     if (this.#exchanges.length === 0) this.#endOwnSide()
@@ -133,8 +139,18 @@ export class FastConnection {
     this.#front.forget(this)
   }
 
-  /** Parses the requests in `bytes` and starts to handle them. `bytes` must not start in the middle of a request. */
-  #read (bytes: Buffer): void {
+  /** Handles the requests in `bytes`, now or in a later time slice. `bytes` must not start in the middle of a request. */
+  #read (bytes: Buffer, nowMs = performance.now()): void {
+    const { slice } = this.#front.shared.gate.limits
+    if (slice.isOver && bytes.length > 0) {
+      this.record.slot.awaitSlice(this.#onSlice, 'shed')
+      return this.#pause(bytes)
+    }
+    this.#parse(bytes)
+    slice.spend(nowMs)
+  }
+
+  #parse (bytes: Buffer): void {
     const { headReader, shared } = this.#front
     this.#unread = undefined
     if (shared.connections.hasGivenUp) {

@@ -11,8 +11,8 @@ interface AnswerQueue {
 
 /** A request that was read without node:http, and its answer. */
 export class FastExchange extends BaseExchange {
-  /** Whether the client wants the connection closed after this answer. */
-  readonly isLast: boolean
+  /** Whether the connection is closed after this answer. */
+  isLast: boolean
   /** The answer, once it is known. The queue sends it after the answers to earlier requests. */
   answer: Answer | undefined
   override readonly hasTerms: boolean
@@ -57,6 +57,7 @@ export class FastExchange extends BaseExchange {
 
   protected override send (answer: Answer | undefined): void {
     this.answer = answer
+    this.isLast ||= this.isSurplus
     this.#queue.sendAnswered()
   }
 }

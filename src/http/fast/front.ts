@@ -1,8 +1,8 @@
 import type { Socket } from 'node:net'
-import { keepFromHttpParser } from '../../sockets/index.js'
 import type { OtherProtocol } from '../../sockets/index.js'
-import { PIPELINED_REQUESTS_MAX, keepOpen } from '../connections.js'
+import { keepOpen } from '../connections.js'
 import type { Connection } from '../connections.js'
+import { feedNodeHttp } from '../parser-feed.js'
 import type { HttpShared } from '../shared.js'
 import { FastConnection } from './connection.js'
 import type { FastConnections } from './connection.js'
@@ -56,15 +56,8 @@ export class FastFront implements FastConnections {
     const { record } = connection
     const { socket } = record
     keepOpen(record)
-    record.isIdle = () => record.unansweredCount === 0 && socket.bytesRead === record.bytesAnswered
-    socket.pause()
-    socket.unshift(unread)
-    keepFromHttpParser(socket)
-    this.#toNodeHttp(socket)
-    // node:http resumes reading after each request, even if too many requests are unanswered, so this listener pauses the socket again. The limit can
-    // still be exceeded by the requests in one chunk of input, about 1500 at most.
-    socket.on('resume', () => { if (record.unansweredCount >= PIPELINED_REQUESTS_MAX) socket.pause() })
-    socket.resume()
+    record.isIdle = () => record.unansweredCount === 0 && socket.bytesRead === record.bytesAnswered && socket.readableLength === 0
+    feedNodeHttp(record, unread, this.shared.gate.limits, () => { this.#toNodeHttp(socket) })
   }
 
   #tick (): void {

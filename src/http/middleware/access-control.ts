@@ -12,7 +12,7 @@ export type Need = 'nothing' | 'read' | 'write' | 'admin'
 
 const BEARER = /^bearer +/i
 
-/** Finds out who has sent a request, refuses it if that is not enough for its route, and logs administrative acts. */
+/** Finds out who has sent a request, refuses it if that is not enough for its route or its client is over a limit, and logs administrative acts. */
 export class AccessControl implements Middleware {
   readonly #gate: Gate
   readonly #api: NodeApi
@@ -38,9 +38,10 @@ export class AccessControl implements Middleware {
     }
     request.admit(principal, this.#apiOf(principal))
     if (need === 'nothing') return undefined
-    if (need !== 'admin') return principal.hasRight(need) ? undefined : principal.forbidden(`${need} anything`)
+    if (need !== 'admin') return request.countAgainstLimits(true) ?? (principal.hasRight(need) ? undefined : principal.forbidden(`${need} anything`))
     if (method !== 'GET' && method !== 'HEAD') request.act = `${method} ${path}`
-    return principal.adminProblem()
+    // An administrator has to get through to revoke a token, even if programs on its machine have used up the rates of that address.
+    return request.countAgainstLimits(!principal.isAdmin) ?? principal.adminProblem()
   }
 
   onAnswer (request: AnsweredRequest): void {

@@ -25,6 +25,8 @@ export interface ArrivingRequest extends RequestInfo {
   readonly isForwarded: boolean
   /** Says who has sent the request. @param api the node as that principal may use it */
   admit (principal: Principal, api: NodeApi): void
+  /** Counts the connection, and if `hasRate` the request, for the client that was admitted. Returns the error if that exceeds a limit. */
+  countAgainstLimits (hasRate: boolean): KvErrorDetail | undefined
   /**
    * The value of a header, as node:http gives it, or undefined if the request does not have the header. To read a header that is not a `HeaderName`,
    * add it to `meanings` in `src/http/fast/head.ts`.

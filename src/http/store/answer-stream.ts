@@ -1,3 +1,4 @@
+import type { Client } from '../../access/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
 import type { Exchange } from '../exchange.js'
 import { LARGE_ANSWER_BYTES_MIN } from '../large-answer.js'
@@ -12,6 +13,8 @@ export class Piece {
   readonly content: string | Buffer
   /** How many streams have a large piece and have not handed it to the kernel yet. */
   holderCount = 0
+  /** The client that it counts for meanwhile: that of the first of those streams. */
+  client: Client | undefined
 
   constructor (bytes: Buffer) {
     this.content = bytes.length < LARGE_ANSWER_BYTES_MIN ? bytes.toString('latin1') : bytes
@@ -94,12 +97,15 @@ export class AnswerStream {
       this.writeText(before + content)
       return true
     }
-    const { shared: { answers }, request: { socket } } = this.#exchange
+    const { client, shared: { answers }, request: { socket } } = this.#exchange
     const onClose = this.#exchange.shared.connections.of(socket)?.onClose
     if (onClose === undefined) return true
-    if (piece.holderCount === 0 && !answers.reserveOrTakeAll(content.length)) return false
+    if (piece.holderCount === 0) {
+      if (!answers.takeOrAll(client, content.length)) return false
+      piece.client = client
+    }
     piece.holderCount++
-    const release = (): void => { if (onClose.delete(release) && --piece.holderCount === 0) answers.release(content.length) }
+    const release = (): void => { if (onClose.delete(release) && --piece.holderCount === 0) answers.release(piece.client ?? client, content.length) }
     onClose.add(release)
     this.#text += before
     this.flush()
@@ -134,6 +140,7 @@ export class AnswerStream {
     const { response } = this.#exchange
     if (this.#exchange.settled) return
     this.#exchange.answerBytes += content.length
+    this.#exchange.client.countBytes(content.length)
     // Without this, node:http would write at the next tick, and `writableLength` would not yet tell whether the client keeps up.
     response.socket?.cork()
     response.write(content, 'latin1', onSent)

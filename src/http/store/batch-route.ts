@@ -30,7 +30,7 @@ export function batch (exchange: BaseExchange, query: Buffer): void {
   const contentType = exchange.header('content-type')
   const problem = onlyFormatProblem('json', contentType, exchange.header('content-encoding'))
   if (problem !== undefined) return exchange.fail(problem.detail)
-  exchange.withBody(Math.min(BATCH_BODY_BYTES_MAX, exchange.shared.bodies.sizeBytesMax), (body) => {
+  exchange.withBody(Math.min(BATCH_BODY_BYTES_MAX, exchange.shared.bodies.max), (body) => {
     const parsed = charsetProblem(contentType, 'json', body) ?? parseBatch(body)
     if (parsed instanceof Refusal) return exchange.fail(parsed.detail)
     const isAtomic = parsed.onFailure === 'abort'

@@ -29,8 +29,10 @@ function authenticate (user: Buffer | undefined, password: Buffer | undefined, {
     gate.noteRefusal(session.caller.address)
     throw new CommandError(`${WRONG_PASSWORD}: ${found.reason}`)
   }
-  if (isOwnSecret(secret) || name === found.name) session.principal = found
-  else if (name === undefined) throw new CommandError('ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?')
+  if (isOwnSecret(secret) || name === found.name) {
+    const problem = session.admit(found)
+    if (problem !== undefined) throw new CommandError(failureReply(problem).text)
+  } else if (name === undefined) throw new CommandError('ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?')
   else if (name !== 'default') throw new CommandError(`${WRONG_PASSWORD}.`)
 }
 

@@ -49,12 +49,13 @@ function withoutEnded (command: Exclusive, keys: readonly ScannedKey[], use: (ke
 }
 
 /** Finds the keys that match, as copies that keep no page alive. One long key can take milliseconds, so this pauses when the slice is over. */
-function match ({ server: { slice } }: Exclusive, keys: readonly ScannedKey[], glob: Glob, use: (found: readonly Buffer[]) => void): void {
+function match ({ server, session }: Exclusive, keys: readonly ScannedKey[], glob: Glob, use: (found: readonly Buffer[]) => void): void {
+  const { slice } = server.gate.limits
   const found: Buffer[] = []
   let at = 0
   const proceed = (): void => {
     for (let nowMs = performance.now(); at < keys.length; nowMs = slice.spend(nowMs)) {
-      if (slice.isOver) return slice.wait(proceed)
+      if (slice.isOver) return session.slot.awaitSlice(proceed, 'wait')
       const { key } = keys[at++] as ScannedKey
       if (glob.matches(key)) found.push(Buffer.from(key))
     }

@@ -1,3 +1,5 @@
+import type { Budget, Slot } from '../../access/index.js'
+
 /** Each connection may hold this many bytes of replies, whatever the others hold. */
 const ALLOWANCE_BYTES = 16 * 1024
 /** A reply of up to this size is always kept. Its command has been counted with more. */
@@ -7,14 +9,6 @@ const ANY_SHARE = 1 / 2
 const OLDEST_SHARE = 3 / 4
 /** How often waiting reads look whether other connections have made room, in ms. */
 const RECHECK_MS = 20
-
-/** The bytes of all connections' replies that are neither sent nor dropped. */
-export interface ReplyBudget {
-  readonly bytesMax: number
-  /** After this many ms, a read whose reply is next stops waiting for other clients. It gets what room is left, or an error. */
-  readonly waitMsMax: number
-  heldBytes: number
-}
 
 /** The order of a connection's replies. */
 export interface ReplyOrder {
@@ -34,7 +28,9 @@ interface Waiter {
  * reserved for the replies that can be sent at once, without which no room would ever be made.
  */
 export class ReplyRoom {
-  readonly #budget: ReplyBudget
+  readonly #budget: Budget
+  readonly #slot: Slot
+  readonly #waitMsMax: number
   readonly #replies: ReplyOrder
   #heldBytes = 0
   #waiting: Array<{ readonly order: number, readonly bytes: number, readonly waiter: Waiter, readonly sinceMs: number }> = []
@@ -45,7 +41,10 @@ export class ReplyRoom {
   #timer: NodeJS.Timeout | undefined
   #isClosed = false
 
-  constructor (budget: ReplyBudget, replies: ReplyOrder) {
+  /** @param waitMsMax after this many ms, a read whose reply is next stops waiting for other clients. It gets what room is left, or an error */
+  constructor (budget: Budget, slot: Slot, waitMsMax: number, replies: ReplyOrder) {
+    this.#slot = slot
+    this.#waitMsMax = waitMsMax
     this.#budget = budget
     this.#replies = replies
   }
@@ -57,21 +56,22 @@ export class ReplyRoom {
 
   /** Whether there is room for this many more bytes of the reply to a command. */
   admits (order: number, bytes: number): boolean {
-    const { heldBytes, bytesMax } = this.#budget
+    const { held: heldBytes, max: bytesMax } = this.#budget
     if (this.#heldBytes + bytes <= ALLOWANCE_BYTES || heldBytes + bytes <= ANY_SHARE * bytesMax || this.#isClosed) return true
+    if (this.#budget.hasReserve(this.#slot.client, bytes)) return true
     // A reply of many parts must not wait for room that it holds itself. It goes on until `hasRoom` refuses a part. A few small replies are no such room.
     return this.#replies.isNext(order) && (heldBytes < OLDEST_SHARE * bytesMax || this.#heldBytes > ALLOWANCE_BYTES || order === this.#overdueOrder)
   }
 
   /** The hard limit, for a reply that cannot be put off. */
   hasRoom (bytes: number): boolean {
-    return bytes <= SMALL_REPLY_BYTES || this.#heldBytes + bytes <= ALLOWANCE_BYTES || this.#budget.heldBytes < this.#budget.bytesMax
+    return bytes <= SMALL_REPLY_BYTES || this.#heldBytes + bytes <= ALLOWANCE_BYTES || this.#budget.held < this.#budget.max || this.#budget.hasReserve(this.#slot.client, bytes)
   }
 
   /** Counts bytes, or stops counting them if the number is negative. */
   hold (bytes: number): void {
     this.#heldBytes += bytes
-    this.#budget.heldBytes += bytes
+    this.#slot.hold(this.#budget, bytes)
   }
 
   /** Resumes `waiter` once `admits` holds. It must then call `tried` when its read has ended. */
@@ -92,7 +92,7 @@ export class ReplyRoom {
     const waiting = this.#waiting.sort((a, b) => a.order - b.order)
     this.#waiting = []
     for (const [at, { order, bytes, waiter, sinceMs }] of waiting.entries()) {
-      if (at === 0 && performance.now() - sinceMs >= this.#budget.waitMsMax) this.#overdueOrder = order
+      if (at === 0 && performance.now() - sinceMs >= this.#waitMsMax) this.#overdueOrder = order
       if (!this.admits(order, bytes)) {
         this.#waiting.push(...waiting.slice(at))
         return this.#recheckLater()

@@ -1,0 +1,58 @@
+import type { Client, Resource } from './client.js'
+
+/** Beyond a budget's limit there is a reserve of this share, for clients that hold little. One of them may take half of it. */
+export const RESERVE_SHARE = 1 / 8
+
+/**
+ * Limits how much of one resource all clients hold at the same time. A lone client may take all of it. The others then still have the reserve, and
+ * what the first one gives back goes to them first, because it gets nothing while the limit is exceeded.
+ */
+export class Budget {
+  /** In the unit of the resource, without the reserve. */
+  readonly max: number
+  readonly resource: Resource
+  #held = 0
+
+  constructor (resource: Resource, max: number) {
+    this.resource = resource
+    this.max = max
+  }
+
+  get held (): number {
+    return this.#held
+  }
+
+  /** Whether the client may take this much more. @param max a lower limit, for a use that has to leave room for others */
+  hasRoom (client: Client, amount: number, max = this.max): boolean {
+    return this.#held + amount <= max || this.hasReserve(client, amount, max)
+  }
+
+  /** Whether the client holds so little that it may take this much more, even if others have used up the limit. */
+  hasReserve (client: Client, amount: number, max = this.max): boolean {
+    return (client.held[this.resource] as number) + amount <= max * RESERVE_SHARE / 2 && this.#held + amount <= max * (1 + RESERVE_SHARE)
+  }
+
+  /** Takes an amount until `release` is called. Returns false, and takes nothing, if there is no room. */
+  take (client: Client, amount: number): boolean {
+    if (!this.hasRoom(client, amount)) return false
+    this.add(client, amount)
+    return true
+  }
+
+  /** Like `take`, but more than the limit is granted while nothing else is held. Otherwise no retry could ever succeed. */
+  takeOrAll (client: Client, amount: number): boolean {
+    if (this.#held > 0) return this.take(client, amount)
+    this.add(client, amount)
+    return true
+  }
+
+  release (client: Client, amount: number): void {
+    this.add(client, -amount)
+  }
+
+  /** Counts an amount whether there is room or not. A negative one is given back. */
+  add (client: Client, amount: number): void {
+    this.#held += amount
+    client.held[this.resource] = (client.held[this.resource] as number) + amount
+  }
+}

@@ -1,0 +1,167 @@
+import type { KvErrorDetail } from '../base/index.js'
+import { TUNING } from '../ports/index.js'
+import { addressBlockOf, FairQueue } from '../sockets/index.js'
+import { Budget, RESERVE_SHARE } from './budget.js'
+import type { Caller } from './caller.js'
+import { Client, nothingHeld, RESOURCES } from './client.js'
+import type { ClientQuota } from './client.js'
+import { ANONYMOUS } from './principal.js'
+import type { Principal } from './principal.js'
+import { TimeSlice } from './time-slice.js'
+import type { IfLate } from './time-slice.js'
+
+/** Clients may have this many connections beyond the node's limit, since an idle one that makes room is closed only a moment later. */
+export const SPARE_CONNECTIONS = 16
+/** Records of clients are not looked through for unused ones while there are fewer than this. */
+const SWEEP_COUNT_MIN = 1024
+
+/** The error for a client that has its share of a node's connections, when there are no others left. */
+export const NO_CONNECTIONS_LEFT: KvErrorDetail = { code: 'overloaded', reason: 'it has too many connections', retryAfterSeconds: 1 }
+
+const NO_TIME_LEFT: KvErrorDetail = { code: 'overloaded', reason: 'it gets more requests than it has time for', retryAfterSeconds: 1 }
+
+export interface LimitsOptions {
+  readonly quota?: ClientQuota
+  /** Connections of all clients, with both protocols. Default: no limit. */
+  readonly connectionsMax?: number
+  /** How many requests the node itself lets wait (`tuning.requests_max`). */
+  readonly requestsMax?: number
+}
+
+/** What the clients of one node share, whichever protocol they speak, and what each of them uses (`DESIGN.md`, "Limits"). */
+export class Limits {
+  readonly quota: ClientQuota
+  /** Whether requests or bytes have to be counted. */
+  readonly hasRates: boolean
+  /** Connections whose client has been admitted. */
+  readonly connections: Budget
+  /** Requests on keys that have no answer yet. With its reserve, this is the node's own limit, which knows no clients. */
+  readonly requests: Budget
+  readonly slice = new TimeSlice()
+  /** Connections whose client has not been admitted, by `addressBlockOf`. */
+  readonly anonymous = new FairQueue<string, Slot>()
+  /** Stands for all clients that have not been admitted. */
+  readonly anonymousClient = new Client(ANONYMOUS.name)
+  readonly #clients = new Map<string, Client>()
+  #sweepCount = SWEEP_COUNT_MIN
+
+  constructor ({ quota = {}, connectionsMax = Infinity, requestsMax = TUNING.requestsMax.default }: LimitsOptions = {}) {
+    this.quota = quota
+    this.hasRates = new Client('', quota).hasRates
+    this.connections = new Budget(RESOURCES.connections, connectionsMax + SPARE_CONNECTIONS)
+    this.requests = new Budget(RESOURCES.requests, Math.ceil(requestsMax / (1 + RESERVE_SHARE)))
+  }
+
+  /** How many clients have a record. */
+  get clientCount (): number {
+    return this.#clients.size
+  }
+
+  /** The record of a client. It is kept while the client holds something or has used some of its rates, so a new connection gains nothing. */
+  clientNamed (name: string): Client {
+    const known = this.#clients.get(name)
+    if (known !== undefined) return known
+    if (this.#clients.size >= this.#sweepCount) {
+      const nowMs = performance.now()
+      for (const client of this.#clients.values()) if (client.isAtRest(nowMs)) this.#clients.delete(client.name)
+      this.#sweepCount = Math.max(SWEEP_COUNT_MIN, 2 * this.#clients.size)
+    }
+    const client = new Client(name, this.quota)
+    this.#clients.set(name, client)
+    return client
+  }
+
+  /** Closes the oldest anonymous connection of the address that has most of them. @returns false if there is none */
+  evictAnonymous (): boolean {
+    const slot = this.anonymous.oldestOfLongest()
+    slot?.release()
+    slot?.evict()
+    return slot !== undefined
+  }
+}
+
+/** A connection's place in the node. It is anonymous at first, and then belongs to the client that was last admitted on it. */
+export class Slot {
+  client: Client
+  /** Closes the connection at once. Only called while it is anonymous. */
+  readonly evict: () => void
+  readonly #limits: Limits
+  readonly #block: string
+  readonly #protocolConnections: Budget | undefined
+  /** What the connection holds, by `Resource`. It moves with the connection to another client. */
+  readonly #held = nothingHeld()
+  #principal = ANONYMOUS
+  #isReleased = false
+
+  /** @param protocolConnections a further limit, for the connections of one protocol */
+  constructor (limits: Limits, { address }: Pick<Caller, 'address'>, evict: () => void, protocolConnections?: Budget) {
+    this.#limits = limits
+    this.#block = addressBlockOf(address)
+    this.#protocolConnections = protocolConnections
+    this.client = limits.anonymousClient
+    this.evict = evict
+    limits.anonymous.add(this.#block, this)
+  }
+
+  /** Whether no client has been admitted on this connection yet. */
+  get isAnonymous (): boolean {
+    return this.#principal === ANONYMOUS
+  }
+
+  /** Gives the connection to the client that `principal` stands for. @returns the error if that may not have another connection; nothing changes then */
+  assign (principal: Principal): KvErrorDetail | undefined {
+    if (principal === this.#principal || this.#isReleased) return undefined
+    const client = this.#limits.clientNamed(principal.lapse === undefined ? `the address ${this.#block}` : `the token ${principal.name}`)
+    const problem = client === this.client ? undefined : this.#connectionProblem(client)
+    if (problem !== undefined) return problem
+    if (this.isAnonymous) {
+      this.#limits.anonymous.delete(this.#block, this)
+      this.#countConnection(1)
+    }
+    for (const [resource, amount] of this.#held.entries()) {
+      this.client.held[resource] = (this.client.held[resource] as number) - amount
+      client.held[resource] = (client.held[resource] as number) + amount
+    }
+    this.client = client
+    this.#principal = principal
+    return undefined
+  }
+
+  /** Counts a request of the connection's client. @param nowMs by `performance.now()` @returns the error if it is refused */
+  countRequest (nowMs: number): KvErrorDetail | undefined {
+    return this.#limits.slice.isShedding ? NO_TIME_LEFT : this.client.countRequest(nowMs)
+  }
+
+  /** Counts an amount for the connection's client, whether there is room or not. A negative one is given back. */
+  hold (budget: Budget, amount: number): void {
+    this.#held[budget.resource] = (this.#held[budget.resource] as number) + amount
+    budget.add(this.client, amount)
+  }
+
+  /** Calls `resume` in a later time slice. Clients take turns, and anonymous ones count by their addresses. */
+  awaitSlice (resume: () => void, ifLate: IfLate): void {
+    this.#limits.slice.wait(this.isAnonymous ? this.#block : this.client.name, resume, ifLate)
+  }
+
+  /** The connection is closed, or belongs to another protocol from now on. Further calls do nothing. */
+  release (): void {
+    if (this.#isReleased) return
+    this.#isReleased = true
+    if (this.isAnonymous) this.#limits.anonymous.delete(this.#block, this)
+    else this.#countConnection(-1)
+  }
+
+  #countConnection (count: number): void {
+    this.hold(this.#limits.connections, count)
+    if (this.#protocolConnections !== undefined) this.hold(this.#protocolConnections, count)
+  }
+
+  #connectionProblem (client: Client): KvErrorDetail | undefined {
+    const { connections, quota: { connectionsMax = Infinity } } = this.#limits
+    if ((client.held[RESOURCES.connections] as number) >= connectionsMax) {
+      return { code: 'client_limited', who: client.name, limit: `${connectionsMax} connections (network.client_connections_max)`, retryAfterSeconds: 1 }
+    }
+    // A proxy sends the requests of many clients over the same connections.
+    return !this.isAnonymous || (connections.hasRoom(client, 1) && this.#protocolConnections?.hasRoom(client, 1) !== false) ? undefined : NO_CONNECTIONS_LEFT
+  }
+}

@@ -1,0 +1,43 @@
+/** Items that wait, in one first-in, first-out line for each owner. However many items an owner has, it cannot keep the others waiting. */
+export class FairQueue<Owner, Item> {
+  /** In the order of their next turns. None is empty. */
+  readonly #lines = new Map<Owner, Set<Item>>()
+  #size = 0
+
+  get size (): number {
+    return this.#size
+  }
+
+  /** An item that is waiting already keeps its place. */
+  add (owner: Owner, item: Item): void {
+    const line = this.#lines.get(owner) ?? new Set()
+    if (!line.has(item)) this.#size++
+    this.#lines.set(owner, line.add(item))
+  }
+
+  delete (owner: Owner, item: Item): void {
+    const line = this.#lines.get(owner)
+    if (line?.delete(item) !== true) return
+    this.#size--
+    if (line.size === 0) this.#lines.delete(owner)
+  }
+
+  /** Removes the oldest item of the owner whose turn it is (round robin). Undefined if the queue is empty. */
+  take (): Item | undefined {
+    for (const [owner, line] of this.#lines) {
+      const [item] = line
+      this.delete(owner, item as Item)
+      if (this.#lines.delete(owner)) this.#lines.set(owner, line)
+      return item
+    }
+    return undefined
+  }
+
+  /** The oldest item of the owner that has most. Undefined if the queue is empty. */
+  oldestOfLongest (): Item | undefined {
+    let longest: ReadonlySet<Item> = new Set()
+    for (const line of this.#lines.values()) if (line.size > longest.size) longest = line
+    const [item] = longest
+    return item
+  }
+}
