@@ -1,5 +1,6 @@
 /** Both front ends in this process, before a real node with a simulated disk and clock. The test decides which tokens exist, and everybody needs one. */
-import { Gate, newSecret } from '../../src/access/index.js'
+import { Gate, Limits, newSecret } from '../../src/access/index.js'
+import type { ClientQuota } from '../../src/access/index.js'
 import { silentLogger } from '../../src/base/index.js'
 import type { Logger } from '../../src/base/index.js'
 import { createHttpServer, httpOptionsDefault } from '../../src/http/index.js'
@@ -14,6 +15,7 @@ import { RespClient } from '../redis/resp-client.js'
 export interface Guarded {
   readonly node: GatedNode
   readonly redis: RedisServer
+  readonly limits: Limits
   readonly port: number
   /** The audit lines so far, as `WHO: ACT: OUTCOME`. */
   readonly audited: readonly string[]
@@ -28,23 +30,25 @@ export interface Guarded {
 
 interface Options {
   readonly trusts?: 'local' | 'none'
+  readonly quota?: ClientQuota
+  readonly requestsMax?: number
   readonly redis?: Partial<RedisOptions>
   readonly http?: Partial<HttpOptions>
 }
 
-export async function withGuarded ({ trusts = 'none', ...options }: Options, body: (guarded: Guarded) => Promise<void>): Promise<void> {
+export async function withGuarded ({ trusts = 'none', quota = {}, requestsMax = 10_000, ...options }: Options, body: (guarded: Guarded) => Promise<void>): Promise<void> {
   const node = await startGatedNode()
   let tokens: readonly MapToken[] = []
   const audited: string[] = []
   const log: Logger = { ...silentLogger, info: (_text, fields) => { audited.push([fields?.['who'], fields?.['act'], fields?.['outcome']].join(': ')) } }
-  const gate = new Gate({ accessList: () => ({ members: [], tokens }) }, log, { trusts })
+  const gate = new Gate({ accessList: () => ({ members: [], tokens }) }, log, { trusts, limits: new Limits({ quota, requestsMax }) })
   const redis = new RedisServer(node, { ...redisOptionsDefault, ...options.redis }, silentLogger, gate)
   const http = createHttpServer(node.api, { ...httpOptionsDefault, ...options.http }, silentLogger, undefined, redis, gate)
   const { port } = await http.listen('127.0.0.1', 0)
   const clients: RespClient[] = []
   try {
     await body({
-      node, redis, port, audited,
+      node, redis, port, audited, limits: gate.limits,
       grant: (name, rights) => {
         const { secret, hash } = newSecret()
         tokens = [...tokens, { name, hash, createdAtMs: 0, expiresAtMs: undefined, isAdmin: false, read: [], write: [], databases: [], ...rights }]

@@ -1,0 +1,139 @@
+import { ANONYMOUS, Budget, Client, Limits, Principal, RESOURCES, Slot } from '../../src/access/index.js'
+import { TimeSlice } from '../../src/access/time-slice.js'
+import { addressBlockOf, FairQueue } from '../../src/sockets/index.js'
+import { expect, suite } from '../harness.js'
+import { RawClient } from '../http/fixture.js'
+import { converse } from '../redis/fixture.js'
+import { until } from '../waiting.js'
+import { withGuarded } from './fixture.js'
+
+const RIGHTS = { isAdmin: true, read: [], write: [], databases: [] }
+const token = (name: string): Principal => new Principal(name, RIGHTS, () => undefined)
+const LOCAL = new Principal('(local)', RIGHTS)
+const ALL = { write: ['*'] }
+const put = (secret: string, key: string, sizeBytes: number, body = 'v'.repeat(sizeBytes)): string =>
+  `PUT /v1/kv/${key} HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer ${secret}\r\nContent-Length: ${sizeBytes}\r\n\r\n${body}`
+
+suite('who counts as one client', ({ test }) => {
+  test('an IPv4 address, or the first 64 bits of an IPv6 address', () => {
+    const blocks = {
+      '10.0.0.1': '10.0.0.1', '::ffff:10.0.0.1': '10.0.0.1', '2001:db8:1:2:3:4:5:6': '2001:db8:1:2::/64', '2001:db8:1:2::9': '2001:db8:1:2::/64',
+      '2001:db8::1': '2001:db8:0:0::/64', '2001::5:1:2:3:4': '2001:0:0:5::/64', '::1': '0:0:0:0::/64', 'fe80::1%eth0': 'fe80:0:0:0::/64'
+    }
+    for (const [address, block] of Object.entries(blocks)) expect.is(addressBlockOf(address), block)
+  })
+
+  test('a token from any address, and what a connection holds moves with it', () => {
+    const limits = new Limits()
+    const [first, second] = ['10.0.0.1', '10.0.0.2'].map((address) => new Slot(limits, { address }, () => {})) as [Slot, Slot]
+    first.assign(LOCAL)
+    first.hold(limits.requests, 5)
+    const byAddress = first.client
+    for (const slot of [first, second]) slot.assign(token('web'))
+    expect.is(first.client, second.client)
+    expect.equal([byAddress.name, byAddress.isAtRest(0), first.client.held.slice(0, 2)], ['the address 10.0.0.1', true, [2, 5]])
+  })
+
+  test('clients that have left are forgotten, but not what they have used of their rates', () => {
+    const limits = new Limits({ quota: { bytesPerSecond: 1 } })
+    const debtor = limits.clientNamed('debtor')
+    debtor.countBytes(1000)
+    for (let at = 0; at < 10_000; at++) {
+      const slot = new Slot(limits, { address: `10.0.${at >> 8}.${at & 255}` }, () => {})
+      slot.assign(LOCAL)
+      slot.release()
+    }
+    expect.ok(limits.clientCount <= 1024)
+    expect.equal([limits.clientNamed('debtor') === debtor, limits.connections.held, limits.anonymous.size], [true, 0, 0])
+  })
+})
+
+suite('limits', ({ test }) => {
+  test('a lone client may take a whole budget, and two others still get their reserve', () => {
+    const budget = new Budget(RESOURCES.bodyBytes, 160)
+    const taken = ['greedy', 'second', 'third', 'fourth'].map((name) => {
+      const client = new Client(name)
+      while (budget.take(client, 1));
+      return client.held[RESOURCES.bodyBytes]
+    })
+    expect.equal(taken, [160, 10, 10, 0])
+  })
+
+  test('a rate allows a burst of one second, and refused requests do not count', () => {
+    const client = new Client('web', { requestsPerSecond: 4 })
+    const admitted = (nowMs: number): number => Array.from({ length: 100 }, () => client.countRequest(nowMs)).filter((problem) => problem === undefined).length
+    expect.equal([0, 100, 500, 60_000].map(admitted), [4, 0, 2, 4])
+  })
+
+  test('the anonymous connection that makes room is the oldest of the address that has most', () => {
+    const limits = new Limits()
+    const evicted: number[] = []
+    const slots = ['10.0.0.1', '10.0.0.2', '10.0.0.2', '10.0.0.2', '10.0.0.2'].map((address, at) => new Slot(limits, { address }, () => evicted.push(at)))
+    slots[1]?.assign(token('web'))
+    slots[2]?.assign(ANONYMOUS)
+    while (limits.evictAnonymous());
+    expect.equal(evicted, [2, 3, 0, 4])
+  })
+
+  test('owners take turns in a queue', () => {
+    const queue = new FairQueue<string, string>()
+    for (const item of ['a1', 'a2', 'a3', 'a1', 'b1', 'c1', 'b2']) queue.add(item.charAt(0), item)
+    expect.equal(Array.from({ length: queue.size }, () => queue.take()), ['a1', 'b1', 'c1', 'a2', 'b2', 'a3'])
+  })
+
+  test('under overload, the client with the long line is refused and still served in part, and another is served at once', async () => {
+    const slice = new TimeSlice()
+    const done: string[] = []
+    const work = (name: string) => (): void => {
+      done.push(`${name} ${slice.isShedding ? 'refused' : 'served'}`)
+      const beganMs = performance.now()
+      while (!slice.isShedding && performance.now() - beganMs < 10);
+      slice.spend(beganMs)
+    }
+    work('first')()
+    for (let count = 0; count < 200; count++) slice.wait('greedy', work('greedy'), 'shed')
+    slice.wait('greedy', work('patient'), 'wait')
+    slice.wait('modest', work('modest'), 'shed')
+    await until('all have had their turn', () => done.length === 203)
+    expect.ok(done.filter((line) => line.endsWith('served')).slice(0, 3).includes('modest served'))
+    expect.ok(['greedy served', 'greedy refused', 'patient served'].every((line) => done.includes(line)))
+  })
+})
+
+suite('a client that has taken all of a budget', ({ test }) => {
+  test('for waiting requests gets 429, while another token is served', () => withGuarded({ requestsMax: 36 }, async ({ port, grant }) => {
+    const [greedy, modest] = [grant('greedy', ALL), grant('modest', ALL)]
+    const secrets = [...Array<string>(40).fill(greedy), modest] // as from a proxy, and in one piece, so that all wait at the same time
+    const client = new RawClient(port).send(secrets.map((secret, at) => put(secret, `k${at}`, 1)).join(''))
+    const statuses: number[] = []
+    while (statuses.length < secrets.length) statuses.push((await client.answer()).status)
+    expect.equal(statuses, [...Array<number>(32).fill(201), ...Array<number>(8).fill(429), 201])
+    client.close()
+  }))
+
+  test('for bodies gets 429, while another token is served', () => withGuarded({ http: { bodiesBytesMax: 100_000 } }, async ({ limits, port, grant, send }) => {
+    const [greedy, modest] = [grant('greedy', ALL), grant('modest', ALL)]
+    const slow = new RawClient(port).send(put(greedy, 'slow', 100_000, 'v'.repeat(99_000)))
+    await until('the budget is used up', () => limits.clientNamed('the token greedy').held[RESOURCES.bodyBytes] === 99_000)
+    expect.match(await send('PUT /v1/kv/a', greedy, 'v'.repeat(6000)), /^429/)
+    expect.match(await send('PUT /v1/kv/a', modest, 'v'.repeat(6000)), /^201/)
+    slow.close()
+  }))
+
+  test('for Redis commands gets BUSY, while another token is served', () => withGuarded({ redis: { commandsBytesMax: 1_000_000, timeoutMs: 50 } }, async ({ redis, connect, grant }) => {
+    const [greedy, modest] = [grant('greedy', ALL), grant('modest', ALL)]
+    connect().send(['AUTH', greedy]).write(`*3\r\n$3\r\nSET\r\n$1\r\na\r\n$990000\r\n${'v'.repeat(980_000)}`)
+    await until('the command is counted', () => redis.held.commandBytes >= 980_000)
+    const large = ['SET', 'b', 'v'.repeat(40_000)]
+    await converse(connect(), [[`AUTH ${greedy}`, '+OK'], [large, /^-BUSY this node is overloaded/], [`AUTH ${modest}`, '+OK'], [large, '+OK']])
+  }))
+})
+
+suite('a Redis client over its rate', ({ test }) => {
+  test('loses its whole transaction, and never only the MULTI', () => withGuarded({ quota: { bytesPerSecond: 1000 } }, async ({ connect, grant, send }) => {
+    const client = connect()
+    await converse(client, [[`AUTH ${grant('web', ALL)}`, '+OK'], [['SET', 'big', 'v'.repeat(100_000)], '+OK']])
+    expect.match((await client.pipeline(['WATCH a', 'MULTI', 'SET a 1', 'EXEC', 'GET a', 'GET a', 'PING'])).join('\n'), /^-BUSY.*\n\+OK\n-BUSY.*\n-EXECABORT.*\n-BUSY.*\n-BUSY.*\n\+PONG$/)
+    expect.match(await send('GET /v1/kv/a', grant('other', ALL)), /^404/)
+  }))
+})
