@@ -1,6 +1,6 @@
 /** What tests of invites and revoked nodes do to a simulated cluster. */
 import { toEpoch, toGeneration, toPartitionId } from '../../src/base/index.js'
-import type { KvErrorDetail } from '../../src/base/index.js'
+import type { KvErrorDetail, PeerId } from '../../src/base/index.js'
 import type { AdmissionChange } from '../../src/ports/index.js'
 import { encodeKvFrames } from '../../protocols/kv/index.js'
 import { peerOf, strangerAddressAt } from '../../sim/world/identities.js'
@@ -45,12 +45,18 @@ export const members = (world: World, at = 'a'): string => mapOn(world, at).memb
 
 let strangerCount = 0
 
-/** A peer that knows the secret and the cluster's id asks for everything. @returns the kinds of messages that it gets, and whether `key 0` is left */
-export async function intrude (world: World, at: string, hello: Partial<Hello> = {}, peer = peerOf('intruder')): Promise<string> {
+/** Connects a peer that knows the secret, and sends its handshake. */
+export async function connect (world: World, at: string, peer: PeerId, hello: Partial<Hello>): Promise<Stranger> {
   const stranger = new Stranger(world, at, { peer, address: strangerAddressAt(++strangerCount) })
   await world.until(() => stranger.hello !== undefined, 2000)
   stranger.greet(hello)
   await world.run(20)
+  return stranger
+}
+
+/** A peer that knows the secret and the cluster's id asks for everything. @returns the kinds of messages that it gets, and whether `key 0` is left */
+export async function intrude (world: World, at: string, hello: Partial<Hello> = {}, peer = peerOf('intruder')): Promise<string> {
+  const stranger = await connect(world, at, peer, hello)
   stranger.say({ kind: 'map-request', epoch: undefined, changesOnly: false }, { kind: 'change-request', id: 1, command: { kind: 'cancel-invites', epoch: toEpoch(1e6), reopens: true } })
   const write = { id: 1, partition: toPartitionId(0), epoch: mapOn(world, at).epoch, timeoutMs: 1000, op: 'write' as const, origin: peer, generation: toGeneration(1), floor: 1 }
   for (const frame of encodeKvFrames([{ kind: 'request', request: { ...write, command: { sequence: 1, write: { op: 'delete', key: Buffer.from('key 0') } } } }])) stranger.send('kv', frame)

@@ -97,15 +97,14 @@ export class EntryCheck {
   }
 
   /**
-   * Whether a member of this map has invited the peer, for all that this map knows. If no such member is left to send the newer map, this is the only
+   * Whether a member of this map has invited the peer after this map's epoch. If no such member is left to send the newer map, this is the only
    * way to tell a node that joined in the meantime from an outsider.
    */
   #isVouchedFor (map: ClusterMap, peer: PeerId, proof: InviteProof | undefined): boolean {
     if (proof === undefined) return false
     const { cluster, signatures } = this.#parts
     const { certificate } = proof
-    const state = map.admission?.invites.find(({ key }) => key === certificate.key)?.state
-    return (state === undefined ? certificate.epoch > map.epoch : state === 'unused') && cluster.memberOf(certificate.issuer) !== undefined &&
+    return certificate.epoch > map.epoch && map.admission?.invites.some(({ key }) => key === certificate.key) !== true && cluster.memberOf(certificate.issuer) !== undefined &&
       signatures.verify(certificate.issuer, certificateStatement(map.clusterId, certificate), certificate.signature) && this.#isHolder(map, peer, proof)
   }
 
