@@ -1,10 +1,13 @@
 /** What outsiders and former members can do to a cluster that admits only invited nodes, and what must not happen to its own nodes. */
 import { toEpoch } from '../../src/base/index.js'
+import type { PeerId } from '../../src/base/index.js'
+import { certificateStatement } from '../../protocols/cluster/index.js'
+import type { InviteProof } from '../../protocols/cluster/index.js'
 import { peerOf } from '../../sim/world/identities.js'
 import { proofFor } from '../../sim/world/invites.js'
 import { expect, suite } from '../harness.js'
-import { connect, invite } from './closed-world.js'
-import { grown, mapOn } from './scaling-world.js'
+import { connect, intrude, invite } from './closed-world.js'
+import { filled, grown, mapOn } from './scaling-world.js'
 
 const THIEF = peerOf('thief')
 const NEWER = toEpoch(1e6)
@@ -20,5 +23,28 @@ suite('a closed cluster', ({ test }) => {
     thief.say({ kind: 'map', map: { ...mapOn(world, 'c'), epoch: NEWER } })
     await world.run(1000)
     expect.ok(mapOn(world, 'c').epoch < NEWER)
+  })
+
+  test('refuses a false signature at once, also from a peer that claims a newer map', async () => {
+    const world = await grown('false', 'abc', 1)
+    await filled(world, 1)
+    const given = await invite(world, 'a', 'one')
+    await world.run(100)
+    expect.is(await intrude(world, 'c', { epoch: NEWER, invite: proofFor(world, given, peerOf('other')) }), 'not_invited; kept')
+    world.crash('c')
+    const later = await invite(world, 'a', 'two')
+    for (const name of 'ab') world.crash(name)
+    world.start('c')
+    await world.run(90_000)
+    const altered = { ...later, certificate: { ...later.certificate, key: peerOf('own') } }
+    const ofOutsider = { ...later.certificate, issuer: THIEF, signature: world.signaturesOfPeer(THIEF).sign(certificateStatement(later.clusterId, later.certificate)) }
+    const answerTo = async (name: string, sign: (peer: PeerId) => InviteProof): Promise<string> => {
+      const { heard } = await connect(world, 'c', peerOf(name), { epoch: NEWER, invite: sign(peerOf(name)) })
+      return heard.flatMap(({ kind }) => kind === 'refuse' || kind === 'welcome' ? kind : []).join()
+    }
+    expect.is(await answerTo('copied', () => proofFor(world, later, THIEF)), 'refuse')
+    expect.is(await answerTo('changed', (peer) => proofFor(world, altered, peer)), 'refuse')
+    expect.is(await answerTo('outsider', (peer) => proofFor(world, { ...later, certificate: ofOutsider }, peer)), '')
+    expect.is(await answerTo('invited', (peer) => proofFor(world, later, peer)), 'welcome')
   })
 })

@@ -22,6 +22,8 @@ export interface EntryCheckParts {
   believes (peer: PeerId): boolean
 }
 
+const FORGED = `the invite is forged, or was not signed for this node: ${NEW_INVITE_ADVICE}`
+
 const notInvited = (reason: string): EntryVerdict => ({ code: 'not_invited', reason })
 
 /**
@@ -76,10 +78,13 @@ export class EntryCheck {
     if (isRevoked(map, peer)) return { code: 'revoked', reason: REVOKED_TEXT }
     const problem = this.#problemOf(map, peer, hello.invite)
     if (problem === undefined) return 'accept'
+    // A false signature ends the connection. Otherwise each repeated handshake would cost a verification.
+    if (problem === FORGED) return notInvited(FORGED)
     // The peer may have been admitted, or invited, after the epoch of this node's map.
-    if (hello.clusterId === map.clusterId && hello.epoch > map.epoch) return this.#parts.believes(peer) && this.#isVouchedFor(map, peer, hello.invite) ? 'accept' : 'wait'
-    const isUnknown = map.admission?.invites.some(({ key }) => key === hello.invite?.certificate.key) !== true
-    return isUnknown && (hello.invite?.certificate.epoch ?? 0) > map.epoch ? 'wait' : notInvited(problem)
+    const { invite: proof } = hello
+    const isNewer = proof !== undefined && proof.certificate.epoch > map.epoch && map.admission?.invites.some(({ key }) => key === proof.certificate.key) !== true
+    if (hello.clusterId !== map.clusterId || hello.epoch <= map.epoch) return isNewer ? 'wait' : notInvited(problem)
+    return this.#parts.believes(peer) && isNewer ? this.#byIssuer(map, peer, proof) : 'wait'
   }
 
   /** Why an invite does not let this peer in now, or undefined if it does. */
@@ -89,7 +94,7 @@ export class EntryCheck {
     // The certificate's time only serves the message: the map forgets invites that have expired.
     const known = map.admission?.invites.find((invite) => invite.key === key) ?? { state: 'unused', expiresAtMs }
     if (known.state === 'unused' && known.expiresAtMs <= this.#parts.time.timeMs(this.#parts.turn.nowMs)) return `the invite has expired: ${NEW_INVITE_ADVICE}`
-    return inviteProblem(map, key) ?? (this.#isHolder(map, peer, proof) ? undefined : `the invite is forged, or was not signed for this node: ${NEW_INVITE_ADVICE}`)
+    return inviteProblem(map, key) ?? (this.#isHolder(map, peer, proof) ? undefined : FORGED)
   }
 
   #isHolder ({ clusterId }: ClusterMap, peer: PeerId, { certificate, signature }: InviteProof): boolean {
@@ -97,15 +102,15 @@ export class EntryCheck {
   }
 
   /**
-   * Whether a member of this map has invited the peer after this map's epoch. If no such member is left to send the newer map, this is the only
-   * way to tell a node that joined in the meantime from an outsider.
+   * Accepts a peer that a member of this map has invited after this map's epoch. If no such member is left to send the newer map, this is the only way
+   * to tell a node that joined in the meantime from an outsider.
    */
-  #isVouchedFor (map: ClusterMap, peer: PeerId, proof: InviteProof | undefined): boolean {
-    if (proof === undefined) return false
+  #byIssuer (map: ClusterMap, peer: PeerId, proof: InviteProof): EntryVerdict {
     const { cluster, signatures } = this.#parts
     const { certificate } = proof
-    return certificate.epoch > map.epoch && map.admission?.invites.some(({ key }) => key === certificate.key) !== true && cluster.memberOf(certificate.issuer) !== undefined &&
-      signatures.verify(certificate.issuer, certificateStatement(map.clusterId, certificate), certificate.signature) && this.#isHolder(map, peer, proof)
+    if (cluster.memberOf(certificate.issuer) === undefined) return 'wait'
+    const isSigned = signatures.verify(certificate.issuer, certificateStatement(map.clusterId, certificate), certificate.signature)
+    return isSigned && this.#isHolder(map, peer, proof) ? 'accept' : notInvited(FORGED)
   }
 
   /** Whether a node without a cluster may adopt this map. An invited node takes it only from the members that its invite names. */
