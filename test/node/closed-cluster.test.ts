@@ -4,10 +4,10 @@ import type { PeerId } from '../../src/base/index.js'
 import { certificateStatement } from '../../protocols/cluster/index.js'
 import type { InviteProof } from '../../protocols/cluster/index.js'
 import { peerOf } from '../../sim/world/identities.js'
-import { proofFor } from '../../sim/world/invites.js'
+import { giveInvite, proofFor } from '../../sim/world/invites.js'
 import { expect, suite } from '../harness.js'
-import { connect, intrude, invite } from './closed-world.js'
-import { filled, grown, mapOn } from './scaling-world.js'
+import { connect, intrude, invite, members } from './closed-world.js'
+import { filled, grown, isReady, mapOn } from './scaling-world.js'
 
 const THIEF = peerOf('thief')
 const NEWER = toEpoch(1e6)
@@ -46,5 +46,21 @@ suite('a closed cluster', ({ test }) => {
     expect.is(await answerTo('changed', (peer) => proofFor(world, altered, peer)), 'refuse')
     expect.is(await answerTo('outsider', (peer) => proofFor(world, { ...later, certificate: ofOutsider }, peer)), '')
     expect.is(await answerTo('invited', (peer) => proofFor(world, later, peer)), 'welcome')
+  })
+
+  test('admits a member that has just left again only with an invite of its own', async () => {
+    const world = await grown('again', 'abcd', 1)
+    const given = await invite(world, 'a', 'one')
+    world.node('a').driver?.changeMember('d', 'leave', { timeoutMs: 5000 }, () => {})
+    expect.ok(await world.until(() => world.node('d').hasDeparted, 60_000))
+    world.crash('d')
+    world.node('d').invite = { ...given, members: [], proof: proofFor(world, given, THIEF) }
+    world.start('d')
+    await world.run(10_000)
+    expect.is(members(world), 'abc')
+    if (world.node('d').isUp) world.crash('d')
+    giveInvite(world, world.node('d'), given)
+    world.start('d')
+    await isReady(world, 'd')
   })
 })

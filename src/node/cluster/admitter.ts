@@ -1,10 +1,11 @@
 import type { NodeName, PeerId } from '../../base/index.js'
-import { isClosed, memberByPeer } from '../../cluster-map/index.js'
+import { memberByPeer } from '../../cluster-map/index.js'
 import { levelKnownBy } from '../connections/handshakes.js'
 import type { Handshakes } from '../connections/handshakes.js'
 import type { SystemPartition } from '../replicas/system-partition.js'
 import type { ClusterOwner } from './cluster-owner.js'
 import type { ClusterView } from './cluster-view.js'
+import type { EntryCheck } from './entry-check.js'
 import type { Levels } from './levels.js'
 import type { MapExchange } from './map-exchange.js'
 
@@ -16,10 +17,11 @@ export interface AdmitterParts {
   readonly handshakes: Handshakes
   readonly exchange: MapExchange
   readonly levels: Levels
+  readonly entry: Pick<EntryCheck, 'inviteOf'>
 }
 
 /** Handles a peer's request to be admitted. Only the coordinator decides; other nodes forward the request to it if the peer has waited too long. */
-export function admit ({ cluster, owner, system, handshakes, exchange, levels }: AdmitterParts, peer: PeerId, name: NodeName, nowMs: number): void {
+export function admit ({ cluster, owner, system, handshakes, exchange, levels, entry }: AdmitterParts, peer: PeerId, name: NodeName, nowMs: number): void {
   const map = system.coordinatorMap
   const hello = handshakes.helloOf(peer)
   const isMember = cluster.memberOf(peer) !== undefined
@@ -28,8 +30,7 @@ export function admit ({ cluster, owner, system, handshakes, exchange, levels }:
     handshakes.refuseOlder(levels.required, nowMs, peer)
     return
   }
-  // The handshake was accepted, so in a closed cluster its invite is genuine. The map decides whether it is still unused.
-  const invite = isClosed(map ?? cluster.map) ? hello?.invite?.certificate.key : undefined
+  const invite = entry.inviteOf(peer, hello) // the map decides whether it is still unused
   const joining = { name, peer, ...invite === undefined ? {} : { invite } }
   if (map === undefined && !isMember && handshakes.isAdmissionOverdue(peer, nowMs)) owner.passAdmission(joining)
   if (map === undefined) return

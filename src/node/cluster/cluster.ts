@@ -390,7 +390,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
         }
         return
       case 'admit-request':
-        if (isAccepted) admit({ cluster: this, owner: this.#owner, system: this.#parts.system, handshakes: this.#handshakes, exchange: this.#exchange, levels: this.levels }, from, message.name, nowMs)
+        if (isAccepted) admit({ cluster: this, owner: this.#owner, system: this.#parts.system, handshakes: this.#handshakes, exchange: this.#exchange, levels: this.levels, entry: this.entry }, from, message.name, nowMs)
         return
       case 'change-request': // requests of clients, which any peer of the cluster may pass on
       case 'plan-request':

@@ -87,6 +87,13 @@ export class EntryCheck {
     return this.#parts.believes(peer) && isNewer ? this.#byIssuer(map, peer, proof) : 'wait'
   }
 
+  /** The key of the invite with which an accepted peer may be admitted. A former member was accepted without a look at its invite. */
+  inviteOf (peer: PeerId, hello: Hello | undefined): PeerId | undefined {
+    const { map } = this.#parts.cluster
+    if (map === undefined || !isClosed(map)) return undefined
+    return this.isTrusted(peer) && this.#problemOf(map, peer, hello?.invite) !== undefined ? undefined : hello?.invite?.certificate.key
+  }
+
   /** Why an invite does not let this peer in now, or undefined if it does. */
   #problemOf (map: ClusterMap, peer: PeerId, proof: InviteProof | undefined): string | undefined {
     if (proof === undefined) return inviteProblem(map, undefined)
