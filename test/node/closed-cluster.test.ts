@@ -1,12 +1,12 @@
 /** What outsiders and former members can do to a cluster that admits only invited nodes, and what must not happen to its own nodes. */
-import { toEpoch } from '../../src/base/index.js'
+import { toBatchNumber, toEpoch } from '../../src/base/index.js'
 import type { PeerId } from '../../src/base/index.js'
 import { certificateStatement } from '../../protocols/cluster/index.js'
 import type { InviteProof } from '../../protocols/cluster/index.js'
 import { peerOf } from '../../sim/world/identities.js'
 import { giveInvite, proofFor } from '../../sim/world/invites.js'
 import { expect, suite } from '../harness.js'
-import { connect, intrude, invite, members } from './closed-world.js'
+import { connect, endsWith, intrude, invite, members } from './closed-world.js'
 import { filled, grown, isReady, mapOn } from './scaling-world.js'
 
 const THIEF = peerOf('thief')
@@ -62,5 +62,18 @@ suite('a closed cluster', ({ test }) => {
     giveInvite(world, world.node('d'), given)
     world.start('d')
     await isReady(world, 'd')
+  })
+
+  test('leaves no rights to the members that a recovery has removed', async () => {
+    const world = await grown('recovered', 'abc', 1)
+    await filled(world, 1)
+    await invite(world, 'a', 'closes')
+    for (const name of 'bc') world.crash(name)
+    await world.run(20_000)
+    world.node('a').driver?.recover(['b', 'c'], { timeoutMs: 10_000 }, () => {})
+    expect.ok(await world.until(() => members(world) === 'a', 10_000))
+    expect.is(await intrude(world, 'a', { durableBatch: toBatchNumber(1e9) }, world.node('b').peer), 'not_invited; kept')
+    world.start('c')
+    await endsWith(world, 'c', /no longer a member/)
   })
 })

@@ -1,5 +1,5 @@
 import type { MemberId, PeerId, Signatures } from '../../base/index.js'
-import { inviteProblem, isClosed, isRevoked, memberByPeer, NEW_INVITE_ADVICE, REVOKED_TEXT } from '../../cluster-map/index.js'
+import { inviteProblem, isClosed, isRevoked, memberByPeer, NEW_INVITE_ADVICE, recoveryCountOf, REVOKED_TEXT } from '../../cluster-map/index.js'
 import { certificateStatement, proofStatement } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, InviteProof, RefusalCode } from '../../../protocols/cluster/index.js'
 import type { OwnInvite, Turn } from '../../ports/index.js'
@@ -60,7 +60,9 @@ export class EntryCheck {
     if (!isClosed(map) || (before.members === map.members && before.admission === map.admission)) return []
     const { nowMs } = this.#parts.turn
     for (const [peer, untilMs] of this.#leavers) if (untilMs <= nowMs) this.#leavers.delete(peer)
-    for (const { peer } of before.members) if (peer !== undefined && memberByPeer(map, peer) === undefined) this.#leavers.set(peer, nowMs + LEAVER_MS)
+    // Members that a recovery has removed have no requests to finish, and may have been stolen.
+    const leaving = recoveryCountOf(map) === recoveryCountOf(before) ? before.members : []
+    for (const { peer } of leaving) if (peer !== undefined && memberByPeer(map, peer) === undefined) this.#leavers.set(peer, nowMs + LEAVER_MS)
     return before.members.flatMap(({ id, peer }) => peer !== undefined && isRevoked(map, peer) && !isRevoked(before, peer) ? id : [])
   }
 
