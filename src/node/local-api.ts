@@ -106,7 +106,7 @@ export abstract class LocalApi implements NodeApi, SurveySource {
       case 'scale': client.scale(request.partitions, request.timeoutMs, nowMs, request.answer); return
       case 'cancel-plan': client.cancelPlan(request.timeoutMs, nowMs, request.answer); return
       case 'change-tokens': changeTokens({ cluster, client, watches }, request.change, { timeoutMs: request.timeoutMs, nowMs }, request.answer); return
-      case 'change-admission': changeAdmission({ cluster, client, watches }, this.view().options.peer, request.change, { timeoutMs: request.timeoutMs, nowMs }, request.answer); return
+      case 'change-admission': changeAdmission({ cluster, client, watches }, { self: this.view().options.peer, known: this.parts.peerManager }, request.change, { timeoutMs: request.timeoutMs, nowMs }, request.answer); return
       case 'settings': this.#reportSettings(request.timeoutMs, nowMs, request.answer); return
       case 'survey-members': surveys.ask('members', nowMs, (findings) => { request.answer(surveyedMembers(this.view(), findings)) }); return
       case 'survey-partitions': surveys.ask('partitions', nowMs, (findings) => { request.answer(surveyedPartitions(this.view(), findings)) }); return

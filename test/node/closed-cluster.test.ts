@@ -6,7 +6,7 @@ import type { InviteProof } from '../../protocols/cluster/index.js'
 import { peerOf } from '../../sim/world/identities.js'
 import { giveInvite, proofFor } from '../../sim/world/invites.js'
 import { expect, suite } from '../harness.js'
-import { connect, endsWith, intrude, invite, members } from './closed-world.js'
+import { connect, endsWith, intrude, invite, members, revoke } from './closed-world.js'
 import { filled, grown, isReady, mapOn } from './scaling-world.js'
 
 const THIEF = peerOf('thief')
@@ -75,5 +75,23 @@ suite('a closed cluster', ({ test }) => {
     expect.is(await intrude(world, 'a', { durableBatch: toBatchNumber(1e9) }, world.node('b').peer), 'not_invited; kept')
     world.start('c')
     await endsWith(world, 'c', /no longer a member/)
+  })
+
+  test('revokes by its name a node that was replaced before the theft was noticed', async () => {
+    const world = await grown('noticed late', 'abcd', 1)
+    const lose = async (): Promise<PeerId> => {
+      world.crash('d')
+      world.node('a').driver?.changeMember('d', 'leave', { timeoutMs: 20_000 }, () => {})
+      expect.ok(await world.until(() => members(world) === 'abc', 60_000))
+      return world.node('d').peer
+    }
+    const first = await lose()
+    world.wipe('d')
+    world.start('d')
+    await isReady(world, 'd')
+    const second = await lose()
+    expect.match(await revoke(world, 'a', 'd'), /several nodes have had the name d/)
+    expect.equal([await revoke(world, 'a', first), await revoke(world, 'a', 'd'), await revoke(world, 'a', 'd')], ['done', 'done', 'done'])
+    expect.equal(world.node('a').driver?.accessList()?.admission?.revoked, [first, second])
   })
 })
