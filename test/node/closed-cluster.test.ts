@@ -7,7 +7,7 @@ import { peerOf } from '../../sim/world/identities.js'
 import { giveInvite, proofFor } from '../../sim/world/invites.js'
 import { expect, suite } from '../harness.js'
 import { connect, endsWith, intrude, invite, members, revoke } from './closed-world.js'
-import { filled, grown, isReady, mapOn } from './scaling-world.js'
+import { filled, grown, isReady, mapOn, placedOn } from './scaling-world.js'
 
 const THIEF = peerOf('thief')
 const NEWER = toEpoch(1e6)
@@ -93,5 +93,15 @@ suite('a closed cluster', ({ test }) => {
     expect.match(await revoke(world, 'a', 'd'), /several nodes have had the name d/)
     expect.equal([await revoke(world, 'a', first), await revoke(world, 'a', 'd'), await revoke(world, 'a', 'd')], ['done', 'done', 'done'])
     expect.equal(world.node('a').driver?.accessList()?.admission?.revoked, [first, second])
+  })
+
+  test('advises to move the only copy of a partition before its node is revoked', async () => {
+    const world = await grown('one copy', 'ab', 2, { replicas: 1 })
+    expect.ok(await world.until(() => placedOn(world, 'a') === 'ab', 60_000))
+    await world.run(5000)
+    expect.match(await revoke(world, 'a', 'b'), 'First move its copies to other nodes: gokeydb leave HOST:PORT -node=b.')
+    world.node('a').driver?.changeMember('b', 'leave', { timeoutMs: 5000 }, () => {})
+    expect.ok(await world.until(() => members(world) === 'a', 60_000))
+    expect.is(await revoke(world, 'a', 'b'), 'done')
   })
 })

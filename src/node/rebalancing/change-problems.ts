@@ -131,7 +131,7 @@ export class ChangeProblems {
     const at = groups.findIndex((voters) => voters.includes(member.id) && 2 * voters.filter(isLeft).length <= voters.length)
     if (at < 0) return undefined
     const absent = absentNames(map, groups[at] ?? [], (voter) => voter === member.id || isRunning(voter))
-    return `without ${member.name}, ${at === 0 ? 'the cluster map' : `partition ${at - 1}`} has no quorum. First ${absent.length === 0 ? 'let more nodes join' : `start ${absent.join(', ')}`}. ` +
+    return `without ${member.name}, ${at === 0 ? 'the cluster map' : `partition ${at - 1}`} has no quorum. First ${absent.length === 0 ? `move its copies to other nodes: gokeydb leave HOST:PORT -node=${member.name}` : `start ${absent.join(', ')}`}. ` +
       `Or revoke it with --force, and if the quorum cannot come back: gokeydb recover HOST:PORT --lost ${[member.name, ...absent].join(',')}`
   }
 
