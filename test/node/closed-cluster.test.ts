@@ -1,5 +1,5 @@
 /** What outsiders and former members can do to a cluster that admits only invited nodes, and what must not happen to its own nodes. */
-import { toBatchNumber, toEpoch } from '../../src/base/index.js'
+import { silentLogger, toBatchNumber, toEpoch } from '../../src/base/index.js'
 import type { PeerId } from '../../src/base/index.js'
 import { certificateStatement } from '../../protocols/cluster/index.js'
 import type { InviteProof } from '../../protocols/cluster/index.js'
@@ -103,5 +103,13 @@ suite('a closed cluster', ({ test }) => {
     world.node('a').driver?.changeMember('b', 'leave', { timeoutMs: 5000 }, () => {})
     expect.ok(await world.until(() => members(world) === 'a', 60_000))
     expect.is(await revoke(world, 'a', 'b'), 'done')
+  })
+
+  test('does not log a line for each identity of an outsider', async () => {
+    const lines: string[] = []
+    const world = await grown('log', 'a', 1, { log: () => ({ ...silentLogger, warn: (message) => { lines.push(message) } }) })
+    await invite(world, 'a', 'closes')
+    for (let count = 0; count < 130; count++) (await connect(world, 'a', peerOf(`n${String(count).replaceAll('0', 'o')}n`), {})).leave()
+    expect.is(lines.filter((line) => line.startsWith('refused')).length, 32 + 2)
   })
 })
