@@ -58,7 +58,7 @@ export type DiskErrorCode =
   | 'write_failed'
 
 /** What an operator can do about a node that lacks some of its data. The node gives further instructions when it is started again. */
-export const START_AS_NEW_NODE = 'If other nodes have copies, move the data directory away and start the node again: it joins as a new one, and gets its data from them'
+export const START_AS_NEW_NODE = 'If other nodes have copies, move the data directory away and start the node again (with a new invite, if the cluster needs one): it joins as a new one, and gets its data from them'
 
 /** A failure of the disk. A missing key is not a failure. `src/node/DESIGN.md`, "When a disk fails in part", describes how a node reacts. */
 export class DiskError extends Error {

@@ -102,7 +102,7 @@ export class EntryCheck {
     const { key, expiresAtMs } = proof.certificate
     // The certificate's time only serves the message: the map forgets invites that have expired.
     const known = map.admission?.invites.find((invite) => invite.key === key) ?? { state: 'unused', expiresAtMs }
-    if (known.state === 'unused' && known.expiresAtMs <= this.#parts.time.timeMs(this.#parts.turn.nowMs)) return `the invite has expired: ${NEW_INVITE_ADVICE}`
+    if (known.state === 'unused' && known.expiresAtMs <= this.#parts.time.timeMs(this.#parts.turn.nowMs)) return `the invite has expired, or the members' clocks disagree: ${NEW_INVITE_ADVICE}`
     return inviteProblem(map, key) ?? (this.#isHolder(map, peer, proof) ? undefined : FORGED)
   }
 

@@ -105,7 +105,7 @@ export class Notices {
   /** A peer refuses this node. */
   refused (by: PeerId, name: NodeName, code: RefusalCode, reason: string, isMember: boolean): void {
     if (code === 'name_taken') {
-      this.#obstacle = `this node answers requests, but it holds no data because its name is bound to another peer id: ${reason}`
+      this.#obstacle = `this node is no member and holds no data, because its name is bound to another peer id: ${reason}`
     } else if (!isMember) this.#obstacle = `${name} refused this node: ${reason}`
     this.#once(`refused ${by} ${code} ${reason}`, () => { this.#log.warn('this node was refused', { by: name, peer: by, code, reason }) })
   }
