@@ -6,6 +6,7 @@ export interface AdvisedMember {
   readonly peer: string
   readonly memberId?: number | null
   readonly leaving?: boolean
+  readonly revoked?: boolean
   /** The number of partitions that the cluster map places on this member. */
   readonly replicas?: number | null
   /** Whether the queried node is connected to this member. Null if that is unknown: in a large cluster, a node does not connect to all members. */
@@ -21,6 +22,7 @@ export interface AdvisedMember {
 export interface AdvisedStatus {
   readonly name?: string
   readonly reasons?: readonly string[]
+  readonly needsInvites?: boolean
   /** null if not known yet. */
   readonly failureTolerance?: number | null
   readonly level?: { readonly cluster: number, readonly advice?: string | null }
@@ -35,13 +37,16 @@ const CONNECT_GRACE_MS = 10_000
 /** The smallest number of members with which a cluster survives the loss of one. */
 export const MEMBERS_TO_LOSE_ONE = 3
 
+/** Follows any advice to start a new node, if the cluster is closed. */
+export const INVITE_ADVICE = 'a node on an empty disk needs an invite: run "gokeydb invite", and start the node with: gokeydb join INVITE [-config=FILE -node=NAME]'
+
 /**
  * What an operator should know about a cluster, and which commands to type next: one sentence each.
  * @param address the address of the queried node, as it is written on the command line
  */
 export function adviceOf (members: readonly AdvisedMember[], status: AdvisedStatus, address: string): readonly string[] {
-  const { name = 'this node', reasons = [], failureTolerance, storage, partitions, level, time } = status
-  const admitted = members.filter(({ memberId, leaving }) => typeof memberId === 'number' && leaving !== true)
+  const { name = 'this node', reasons = [], failureTolerance, storage, partitions, level, time, needsInvites = false } = status
+  const admitted = members.filter(({ memberId, leaving, revoked }) => typeof memberId === 'number' && leaving !== true && revoked !== true)
   const missing = admitted.filter(({ health }) => isUnreachable(health))
   const away = members.filter(({ memberId, peer, health }) => typeof memberId === 'number' && peer !== '' && isUnreachable(health)) // including leaving members: one of them may have the only copy of a partition
   const masterless = partitions?.masterless ?? 0
@@ -55,6 +60,7 @@ export function adviceOf (members: readonly AdvisedMember[], status: AdvisedStat
     ...masterless > 0
       ? [`${masterless} of ${partitions?.count} partitions ${masterless === 1 ? 'has no master: it accepts' : 'have no master: they accept'} no writes, and can only be read with consistency=local`, ...isSecretWrong ? [] : masterlessAdvice(away, address, members.some(({ memberId, health }) => typeof memberId === 'number' && !isUnreachable(health)))]
       : missing.map((member) => missingAdvice(member, members, address)),
+    ...needsInvites && masterless === 0 && missing.length > 0 ? [INVITE_ADVICE] : [],
     ...typeof level?.advice === 'string' ? [`the cluster is at level ${level.cluster}, and refuses the operations of newer versions: ${level.advice}`] : [],
     ...typeof time?.warning === 'string' ? [time.warning.replace('this node', name)] : [],
     ...unreachedAdvice(members),
@@ -103,10 +109,13 @@ export const OTHER_NAME_ADVICE = 'to give its copies to a node with another name
  */
 function masterlessAdvice (missing: readonly AdvisedMember[], address: string, isAnyLeft: boolean): readonly string[] {
   const names = missing.map(({ name }) => name)
-  return missing.length === 0 ? [] : [
-    `${names.join(', ')} cannot be reached: start ${missing.length === 1 ? 'it' : 'one of them'} again, with the disk it had`,
+  const startable = missing.filter(({ revoked }) => revoked !== true).map(({ name }) => name)
+  const recover = `gokeydb recover ${address} --lost ${names.join(',')}`
+  if (startable.length === 0) return names.length === 0 ? [] : [`${names.join(', ')} ${names.length === 1 ? 'is' : 'are'} revoked, and cannot come back: ${recover}`]
+  return [
+    `${startable.join(', ')} cannot be reached: start ${startable.length === 1 ? 'it' : 'one of them'} again, with the disk it had`,
     isAnyLeft
-      ? `only if ${missing.length === 1 ? 'its disk cannot' : 'none of their disks can'} be read any more: gokeydb recover ${address} --lost ${names.join(',')}`
+      ? `only if ${startable.length === 1 ? 'its disk cannot' : 'none of their disks can'} be read any more: ${recover}`
       : 'if no disk can be read any more, the data is lost: start a new cluster, with empty data directories'
   ]
 }

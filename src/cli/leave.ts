@@ -1,4 +1,4 @@
-import { isUnreachable, MEMBERS_TO_LOSE_ONE, OTHER_NAME_ADVICE } from './advice.js'
+import { INVITE_ADVICE, isUnreachable, MEMBERS_TO_LOSE_ONE, OTHER_NAME_ADVICE } from './advice.js'
 import { NodeClient, isObject, refusalOf } from './ask-node.js'
 import type { WithToken } from './ask-node.js'
 
@@ -68,11 +68,12 @@ export async function leaveCluster (url: string, name: string | undefined, io: L
     const isUnused = named === found && named?.replicas === 0
     if (named?.peer === '' && named.leaving === false && !isUnused) {
       for (const line of freeNameLines(member, peers)) io.say(line)
+      if (await needsInvites(node)) io.say(INVITE_ADVICE)
       return
     }
     if (found === undefined) {
       io.say(`${member} ${named !== undefined ? 'is lost, and another node has its name and its place' : isLost ? 'is no longer a member' : 'has left: it no longer holds any data, and its process stops by itself'}`)
-      if (named === undefined && isLost && members.length < MEMBERS_TO_LOSE_ONE) io.say(REPLACEMENT_ADVICE)
+      if (named === undefined && isLost && members.length < MEMBERS_TO_LOSE_ONE) io.say(await needsInvites(node) ? INVITE_ADVICE : REPLACEMENT_ADVICE)
       return
     }
     staysCount = found.leaving === true ? 0 : staysCount + 1
@@ -89,6 +90,11 @@ export async function leaveCluster (url: string, name: string | undefined, io: L
     before = replicas
     await io.wait(POLL_INTERVAL_MS)
   }
+}
+
+async function needsInvites (node: NodeClient): Promise<boolean> {
+  const { body } = await node.ask('/status')
+  return isObject(body) && body['needsInvites'] === true
 }
 
 /** What happens next to a lost member's name, which the configuration file still assigns replicas to. A new node may already wait for that name. */

@@ -12,6 +12,7 @@ interface Member {
   /** Null if the cluster map does not list this member. */
   readonly memberId?: number | null
   readonly leaving?: boolean
+  readonly revoked?: boolean
   readonly health: string
   readonly sinceMs: number
   readonly generation: number
@@ -92,7 +93,7 @@ export function renderMembers (members: readonly Member[]): string {
   const isMapKnown = members.some(({ memberId }) => typeof memberId === 'number')
   const rows = members.map((member) => [
     `${member.name}${member.self ? ' *' : ''}`,
-    isMapKnown && member.memberId === null && isUnreachable(member.health) ? 'gone' : member.health,
+    member.revoked === true ? 'revoked' : isMapKnown && member.memberId === null && isUnreachable(member.health) ? 'gone' : member.health,
     durationText(member.sinceMs),
     member.version ?? UNKNOWN,
     typeof member.ready !== 'boolean' ? UNKNOWN : member.ready ? 'yes' : 'no',

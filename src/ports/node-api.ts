@@ -60,6 +60,8 @@ export interface StatusReport extends Counters {
   readonly http: string
   /** Whether the cluster map lists this node as a member. */
   readonly admitted: boolean
+  /** Whether the cluster admits only invited nodes. */
+  readonly needsInvites: boolean
   readonly ready: boolean
   /** Why the node is not ready, in human-readable form. Empty if the node is ready. */
   readonly reasons: readonly string[]
@@ -134,6 +136,8 @@ export interface MemberReport {
   readonly localHealth: number | undefined
   /** Whether the member is leaving the cluster. Its replicas are moved to other members, and it is removed once it has none. */
   readonly leaving: boolean
+  /** Whether an operator has shut the node out. Its `health` is then `dead`, even if it runs. */
+  readonly revoked: boolean
   /** How many partitions have a replica on this member, according to the cluster map. Undefined until this node has a map. */
   readonly replicas: number | undefined
 }

@@ -1,4 +1,4 @@
-import { adviceOf, OTHER_NAME_ADVICE } from '../../src/cli/advice.js'
+import { adviceOf, INVITE_ADVICE, OTHER_NAME_ADVICE } from '../../src/cli/advice.js'
 import type { AdvisedMember, AdvisedStatus } from '../../src/cli/advice.js'
 import { newcomerText } from '../../src/node/status/readiness.js'
 import { WRONG_SECRET } from '../../src/ports/index.js'
@@ -94,5 +94,17 @@ suite('advice below the table of members', ({ test }) => {
   test('says why the asked node is not ready, and that its disk is nearly full', () => {
     expect.equal(advice(members('alive'), { reasons: ['admitted: why'], storage: { room: 'short' } }), ['a is not ready: admitted: why', 'the disk of a is nearly full: free some space, or delete keys'])
     expect.equal(advice(members('alive'), {}), [], 'an older node')
+  })
+
+  test('does not advise to start a revoked node, or a new one without an invite', () => {
+    const [a, b, c] = members('alive', 'dead', 'dead') as [AdvisedMember, AdvisedMember, AdvisedMember]
+    const [revoked, stuck] = [{ ...b, revoked: true }, { partitions: { count: 4, masterless: 4 } }]
+    expect.equal(advice([a, revoked], {}), [])
+    expect.equal(advice([a, revoked], stuck).slice(1), ['b is revoked, and cannot come back: gokeydb recover 10.0.0.1:8080 --lost b'])
+    expect.equal(advice([a, revoked, c], stuck).slice(1), [
+      'c cannot be reached: start it again, with the disk it had', 'only if its disk cannot be read any more: gokeydb recover 10.0.0.1:8080 --lost b,c'
+    ])
+    expect.is(advice(members('alive', 'awaited'), { needsInvites: true }).at(-1), INVITE_ADVICE)
+    expect.equal(advice(members('alive', 'alive'), { needsInvites: true }), [])
   })
 })

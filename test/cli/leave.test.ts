@@ -166,4 +166,8 @@ suite('gokeydb leave', ({ test }) => {
     await answeringInTurn([leaving], async (url) => { gone = url })
     expect.match((await said(gone))[0] ?? '', /^failed: no node answers at http:.*ECONNREFUSED.*gokeydb leave HOST:PORT/)
   })
+
+  test('advises an invite, and not --join, if the cluster needs one', async () => {
+    await answeringInTurn([stays, leaving, members(), [200, { needsInvites: true }]], async (url) => { expect.match((await said(url, 'b c')).at(-1) ?? '', /^a node on an empty disk needs an invite/) })
+  })
 })

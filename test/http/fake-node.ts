@@ -172,6 +172,7 @@ export class FakeNode implements NodeApi {
       multiaddrs: [],
       http: '127.0.0.1:1',
       admitted: true,
+      needsInvites: false,
       ready: true,
       reasons: [],
       limits: { keyBytesMax: 1024, valueBytesMax: 1024 * 1024, timeoutMsMax: 60_000, requestsMax: 10, memoryBytes: undefined },
@@ -185,7 +186,7 @@ export class FakeNode implements NodeApi {
 
   members (): readonly MemberReport[] {
     return [{
-      name: 'node1', peer: '12D3KooWFake', memberId: 1, health: 'alive', sinceMs: 3, generation: 1, incarnation: 0, multiaddrs: [], http: '', self: true, reached: true, rttMs: undefined, localHealth: 0, leaving: false, replicas: 4
+      name: 'node1', peer: '12D3KooWFake', memberId: 1, health: 'alive', sinceMs: 3, generation: 1, incarnation: 0, multiaddrs: [], http: '', self: true, reached: true, rttMs: undefined, localHealth: 0, leaving: false, revoked: false, replicas: 4
     }]
   }
 

@@ -193,6 +193,7 @@ suite('a revoked node', ({ test }) => {
     expect.is(await revoke(world, 'a', 'a'), 'change_refused a node cannot revoke itself: ask another member')
     expect.match(await revoke(world, 'a', 'x'), /^change_refused no known node has the name x/)
     expect.is(await revoke(world, 'a', 'b', true), 'done')
+    expect.equal([world.node('a').driver?.status().needsInvites, world.node('a').driver?.members().map(({ revoked }) => revoked)], [true, [false, true, false]])
     expect.is((await world.set('a', 'key', 'needs b', 2000)).kind, 'failed')
     world.start('c')
     await complete(world, 'a', 10)

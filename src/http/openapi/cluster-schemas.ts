@@ -12,7 +12,8 @@ export const clusterSchemas: Readonly<Record<string, Schema>> = {
   Status: object({
     name: text(), peer: text('The libp2p peer id.'), version: text(), memberId: orNull(whole()), clusterId: orNull(text()), clusterName: text(),
     epoch: whole('The version of this node\'s cluster map.'), coordinator: orNull(text()), generation: whole('How often this node has started.'), uptimeMs: number(),
-    multiaddrs: names, http: text(), admitted: flag(), ready: flag(), reasons: list(text(), 'Why the node is not ready.'),
+    multiaddrs: names, http: text(), admitted: flag(), needsInvites: flag('Whether only invited nodes are admitted.'),
+    ready: flag(), reasons: list(text(), 'Why the node is not ready.'),
     limits: object({ keyBytesMax: whole(), valueBytesMax: whole(), timeoutMsMax: whole(), requestsMax: whole(), memoryBytes: orNull(whole()) }),
     failureTolerance: orNull({ type: 'integer', description: 'How many more nodes may fail.' }),
     level: object({
@@ -35,7 +36,7 @@ export const clusterSchemas: Readonly<Record<string, Schema>> = {
   Member: object({
     name: text(), peer: text(), memberId: orNull(whole()), health: oneOfWords('alive', 'suspect', 'dead', 'left', 'unknown'), sinceMs: number(),
     generation: whole(), incarnation: whole(), multiaddrs: names, http: text(), self: flag(), reached: orNull(flag()), rttMs: orNull(number()),
-    localHealth: orNull(whole()), leaving: flag(), replicas: orNull(whole()),
+    localHealth: orNull(whole()), leaving: flag(), revoked: flag(), replicas: orNull(whole()),
     'answer?': oneOfWords('given', 'silent', 'not_asked'), 'version?': orNull(text()), 'ready?': orNull(flag()), 'room?': orNull(room),
     'freeBytes?': orNull(number()), 'cannotReach?': orNull(names)
   }, 'The fields from `answer` on come only with `verbose`.'),

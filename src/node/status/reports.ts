@@ -76,6 +76,7 @@ export function memberReports ({ options, cluster, peerManager, nowMs }: NodeVie
       rttMs: rttMs === undefined ? undefined : Math.round(rttMs * 1000) / 1000,
       localHealth,
       leaving: isLeaving(memberId),
+      revoked: cluster.entry.isRevoked(record.peer),
       replicas: replicasOf(memberId)
     })
   }
@@ -96,6 +97,7 @@ export function memberReports ({ options, cluster, peerManager, nowMs }: NodeVie
       rttMs: undefined,
       localHealth: undefined,
       leaving: member.leaving,
+      revoked: member.peer !== undefined && cluster.entry.isRevoked(member.peer),
       replicas: replicasOf(member.id)
     })
   }

@@ -1,5 +1,5 @@
 import { SYSTEM_PARTITION } from '../../base/index.js'
-import { memberById } from '../../cluster-map/index.js'
+import { isClosed, memberById } from '../../cluster-map/index.js'
 import type { StatusReport } from '../../ports/index.js'
 import { KEY_BYTES_MAX, TIMEOUT_MS_MAX, VALUE_BYTES_MAX } from '../../ports/index.js'
 import { countersOf } from './counters.js'
@@ -28,6 +28,7 @@ export function statusReport (view: NodeView): StatusReport {
     multiaddrs: view.multiaddrs,
     http: options.http,
     admitted: cluster.selfMember !== undefined,
+    needsInvites: isClosed(cluster.map),
     ready: readiness.ready,
     reasons: readiness.checks.filter((check) => !check.ok).map((check) => `${check.name}: ${check.detail}`),
     limits: { keyBytesMax: KEY_BYTES_MAX, valueBytesMax: VALUE_BYTES_MAX, timeoutMsMax: TIMEOUT_MS_MAX, requestsMax: options.tuning.requestsMax, memoryBytes: options.memoryBytes },
