@@ -4,6 +4,7 @@ import type { GateOptions } from './access/index.js'
 import { toClusterId } from './base/index.js'
 import type { Logger, Multiaddr, NodeName, PeerId } from './base/index.js'
 import type { StartSettings } from './cli/index.js'
+import { dialableIp, isLoopbackMultiaddr, isWildcard } from './config/index.js'
 import { createHttpServer, httpOptionsDefault, middlewareOf } from './http/index.js'
 import type { HttpOptions, HttpServer } from './http/index.js'
 import { newInvite, takeInvite } from './invites.js'
@@ -101,7 +102,7 @@ async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 
   undo.push(() => transport.stop())
   warnIfOpen(settings, invite !== undefined || boot.map?.admission?.closedEpoch !== undefined, log)
 
-  const options = nodeOptionsOf(settings, { peer: identity.peer, name, http, tuning, invite, origin: originOf(settings, configurationBefore) })
+  const options = nodeOptionsOf(settings, { peer: identity.peer, name, http: announcedUrl(http, settings, transport.multiaddrs()), tuning, invite, origin: originOf(settings, configurationBefore) })
   const scheduler = createScheduler(() => { driver?.turn(nowMs()) })
   undo.push(() => { scheduler.stop(); return Promise.resolve() })
   const effects = new EffectRunner({ disk, transport }, (result) => { started.input(result) })
@@ -150,6 +151,13 @@ async function listen (settings: StartSettings, http: HttpServer, redis: RedisSe
   undo.push(() => http.stop(0), () => redis.stop(0))
   if (settings.redisPort !== undefined) await redis.listen(settings.httpHost, settings.redisPort, (socket, to) => { http.admit(socket, to) })
   return `${settings.tls === undefined ? 'http' : 'https'}://${formatHost(settings.advertisedHost)}:${port}`
+}
+
+/** A node that listens on all addresses has a loopback address in `url`, which is of no use to the other members. They are told its first other one. */
+function announcedUrl (url: string, { httpHost, advertisedHost }: StartSettings, multiaddrs: readonly Multiaddr[]): string {
+  if (!isWildcard(httpHost) || advertisedHost !== dialableIp(httpHost)) return url
+  const host = multiaddrs.find((each) => !isLoopbackMultiaddr(each) && (httpHost.includes(':') || !each.startsWith('/ip6/')))?.split('/')[2]
+  return host === undefined ? url : url.replace(formatHost(advertisedHost), formatHost(host))
 }
 
 /** Warns if the cluster is open to outsiders, or if a change of its secret is not finished. */

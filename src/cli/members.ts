@@ -1,4 +1,4 @@
-import { SETTINGS } from '../config/index.js'
+import { isLoopbackMultiaddr, SETTINGS } from '../config/index.js'
 import { adviceOf, fullDiskAdvice, isUnreachable } from './advice.js'
 import type { AdvisedStatus } from './advice.js'
 import { NodeClient, isObject } from './ask-node.js'
@@ -102,7 +102,7 @@ export function renderMembers (members: readonly Member[]): string {
     typeof member.rttMs === 'number' ? member.rttMs.toFixed(1) : '-',
     typeof member.localHealth === 'number' ? String(member.localHealth) : '-',
     member.http === '' ? '-' : member.http.replace('http://', ''),
-    member.multiaddrs[0] ?? '-',
+    member.multiaddrs.find((each) => !isLoopbackMultiaddr(each)) ?? member.multiaddrs[0] ?? '-',
     member.peer === '' ? '-' : member.peer
   ])
   return alignedText([COLUMN_NAMES, ...rows])

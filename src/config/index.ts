@@ -1,6 +1,7 @@
 export type { NodeAddress } from './addresses.js'
 export type { Fallback, SecretSource } from './keys.js'
 export { chooseMemory, shareMemory } from './memory.js'
+export { dialableIp, isWildcard } from './multiaddr.js'
 export { parseConfig } from './parse.js'
 export type { ClusterConfig, NodeNames, ParseResult } from './parse.js'
 export { checkOwnPorts, nodeSettings, readNodeOverrides, standaloneSettings } from './node-settings.js'

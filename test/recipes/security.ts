@@ -23,9 +23,9 @@ const HOSTS = ['10.0.0.1', '10.0.0.2', '10.0.0.3']
 const statusOf = async (machine: Machine, url: string, flags = ''): Promise<string> =>
   (await machine.paste(`curl -sS -o /dev/null -w '%{http_code}' ${flags} ${url}`)).trim()
 
-async function untilAllAnswer (client: Machine, status: string): Promise<void> {
+async function untilAllAnswer (client: Machine, status: string, hosts = HOSTS): Promise<void> {
   const flags = '--cacert cert.pem -H "Authorization: Bearer $(cat web.token)"'
-  for (const host of HOSTS) await eventually(`${host} answers ${status}`, async () => await statusOf(client, `https://${host}:8080/status`, flags) === status)
+  for (const host of hosts) await eventually(`${host} answers ${status}`, async () => await statusOf(client, `https://${host}:8080/status`, flags) === status)
 }
 
 async function expectRefused (outsider: Machine): Promise<void> {
@@ -38,6 +38,20 @@ async function expectRefused (outsider: Machine): Promise<void> {
   expect.match(output, 'need a token')
   await outsider.paste('gokeydb --name outsider --join /ip4/10.0.0.1/tcp/9080 >> gokeydb.log 2>&1 &')
   await eventually('a node without the secret is refused', () => outsider.log.includes('refused the handshake'))
+}
+
+/** A fourth machine gets nothing but an invite. It is restarted without it, and takes the place of gamma, which is revoked. */
+async function inviteAndRevoke (site: Site, alpha: Machine, gamma: Machine, client: Machine): Promise<void> {
+  const delta = await site.machine('delta', 4, { GOKEYDB_NETWORK_DRAIN: '0' })
+  const isListed = (line: RegExp): Promise<unknown> => eventually(`the members have ${line}`, async () => line.test(await alpha.paste('gokeydb members')), 60_000, 500)
+  await delta.paste(`gokeydb join ${(await alpha.paste('gokeydb invite 2> /dev/null')).trim()} --name delta >> gokeydb.log 2>&1 &`)
+  await isListed(/^delta +alive .* yes .* 1\.\d+ .* 10\.0\.0\.4:8080 +\/ip4\/10\.0\.0\.4\//m)
+  await delta.paste('kill $!; wait $!; gokeydb >> gokeydb.log 2>&1 &')
+  await isListed(/^delta +alive .* yes .* 2\.\d+ .* 10\.0\.0\.4:8080 /m)
+  await eventually('gamma is revoked', () => alpha.paste('gokeydb revoke gamma').then(() => true), 60_000, 500)
+  await eventually('gamma ends', () => gamma.log.includes('this node was revoked'))
+  await isListed(/^gamma +revoked [^]*any one node may be lost/m)
+  expect.is((await client.paste('curl -sS -H "Authorization: Bearer $(cat web.token)" http://10.0.0.4:8080/v1/kv/session:7')).trim(), 'alice')
 }
 
 async function followReadme (site: Site): Promise<string> {
@@ -64,8 +78,10 @@ async function followReadme (site: Site): Promise<string> {
   expect.match(await alpha.paste('redis-cli --tls --cacert tls/cert.pem -h 10.0.0.1 -p 8080 get session:7'), /^alice$/m)
   expect.is(await statusOf(alpha, 'https://10.0.0.2:8080/v1/kv/session:7', '--cacert tls/cert.pem'), '401')
 
+  await inviteAndRevoke(site, alpha, others[1], client)
+
   await alpha.paste('gokeydb token revoke web')
-  await untilAllAnswer(client, '401')
+  await untilAllAnswer(client, '401', HOSTS.slice(0, 2))
   return ''
 }
 
