@@ -4,6 +4,7 @@ import type { GateOptions } from './access/index.js'
 import { toClusterId } from './base/index.js'
 import type { Logger, Multiaddr, NodeName, PeerId } from './base/index.js'
 import type { StartSettings } from './cli/index.js'
+import { isClosed } from './cluster-map/index.js'
 import { dialableIp, isLoopbackMultiaddr, isWildcard } from './config/index.js'
 import { createHttpServer, httpOptionsDefault, middlewareOf } from './http/index.js'
 import type { HttpOptions, HttpServer } from './http/index.js'
@@ -100,7 +101,7 @@ async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 
     logger: log
   }, input)
   undo.push(() => transport.stop())
-  warnIfOpen(settings, invite !== undefined || boot.map?.admission?.closedEpoch !== undefined, log)
+  warnIfOpen(settings, boot.map === undefined ? invite !== undefined : isClosed(boot.map), log)
 
   const options = nodeOptionsOf(settings, { peer: identity.peer, name, http: announcedUrl(http, settings, transport.multiaddrs()), tuning, invite, origin: originOf(settings, configurationBefore) })
   const scheduler = createScheduler(() => { driver?.turn(nowMs()) })
