@@ -10,10 +10,13 @@ import { writeFileDurably } from './storage/index.js'
 import { createSignatures, identityOfSeed } from './transport/index.js'
 import { certificateStatement, INVITE_SEED_SIZE_BYTES, proofStatement } from '../protocols/cluster/index.js'
 import type { Invite } from '../protocols/cluster/index.js'
+import { MULTIADDR_COUNT_MAX } from '../protocols/index.js'
 
 /** An invite names this many members, in case one is down, and this many addresses of each. Every address makes it 110 characters longer. */
 const MEMBERS_MAX = 3
 const ADDRESSES_MAX = 2
+/** The member that makes the invite comes first, and with more addresses: any of its networks may be the one that the new node is in. */
+const OWN_ADDRESSES_MAX = MULTIADDR_COUNT_MAX - (MEMBERS_MAX - 1) * ADDRESSES_MAX
 const OWNER_ONLY = 0o600
 
 /** The member that makes an invite. */
@@ -41,10 +44,11 @@ export function newInvite ({ api, signatures, secret }: Issuer): NewInvite {
 
 /** Loopback addresses are left out if there are others: on the new node's machine they lead elsewhere. */
 function addressesOf (members: readonly MemberReport[]): Multiaddr[] {
-  const staying = members.filter(({ memberId, health, leaving }) => memberId !== undefined && health === 'alive' && !leaving)
+  const staying = members.filter(({ memberId, health, leaving }) => memberId !== undefined && health === 'alive' && !leaving).sort((a, b) => Number(b.self) - Number(a.self))
   const isLocal = staying.every(({ multiaddrs }) => multiaddrs.every(isLoopbackMultiaddr))
   return staying
-    .map(({ peer, multiaddrs }) => multiaddrs.filter((each) => isLocal || !isLoopbackMultiaddr(each)).slice(0, ADDRESSES_MAX).map((each) => withPeer(each as Multiaddr, toPeerId(peer))))
+    .map(({ peer, multiaddrs, self }) => multiaddrs.filter((each) => isLocal || !isLoopbackMultiaddr(each)).slice(0, self ? OWN_ADDRESSES_MAX : ADDRESSES_MAX)
+      .map((each) => withPeer(each as Multiaddr, toPeerId(peer))))
     .filter((addresses) => addresses.length > 0).slice(0, MEMBERS_MAX).flat()
 }
 
