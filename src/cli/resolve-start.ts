@@ -57,9 +57,12 @@ export function resolveStart (options: Options, readFile: ReadFile): StartResult
   const result = resolveOwn({ ...options, environment: [...options.environment, ...defaults] }, readFile)
   if (!result.ok) return result
   const { settings } = result
-  // A node that is told any secret follows that alone, so that the secret can be changed.
-  const secret = settings.secret === undefined && settings.fallback === undefined ? invite.secret : settings.secret
-  return { ok: true, settings: { ...settings, invite, secret, join: [...invite.multiaddrs, ...settings.join] } }
+  // A node that is told any secret follows that alone, so that the secret can be changed. With only a fallback, the secret is being removed
+  // (`docs/the-secret.md`). The stored invite then loses it, and stays without it even if the command line repeats the invite.
+  const stored = parseInvite(storedInvite(settings.dataDirectory, readFile)?.value ?? '')
+  const isRemoved = settings.secret === undefined && settings.fallback !== undefined
+  const kept = isRemoved ? undefined : typeof stored !== 'string' && stored.certificate.key === invite.certificate.key ? stored.secret : invite.secret
+  return { ok: true, settings: { ...settings, invite: { ...invite, secret: kept }, secret: settings.secret ?? kept, join: [...invite.multiaddrs, ...settings.join] } }
 }
 
 /** A directory that cannot be read is reported when the node opens it. */

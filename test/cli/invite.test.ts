@@ -1,5 +1,8 @@
 /** What an invite holds, and which settings it gives a node. */
+import { readFileSync } from 'node:fs'
 import { toClusterId } from '../../src/base/index.js'
+import { parseCommandLine, resolveStart } from '../../src/cli/index.js'
+import type { Environment, StartSettings } from '../../src/cli/index.js'
 import { parseInvite } from '../../src/config/index.js'
 import { newInvite, takeInvite } from '../../src/invites.js'
 import type { MemberReport, StatusReport } from '../../src/ports/index.js'
@@ -30,5 +33,21 @@ suite('an invite', ({ test }) => {
     const invite = parseInvite(inviteOf(member('own', ['10.0.0.1']))) as Invite
     const taken = takeInvite(invite, { directory: temporaryDirectory(), peer: peerOf('new'), clusterId: toClusterId('2'.repeat(32)) })
     expect.match(await taken.then(() => 'taken', String), /holds a node of cluster 2+, but the invite is for cluster 1+/)
+  })
+
+  test('gives its node the secret until that is removed, and the address to listen on for good', async () => {
+    const [directory, text] = [temporaryDirectory(), inviteOf(member('own', ['10.0.0.1']))]
+    const start = async (args: readonly string[], environment: Environment = {}): Promise<unknown[]> => {
+      const command = parseCommandLine([...args, '--data', directory], environment)
+      const result = command.kind === 'start' ? resolveStart(command.options, (path) => path === 'secret' ? 'old' : readFileSync(path, 'utf8')) : undefined
+      expect.ok(result?.ok === true, JSON.stringify(result ?? command))
+      const { invite, secret, httpHost }: StartSettings = result.settings
+      await takeInvite(invite as Invite, { directory, peer: peerOf('new'), clusterId: undefined })
+      return [secret, httpHost]
+    }
+    expect.equal(await start(['join', text], { GOKEYDB_CLUSTER_SECRET: 'other' }), ['other', '0.0.0.0'])
+    expect.equal(await start([]), ['old', '0.0.0.0'])
+    expect.equal(await start([], { GOKEYDB_CLUSTER_FALLBACK_SECRET_FILE: 'secret' }), [undefined, '0.0.0.0'])
+    for (const args of [[], ['join', text], []]) expect.equal(await start(args), [undefined, '0.0.0.0'])
   })
 })
