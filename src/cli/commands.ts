@@ -141,7 +141,7 @@ From the first invite on, only invited nodes are admitted. The secret alone is t
   join: {
     usage: 'join INVITE [flags]',
     summary: 'starts a node that joins with what "gokeydb invite" has printed',
-    details: `The invite may also be in GOKEYDB_INVITE. To start the node again later, repeat the command, or leave out "join INVITE".
+    details: `The invite may also be in GOKEYDB_INVITE. To start the node again later, repeat the command, or run: gokeydb --data ITS_DIRECTORY
 If the cluster is on other machines, the node listens on all addresses. If it is on this one, the node takes free ports, and
 a directory of its own below ./data. Flags change that. To replace a node of a configuration file, add --config and -node.`
   },
