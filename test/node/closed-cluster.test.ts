@@ -6,7 +6,7 @@ import type { InviteProof } from '../../protocols/cluster/index.js'
 import { peerOf } from '../../sim/world/identities.js'
 import { giveInvite, proofFor } from '../../sim/world/invites.js'
 import { expect, suite } from '../harness.js'
-import { connect, endsWith, intrude, invite, members, revoke } from './closed-world.js'
+import { change, connect, endsWith, intrude, invite, members, revoke } from './closed-world.js'
 import { filled, grown, isReady, mapOn, placedOn } from './scaling-world.js'
 
 const THIEF = peerOf('thief')
@@ -111,5 +111,35 @@ suite('a closed cluster', ({ test }) => {
     await invite(world, 'a', 'closes')
     for (let count = 0; count < 130; count++) (await connect(world, 'a', peerOf(`n${String(count).replaceAll('0', 'o')}n`), {})).leave()
     expect.is(lines.filter((line) => line.startsWith('refused')).length, 32 + 2)
+  })
+
+  test('drops the connected holder of an invite when that expires, and at once when it is cancelled', async () => {
+    const world = await grown('dropped', 'a', 1)
+    await filled(world, 1)
+    await invite(world, 'a', 'closes')
+    const holding = async (label: string, ttlMs: number): Promise<() => boolean> => {
+      const { heard } = await connect(world, 'a', peerOf(label), { invite: proofFor(world, await invite(world, 'a', label, ttlMs), peerOf(label)) })
+      expect.ok(heard.some(({ kind }) => kind === 'welcome'))
+      return () => heard.some(({ kind }) => kind === 'refuse')
+    }
+    expect.ok(await world.until(await holding('short', 500), 3000))
+    for (const label of ['first', 'second']) {
+      const isRefused = await holding(label, 600_000)
+      await change(world, 'a', { kind: 'cancel-invites', reopens: false })
+      expect.ok(await world.until(isRefused, 50))
+    }
+  })
+
+  test('believes no invite that a revoked member has signed, although the map still lists that member', async () => {
+    const world = await grown('signer', 'abc', 1)
+    const given = await invite(world, 'b', 'one')
+    world.crash('c')
+    await world.run(100)
+    expect.is(await revoke(world, 'a', 'b', true), 'done')
+    await world.run(90_000)
+    const said = { key: peerOf('own'), expiresAtMs: 2 ** 45, epoch: NEWER }
+    const certificate = { ...said, issuer: world.node('b').peer, signature: world.signaturesOf('b').sign(certificateStatement(given.clusterId, said)) }
+    const { heard } = await connect(world, 'a', THIEF, { epoch: NEWER, invite: proofFor(world, { ...given, certificate }, THIEF) })
+    expect.equal([members(world), heard.some(({ kind }) => kind === 'welcome')], ['abc', false])
   })
 })

@@ -1,0 +1,62 @@
+/** The rules for invites that depend on which of two maps is newer, and the limits of the map's commands. All signatures count as valid here. */
+import { toClusterId, toEpoch, toNodeName } from '../../src/base/index.js'
+import { applyMapCommand, memberByPeer } from '../../src/cluster-map/index.js'
+import { EntryCheck } from '../../src/node/cluster/entry-check.js'
+import type { Hello } from '../../src/node/connections/handshakes.js'
+import { INVITE_COUNT_MAX } from '../../protocols/cluster/index.js'
+import type { ClusterMap, InviteProof, MapCommand } from '../../protocols/cluster/index.js'
+import { peerOf } from '../../sim/world/identities.js'
+import { expect, suite } from '../harness.js'
+import { grown, mapOn } from './scaling-world.js'
+
+const ADD = { kind: 'add-invite', key: peerOf('key'), expiresAtMs: 10, createdAtMs: 1 } as const
+const [A, B, NEW] = [peerOf('a'), peerOf('b'), peerOf('new')]
+
+function outcomeOf (map: ClusterMap, command: MapCommand): string {
+  const { outcome } = applyMapCommand(map, command)
+  return typeof outcome === 'object' ? outcome.refused : outcome
+}
+
+suite('the rules of a closed cluster', ({ test, before }) => {
+  let map: ClusterMap
+  let proof: InviteProof
+  before(async () => {
+    const world = await grown('rules', 'ab', 1)
+    map = applyMapCommand(mapOn(world, 'a'), ADD).map
+    map = { ...map, members: map.members.map((member) => ({ ...member, peer: peerOf(member.name) })) }
+    proof = { certificate: { key: peerOf('later'), expiresAtMs: 10, epoch: toEpoch(map.epoch + 1), issuer: B, signature: Buffer.alloc(64) }, signature: Buffer.alloc(64) }
+  })
+
+  const checkAtA = (believes: boolean): EntryCheck => new EntryCheck({
+    cluster: { map, epoch: map.epoch, selfMember: memberByPeer(map, A)?.id, memberOf: (peer) => memberByPeer(map, peer)?.id },
+    time: { timeMs: () => 5 }, signatures: { verify: () => true }, turn: { nowMs: 0 }, believes: () => believes
+  }, { clusterId: map.clusterId, members: [B], proof })
+
+  test('a node whose map is older than an invite lets its holder wait, unless that map has long been without a quorum', () => {
+    const joining = { clusterId: undefined, epoch: 0, invite: proof } as Hello
+    const joined = { ...joining, clusterId: map.clusterId, epoch: toEpoch(map.epoch + 2) }
+    expect.equal([false, true].flatMap((believes) => [joining, joined].map((hello) => checkAtA(believes).verdict(NEW, hello))), ['wait', 'wait', 'wait', 'accept'])
+  })
+
+  test('only a member with a newer map ends a member as uninvited', () => {
+    const check = checkAtA(false)
+    expect.equal([-1, 0, 1].map((ahead) => check.isFinal(B, 'not_invited', map.epoch + ahead)), [false, false, true])
+    expect.equal([check.isFinal(NEW, 'not_invited', map.epoch + 1), check.isFinal(NEW, 'revoked', map.epoch + 1)], [false, false])
+  })
+
+  test('an invited node adopts no map of another cluster, even from a member that its invite names', () => {
+    expect.equal([map, { ...map, clusterId: toClusterId('2'.repeat(32)) }].map((each) => checkAtA(false).mayAdopt(B, each)), [true, false])
+  })
+
+  test('the map takes no invite below level 4, or beyond its limit', () => {
+    const invites = Array.from({ length: INVITE_COUNT_MAX }, () => ({ key: NEW, expiresAtMs: 10, state: 'used' as const }))
+    expect.is(outcomeOf({ ...map, level: 3 }, ADD), 'outdated')
+    expect.is(outcomeOf({ ...map, admission: { closedEpoch: map.epoch, invites, revoked: [] } }, ADD), 'cluster_full')
+  })
+
+  test('the map admits no revoked peer, even with an invite, and does not declare a member lost that is revoked by force', () => {
+    const revoked = applyMapCommand(applyMapCommand(map, { kind: 'revoke-node', peer: NEW, force: false }).map, { ...ADD, key: peerOf('next') }).map
+    expect.is(outcomeOf(revoked, { kind: 'admit', name: toNodeName('new'), peer: NEW, invite: peerOf('next') }), 'revoked')
+    expect.equal([false, true].map((force) => memberByPeer(applyMapCommand(map, { kind: 'revoke-node', peer: B, force }).map, B)?.leaving), [true, false])
+  })
+})
