@@ -42,6 +42,7 @@ What to run
   --leases             masters read under leases, and clocks drift as far as the configured bound
   --losses             machines are lost for good and may be replaced, while partitions split, merge and move
   --edits              configuration files and operators' commands ask for different settings; the newest request must win
+  --access             nodes are invited and revoked, and tokens added and revoked, among the faults of --losses
   --store [KIND]       clients of the store, checked against a model; all kinds in each seed, or one of them:
                        ${WORKLOADS.join(', ')}
   --time 30s           how long faults are injected, in virtual time (default 10s)
@@ -59,7 +60,7 @@ What to see
 `
 
 /** The kinds of random scenarios that do not accept a number of nodes. */
-const OWN_NODES: ReadonlySet<ScenarioKind> = new Set(['steady', 'lies', 'losses', 'edits'])
+const OWN_NODES: ReadonlySet<ScenarioKind> = new Set(['steady', 'lies', 'losses', 'edits', 'access'])
 
 /** @returns the arguments, or what is wrong with them */
 export function parseArguments (args: readonly string[]): SimArguments | { readonly problem: string } {
@@ -110,13 +111,13 @@ export function parseArguments (args: readonly string[]): SimArguments | { reado
     nodes: whole('--nodes', 1, 16)
   }
   const hasFile = parsed.scenario !== undefined || parsed.kept
-  if (parsed.nodes !== undefined && (hasFile || OWN_NODES.has(parsed.scenarioKind))) problems.push('--nodes: scenario files, --steady, --lies, --losses and --edits have their own number of nodes')
+  if (parsed.nodes !== undefined && (hasFile || OWN_NODES.has(parsed.scenarioKind))) problems.push('--nodes: scenario files, --steady, --lies, --losses, --edits and --access have their own number of nodes')
   if (parsed.operationsPerSecond !== undefined && (hasFile || parsed.scenarioKind === 'steady')) problems.push('--ops: scenario files and --steady have their own number of operations')
   return problems.length > 0 ? { problem: problems.join('\n') } : parsed
 }
 
-const FLAGGED_KINDS = ['steady', 'lies', 'moving', 'scaling', 'leases', 'losses', 'edits'] as const
-const FLAGS: ReadonlySet<string> = new Set(['--list', '--trace', '--first-failure', '--kept', '--steady', '--lies', '--moving', '--scaling', '--leases', '--losses', '--edits', '--keep', '--progress', '--no-progress', '--help'])
+const FLAGGED_KINDS = ['steady', 'lies', 'moving', 'scaling', 'leases', 'losses', 'edits', 'access'] as const
+const FLAGS: ReadonlySet<string> = new Set(['--list', '--trace', '--first-failure', '--kept', '--steady', '--lies', '--moving', '--scaling', '--leases', '--losses', '--edits', '--access', '--keep', '--progress', '--no-progress', '--help'])
 const VALUES: ReadonlySet<string> = new Set(['--seed', '--seeds', '--from', '--time', '--scenario', '--report', '--shrink', '--jobs', '--fresh', '--ops', '--nodes'])
 
 /**

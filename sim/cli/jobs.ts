@@ -1,5 +1,5 @@
 import { SYSTEM_PARTITION } from '../../src/base/index.js'
-import { drawScenario, editingScenario, leasingScenario, losingScenario, lyingScenario, movingScenario, scalingScenario, steadyScenario, storeScenario } from '../nemesis/index.js'
+import { accessScenario, drawScenario, editingScenario, leasingScenario, losingScenario, lyingScenario, movingScenario, scalingScenario, steadyScenario, storeScenario } from '../nemesis/index.js'
 import type { Violation } from '../observe/index.js'
 import { runScenario } from '../run/index.js'
 import type { RunOptions, RunResult, RunSink } from '../run/index.js'
@@ -21,10 +21,11 @@ export const TIME_US_DEFAULT = 10_000_000
  * - `leases`: masters read under leases.
  * - `losses`: machines are lost permanently.
  * - `edits`: configuration files and commands disagree.
+ * - `access`: invites, revoked nodes and tokens.
  * - `store`: transactions, expiry, scans, watches, locks and upgrades, mixed.
  * - `store=KIND`: one of them.
  */
-export type ScenarioKind = 'drawn' | 'steady' | 'lies' | 'moving' | 'scaling' | 'leases' | 'losses' | 'edits' | 'store' | `store=${Workload}`
+export type ScenarioKind = 'drawn' | 'steady' | 'lies' | 'moving' | 'scaling' | 'leases' | 'losses' | 'edits' | 'access' | 'store' | `store=${Workload}`
 
 /** The options of one run. */
 export interface Job {
@@ -67,6 +68,7 @@ export function scenarioOf (job: Job): Scenario {
     case 'scaling': return scalingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
     case 'leases': return leasingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
     case 'losses': return losingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
+    case 'access': return accessScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
     case 'edits': return editingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
     case 'lies': return lyingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
     case 'drawn': return drawScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })

@@ -46,6 +46,12 @@ export const INVARIANTS = {
   'batch-sequence': 'batches are numbered without gaps',
   'bootable': 'a restart can continue from every durable state',
   'frame-readable': 'every frame sent can be decoded',
+  'invite-once': 'an invite admits at most one peer',
+  /** The first invite or revocation closes a cluster. A cancelled invite counts as none. */
+  'invited-only': 'a closed cluster admits no peer without an invite',
+  /** It holds for a node from the moment at which the revocation is in its durable map. */
+  'revoked-shut-out': 'a revoked peer is sent nothing but handshakes and refusals',
+  'token-stays-revoked': 'a revoked token never returns',
   /** At the end all replicas of a partition are equal byte by byte. */
   'replicas-equal': 'all replicas are equal in the end'
 } as const

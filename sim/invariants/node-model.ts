@@ -1,5 +1,5 @@
 import type { PeerId } from '../../src/base/index.js'
-import type { MapPartition, ScalePlan } from '../../protocols/cluster/index.js'
+import type { MapAdmission, MapPartition, MapToken, ScalePlan } from '../../protocols/cluster/index.js'
 import { BucketTable } from './bucket-table.js'
 import { ReplicaModel } from './replica-model.js'
 import type { TermRuns } from './term-runs.js'
@@ -13,6 +13,9 @@ export interface MapView {
   readonly partitions: ReadonlyArray<Pick<MapPartition, 'id' | 'range' | 'merge'>>
   /** The running plan (a change to another number of partitions), or else the most recent one. Undefined if there has never been one. */
   readonly plan: ScalePlan | undefined
+  /** The invites and revoked peers. Undefined if there have never been any. */
+  readonly admission: MapAdmission | undefined
+  readonly tokens: readonly MapToken[]
   nameOf (member: number): string | undefined
   readonly members: ReadonlyMap<number, string>
   /** The members' peer ids, by member id. Members whose node has not joined yet are missing. */

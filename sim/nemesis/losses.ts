@@ -124,6 +124,6 @@ function drawLoss (random: Prng): Action {
 /** Draws a duration in µs, from 10 ms to 4 s. */
 const drawTime = (random: Prng): number => pick(random, [10, 100, 1000]) * random.between(1, 4) * US_PER_MS
 
-function pick<Item> (random: Prng, items: readonly Item[]): Item {
+export function pick<Item> (random: Prng, items: readonly Item[]): Item {
   return items[random.below(items.length)] as Item
 }

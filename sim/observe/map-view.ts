@@ -21,6 +21,8 @@ export function viewMap (map: ClusterMap): MapView {
     foundingPartitionCount: map.foundingPartitionCount,
     partitions: map.partitions,
     plan: map.plan,
+    admission: map.admission,
+    tokens: map.tokens ?? [],
     nameOf: (member) => names.get(member),
     members: names,
     peers,

@@ -1,6 +1,7 @@
 import { DecodeError } from '../../src/base/index.js'
 import type { PeerId } from '../../src/base/index.js'
 import type { ChannelName, DiskEntry, DiskOperation, KeyRange, PartitionReport } from '../../src/ports/index.js'
+import { AccessChecks } from '../invariants/access-checks.js'
 import { ClusterChecks } from '../invariants/cluster-checks.js'
 import type { InvariantName } from '../invariants/names.js'
 import { NodeModel } from '../invariants/node-model.js'
@@ -40,6 +41,7 @@ type ReadDisk = (range: KeyRange) => DiskEntry[]
  * reports of each node with everything that any node has stored and sent before. It has no influence on the run.
  */
 export class Observer implements Watcher {
+  readonly access: AccessChecks
   readonly #reporter: ViolationReporter
   readonly #checks: ClusterChecks
   readonly #facts: FactReporter
@@ -58,6 +60,7 @@ export class Observer implements Watcher {
   constructor ({ onFact, onViolation, invariants }: ObserverOptions) {
     this.#reporter = new ViolationReporter(onViolation, invariants)
     this.#checks = new ClusterChecks(this.#reporter)
+    this.access = new AccessChecks(this.#reporter)
     this.#facts = new FactReporter(onFact)
     this.#batch = new BatchChecker(this.#node, this.#checks, this.#facts)
   }
@@ -158,6 +161,7 @@ export class Observer implements Watcher {
     const submitted = this.#submitted.get(node)
     const logs = submitted?.get(operations)
     const batch = this.#batch
+    const { map } = model
     batch.begin(atUs, model, operations)
     for (const operation of operations) {
       try {
@@ -166,6 +170,7 @@ export class Observer implements Watcher {
         this.#unreadable(error)
       }
     }
+    if (model.map !== undefined && model.map !== map) this.access.stored(node, model.map)
     // If `operations` is not in `submitted`, it counts as a torn batch, of which only a part reached the disk. Skip the checks below, because
     // the disk is to blame. Whether the node notices the damage becomes clear at its next start.
     if (submitted?.delete(operations) === true) {
@@ -188,7 +193,8 @@ export class Observer implements Watcher {
     for (const replica of batch.touched) this.#checks.settle(model, replica)
   }
 
-  sent (atUs: number, node: string, to: string, channel: ChannelName, payload: Uint8Array): void {
+  sent (atUs: number, node: string, to: string, channel: ChannelName, payload: Uint8Array, peer?: PeerId): void {
+    if (peer !== undefined && this.access.newest?.admission !== undefined) this.access.sent(this.#beginEvent(atUs, node), peer, channel, payload)
     if (channel !== 'replication' && channel !== 'urgent') return
     this.#beginEvent(atUs, node).isReportDue = true
     this.#to = to

@@ -7,6 +7,7 @@ import type { Action, DiskFault } from '../scenario/actions.js'
 import type { Scenario, Step } from '../scenario/scenario.js'
 import { namedOrigin } from '../world/identities.js'
 import type { VirtualNode, World } from '../world/world.js'
+import { Access } from './access.js'
 import { patienceUs, problemOf } from './checks.js'
 import type { Clients } from './clients.js'
 import type { Commands } from './commands.js'
@@ -53,6 +54,7 @@ export class Actions {
   readonly counts = new Map<string, number>()
   /** Nodes that are no longer expected to run: their machine was lost, they have left the cluster, or the scenario allows them to be missing. */
   readonly lost: Set<string>
+  readonly access: Access
   readonly #context: ActionContext
   readonly #images = new Map<string, DiskImage>()
   /** Nodes that are allowed to exit on their own, because their disk was damaged or restored to an earlier state. */
@@ -60,10 +62,12 @@ export class Actions {
   readonly #lasting: LastingFaults
   readonly #network: NetworkFaults
   readonly #strangers: Strangers
+  #isOver = false
 
   constructor (context: ActionContext) {
     this.#context = context
     this.lost = new Set(context.scenario.expect.lost)
+    this.access = new Access(context, this.lost)
     this.#lasting = new LastingFaults(context.world)
     this.#network = new NetworkFaults(context.world, this.#lasting)
     this.#strangers = new Strangers(context.world, this.#lasting)
@@ -76,6 +80,7 @@ export class Actions {
 
   /** Ends all faults that are still active. */
   end (): void {
+    this.#isOver = true
     this.#lasting.endAll()
   }
 
@@ -130,6 +135,7 @@ export class Actions {
       case 'lose':
         this.#lose(action, node, note)
         return
+      case 'revoke': return this.#revoke(action, node, note)
       case 'pause':
       case 'slow':
       case 'clock-jump':
@@ -260,9 +266,9 @@ export class Actions {
    * after that time.
    */
   #lose ({ replacedUs, declaredUs }: LoseAction, node: VirtualNode, note: (text: string) => void): void {
-    const { world, commands, observer } = this.#context
+    const { world, commands } = this.#context
     const { name, peer } = node
-    if (node.isGone || !canSpare(this.#context, node)) return
+    if (node.isGone || node.isStolen || !canSpare(this.#context, node)) return
     note(`${name} is lost for good`)
     world.lose(name)
     this.lost.add(name)
@@ -272,21 +278,34 @@ export class Actions {
         commands.declareGone(name, peer)
       })
     }
-    if (replacedUs !== undefined) {
-      this.#lasting.endLater(replacedUs, () => {
-        note(`an empty machine takes the place of ${name}`)
-        world.wipe(name)
-        observer.forget(name, world.events.nowUs, (range) => node.disk.contents(range))
-        // If its configuration file names no other remaining member, the replacement must be told to join. Started with the lost node's options,
-        // it would create a second cluster, or wait for members that have left.
-        if (!this.#isKnownByFile(node)) {
-          node.origin = { kind: 'joiner' }
-          node.join = addressesOf(this.#context.world).filter((address) => address !== node.address)
-        }
-        this.lost.delete(name)
-        world.startIfStopped(name)
-      })
-    }
+    if (replacedUs !== undefined) this.#replaceLater(node, replacedUs, note)
+  }
+
+  #revoke (action: Action & { readonly do: 'revoke' }, node: VirtualNode, note: (text: string) => void): void {
+    if (node.isGone || node.isStolen || node.driver?.status().admitted !== true || !canSpare(this.#context, node)) return
+    note(`${node.name} is to be revoked${action.stubborn ? ', and ignores refusals' : ''}`)
+    this.access.revoke(node, action, () => this.#isOver, () => {
+      note(`${node.name} is revoked`)
+      if (action.replacedUs !== undefined && !this.#isOver) this.#replaceLater(node, action.replacedUs, note)
+    })
+  }
+
+  #replaceLater (node: VirtualNode, replacedUs: number, note: (text: string) => void): void {
+    const { world, observer } = this.#context
+    const { name } = node
+    this.#lasting.endLater(replacedUs, () => {
+      note(`an empty machine takes the place of ${name}`)
+      world.wipe(name)
+      observer.forget(name, world.events.nowUs, (range) => node.disk.contents(range))
+      // If its configuration file names no other remaining member, the replacement must be told to join. Started with the lost node's options,
+      // it would create a second cluster, or wait for members that have left.
+      if (!this.#isKnownByFile(node)) {
+        node.origin = { kind: 'joiner' }
+        node.join = addressesOf(this.#context.world).filter((address) => address !== node.address)
+      }
+      this.lost.delete(name)
+      world.startIfStopped(name)
+    })
   }
 
   /** Whether the node's configuration file names another current member whose machine still exists. */
@@ -344,6 +363,10 @@ export class Actions {
         else this.#context.commands.cancelPlan(through)
         return
       }
+      case 'invite':
+      case 'cancel-invites':
+      case 'add-token':
+      case 'revoke-token': return this.access.carryOut(action, selection, note)
       case 'set':
       case 'delete':
       case 'get':

@@ -141,6 +141,12 @@ export class Commands {
     return undefined
   }
 
+  /** Records a command that the caller gives to a node. @returns the function to call with the answer */
+  ask (text: string, through: VirtualNode, broken: Command['broken']): (failure: KvErrorDetail | undefined) => void {
+    const command = this.#ask(text, through, broken)
+    return (failure) => { settle(command, failure) }
+  }
+
   #ask (text: string, through: VirtualNode, broken: Command['broken']): Command {
     const command: Command = { text, answer: undefined, isRevoked: false, broken, through, processNumber: through.processNumber }
     this.#asked.push(command)

@@ -64,10 +64,10 @@ export class RunWatcher implements Watcher {
     this.#observer.cleared(atUs, node, keys)
   }
 
-  sent (atUs: number, node: string, to: string, channel: ChannelName, payload: Uint8Array): void {
+  sent (atUs: number, node: string, to: string, channel: ChannelName, payload: Uint8Array, peer: PeerId): void {
     this.#mark(MARK.sent, atUs, node)
     this.#hash.bytes(payload)
-    this.#observer.sent(atUs, node, to, channel, payload)
+    this.#observer.sent(atUs, node, to, channel, payload, peer)
     this.#sink?.sent(atUs, node, to, channel, payload)
   }
 

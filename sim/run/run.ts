@@ -150,6 +150,7 @@ class Run {
       this.#clients.stop()
       if (!this.#isOver) {
         await this.#store?.close()
+        if (scenario.expect.heals) await this.#actions.access.settle()
         linearizations = await verify({
           world, scenario, clients: this.#clients, observer: this.#observer, commands: this.#commands, lost: this.#actions.lost, masterChanges: this.#masterChanges, store: this.#store,
           violate: (invariant, text, node) => { this.#violate(invariant, text, node) }
@@ -284,6 +285,7 @@ class Run {
       this.#endedAsExpected.add(node.name)
       return
     }
+    if (this.#actions.access.excuses(node, fatal)) return
     if (!this.#actions.isExcused(node)) this.#violate('no-crash', `${node.name} stopped by itself: ${fatal}`, node.name)
     if (!this.#actions.lost.has(node.name)) startAgain()
   }

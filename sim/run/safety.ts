@@ -51,7 +51,7 @@ export function hasWholeReplica ({ driver }: VirtualNode, partition: number): bo
  * does a node that the cluster has declared lost, even if its process still runs: the other members ignore its messages.
  */
 export function canSpare ({ world, observer }: SafetyContext, lost: VirtualNode): boolean {
-  const left = [...world.nodes.values()].filter((node) => node !== lost && !node.isGone && node.processNumber > 0)
+  const left = [...world.nodes.values()].filter((node) => node !== lost && !node.isGone && !node.isStolen && node.processNumber > 0)
   const names = [lost, ...left].map(({ name }) => name) // a configuration that only `lost` has in its log may already be in force
   const map = newestMap(left)
   const members = left.filter(({ peer }) => map?.members.some((member) => member.peer === peer))

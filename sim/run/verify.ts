@@ -133,7 +133,7 @@ const replaysReplication = ({ steps }: Scenario): boolean => steps.some(({ actio
 
 /** Finds a node whose reported failure tolerance or master is wrong although the cluster is idle. Returns undefined if there is none. */
 function statusProblem ({ world, observer }: VerifyContext, compared: readonly string[]): string | undefined {
-  const isPresent = ({ driver }: VirtualNode): boolean => driver !== undefined
+  const isPresent = ({ driver, isGone }: VirtualNode): boolean => driver !== undefined && !isGone
   const nodes = compared.map((name) => world.node(name))
   const tolerance = Math.max(0, Math.min(...groupsOf(nodes).map((partition) => toleranceOf({ world, observer }, partition, isPresent, (node) => hasWholeReplica(node, partition)))))
   for (const { name, driver } of nodes) {

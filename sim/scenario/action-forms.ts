@@ -18,6 +18,7 @@ const FACTOR_MAX = 1_000_000
 const NAME_SIZE_MAX = 100
 const VALUE_SIZE_MAX = 65_536
 const REQUEST_TIMEOUT_US = 5_000_000
+const INVITE_TTL_US = 600_000_000
 
 const CHANNELS: readonly ChannelName[] = ['cluster', 'membership', 'replication', 'kv']
 const LOSSES: readonly CrashLoss[] = ['everything', 'tail', 'subset', 'nothing']
@@ -50,6 +51,8 @@ const request = {
   timeoutUs: defaulted('timeout', period, REQUEST_TIMEOUT_US),
   answer: defaulted('answer', optional(text(1, VALUE_SIZE_MAX)), undefined)
 }
+const replaced = defaulted('replaced', optional(duration), undefined)
+const token = form({ name: required('name', text(1, NAME_SIZE_MAX)), through }, 'name')
 const onlyNode = form({ node }, 'node')
 
 /** An action without arguments. */
@@ -90,7 +93,7 @@ const FORMS: { readonly [Name in Action['do']]: Kind<ActionOf<Name>> } = {
   'start-all': nothing,
   'stop': onlyNode,
   'wipe': onlyNode,
-  'lose': form({ node, replacedUs: defaulted('replaced', optional(duration), undefined), declaredUs: defaulted('declared', optional(duration), undefined) }, 'node'),
+  'lose': form({ node, replacedUs: replaced, declaredUs: defaulted('declared', optional(duration), undefined) }, 'node'),
   'pause': form({ node, forUs: required('for', period) }),
   'slow': form({ node, factor: required('factor', count(1, FACTOR_MAX)), forUs: required('for', period) }),
   'clock-jump': form({ node, byUs: required('by', period) }),
@@ -127,6 +130,11 @@ const FORMS: { readonly [Name in Action['do']]: Kind<ActionOf<Name>> } = {
   }),
   'cancel-plan': form({ through }, 'through'),
   'leave': form({ node, through }, 'node'),
+  'invite': form({ nodes: defaulted('nodes', selectors, []), ttlUs: defaulted('ttl', period, INVITE_TTL_US), through }, 'nodes'),
+  'cancel-invites': form({ through }, 'through'),
+  'revoke': form({ node, stubborn: defaulted('stubborn', yesNo, false), replacedUs: replaced }, 'node'),
+  'add-token': token,
+  'revoke-token': token,
   'set': form({ key, value: required('value', text(0, VALUE_SIZE_MAX)), ...request }),
   'delete': form({ key, ...request }, 'key'),
   'get': form({ key, ...request, consistency: defaulted('consistency', oneOf(CONSISTENCIES), 'linearizable') }, 'key'),

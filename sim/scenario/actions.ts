@@ -5,6 +5,12 @@ export type { CrashLoss, DiskFault, Fault, NodeSelector } from './faults.js'
 /** What a step does: a fault, a repair, a request or a check. */
 export type Action =
   | Fault
+  | AccessAction
+  /**
+   * Operators revoke a member, unless the cluster cannot continue without it. A `stubborn` node ignores its refusals and goes on, as a stolen one
+   * would. `replacedUs` after the revocation, it is switched off, and an empty machine starts under its name.
+   */
+  | { readonly do: 'revoke', readonly node: NodeSelector, readonly stubborn: boolean, readonly replacedUs: number | undefined }
   /** Through a node, an operator asks the cluster to change its number of partitions. */
   | { readonly do: 'scale', readonly partitions: number, readonly through: NodeSelector }
   /**
@@ -32,6 +38,14 @@ export type Action =
   | { readonly do: 'get', readonly key: string, readonly through: NodeSelector, readonly consistency: 'linearizable' | 'local', readonly timeoutUs: number, readonly answer: AnswerExpectation | undefined }
   /** Checks a condition. If it does not hold, the run has failed. */
   | { readonly do: 'check', readonly check: Check }
+
+/** Through a node, an operator changes who may use the cluster. */
+export type AccessAction =
+  /** Makes one invite, which closes the cluster. All of `nodes` that are no members are started with it. */
+  | { readonly do: 'invite', readonly nodes: readonly NodeSelector[], readonly ttlUs: number, readonly through: NodeSelector }
+  | { readonly do: 'cancel-invites', readonly through: NodeSelector }
+  | { readonly do: 'add-token', readonly name: string, readonly through: NodeSelector }
+  | { readonly do: 'revoke-token', readonly name: string, readonly through: NodeSelector }
 
 /**
  * The expected answer: `ok`, `unavailable`, `unknown`, `missing`, `failed` (any error), or `value:TEXT`. With any other answer, the run has failed.

@@ -77,6 +77,8 @@ export class VirtualNode implements Machine {
   fatal: string | undefined
   /** Whether the machine is permanently lost, so that the node cannot be started any more. */
   isGone = false
+  /** Whether operators have asked for the node's revocation. Once that has happened the node `isGone`, although its process may go on. */
+  isStolen = false
   /** Whether the node has left its cluster and holds no data any more. */
   hasDeparted = false
   /** Incremented whenever a process starts or ends, so that each process has its own number. */

@@ -13,8 +13,8 @@ export interface Watcher {
   durable (atUs: number, node: string, operations: readonly DiskOperation[]): void
   /** These keys were deleted durably, as a part of deleting a range. */
   cleared (atUs: number, node: string, keys: readonly Uint8Array[]): void
-  /** A frame was passed to the transport. */
-  sent (atUs: number, node: string, to: string, channel: ChannelName, payload: Uint8Array): void
+  /** A frame was passed to the transport. `peer` is the receiver's id, which tells a node from its replacement. */
+  sent (atUs: number, node: string, to: string, channel: ChannelName, payload: Uint8Array, peer: PeerId): void
   /** A frame has reached the node. */
   delivered (atUs: number, node: string, from: string, channel: ChannelName, payload: Uint8Array): void
   /** A turn (a pass of the node's main loop) has ended. `reports` is a function, because creating the reports is expensive. */

@@ -79,7 +79,7 @@ export class World {
   watch (watcher: Watcher): void {
     this.#surroundings.watcher = watcher
     const isOutsider = ({ address }: { readonly address: string }): boolean => isStrangerAddress(address) || this.copies.some((copy) => copy.address === address)
-    this.network.onSent = (from, to, channel, payload) => { if (!isOutsider(from)) watcher.sent(this.events.nowUs, this.#nameAt(from.address), this.#nameOf(to), channel, payload) }
+    this.network.onSent = (from, to, channel, payload) => { if (!isOutsider(from)) watcher.sent(this.events.nowUs, this.#nameAt(from.address), this.#nameOf(to), channel, payload, to) }
     this.network.onDelivered = (to, from, channel, payload) => { if (!isOutsider(to)) watcher.delivered(this.events.nowUs, this.#nameAt(to.address), this.#nameOf(from), channel, payload) }
   }
 
@@ -218,6 +218,8 @@ export class World {
     const node = this.node(name)
     if (node.isUp) this.crash(name)
     node.isGone = false
+    node.isStolen = false
+    node.invite = undefined
     node.disk.wipe()
     node.renew()
   }
@@ -255,8 +257,9 @@ export class World {
     return node
   }
 
+  /** The nodes with a running process, except revoked ones that go on. */
   running (): VirtualNode[] {
-    return [...this.nodes.values()].filter((node) => node.driver !== undefined)
+    return [...this.nodes.values()].filter((node) => node.driver !== undefined && !node.isGone)
   }
 
   /** Cuts all links between the groups, in both directions. */

@@ -41,7 +41,7 @@ suite('the command of the simulator', ({ test }) => {
       return 'problem' in parsed ? parsed.problem.split(':')[0] : undefined
     }
     for (const life of ['', '--moving ', '--scaling ', '--leases ']) expect.is(problemOf(`${life}--nodes 4 --ops 10`), undefined, life)
-    for (const life of ['--steady', '--lies', '--losses', '--kept', '--scenario some.yaml']) expect.is(problemOf(`${life} --nodes 4`), '--nodes', life)
+    for (const life of ['--steady', '--lies', '--losses', '--access', '--kept', '--scenario some.yaml']) expect.is(problemOf(`${life} --nodes 4`), '--nodes', life)
     for (const life of ['--steady', '--kept', '--scenario some.yaml']) expect.is(problemOf(`${life} --ops 4`), '--ops', life)
   })
 })

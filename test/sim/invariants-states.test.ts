@@ -1,9 +1,10 @@
 import { readFileSync } from 'node:fs'
 import { INVARIANT_NAMES } from '../../sim/invariants/index.js'
-import { toPartitionId } from '../../src/base/index.js'
+import { peerOf } from '../../sim/world/identities.js'
+import { toEpoch, toPartitionId } from '../../src/base/index.js'
 import { expect, suite } from '../harness.js'
 import {
-  append, batchNumber, birth, data, dataGone, entry, gone, hard, installing, log, logOf, report, Script, slice, state,
+  append, batchNumber, birth, data, dataGone, entry, gone, hard, installing, log, logOf, map, NAMES, report, Script, slice, state,
   
 } from './observer-support.js'
 import { ALL, bites, settled } from './invariant-support.js'
@@ -176,5 +177,42 @@ suite('invariants: states, violated by', ({ test }) => {
   test('the tests of the invariants violate every invariant', () => {
     const sources = ['invariants', 'invariants-states'].map((name) => readFileSync(new URL(`../../../test/sim/${name}.test.ts`, import.meta.url), 'utf8')).join('')
     expect.equal(INVARIANT_NAMES.filter((name) => !sources.includes(`'${name}'`)), [])
+  })
+})
+
+suite('the invariants of access', ({ test }) => {
+  const closed = (epoch: number, ...joined: string[]) =>
+    map([...NAMES, ...joined], { epoch: toEpoch(epoch), level: 4, admission: { closedEpoch: toEpoch(2), invites: [], revoked: [peerOf('node3')] } })
+
+  test('each peer that joins a closed cluster needs an invite of its own', () => {
+    const script = new Script()
+    for (const [name, key] of [['a', 'one'], ['a', 'two'], ['b', 'one'], ['c', 'two']] as const) script.observer.access.invited(peerOf(name), peerOf(key))
+    script.write('node1', closed(2))
+    script.write('node1', closed(4, 'a', 'b'))
+    bites(script)
+    script.write('node1', closed(6, 'a', 'b', 'c', 'd'))
+    bites(script, 'invite-once', 'invited-only')
+  })
+
+  test('a revoked peer is sent nothing by a node that has stored the revocation', () => {
+    const script = settled()
+    script.write('node2', closed(2))
+    script.send('node1', 'node3', append(1, 2, 1, 2))
+    bites(script)
+    script.write('node1', closed(2))
+    script.send('node1', 'node3', append(1, 2, 1, 2))
+    bites(script, 'revoked-shut-out')
+  })
+
+  test('a revoked token may be in an older map, but in no newer one', () => {
+    const script = new Script()
+    const tokens = [{ name: 'web', hash: '1'.repeat(64), createdAtMs: 1, expiresAtMs: undefined, isAdmin: true, read: [], write: [], databases: [] }]
+    const withToken = (epoch: number) => map(NAMES, { epoch: toEpoch(epoch), level: 4, tokens })
+    script.write('node1', withToken(2))
+    script.write('node1', map(NAMES, { epoch: toEpoch(3), level: 4 }))
+    script.write('node2', withToken(2))
+    bites(script)
+    script.write('node2', withToken(4))
+    bites(script, 'token-stays-revoked')
   })
 })

@@ -13,7 +13,7 @@ import { readVerdict } from '../../sim/mutants/simulator.js'
 import { withRows } from '../../sim/mutants/table.js'
 import { expect, suite } from '../harness.js'
 
-const AREAS = ['election', 'leases', 'log', 'commit', 'reads', 'durability', 'storage', 'sessions', 'snapshots', 'membership', 'routing', 'map', 'scaling', 'fitness', 'store', 'determinism']
+const AREAS = ['election', 'leases', 'log', 'commit', 'reads', 'durability', 'storage', 'sessions', 'snapshots', 'membership', 'routing', 'map', 'scaling', 'fitness', 'store', 'access', 'determinism']
 
 suite('the list of mutants', ({ test }) => {
   test('has at least 48, in every area, each with a unique name', () => {

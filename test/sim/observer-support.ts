@@ -7,6 +7,7 @@ import {
 import type { DiskEntry, DiskOperation, KeyRange, PartitionReport } from '../../src/ports/index.js'
 import { bucketOf } from '../../src/placement/index.js'
 import { encodeClusterMap } from '../../protocols/cluster/index.js'
+import type { ClusterMap } from '../../protocols/cluster/index.js'
 import { encodeHardState, encodeLogEntries, encodeReplicationFrame } from '../../protocols/replication/index.js'
 import type { LogEntry, ReplicationMessage } from '../../protocols/replication/index.js'
 import { Observer } from '../../sim/observe/index.js'
@@ -18,13 +19,13 @@ const P = toPartitionId(0)
 export const NAMES = ['node1', 'node2', 'node3'] as const
 
 /** The cluster map: one partition with replicas on all of `names`, whose member ids are 1, 2 … */
-export function map (names: readonly string[] = NAMES): DiskOperation {
+export function map (names: readonly string[] = NAMES, changes: Partial<ClusterMap> = {}): DiskOperation {
   const members = names.map((name, at) => ({ id: toMemberId(at + 1), name: toNodeName(name), peer: peerOf(name), leaving: false }))
   const replicas = members.map(({ id }) => id)
   const value = encodeClusterMap({
     clusterId: toClusterId('0'.repeat(32)), clusterName: 'test', epoch: toEpoch(1), members, memberIdMax: toMemberId(names.length),
     systemVoters: replicas, systemInitialVoters: replicas, replicaCount: 0, partitionIdMax: P, foundingPartitionCount: 1, plan: undefined,
-    partitions: [{ id: P, range: ALL_BUCKETS, replicas, initialVoters: replicas, merge: undefined }]
+    partitions: [{ id: P, range: ALL_BUCKETS, replicas, initialVoters: replicas, merge: undefined }], ...changes
   })
   return { kind: 'put', key: mapKey(), value: withChecksum(mapKey(), value) }
 }
@@ -212,7 +213,7 @@ export class Script {
   }
 
   send (from: string, to: string, ...messages: ReplicationMessage[]): void {
-    this.observer.sent(this.nowUs, from, to, 'replication', encodeReplicationFrame(messages))
+    this.observer.sent(this.nowUs, from, to, 'replication', encodeReplicationFrame(messages), peerOf(to))
   }
 
   /** Ends a turn (one pass of the node's main loop). First advances the clock by 1 s, because the observer asks for reports only at intervals. */

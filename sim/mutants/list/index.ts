@@ -1,4 +1,5 @@
 import type { Mutant } from '../mutant.js'
+import { accessMutants } from './access.js'
 import { attendanceMutants } from './attendance.js'
 import { commitMutants } from './commit.js'
 import { determinismMutants } from './determinism.js'
@@ -21,7 +22,7 @@ import { storeMutants } from './store.js'
 export const MUTANTS: readonly Mutant[] = [
   ...electionMutants, ...logMutants, ...commitMutants, ...readMutants, ...leaseMutants, ...durabilityMutants, ...storageMutants,
   ...sessionMutants, ...snapshotMutants, ...membershipMutants, ...routingMutants, ...mapMutants, ...scalingMutants, ...attendanceMutants, ...fitnessMutants,
-  ...storeMutants, ...determinismMutants
+  ...storeMutants, ...accessMutants, ...determinismMutants
 ]
 
 /** The classic mistakes of `docs/measured.md`, "What random faults miss". */

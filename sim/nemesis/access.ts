@@ -1,0 +1,60 @@
+import { Prng } from '../../src/base/index.js'
+import type { Action } from '../scenario/actions.js'
+import type { Scenario, Step } from '../scenario/scenario.js'
+import type { DrawOptions } from './draw-scenario.js'
+import { losingScenario, pick } from './losses.js'
+
+const US_PER_S = 1_000_000
+
+/**
+ * Invites, revoked nodes and tokens, among the faults of `losingScenario`. The cluster gets one or two more joining nodes. Most joining nodes are
+ * invited, often two with one invite. The others start without one, and get it when they ask for it. Half of the machines that would be lost are
+ * revoked instead. Faults are aimed at the moments at which these changes are made.
+ */
+export function accessScenario (seed: string, options: DrawOptions): Scenario {
+  const random = new Prng(`${seed}/access`)
+  const base = losingScenario(seed, options)
+  const { durationUs } = base
+  const more = Array.from({ length: Math.min(random.between(1, 2), 7 - base.nodes) }, (_, i) => `node${base.nodes + 1 + i}`)
+  const joiners = [...base.joiners, ...more]
+  const steps: Array<Omit<Step, 'id'>> = []
+  const at = (atUs: number, action: Action): void => { steps.push({ when: { kind: 'at', atUs: Math.min(durationUs, atUs) }, action }) }
+  const change = (atUs: number, action: Action): void => {
+    at(atUs, action)
+    if (random.chance(1, 4)) at(atUs + random.below(pick(random, [2000, 20_000, 200_000])), drawFault(random))
+  }
+  const through = 'any running'
+  const invite = (...nodes: string[]): Action => ({ do: 'invite', nodes, through, ttlUs: pick(random, [1, 3, 600, 600, 600]) * US_PER_S })
+  const revoke = (node: string, replacedUs: number | undefined): Action => ({ do: 'revoke', node, stubborn: random.chance(3, 4), replacedUs })
+  const join = (node: string): Action => random.chance(1, 4) ? { do: 'start', node } : invite(...new Set([node, pick(random, joiners)]))
+  change(random.below(Math.ceil(durationUs / 2)), invite())
+  for (const { when, action } of base.steps) {
+    const atUs = when.kind === 'at' ? when.atUs : 0
+    if (action.do === 'start') change(atUs, join(action.node))
+    else if (action.do === 'lose' && random.chance(1, 2)) change(atUs, revoke(action.node, action.replacedUs))
+    else if (action.do !== 'copy') at(atUs, action)
+  }
+  for (const node of more) change(random.below(durationUs), join(node))
+  change(random.below(durationUs), revoke(pick(random, [through, 'coordinator', 'master of 0']), undefined))
+  if (random.chance(1, 3)) change(random.below(durationUs), { do: 'cancel-invites', through })
+  for (let atUs = random.below(durationUs); atUs < durationUs; atUs += random.between(1, 3 * US_PER_S)) {
+    const name = pick(random, ['a', 'b'])
+    change(atUs, { do: 'add-token', name, through })
+    if (random.chance(2, 3)) change(atUs + random.below(pick(random, [20_000, US_PER_S])), { do: 'revoke-token', name, through })
+  }
+  return {
+    ...base, name: `access ${seed}`, about: 'Nodes are invited and revoked, and tokens are added and revoked.', nodes: base.nodes + more.length, joiners,
+    steps: steps.map((step, i): Step => ({ ...step, id: i + 1 }))
+  }
+}
+
+/** A short fault that may interrupt a change of the map, or make a node repeat its request. */
+function drawFault (random: Prng): Action {
+  const [node, forUs] = [pick(random, ['coordinator', 'any running']), random.between(1, 2 * US_PER_S)]
+  return pick<Action>(random, [
+    { do: 'crash', node, loses: pick(random, ['everything', 'tail', 'nothing']), restartUs: forUs, effects: random.below(6) },
+    { do: 'pause', node, forUs },
+    { do: 'half-open', from: node, to: 'any running', forUs },
+    { do: 'reset', from: node, to: 'any running' }
+  ])
+}
