@@ -372,19 +372,21 @@ export class Actions {
       case 'get':
         this.#request(step, action, selection)
         return
-      case 'check': {
-        const untilUs = world.events.nowUs + patienceUs(action.check)
-        const check = (): void => {
-          const problem = problemOf(action.check, this.#context, selection)
-          if (problem === undefined) return
-          if (world.events.nowUs >= untilUs) this.#context.violate('expectation', problem)
-          else world.events.after(CHECK_EVERY_US, check)
-        }
-        check()
-        return
-      }
+      case 'check': return this.#check(action, selection)
       default: unreachable(action)
     }
+  }
+
+  #check (action: Action & { readonly do: 'check' }, selection: SelectionContext): void {
+    const { world } = this.#context
+    const untilUs = world.events.nowUs + patienceUs(action.check)
+    const check = (): void => {
+      const problem = problemOf(action.check, this.#context, selection)
+      if (problem === undefined) return
+      if (world.events.nowUs >= untilUs) this.#context.violate('expectation', problem)
+      else world.events.after(CHECK_EVERY_US, check)
+    }
+    check()
   }
 
   #toDisk (action: DiskAction, node: VirtualNode, note: (text: string) => void): void {

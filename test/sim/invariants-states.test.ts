@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { INVARIANT_NAMES } from '../../sim/invariants/index.js'
 import { peerOf } from '../../sim/world/identities.js'
-import { toEpoch, toPartitionId } from '../../src/base/index.js'
+import { toEpoch, toMemberId, toPartitionId } from '../../src/base/index.js'
 import { expect, suite } from '../harness.js'
 import {
   append, batchNumber, birth, data, dataGone, entry, gone, hard, installing, log, logOf, map, NAMES, report, Script, slice, state,
@@ -182,7 +182,7 @@ suite('invariants: states, violated by', ({ test }) => {
 
 suite('the invariants of access', ({ test }) => {
   const closed = (epoch: number, ...joined: string[]) =>
-    map([...NAMES, ...joined], { epoch: toEpoch(epoch), level: 4, admission: { closedEpoch: toEpoch(2), invites: [], revoked: [peerOf('node3')] } })
+    map([...NAMES, ...joined], { epoch: toEpoch(epoch), level: 4, systemVoters: [toMemberId(1)], systemInitialVoters: [toMemberId(1)], admission: { closedEpoch: toEpoch(2), invites: [], revoked: [peerOf('node3')] } })
 
   test('each peer that joins a closed cluster needs an invite of its own', () => {
     const script = new Script()
