@@ -37,6 +37,9 @@ export function missingCopies ({ map, toRepair, reportOf, isAwaited }: MissingCo
     // - Four members are desired (three voters and a learner) and a voter is gone. If the placement comes from the configuration file, the learner is
     //   not promoted to replace that voter. So two voters are enough.
     const voterCount = Math.min(rolesOf(desired).voters.length, rolesOf(replicas).voters.filter(isAwaited).length)
-    return voters.length < voterCount || voters.length + learners.length < desired.length
+    // A single learner is not promoted if that would make the number of voters even, and no voter leaves (`nextStep`). It would wait for ever.
+    const isLearnerEnough = report.voters.length % 2 === 1 && report.voters.every((member) => rolesOf(replicas).voters.includes(member)) &&
+      rolesOf(replicas).voters.filter((member) => isAwaited(member) && !report.voters.includes(member)).length === 1
+    return (voters.length < voterCount && !isLearnerEnough) || voters.length + learners.length < desired.length
   }).length
 }
