@@ -83,7 +83,7 @@ export class CoordinatorService implements ChangeReview, PlanSource {
       }
       case 'recover': return recovery.complete(map, command)
       case 'revoke-node': {
-        const problem = isRevoked(map, command.peer) ? undefined : coordinator.problems.ofRevocation(map, command.peer, (voter) => health.isRunning(voter))
+        const problem = isRevoked(map, command.peer) ? undefined : coordinator.problems.ofRevocation(map, command.peer, (voter) => health.isRunning(voter) && !health.isHanging(voter))
         return problem === undefined || command.force ? { ...command, force: problem !== undefined } : { kind: 'refused', code: 'placement_impossible', reason: problem }
       }
       case 'leave':
