@@ -1,12 +1,12 @@
 import { Prng, unreachable } from '../../src/base/index.js'
 import type { PeerId } from '../../src/base/index.js'
 import { NEW_INVITE_ADVICE, REVOKED_TEXT } from '../../src/cluster-map/index.js'
-import { NodeDriver } from '../../src/node/index.js'
 import type { Observer } from '../observe/index.js'
 import type { AccessAction, Action } from '../scenario/actions.js'
 import type { Scenario } from '../scenario/scenario.js'
 import { askForInvite, giveInvite } from '../world/invites.js'
 import type { SimulatedInvite } from '../world/invites.js'
+import { SimulatedDriver } from '../world/virtual-node.js'
 import type { VirtualNode, World } from '../world/world.js'
 import type { Commands } from './commands.js'
 import { canSpare } from './safety.js'
@@ -60,7 +60,7 @@ export class Access {
     if (!this.#canClose) return
     const stubborn = this.#stubborn
     for (const node of context.world.nodes.values()) {
-      node.Driver = class extends NodeDriver {
+      node.Driver = class extends SimulatedDriver {
         override fatal (reason: string): void {
           if (!stubborn.has(node.peer) || !reason.includes('refused this node')) super.fatal(reason)
         }

@@ -14,6 +14,8 @@ const TIMEOUT_MS = 5000
 const ASK_AGAIN_US = 2_000_000
 /** How often the nodes' maps are checked, in virtual µs. */
 const CHECK_EVERY_US = 100_000
+/** The same until a member is seen to be leaving. The cluster may take that back within a few commits (`--access`, seed 325). */
+const LEAVING_CHECK_EVERY_US = 2000
 
 type Member = MapReport['members'][number]
 
@@ -77,7 +79,7 @@ export class Commands {
         return
       }
       wasLeaving ||= found?.leaving === true
-      this.#world.events.after(CHECK_EVERY_US, check)
+      this.#world.events.after(wasLeaving ? CHECK_EVERY_US : LEAVING_CHECK_EVERY_US, check)
     }
     check()
   }

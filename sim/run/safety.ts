@@ -2,6 +2,7 @@ import { SYSTEM_PARTITION } from '../../src/base/index.js'
 import type { PeerId } from '../../src/base/index.js'
 import type { MapReport } from '../../src/ports/index.js'
 import type { Observer } from '../observe/index.js'
+import { SimulatedDriver } from '../world/virtual-node.js'
 import type { VirtualNode, World } from '../world/world.js'
 
 /** What is needed to compute a cluster's fault tolerance. The observer knows the voters of each group from the nodes' disks. */
@@ -41,6 +42,7 @@ export function toleranceOf ({ world, observer }: SafetyContext, partition: numb
 
 /** Whether a node's replica of a group has its log and its state, and so counts towards a majority. Also true if the node has no such replica. */
 export function hasWholeReplica ({ driver }: VirtualNode, partition: number): boolean {
+  if (partition === SYSTEM_PARTITION) return !(driver instanceof SimulatedDriver) || driver.hasWholeMapReplica
   const report = driver?.partitions().find(({ id }) => id === partition)
   return report?.role !== 'failed' && report?.role !== 'installing'
 }

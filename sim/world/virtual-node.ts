@@ -1,4 +1,4 @@
-import { DecodeError, Prng, silentLogger, toClusterId, toNodeName } from '../../src/base/index.js'
+import { DecodeError, Prng, silentLogger, SYSTEM_PARTITION, toClusterId, toNodeName } from '../../src/base/index.js'
 import type { Logger, Multiaddr, PeerId } from '../../src/base/index.js'
 import { metaRange } from '../../src/disk-format/index.js'
 import { claimDisk, loadBoot, NodeDriver, Shutdown, SHUTDOWN_CHECK_MS } from '../../src/node/index.js'
@@ -44,6 +44,13 @@ interface Process {
   readonly budget: EffectBudget
 }
 
+/** Shows what no report does: whether the node's replica of the system partition has its state. Also true if it has no such replica. */
+export class SimulatedDriver extends NodeDriver {
+  get hasWholeMapReplica (): boolean {
+    return this.parts.replicas.get(SYSTEM_PARTITION)?.serves !== false
+  }
+}
+
 /** One node of a simulation. Its disk, address and clock remain when a process ends. */
 export class VirtualNode implements Machine {
   readonly name: string
@@ -66,7 +73,7 @@ export class VirtualNode implements Machine {
   /** Memory is not simulated, but a test can set `isShort` to signal a shortage. */
   readonly memory = { isShort: false }
   /** The class of the next process's main loop. A test may replace it with a subclass, for example to record the inputs. */
-  Driver = NodeDriver
+  Driver: typeof NodeDriver = SimulatedDriver
   join: readonly Multiaddr[]
   peer: PeerId
   slowness = 1
