@@ -15,9 +15,9 @@ const PIECE_BYTES = { admitted: 4096, anonymous: 256 }
  */
 export function feedNodeHttp (connection: Connection, unread: Buffer, { slice }: Limits, toNodeHttp: () => void): void {
   const { socket, slot } = connection
+  keepFromHttpParser(socket)
   socket.pause()
   socket.unshift(unread)
-  keepFromHttpParser(socket)
   toNodeHttp()
   const [parse] = socket.listeners('data') as [(piece: Buffer) => void]
   const isFull = (): boolean => connection.unansweredCount >= PIPELINED_REQUESTS_MAX

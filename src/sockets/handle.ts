@@ -3,6 +3,7 @@
  * written there is not encrypted. So handles are given out only for sockets that are known to be plain.
  */
 import { Socket } from 'node:net'
+import { Duplex } from 'node:stream'
 
 /** What `net` keeps in a socket. Any field may be missing in another version of Node.js. */
 interface Handle {
@@ -44,12 +45,21 @@ export function setCarrier (secure: Inside, carrier: Socket): void {
 }
 
 /**
+ * With `onread`, these methods of `net` start and stop the handle themselves, as if the stream never held input. A socket whose stream does gets the
+ * methods of other streams, which read only while there is room in the stream. Its handle must not have been stopped by `pause`.
+ */
+export function keepStreamMethods (socket: Socket): void {
+  for (const name of ['pause', 'resume', 'read']) Reflect.set(socket, name, Reflect.get(Duplex.prototype, name))
+}
+
+/**
  * Makes node:http read a socket through its stream, where the input can be held back. Its parser would take the handle. That of TLS also passes on all
  * records of one read even if the parser has paused after the first. The client would then get "Parse Error: Paused" in the middle of its pipeline.
  */
 export function keepFromHttpParser (socket: Inside): void {
   if (socket._handle == null) return
   socket._handle._consumed = true
+  keepStreamMethods(socket)
   const resume = socket.resume.bind(socket)
   socket.resume = () => socket._paused === true ? socket : resume() // node:http asserts that no input comes meanwhile, and resumes by itself
 }

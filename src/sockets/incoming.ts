@@ -1,6 +1,5 @@
 import type { Socket } from 'node:net'
-import { Duplex } from 'node:stream'
-import { inputHandleOf, plainHandleOf } from './handle.js'
+import { inputHandleOf, keepStreamMethods, plainHandleOf } from './handle.js'
 
 /** Size of the buffer for reading. libuv reads at most 64 KiB at a time. */
 const BUFFER_BYTES = 64 * 1024
@@ -92,14 +91,6 @@ export class Incoming {
     this.#take(bytes)
     return true
   }
-}
-
-/**
- * With `onread`, these methods of `net` start and stop the handle themselves, as if the stream never held input. A TLS socket's does, so it gets the
- * methods of other streams, which read while there is room in the stream.
- */
-function keepStreamMethods (socket: Socket): void {
-  for (const name of ['pause', 'resume', 'read']) Reflect.set(socket, name, Reflect.get(Duplex.prototype, name))
 }
 
 /** The socket fields in which `net` keeps `onread`. Looked up once rather than per socket, since some clients open a connection for each request. */

@@ -1,3 +1,5 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
+import type { Socket } from 'node:net'
 import { ANONYMOUS, Budget, Client, Limits, Principal, RESOURCES, Slot } from '../../src/access/index.js'
 import { TimeSlice } from '../../src/access/time-slice.js'
 import { addressBlockOf, FairQueue } from '../../src/sockets/index.js'
@@ -135,5 +137,44 @@ suite('a Redis client over its rate', ({ test }) => {
     await converse(client, [[`AUTH ${grant('web', ALL)}`, '+OK'], [['SET', 'big', 'v'.repeat(100_000)], '+OK']])
     expect.match((await client.pipeline(['WATCH a', 'MULTI', 'SET a 1', 'EXEC', 'GET a', 'GET a', 'PING'])).join('\n'), /^-BUSY.*\n\+OK\n-BUSY.*\n-EXECABORT.*\n-BUSY.*\n-BUSY.*\n\+PONG$/)
     expect.match(await send('GET /v1/kv/a', grant('other', ALL)), /^404/)
+  }))
+})
+
+/** Makes each piece of work use up a slice, and adds two other clients that always have work, until the returned function is called. */
+function crowd (slice: TimeSlice): () => void {
+  const spend = slice.spend.bind(slice)
+  let isCrowded = true
+  slice.spend = (sinceMs) => spend(isCrowded ? sinceMs - 20 : sinceMs)
+  for (const owner of ['first', 'second']) {
+    const work = (): void => {
+      slice.spend(performance.now())
+      if (isCrowded) slice.wait(owner, work, 'wait')
+    }
+    work()
+  }
+  return () => { isCrowded = false }
+}
+
+suite('a connection that waits for time slices', ({ test }) => {
+  const request = 'GET /a HTTP/1.1\r\nHost: x\r\n\r\n'
+
+  test('is read no faster than it is served', () => withGuarded({}, async ({ limits, port }) => {
+    const accepted: Socket[] = []
+    const note = (message: unknown): void => { accepted.push((message as { socket: Socket }).socket) }
+    subscribe('net.server.socket', note)
+    const client = new RawClient(port)
+    await client.send(request).answer().finally(() => unsubscribe('net.server.socket', note))
+    const socket = accepted.find(({ localPort }) => localPort === port) as Socket
+    const calm = crowd(limits.slice)
+    try {
+      // The rest arrives while a small piece waits, so that the stream holds two chunks.
+      socket.prependOnceListener('data', () => client.send(request.repeat(100_000)))
+      client.send(request.repeat(100))
+      for (let count = 0; count < 400; count++) await client.answer()
+      expect.ok(socket.readableLength < 256 * 1024, `${socket.readableLength} bytes are buffered`)
+    } finally {
+      calm()
+      client.close()
+    }
   }))
 })
