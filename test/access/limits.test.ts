@@ -15,6 +15,7 @@ const LOCAL = new Principal('(local)', RIGHTS)
 const ALL = { write: ['*'] }
 const put = (secret: string, key: string, sizeBytes: number, body = 'v'.repeat(sizeBytes)): string =>
   `PUT /v1/kv/${key} HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer ${secret}\r\nContent-Length: ${sizeBytes}\r\n\r\n${body}`
+const get = (secret: string, key: string): string => `GET /v1/kv/${key} HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer ${secret}\r\n\r\n`
 
 suite('who counts as one client', ({ test }) => {
   test('an IPv4 address, or the first 64 bits of an IPv6 address', () => {
@@ -120,6 +121,21 @@ suite('a client that has taken all of a budget', ({ test }) => {
     expect.match(await send('PUT /v1/kv/a', greedy, 'v'.repeat(6000)), /^429/)
     expect.match(await send('PUT /v1/kv/a', modest, 'v'.repeat(6000)), /^201/)
     slow.close()
+  }))
+
+  test('for answers is not told that a batch has changed nothing, if it has', () => withGuarded({ http: { answersBytesMax: 100_000 } }, async ({ limits, port, grant, send }) => {
+    const web = grant('web', ALL)
+    expect.match(await send('PUT /v1/kv/big?db=1', web, 'v'.repeat(80_000)), /^201/)
+    const holder = new RawClient(port).send(`GET /v1/watch?key=a HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer ${web}\r\n\r\n${get(web, 'big?db=1')}`)
+    await until('an answer waits behind the watch', () => limits.clientNamed('the token web').held[RESOURCES.answerBytes] === 80_000)
+    const batch = (atomic: boolean, ...writes: object[]): Promise<string> =>
+      send('POST /v1/batch', web, JSON.stringify({ db: 1, atomic, operations: [...writes, { op: 'get', key: 'big' }] }))
+    const add = { op: 'add', key: 'count', by: 1 }
+    expect.match(await batch(true, add), /^200 {"revision":\d+,"answerLost":true}/)
+    expect.match(await batch(false, add), /^504.*"outcome":"unknown"/)
+    for (const atomic of [true, false]) expect.match(await batch(atomic), /^429.*"outcome":"unchanged"/)
+    expect.is(await send('GET /v1/kv/count?db=1', web), '200 2')
+    holder.close()
   }))
 
   test('for Redis commands gets BUSY, while another token is served', () => withGuarded({ redis: { commandsBytesMax: 1_000_000, timeoutMs: 50 } }, async ({ redis, connect, grant }) => {

@@ -53,14 +53,19 @@ function onlyKey ({ checks, operations }: Batch): Uint8Array {
 
 const ageHeaders = ({ consistency }: StoreOptions, ageMsMax: number): Header[] => consistency === 'local' ? ['X-Max-Age-Ms', ageMsMax] : []
 
+const hasWrite = (operations: readonly Operation[]): boolean => operations.some(({ op }) => op !== 'get')
+
 function runAtomic (exchange: BaseExchange, transaction: Transaction, options: StoreOptions): void {
   exchange.api.store.transact(transaction, options, exchange.awaitAnswer((answer) => {
     if (answer.kind !== 'committed') return exchange.fail(errorOf(transaction, answer))
     const { revision, results } = answer
-    if (results === undefined) return exchange.succeedJson(`{"revision":${revision},${ANSWER_LOST}}`)
+    const answerLost = (): void => { exchange.succeedJson(`{"revision":${revision},${ANSWER_LOST}}`) }
+    if (results === undefined) return answerLost()
     const json = new JsonWriter().ascii('{"revision":').whole(revision).ascii(',"results":[')
     for (const [index, result] of results.entries()) writeResult(json.ascii(index === 0 ? '' : ','), index, result, revision)
-    exchange.succeed(json.ascii(']}').bytes, jsonHeaders, ageHeaders(options, answer.ageMsMax))
+    const { bytes } = json.ascii(']}')
+    if (!exchange.hasAnswerRoom(bytes.length) && hasWrite(transaction.operations)) return answerLost()
+    exchange.succeed(bytes, jsonHeaders, ageHeaders(options, answer.ageMsMax))
   }))
 }
 
@@ -88,7 +93,7 @@ function runEach (exchange: BaseExchange, { database, operations }: Batch, optio
     const transaction: Transaction = { database, checks: [], operations: indexes.map((index) => operations[index] as Operation), onFailure: 'continue' }
     exchange.api.store.transact(transaction, options, exchange.awaitAnswer((answer) => {
       for (const [place, index] of indexes.entries()) outcomes[index] = outcomeOf(answer, place, index)
-      if (--leftCount === 0) answerEach(exchange, outcomes, ageHeaders(options, ageMsMax))
+      if (--leftCount === 0) answerEach(exchange, operations, outcomes, ageHeaders(options, ageMsMax))
     }))
   }
 }
@@ -103,7 +108,7 @@ function groupsOf (database: number, operations: readonly Operation[]): number[]
   return [...byKey.values()]
 }
 
-function answerEach (exchange: BaseExchange, outcomes: readonly Outcome[], headers: readonly Header[]): void {
+function answerEach (exchange: BaseExchange, operations: readonly Operation[], outcomes: readonly Outcome[], headers: readonly Header[]): void {
   const json = new JsonWriter().ascii('{"results":[')
   for (const [index, outcome] of outcomes.entries()) {
     if (index > 0) json.ascii(',')
@@ -111,7 +116,9 @@ function answerEach (exchange: BaseExchange, outcomes: readonly Outcome[], heade
     else if (outcome.result === undefined) json.ascii(`{"revision":${outcome.revision},${ANSWER_LOST}}`)
     else writeResult(json, index, outcome.result, outcome.revision)
   }
-  exchange.succeed(json.ascii(']}').bytes, jsonHeaders, headers, outcomes.some((outcome) => 'error' in outcome) ? 207 : 200)
+  const { bytes } = json.ascii(']}')
+  if (!exchange.hasAnswerRoom(bytes.length) && hasWrite(operations)) return exchange.fail({ code: 'write_unknown', reason: 'this node has no room for the results of the batch' })
+  exchange.succeed(bytes, jsonHeaders, headers, outcomes.some((outcome) => 'error' in outcome) ? 207 : 200)
 }
 
 const writeError = (json: JsonWriter, detail: KvErrorDetail): JsonWriter => json.text(JSON.stringify({ error: errorObject(detail) }))
