@@ -108,6 +108,11 @@ export class Slot {
     return this.#principal === ANONYMOUS
   }
 
+  /** Whether the token of the client that has the connection is revoked or has expired. */
+  get hasLapsed (): boolean {
+    return this.#principal.lapse?.() !== undefined
+  }
+
   /** Gives the connection to the client that `principal` stands for. @returns the error if that may not have another connection; nothing changes then */
   assign (principal: Principal): KvErrorDetail | undefined {
     if (principal === this.#principal || this.#isReleased) return undefined

@@ -289,6 +289,8 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
     this.releaseRequest()
     this.releaseBody()
     if (this.#whenSettled !== undefined) for (const cleanUp of this.#whenSettled) cleanUp()
+    // Otherwise the former holder of a token could keep all connections: they are not anonymous, and need never be idle.
+    if (this.client === this.shared.gate.limits.anonymousClient && this.connection.slot.hasLapsed) this.isSurplus = true
     this.send(answer)
     this.connection.order.leave(this)
   }

@@ -194,3 +194,25 @@ suite('a connection that waits for time slices', ({ test }) => {
     }
   }))
 })
+
+suite('a connection whose token is revoked', ({ test }) => {
+  for (const [path, first] of [['the fast path', ''], ['node:http', 'GET /livez HTTP/1.1\r\nHost: x\r\n\r\n']] as const) {
+    test(`is closed by ${path} after the earlier answers, and runs no later request`, () => withGuarded({}, async ({ limits, node, port, grant, revoke, send }) => {
+      const [web, other] = [grant('web', ALL), grant('other', ALL)]
+      const client = new RawClient(port)
+      if (first !== '') await client.send(first).answer()
+      expect.is((await client.send(get(web, 'a')).answer()).status, 404)
+      const record = limits.clientNamed('the token web')
+      node.onCall = (call) => {
+        revoke('web')
+        call.pass()
+      }
+      client.send(get(web, 'a').replace('GET', 'DELETE') + get(web, 'a') + put(other, 'b', 1))
+      expect.is((await client.answer()).status, 200)
+      const { status, headers } = await client.answer()
+      expect.equal([status, headers.get('connection')], [401, 'close'])
+      await until('the connection is given back', () => record.held[RESOURCES.connections] === 0)
+      expect.match(await send('GET /v1/kv/b', other), /^404/)
+    }))
+  }
+})

@@ -56,7 +56,7 @@ export class FastConnection {
   /** Whether more input follows the request that is being handled. */
   #isFollowed = false
   #corked = false
-  /** The client has asked to close the connection after the answers in progress. */
+  /** The connection is closed after the answers in progress, because the client has asked for that or may not keep it. */
   #isCloseRequested = false
   /** The client has closed its sending side, and may still read. */
   #isHalfClosed = false
@@ -211,6 +211,7 @@ export class FastConnection {
       else if (path !== '/set') keyRequest(exchange, bytes.subarray(headReader.keyStart, headReader.keyEnd), query)
       else if (exchange.reserveBodyBytes(body.length)) this.#set(exchange, query, headReader.header('content-type'), body)
     })
+    if (exchange.isLast) this.#isCloseRequested = true // a later request would get no answer
   }
 
   #set (exchange: FastExchange, query: Buffer, contentType: string | undefined, body: Buffer): void {
