@@ -174,6 +174,22 @@ function crowd (slice: TimeSlice): () => void {
 suite('a connection that waits for time slices', ({ test }) => {
   const request = 'GET /a HTTP/1.1\r\nHost: x\r\n\r\n'
 
+  test('gets all its answers after it has closed its sending side', () => withGuarded({}, async ({ limits, port, grant }) => {
+    const web = grant('web', ALL)
+    const calm = crowd(limits.slice)
+    const client = new RawClient(port)
+    client.socket.end(get(web, 'a') + request.repeat(40))
+    await client.closed.finally(calm)
+    expect.is(client.rest.toString().match(/HTTP\/1.1 \d+/g)?.length, 41)
+  }))
+
+  test('has its requests refused while the node sheds load, except those of an administrator', () => withGuarded({}, async ({ limits, grant, send }) => {
+    const root = grant('root', { isAdmin: true })
+    Object.defineProperty(limits.slice, 'isShedding', { value: true })
+    expect.match(await send('PUT /v1/kv/a', root, 'v'), /^429.*more requests than it has time for/)
+    expect.match(await send('GET /v1/tokens', root), /^200/)
+  }))
+
   test('is read no faster than it is served', () => withGuarded({}, async ({ limits, port }) => {
     const accepted: Socket[] = []
     const note = (message: unknown): void => { accepted.push((message as { socket: Socket }).socket) }
@@ -215,4 +231,32 @@ suite('a connection whose token is revoked', ({ test }) => {
       expect.match(await send('GET /v1/kv/b', other), /^404/)
     }))
   }
+})
+
+suite('what a client holds', ({ test }) => {
+  test('is all given back when its connections are reset in mid-request, also after a change of token', () => withGuarded({}, async ({ limits, node, port, connect, grant }) => {
+    const [first, second] = [grant('first', ALL), grant('second', ALL)]
+    const held = (name: string): readonly number[] => limits.clientNamed(`the token ${name}`).held
+    node.hold()
+    const http = new RawClient(port).send(put(first, 'a', 1) + put(second, 'b', 100_000, 'v'))
+    const redis = connect().send(['AUTH', first], ['AUTH', second], 'SET c 1').write('*3\r\n$3\r\nSET\r\n$1\r\nd\r\n$100000\r\nv')
+    await until('two writes are under way', () => node.held.length === 2)
+    for (const { socket } of [http, redis]) socket.resetAndDestroy()
+    node.release()
+    await until('nothing is held', () => [...held('first'), ...held('second'), limits.connections.held, limits.requests.held].every((amount) => amount === 0))
+  }))
+
+  test('has a watch among the lasting requests, and not among those that wait for the node', () => withGuarded({}, async ({ limits, port, grant }) => {
+    const client = new RawClient(port).send(`GET /v1/watch?key=a HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer ${grant('web', ALL)}\r\n\r\n`)
+    await until('the watch has begun', () => limits.clientNamed('the token web').held[RESOURCES.lastingRequests] === 1)
+    expect.is(limits.requests.held, 0)
+    client.close()
+  }))
+
+  test('has no connection beyond its limit: the fast path closes it', () => withGuarded({ quota: { connectionsMax: 1 } }, async ({ port, connect, grant }) => {
+    const web = grant('web', ALL)
+    await converse(connect(), [[`AUTH ${web}`, '+OK']])
+    const { status, headers } = await new RawClient(port).send(get(web, 'a')).answer()
+    expect.equal([status, headers.get('connection')], [429, 'close'])
+  }))
 })
