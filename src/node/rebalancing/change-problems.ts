@@ -127,11 +127,12 @@ export class ChangeProblems {
     const member = memberByPeer(map, peer)
     if (member === undefined) return undefined
     const groups = [this.#reports.of(SYSTEM_PARTITION)?.voters ?? rolesOf(map.systemVoters).voters, ...map.partitions.map((partition) => this.#reports.votersOf(partition))]
-    const isLeft = (voter: MemberId): boolean => voter !== member.id && isRunning(voter)
-    const at = groups.findIndex((voters) => voters.includes(member.id) && 2 * voters.filter(isLeft).length <= voters.length)
+    // A voter that runs is of no use if it does not answer its master, or has lost its state.
+    const helps = (voter: MemberId, group: number): boolean => isRunning(voter) && this.#reports.of(map.partitions[group - 1]?.id ?? SYSTEM_PARTITION)?.unavailable?.includes(voter) !== true
+    const at = groups.findIndex((voters, group) => voters.includes(member.id) && 2 * voters.filter((voter) => voter !== member.id && helps(voter, group)).length <= voters.length)
     if (at < 0) return undefined
-    const absent = absentNames(map, groups[at] ?? [], (voter) => voter === member.id || isRunning(voter))
-    return `without ${member.name}, ${at === 0 ? 'the cluster map' : `partition ${at - 1}`} has no quorum. First ${absent.length === 0 ? `move its copies to other nodes: gokeydb leave HOST:PORT -node=${member.name}` : `start ${absent.join(', ')}`}. ` +
+    const absent = absentNames(map, groups[at] ?? [], (voter) => voter === member.id || helps(voter, at))
+    return `without ${member.name}, ${at === 0 ? 'the cluster map' : `partition ${at - 1}`} has no quorum. First ${absent.length === 0 ? `move its copies to other nodes: gokeydb leave HOST:PORT -node=${member.name}` : `start ${absent.join(', ')}, or wait until its copies work again`}. ` +
       `Or revoke it with --force, and if the quorum cannot come back: gokeydb recover HOST:PORT --lost ${[member.name, ...absent].join(',')}`
   }
 
