@@ -29,8 +29,8 @@ npm run bench -- tls    sets and gets over HTTPS beside plain HTTP, on one clust
 npm run bench -- token  the same with a token and without
   --seconds 70  --slice-ms 100  --warm-up 10  --connections 64  --partitions 4  --via master|other
   --reconnect  --rounds 5  --seconds 5        new connections for each round, handshakes included; also the way without wrk
-npm run bench -- overload [http] [redis]    ten times the load that three slowed nodes can carry, open-loop, and the time after
-  --times 10  --seconds 10  --cpu-percent 25 (of a core for each node; 0: all)  --connections 512  --workload set|get  --via master|other  --main FILE
+npm run bench -- overload [http] [redis]    ten times the load that three nodes can carry, open-loop, and the time after
+  --times 10  --seconds 10  --cpu-percent 0 (of a core for each node; 0: all)  --connections 512  --workload set|get  --via master|other  --main FILE
 npm run bench -- against [CHECKOUT] [--clusters 12] [--seconds 10]    plain sets and gets beside another built checkout; default: the last build without transactions
 npm run bench -- memory [--limits 192,256,0] [--nodes 1,3] [--value-bytes 1000,100000,1048576] [--connections 64] [--partitions 16] [--seconds 5] [--flag]
                                               README's table: limits in MiB (0: none), set by cgroups if possible, or with --flag by --memory

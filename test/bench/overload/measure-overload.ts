@@ -49,7 +49,7 @@ export async function measureOverload (options: Options, say: Say): Promise<bool
   const plan: Plan = {
     times: options.number('--times', 10),
     seconds: options.number('--seconds', 10),
-    cpuPercent: options.number('--cpu-percent', 25, { min: 0, max: 100 }),
+    cpuPercent: options.number('--cpu-percent', 0, { min: 0, max: 100 }),
     connections: options.number('--connections', 512, { max: 3500 }),
     workload: options.choice('--workload', ['set', 'get']),
     layout: { nodes: 3, partitions: 4, via: options.choice('--via', ['master', 'other']), ...main === undefined ? {} : { main } }
