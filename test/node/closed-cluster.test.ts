@@ -113,6 +113,16 @@ suite('a closed cluster', ({ test }) => {
     expect.is(lines.filter((line) => line.startsWith('refused')).length, 32 + 2)
   })
 
+  test('does not log a line for each version that an outsider claims', async () => {
+    const lines: string[] = []
+    const world = await grown('versions', 'a', 1, { log: () => ({ ...silentLogger, warn: (message) => { lines.push(message) } }) })
+    await invite(world, 'a', 'closes')
+    const thief = await connect(world, 'a', THIEF, { version: 100 })
+    for (let version = 101; version < 230; version++) thief.greet({ version })
+    await world.run(100)
+    expect.is(lines.filter((line) => line.startsWith('refused')).length, 32 + 2)
+  })
+
   test('drops the connected holder of an invite when that expires, and at once when it is cancelled', async () => {
     const world = await grown('dropped', 'a', 1)
     await filled(world, 1)

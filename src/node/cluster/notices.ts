@@ -8,8 +8,11 @@ import type { NamedPeer, NodeOrigin } from '../../ports/index.js'
 const START_MS = 10_000
 /** How many messages are remembered, so that they are not logged again. */
 const LOGGED_MAX = 1000
-/** After this many uninvited peers, a line is logged only when their number has doubled. An outsider can make any number of peer ids. */
-const UNINVITED_LOGGED_MAX = 32
+/**
+ * After this many refusals for an invite or a version, a line is logged only when their number has doubled. An outsider can make any number of peer
+ * ids, and claim another version in each handshake.
+ */
+const STRANGERS_LOGGED_MAX = 32
 
 /** The nodes that membership (gossip) lists, whether or not the cluster map does. */
 export interface KnownNodes {
@@ -37,7 +40,7 @@ export class Notices {
   /** The nodes whose last dial failed because of the secret. */
   readonly #withOtherSecret = new Set<string>()
   #obstacle: string | undefined
-  #uninvitedCount = 0
+  #strangerCount = 0
 
   constructor (log: Logger, origin: NodeOrigin, nowMs: number) {
     this.#log = log
@@ -96,9 +99,9 @@ export class Notices {
   refusing (peer: PeerId, name: NodeName | undefined, code: RefusalCode, reason: string, hasNoCluster: boolean): void {
     if (hasNoCluster) this.#obstacle = `${name ?? peer} was refused: ${reason}`
     this.#once(`refuse ${peer} ${code} ${reason}`, () => {
-      const count = code === 'not_invited' ? ++this.#uninvitedCount : 0
-      if (count <= UNINVITED_LOGGED_MAX) this.#log.warn('refused a peer', { name, peer, code, reason })
-      else if (Number.isInteger(Math.log2(count))) this.#log.warn('refused many peers without a valid invite; this is the last one', { name, peer, code, reason, sinceStart: count })
+      const count = code === 'not_invited' || code === 'version' ? ++this.#strangerCount : 0
+      if (count <= STRANGERS_LOGGED_MAX) this.#log.warn('refused a peer', { name, peer, code, reason })
+      else if (Number.isInteger(Math.log2(count))) this.#log.warn('refused many peers for their invite or version; this is the last one', { name, peer, code, reason, sinceStart: count })
     })
   }
 
