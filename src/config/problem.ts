@@ -20,7 +20,9 @@ export type Report = (at: Origin, message: string) => void
 
 /** `file:line:column: message`, or `--flag: message`. */
 export function formatProblem ({ source, line, column, message }: ConfigProblem): string {
-  return line === undefined ? `${source}: ${message}` : `${source}:${line}:${column ?? 1}: ${message}`
+  const text = line === undefined ? `${source}: ${message}` : `${source}:${line}:${column ?? 1}: ${message}`
+  // An invite or token in the wrong place would be quoted, and a node's stderr is its log.
+  return text.replace(/(gkdb_(?:invite\.)?)[\w-]{20,}…?/g, '$1…')
 }
 
 /** Sorts by source, then line, then column. */

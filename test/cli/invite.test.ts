@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { toClusterId } from '../../src/base/index.js'
 import { parseCommandLine, resolveStart } from '../../src/cli/index.js'
 import type { Environment, StartSettings } from '../../src/cli/index.js'
-import { parseInvite } from '../../src/config/index.js'
+import { formatProblem, parseInvite } from '../../src/config/index.js'
 import { newInvite, takeInvite } from '../../src/invites.js'
 import type { MemberReport, StatusReport } from '../../src/ports/index.js'
 import { createSignatures, identityOfSeed } from '../../src/transport/index.js'
@@ -33,6 +33,16 @@ suite('an invite', ({ test }) => {
     const invite = parseInvite(inviteOf(member('own', ['10.0.0.1']))) as Invite
     const taken = takeInvite(invite, { directory: temporaryDirectory(), peer: peerOf('new'), clusterId: toClusterId('2'.repeat(32)) })
     expect.match(await taken.then(() => 'taken', String), /holds a node of cluster 2+, but the invite is for cluster 1+/)
+  })
+
+  test('is not quoted if it stands in the wrong place on the command line', () => {
+    const text = inviteOf(member('own', ['10.0.0.1']))
+    for (const args of [[text], ['start', text], ['--join', text], ['--secret-file', text]]) {
+      const command = parseCommandLine(args, {})
+      const result = command.kind === 'start' ? resolveStart(command.options, (path) => readFileSync(path, 'utf8')) : command
+      const printed = 'problems' in result ? result.problems.map(formatProblem).join() : ''
+      expect.equal([printed.includes('gkdb_invite.…'), printed.includes(text.slice(20, 40))], [true, false], printed)
+    }
   })
 
   test('gives its node the secret until that is removed, and the address to listen on for good', async () => {
