@@ -1,10 +1,13 @@
 /** The rules for invites that depend on which of two maps is newer, and the limits of the map's commands. All signatures count as valid here. */
-import { toClusterId, toEpoch, toNodeName } from '../../src/base/index.js'
+import { SYSTEM_PARTITION, toClusterId, toEpoch, toNodeName } from '../../src/base/index.js'
+import type { MemberId } from '../../src/base/index.js'
 import { applyMapCommand, memberByPeer } from '../../src/cluster-map/index.js'
 import { EntryCheck } from '../../src/node/cluster/entry-check.js'
 import type { Hello } from '../../src/node/connections/handshakes.js'
+import { ChangeProblems } from '../../src/node/rebalancing/change-problems.js'
+import { MasterReports } from '../../src/node/rebalancing/master-reports.js'
 import { INVITE_COUNT_MAX } from '../../protocols/cluster/index.js'
-import type { ClusterMap, InviteProof, MapCommand } from '../../protocols/cluster/index.js'
+import type { ClusterMap, GroupPlacement, InviteProof, MapCommand } from '../../protocols/cluster/index.js'
 import { peerOf } from '../../sim/world/identities.js'
 import { expect, suite } from '../harness.js'
 import { grown, mapOn } from './scaling-world.js'
@@ -52,6 +55,23 @@ suite('the rules of a closed cluster', ({ test, before }) => {
     const invites = Array.from({ length: INVITE_COUNT_MAX }, () => ({ key: NEW, expiresAtMs: 10, state: 'used' as const }))
     expect.is(outcomeOf({ ...map, level: 3 }, ADD), 'outdated')
     expect.is(outcomeOf({ ...map, admission: { closedEpoch: map.epoch, invites, revoked: [] } }, ADD), 'cluster_full')
+  })
+
+  test('a revocation needs --force if another voter runs, but its master reports its replica as unavailable', async () => {
+    const three = mapOn(await grown('unavailable', 'abc', 2), 'a')
+    const voters = three.members.map(({ id }) => id)
+    const problemIfUnavailable = (name: string, group: number | undefined): string | undefined => {
+      const reports = new MasterReports(1)
+      const unavailable = three.members.filter((member) => member.name === name).map(({ id }) => id)
+      for (const partition of [SYSTEM_PARTITION, ...three.partitions.map(({ id }) => id)]) {
+        reports.take({ partition, voters, ...partition === group ? { unavailable } : {} } as unknown as GroupPlacement, voters[0] as MemberId, 0)
+      }
+      const problems = new ChangeProblems(reports, { isPresent: () => true, isAwaited: () => true }, { current: [] }, { isFull: () => false, staysFull: () => false })
+      return problems.ofRevocation(three, three.members.find((member) => member.name === 'b')?.peer ?? B, () => true)
+    }
+    expect.match(problemIfUnavailable('c', SYSTEM_PARTITION) ?? '', /^without b, the cluster map has no quorum. First start c, or wait .*--lost b,c$/)
+    expect.match(problemIfUnavailable('c', three.partitions[1]?.id) ?? '', /^without b, partition 1 has no quorum. First start c, or wait /)
+    expect.equal([problemIfUnavailable('c', undefined), problemIfUnavailable('b', SYSTEM_PARTITION)], [undefined, undefined])
   })
 
   test('the map admits no revoked peer, even with an invite, and does not declare a member lost that is revoked by force', () => {
