@@ -61,6 +61,7 @@ async function expectUnchanged ({ urls, tokens }: Cluster): Promise<void> {
   expect.equal(keys.map(({ key, value, expiresAt }) => [key, value, expiresAt]), ['motd', 'web:1', 'x'].map((key) => [key, PLANTED, undefined]))
   expect.match((await send(urls[2], 'GET /v1/tokens', tokens['root'])).text, /"root".*"web".*"reader".*"expired"/)
   expect.match((await send(urls[2], 'GET /v1/cluster/map', tokens['root'])).text, /"plan":null/)
+  expect.equal(JSON.parse((await send(urls[2], 'GET /v1/invites', tokens['root'])).text), { required: false, invites: [], revoked: [] })
 }
 
 /** Requests that would succeed for an administrator, and that the token `web` may not make. Those with a star are allowed for `reader`. */
@@ -73,7 +74,8 @@ const BEYOND_WEB = [
   'DELETE /v1/kv?prefix=w', 'DELETE /v1/kv?db=0&all=true', 'DELETE /v1/kv?db=all&all=true',
   batchOf({ atomic: false, operations: [{ op: 'delete', key: 'web:1' }, { op: 'delete', key: 'x' }] }), batchOf({ operations: [{ op: 'expire', key: 'motd', ttl: 1 }] }),
   'POST /v1/cluster/scale?partitions=4', 'POST /v1/cluster/cancel', 'POST /v1/cluster/leave', 'POST /v1/cluster/stay', 'POST /v1/cluster/recover?lost=node0',
-  'GET /v1/tokens', 'POST /v1/tokens {"name":"mine","admin":true}', 'DELETE /v1/tokens?name=root'
+  'GET /v1/tokens', 'POST /v1/tokens {"name":"mine","admin":true}', 'DELETE /v1/tokens?name=root',
+  'GET /v1/invites', 'POST /v1/invites', 'DELETE /v1/invites?required=false', 'POST /v1/cluster/revoke?member=node0&force=true'
 ]
 
 /** For each command with keys, arguments that name the key `x`. */
@@ -105,6 +107,14 @@ suite('intruders on a real cluster', ({ test }) => {
         expect.match((await send(url, request, undefined, undefined, { [name]: '127.0.0.1' })).text, /"unauthorized".*gokeydb token create/)
       }
     }
+  })
+
+  test('--insecure lets such a request in, and the node warns about that', async () => {
+    const node = new NodeProcess(['--insecure', '--data', temporaryDirectory(), '--partitions', '1', '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0'])
+    const { http } = await node.ready()
+    expect.is((await send(http, 'GET /v1/tokens', undefined, undefined, { Via: 'proxy' })).status, 200)
+    await eventually('it warns', () => /"warn".*--insecure is set: ANYONE/.test(node.err))
+    await node.kill()
   })
 
   test('a lesser token gets 403 beyond its rights, and an answer within them', async () => {
