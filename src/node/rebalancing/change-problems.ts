@@ -126,12 +126,18 @@ export class ChangeProblems {
   ofRevocation (map: ClusterMap, peer: PeerId, isRunning: (voter: MemberId) => boolean): string | undefined {
     const member = memberByPeer(map, peer)
     if (member === undefined) return undefined
-    const groups = [this.#reports.of(SYSTEM_PARTITION)?.voters ?? rolesOf(map.systemVoters).voters, ...map.partitions.map((partition) => this.#reports.votersOf(partition))]
-    // A voter that runs is of no use if it does not answer its master, or has lost its state.
-    const helps = (voter: MemberId, group: number): boolean => isRunning(voter) && this.#reports.of(map.partitions[group - 1]?.id ?? SYSTEM_PARTITION)?.unavailable?.includes(voter) !== true
-    const at = groups.findIndex((voters, group) => voters.includes(member.id) && 2 * voters.filter((voter) => voter !== member.id && helps(voter, group)).length <= voters.length)
-    if (at < 0) return undefined
-    const absent = absentNames(map, groups[at] ?? [], (voter) => voter === member.id || helps(voter, at))
+    // The desired voters count too: a master may be promoting the member at this moment.
+    const groups = [{ id: SYSTEM_PARTITION, replicas: map.systemVoters }, ...map.partitions].flatMap(({ id, replicas }, at) => {
+      const report = this.#reports.of(id)
+      // A voter that runs is of no use if it does not answer its master, or has lost its state.
+      const isAbsent = (voter: MemberId): boolean => voter !== member.id && (!isRunning(voter) || report?.unavailable?.includes(voter) === true)
+      const present = at === 0 ? report?.voters ?? [] : this.#reports.votersOf(map.partitions[at - 1] as MapPartition)
+      return [present, rolesOf(replicas).voters].map((voters) => ({ at, voters, absent: voters.filter(isAbsent) }))
+    })
+    const stuck = groups.find(({ voters, absent }) => voters.includes(member.id) && 2 * (voters.length - 1 - absent.length) <= voters.length)
+    if (stuck === undefined) return undefined
+    const { at } = stuck
+    const absent = absentNames(map, stuck.absent, () => false)
     return `without ${member.name}, ${at === 0 ? 'the cluster map' : `partition ${at - 1}`} has no quorum. First ${absent.length === 0 ? `move its copies to other nodes: gokeydb leave HOST:PORT -node=${member.name}` : `start ${absent.join(', ')}, or wait until its copies work again`}. ` +
       `Or revoke it with --force, and if the quorum cannot come back: gokeydb recover HOST:PORT --lost ${[member.name, ...absent].join(',')}`
   }
