@@ -40,6 +40,8 @@ export class Notices {
   /** The nodes whose last dial failed because of the secret. */
   readonly #withOtherSecret = new Set<string>()
   #obstacle: string | undefined
+  /** Why this node was refused for want of an invite. Peers with outdated maps give other reasons, which must not hide this one. */
+  #ownInviteProblem: string | undefined
   #strangerCount = 0
 
   constructor (log: Logger, origin: NodeOrigin, nowMs: number) {
@@ -53,12 +55,18 @@ export class Notices {
    * the file's first node founds the cluster. A node with the wrong secret takes priority, since waiting will not fix that.
    */
   obstacles (connected: readonly NodeName[]): string[] {
+    if (this.#ownInviteProblem !== undefined) return [this.#ownInviteProblem]
     const unreached = this.#listed.filter(({ name }) => this.#dialFailures.has(name) && !connected.includes(name))
     const named = unreached.find(({ name }) => this.#dialFailures.get(name) === WRONG_SECRET) ?? unreached[0]
     return [
       ...named === undefined ? [] : [`${named.name} cannot be reached at ${named.multiaddr}: ${this.#dialFailures.get(named.name)}`],
       ...this.#obstacle === undefined ? [] : [this.#obstacle]
     ]
+  }
+
+  /** Whether this node is no member, and was told that it needs an invite. */
+  get lacksInvite (): boolean {
+    return this.#ownInviteProblem !== undefined
   }
 
   /** Says that these nodes cannot be reached, and also why, if one of them runs with another secret. */
@@ -69,6 +77,7 @@ export class Notices {
   /** To be called once nothing keeps this node from being a member. */
   clearObstacle (): void {
     this.#obstacle = undefined
+    this.#ownInviteProblem = undefined
     this.#dialFailures.clear()
   }
 
@@ -107,7 +116,8 @@ export class Notices {
 
   /** A peer refuses this node. */
   refused (by: PeerId, name: NodeName, code: RefusalCode, reason: string, isMember: boolean): void {
-    if (code === 'name_taken') {
+    if (code === 'not_invited' && !isMember) this.#ownInviteProblem = `${name} refused this node: ${reason}`
+    else if (code === 'name_taken') {
       this.#obstacle = `this node is no member and holds no data, because its name is bound to another peer id: ${reason}`
     } else if (!isMember) this.#obstacle = `${name} refused this node: ${reason}`
     this.#once(`refused ${by} ${code} ${reason}`, () => { this.#log.warn('this node was refused', { by: name, peer: by, code, reason }) })

@@ -72,10 +72,11 @@ export function readinessReport (view: NodeView): ReadinessReport {
 /**
  * The text for a node that has the name of a voter of the cluster map, if that voter is absent and the map has no quorum: no coordinator can admit
  * this node then. Undefined in all other cases, and while no member is present. A node with the wrong secret reaches none, and must not recover.
+ * Nor must one without an invite, which may have its map from a revoked node.
  */
-function lostVoterText ({ cluster: { map }, options: { name }, rebalancer: { health } }: NodeView): string | undefined {
+function lostVoterText ({ cluster: { map, notices }, options: { name }, rebalancer: { health } }: NodeView): string | undefined {
   const absent = health.absentMapVoters
-  if (!absent.includes(name) || map?.members.some(({ id }) => health.isPresent(id)) !== true) return undefined
+  if (notices.lacksInvite || !absent.includes(name) || map?.members.some(({ id }) => health.isPresent(id)) !== true) return undefined
   const others = absent.filter((each) => each !== name)
   const isOne = others.length === 0
   return `no coordinator can admit this node: the cluster map has no quorum, since ${[`the old ${name}`, ...others].join(', ')} cannot be reached; ` +
