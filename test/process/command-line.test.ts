@@ -226,7 +226,7 @@ suite('the command line, in real processes', ({ test }) => {
     }
     const keyless = new NodeProcess(['members', '--data', directory])
     expect.equal(await keyless.exited, { code: 1, signal: null })
-    expect.match(keyless.err, /has no identity\.key; --data needs the directory of one node/)
+    expect.match(keyless.err, /has no identity\.key; --data \(or GOKEYDB_DATA\) needs the directory of one node/)
     expect.not.ok(existsSync(directory))
   })
 })
