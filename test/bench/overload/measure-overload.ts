@@ -16,7 +16,8 @@ const OWED = { succeededShare: 0.99, recoverySeconds: 5 }
 const IN_FLIGHT_COUNT = 1024
 /** A second counts as full throughput from this share of the rate before, if it has no error. Single seconds differ by a tenth without any overload. */
 const FULL_SHARE = 0.9
-const SECONDS = { warmUp: 8, slowed: 2, before: 4, afterMax: 20 }
+/** The rate before is the mean of many seconds, because it drifts by a fifth from one to the next. */
+const SECONDS = { warmUp: 8, slowed: 2, before: 15, afterMax: 20 }
 
 interface Plan {
   readonly times: number
