@@ -23,7 +23,7 @@ const POLYFILL = 'src/runtime/polyfill.ts'
 
 const core: RoomRules = { rooms: ['base', 'protocols'], packages: PURE_MODULES, pure: true }
 const adapter: RoomRules = { rooms: ['base', 'protocols', 'ports'], packages: ['node:'], pure: false }
-const ROOMS = ['base', 'protocols', 'ports', ...CORES, 'node', 'storage', 'transport', 'runtime', 'certificates', 'sockets', 'access', 'metrics', 'http', 'redis', 'config', 'client', 'cli']
+const ROOMS = ['base', 'protocols', 'ports', ...CORES, 'node', 'storage', 'transport', 'runtime', 'certificates', 'sockets', 'access', 'metrics', 'overview', 'http', 'redis', 'config', 'client', 'cli']
 
 /** Imports go only downward (`README.md`, "The rooms"). Most npm packages may be used in only one room. */
 export const RULES: Readonly<Record<string, RoomRules>> = {
@@ -39,13 +39,14 @@ export const RULES: Readonly<Record<string, RoomRules>> = {
   sockets: { ...adapter, rooms: [...adapter.rooms, 'certificates'] },
   access: { ...adapter, rooms: [...adapter.rooms, 'sockets'] },
   metrics: { rooms: ['ports', 'certificates'], packages: ['prom-client'], pure: false },
-  http: { ...adapter, rooms: [...adapter.rooms, 'sockets', 'access', 'metrics'], packages: ['node:', '@remix-run/multipart-parser'] },
+  overview: { rooms: ['base', 'ports'], packages: [], pure: true },
+  http: { ...adapter, rooms: [...adapter.rooms, 'sockets', 'access', 'metrics', 'overview'], packages: ['node:', '@remix-run/multipart-parser'] },
   redis: { ...adapter, rooms: [...adapter.rooms, 'sockets', 'access', 'placement'] },
   config: { rooms: ['base', 'protocols', 'ports', 'certificates'], packages: ['node:', 'yaml', 'valibot', '@multiformats/multiaddr'], pure: false },
   // a client speaks only HTTP, and knows nothing of a node's inside
   client: { rooms: ['base'], packages: ['node:'], pure: false },
   level: { rooms: ['client'], packages: ['abstract-level'], pure: false },
-  cli: { rooms: ['base', 'protocols', 'certificates', 'sockets', 'config', 'client'], packages: ['node:'], pure: false },
+  cli: { rooms: ['base', 'protocols', 'certificates', 'sockets', 'config', 'client', 'overview'], packages: ['node:'], pure: false },
   // the files directly in src: the program and the entry point for embedding. Only they create adapters.
   program: { rooms: ROOMS, packages: ['node:'], pure: false },
   // the simulator runs the real main loop of a node in a virtual world, without real adapters or a command line

@@ -1,0 +1,65 @@
+import type { MemberReport, PlanReport } from '../ports/index.js'
+
+/** A report as it arrives in JSON, where `undefined` has become `null`. */
+export type Json<Report> = Report extends undefined ? null : Report extends object ? { readonly [Field in keyof Report]: Json<Report[Field]> } : Report
+
+/** `warning`: all keys can be read and written, but something needs attention. `critical`: some cannot, or it is not known whether they can. */
+export type Severity = 'ok' | 'warning' | 'critical'
+
+/** One thing that is wrong. */
+export interface Finding {
+  /** Stable, for programs, such as `member_dead`. */
+  readonly code: string
+  readonly severity: Exclude<Severity, 'ok'>
+  /** What is wrong, as a sentence. */
+  readonly what: string
+  /** What the cluster does next by itself, or what the operator has to do. */
+  readonly next: string
+}
+
+/** `GET /v1/health`: whether all is well with the cluster, as one node sees it. */
+export interface Health {
+  /** The worst severity among the findings. */
+  readonly status: Severity
+  /** One line for people. */
+  readonly summary: string
+  /** The worst first. */
+  readonly findings: readonly Finding[]
+}
+
+export interface OverviewMember extends Pick<MemberReport, 'name' | 'health' | 'http' | 'self' | 'leaving' | 'revoked'> {
+  /** How many partitions have a replica on this member, and how many their master. */
+  readonly replicas: number
+  readonly masters: number
+}
+
+export interface OverviewPartition {
+  /** The position in the key space, from 0. */
+  readonly partition: number
+  /** Never changes, whereas positions change with splits and merges. */
+  readonly id: number
+  /** Of 1,024. */
+  readonly buckets: { readonly first: number, readonly last: number }
+  /** Undefined during an election, and while the last known master is believed to be gone. */
+  readonly master: string | undefined
+  readonly slaves: readonly string[]
+  /** Members that are to get a replica, and do not have all of it yet. */
+  readonly arriving: readonly string[]
+  readonly term: number | undefined
+}
+
+/** `GET /v1/overview`: the cluster as one node sees it. With `Accept: text/event-stream`, one comes at once and another after each change. */
+export interface Overview {
+  /** The node that answers. */
+  readonly node: string
+  readonly version: string
+  readonly clusterName: string
+  readonly epoch: number
+  /** How many more nodes can fail. Undefined while that is not known. */
+  readonly failureTolerance: number | undefined
+  readonly health: Health
+  readonly members: readonly OverviewMember[]
+  readonly partitions: readonly OverviewPartition[]
+  /** The running plan or the last one, without its progress, which `GET /v1/cluster/plan` has. */
+  readonly plan: { readonly state: PlanReport['state'], readonly from: number, readonly to: number } | undefined
+}
