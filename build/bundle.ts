@@ -7,8 +7,10 @@ import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
 import { BUNDLE_PATH, BUNDLED_PATH, COMPILED_PATH } from '../src/bundle.js'
+import { bundlePage } from './page.js'
 import { trainCodeCache } from './training.js'
 
+await bundlePage()
 rmSync(dirname(BUNDLE_PATH), { recursive: true, force: true }) // a code cache must not be used with another bundle
 await build({
   entryPoints: [fileURLToPath(new URL('../src/program.js', import.meta.url))],

@@ -1,17 +1,20 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import { ANONYMOUS } from '../access/index.js'
 import type { KvErrorDetail } from '../base/index.js'
 import { type Answer, BaseExchange } from './base-exchange.js'
 import { readBody } from './body.js'
 import { PIPELINED_REQUESTS_MAX } from './connections.js'
 import type { Connection } from './connections.js'
 import { type HeaderName, PROXY_HEADERS, TERM_HEADERS } from './fast/head.js'
-import type { LargeAnswer } from './large-answer.js'
+import { LARGE_ANSWER_BYTES_MIN, type LargeAnswer } from './large-answer.js'
 import { splitPath } from './paths.js'
-import { type CommonHeaders, type FailOptions, bodiesOverloaded } from './reply.js'
+import { type CommonHeaders, type FailOptions, type Header, answersOverloaded, bodiesOverloaded } from './reply.js'
 import type { HttpShared } from './shared.js'
 
 /** Unread bodies up to this announced length are read and discarded, so that the connection can be kept. */
 const DISCARD_BYTES_MAX = 64 * 1024
+/** An outsider can leave a large answer unread. So outsiders get one only below this share of the room for those. */
+const OUTSIDERS_SHARE = 1 / 8
 
 /** A request that node:http has read, and its answer. */
 export class Exchange extends BaseExchange {
@@ -104,6 +107,13 @@ export class Exchange extends BaseExchange {
   override releaseBody (): void {
     super.releaseBody()
     this.#leaveBodyQueue?.()
+  }
+
+  /** Like `succeed`, for a route that needs no token. */
+  succeedForAnyone (body: Uint8Array, common: CommonHeaders, more?: readonly Header[]): void {
+    const { held, max } = this.shared.answers
+    if (this.principal === ANONYMOUS && body.length >= LARGE_ANSWER_BYTES_MIN && held > OUTSIDERS_SHARE * max) this.fail(answersOverloaded)
+    else this.succeed(body, common, more)
   }
 
   /** Answers that the body is too large, and closes the connection instead of reading the rest. */

@@ -104,3 +104,9 @@ function weight (parameters: readonly string[]): number {
   }
   return 1
 }
+
+/**
+ * Whether `Accept` begins with HTML, as it does when a browser opens an address. The default of Java's `HttpURLConnection` also begins so, and is told
+ * apart by its `image/gif`, because health checks are made with it.
+ */
+export const wantsPage = (request: { header: (name: 'accept') => string | undefined }): boolean => /^text\/html\b(?!, image\/gif)/i.test(request.header('accept') ?? '')

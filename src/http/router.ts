@@ -1,5 +1,4 @@
 import type { IncomingMessage } from 'node:http'
-import { ANONYMOUS } from '../access/index.js'
 import type { KvErrorDetail } from '../base/index.js'
 import { keyBodyBytesMax } from './body.js'
 import { cancelPlan, config, leave, plan, recover, scale, stay } from './cluster-routes.js'
@@ -7,11 +6,13 @@ import { type Route, deleteByBody, deleteByQuery, get, queryBytes, set } from '.
 import type { Exchange } from './exchange.js'
 import { cancelInvites, createInvite, listInvites, revokeNode } from './invite-routes.js'
 import { map } from './map-routes.js'
+import { wantsPage } from './media.js'
 import type { Need } from './middleware/access-control.js'
 import { openApiDocument } from './openapi/document.js'
+import { pageFile, servePage } from './page-routes.js'
 import { DATABASE_PATH, KEY_PATH, WATCH_PATH } from './paths.js'
 import { badRequest, quote } from './refusal.js'
-import { answersOverloaded, readJsonHeaders } from './reply.js'
+import { readJsonHeaders } from './reply.js'
 import { livez, members, metrics, partitions, readyz, status } from './report-routes.js'
 import { batch } from './store/batch-route.js'
 import { clear, count } from './store/database-routes.js'
@@ -44,6 +45,8 @@ const getting = (need: Need, route: Route): Record<string, Entry> => ({ GET: [ne
 /** The routes, by path and method. Every token has `read` for something, so every token may see the reports. */
 const routes: ReadonlyMap<string, ReadonlyMap<string, Entry>> = new Map([
   ['/', methods(getting('nothing', home))],
+  ['/page.js', methods(getting('nothing', pageFile('page.js')))],
+  ['/page.css', methods(getting('nothing', pageFile('page.css')))],
   ['/set', methods({ POST: ['write', set] })],
   ['/get', methods(getting('read', get))],
   ['/delete', methods({ POST: ['write', deleteByBody], DELETE: ['write', deleteByQuery] })],
@@ -157,19 +160,17 @@ function answerHealthCheck (exchange: Exchange): void {
   else readyz(exchange, '')
 }
 
-/** The document is the only large answer that an outsider can get, and leave unread. So outsiders get it only below this share of the room for those. */
-const OUTSIDERS_SHARE = 1 / 8
 let openApiBytes: Buffer | undefined
 
 /** `GET /openapi.json` */
 function openApi (exchange: Exchange): void {
-  const { answers } = exchange.shared
-  if (exchange.principal === ANONYMOUS && answers.held > OUTSIDERS_SHARE * answers.max) exchange.fail(answersOverloaded)
-  else exchange.succeed(openApiBytes ??= Buffer.from(JSON.stringify(openApiDocument())), readJsonHeaders)
+  exchange.succeedForAnyone(openApiBytes ??= Buffer.from(JSON.stringify(openApiDocument())), readJsonHeaders)
 }
 
-/** `GET /`: for people who open the bare address, and for cloud load balancers, which send their health checks here by default. */
+/** `GET /`: the page for browsers, and JSON for all others, such as cloud load balancers, which send their health checks here by default. */
 function home (exchange: Exchange): void {
-  if (exchange.api.readiness().ready) exchange.succeedJson(JSON.stringify({ name: 'GoKeyDB', ready: true, paths: [...routes.keys()] }))
+  exchange.addHeaders('Vary', 'Accept')
+  if (wantsPage(exchange)) servePage(exchange, 'index.html')
+  else if (exchange.api.readiness().ready) exchange.succeedJson(JSON.stringify({ name: 'GoKeyDB', ready: true, paths: [...routes.keys()] }))
   else readyz(exchange, '')
 }

@@ -1,7 +1,10 @@
 import { posix } from 'node:path'
 
 /** The file that a relative import in `path` refers to. */
-export const targetOf = (path: string, specifier: string): string => posix.join(posix.dirname(path), specifier.replace(/\.js$/, '.ts'))
+export function targetOf (path: string, specifier: string, files: ReadonlyMap<string, string>): string {
+  const target = posix.join(posix.dirname(path), specifier.replace(/\.js$/, '.ts'))
+  return files.has(`${target}x`) ? `${target}x` : target
+}
 
 /**
  * Finds import cycles. Repeatedly removes each file that imports no remaining file, or that no remaining file imports. What is left are the cycles,

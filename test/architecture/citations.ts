@@ -24,7 +24,7 @@ export function wrongCitations (texts: ReadonlyMap<string, string>): string[] {
 }
 
 /** A source file that is named in backquotes, such as `src/node/driver.ts` or `driver.ts`. */
-const SOURCE_FILE = /`([\w.][\w./-]*\.(?:ts|proto))`/g
+const SOURCE_FILE = /`([\w.][\w./-]*\.(?:tsx?|proto))`/g
 
 /** All source files that the texts name but that do not exist, one line for each. A name is a path from the text's directory, or the end of a path. */
 export function missingSources (texts: ReadonlyMap<string, string>): string[] {

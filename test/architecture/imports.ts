@@ -20,7 +20,7 @@ export function checkImports (files: ReadonlyMap<string, string>): Violation[] {
 }
 
 function checkCircles (files: ReadonlyMap<string, string>): Violation[] {
-  const imports = new Map([...files].map(([path, source]) => [path, specifiersOf(tokenize(source)).flatMap(({ text }) => text?.startsWith('.') === true ? targetOf(path, text) : [])]))
+  const imports = new Map([...files].map(([path, source]) => [path, specifiersOf(tokenize(source)).flatMap(({ text }) => text?.startsWith('.') === true ? targetOf(path, text, files) : [])]))
   return [...findCircles(imports)].map(([path, targets]) => ({ path, line: 1, rule: 'circle', message: `is part of a circle of imports, or lies between two: it imports ${targets.join(', ')}` }))
 }
 
@@ -45,7 +45,7 @@ function checkFile (path: string, source: string, files: ReadonlyMap<string, str
   const tokens = tokenize(source)
   for (const specifier of specifiersOf(tokens)) checkSpecifier(path, specifier, rules, files, report)
   if (rules?.pure === true) checkPurity(tokens, IMPURE_EXCEPTIONS[path] ?? [], report)
-  else if (path.startsWith('src/') && !WALL_CLOCK_FILES.has(path)) checkClock(tokens, report)
+  else if (path.startsWith('src/') && room !== 'page' && !WALL_CLOCK_FILES.has(path)) checkClock(tokens, report)
   return violations
 }
 
@@ -59,7 +59,7 @@ function checkSpecifier (path: string, { text, line }: Specifier, rules: RoomRul
     return
   }
   if (!text.endsWith('.js')) report(line, 'extension', `"${text}" must end in .js`)
-  const target = targetOf(path, text)
+  const target = targetOf(path, text, files)
   if (!files.has(target) && !files.has(target.replace(/\.ts$/, '.d.ts'))) report(line, 'missing', `"${text}" leads to ${target}, which is not there`)
   if (rules === undefined) return // tests may import anything
   const from = roomOf(path)

@@ -47,6 +47,8 @@ export const RULES: Readonly<Record<string, RoomRules>> = {
   client: { rooms: ['base'], packages: ['node:'], pure: false },
   level: { rooms: ['client'], packages: ['abstract-level'], pure: false },
   cli: { rooms: ['base', 'protocols', 'certificates', 'sockets', 'config', 'client', 'overview'], packages: ['node:'], pure: false },
+  // the page runs in a browser, where it may read the time of day. Like any client, it knows only the HTTP API
+  page: { rooms: ['overview', 'ports'], packages: ['preact'], pure: false },
   // the files directly in src: the program and the entry point for embedding. Only they create adapters.
   program: { rooms: ROOMS, packages: ['node:'], pure: false },
   // the simulator runs the real main loop of a node in a virtual world, without real adapters or a command line

@@ -3,12 +3,12 @@ import { readdirSync, readFileSync } from 'node:fs'
 const TOPS = ['src', 'protocols', 'sim', 'test', 'build']
 
 /** All TypeScript files of the project, keyed by their path relative to the working directory. */
-export const readSources = (): ReadonlyMap<string, string> => readFiles(TOPS, ['.ts'])
+export const readSources = (): ReadonlyMap<string, string> => readFiles(TOPS, ['.ts', '.tsx'])
 
 /** All TypeScript files, protobuf schemas, YAML files and documents, keyed by their path relative to the working directory. */
 export function readTexts (): ReadonlyMap<string, string> {
   const inRoot = ['README.md', 'config.yaml'].map((path) => [path, readFileSync(path, 'utf8')] as const)
-  return new Map([...readFiles([...TOPS, 'docs'], ['.ts', '.proto', '.yaml', '.md']), ...inRoot])
+  return new Map([...readFiles([...TOPS, 'docs'], ['.ts', '.tsx', '.proto', '.yaml', '.md']), ...inRoot])
 }
 
 function readFiles (tops: readonly string[], endings: readonly string[]): ReadonlyMap<string, string> {

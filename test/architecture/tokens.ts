@@ -59,7 +59,8 @@ export function tokenize (source: string): Token[] {
 function regexMayStart (before: Token | undefined): boolean {
   if (before === undefined) return true
   if (before.kind === 'word') return BEFORE_REGEX.has(before.text)
-  return before.kind === 'punctuation' && !')]}'.includes(before.text)
+  // `</` closes an element of JSX
+  return before.kind === 'punctuation' && !')]}<'.includes(before.text)
 }
 
 function endOf (source: string, text: string, from: number): number {

@@ -1,6 +1,7 @@
 import { isIP } from 'node:net'
 import { TLSSocket } from 'node:tls'
 import type { KvErrorDetail } from '../../base/index.js'
+import { wantsPage } from '../media.js'
 import { quote } from '../refusal.js'
 import type { ArrivingRequest, Middleware } from './hooks.js'
 
@@ -58,6 +59,7 @@ export class WebPages implements Middleware {
   #refusal (request: ArrivingRequest, origin: string | undefined): KvErrorDetail | undefined {
     const host = request.header('host') ?? ''
     if (!this.#isOwnHost(host)) return { code: 'host_unknown', host: quote(host) }
+    if (isLinkToPage(request, origin)) return undefined
     // Browsers send no `Origin` for links and pictures, so only `Referer` names the page. `Host` is checked above even if `Referer` is allowed,
     // because an allowed page could link to an attacker's host name that resolves to this node. The browser would treat the answer as part of the
     // attacker's site, and let that site's pages read it.
@@ -93,6 +95,10 @@ function isFromBrowser (request: ArrivingRequest): boolean {
   const encodings = request.header('accept-encoding') ?? ''
   return !(/\bbr\b/.test(encodings) && !encodings.includes('deflate'))
 }
+
+/** Whether a link has led to the node's own page. That is the same file for everyone, and the linking site can neither read nor frame it. */
+const isLinkToPage = (request: ArrivingRequest, origin: string | undefined): boolean =>
+  origin === undefined && request.method === 'GET' && request.path === '/' && request.header('sec-fetch-mode') === 'navigate' && wantsPage(request)
 
 /** The origin of a URL, or undefined if the URL is missing or invalid. */
 const originOf = (url: string | undefined): string | undefined => url !== undefined && URL.canParse(url) ? new URL(url).origin : undefined

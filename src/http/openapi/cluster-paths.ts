@@ -8,6 +8,9 @@ const leaving = object({ member: text(), leaving: flag() })
 const report = (operationId: string, summary: string, schema: Schema, ...parameters: Parameter[]): Paths[string] =>
   ({ get: { operationId, summary, parameters, responses: { 200: jsonAnswer(`${summary}.`, schema) } } })
 
+const pageFile = (operationId: string, summary: string, type: string): Paths[string] =>
+  ({ get: { operationId, summary, parameters: [], responses: { 200: { description: `${summary}.`, content: { [type]: { schema: text() } } } } } })
+
 function change (operationId: string, summary: string, schema: Schema, ...parameters: Parameter[]): Paths[string] {
   const responses = {
     200: jsonAnswer('The change is decided.', schema), 404: jsonAnswer('There is no such member.', ref('Error')), 409: jsonAnswer('The change is refused.', ref('Error'))
@@ -85,7 +88,9 @@ const invites: Paths[string] = {
 
 /** The routes for nodes and the cluster. */
 export const clusterPaths: Paths = {
-  '/': report('home', 'The paths of a node that is ready', object({ name: text(), ready: flag(), paths: list(text()) })),
+  '/': report('home', 'The paths of a node that is ready; with `Accept: text/html`, the web page', object({ name: text(), ready: flag(), paths: list(text()) })),
+  '/page.js': pageFile('pageScript', 'The script of the web page', 'text/javascript'),
+  '/page.css': pageFile('pageStyles', 'The styles of the web page', 'text/css'),
   '/openapi.json': report('openapi', 'This document', { type: 'object' }),
   '/livez': report('livez', 'The process runs', object({ live: flag() })),
   '/readyz': { get: readyz },

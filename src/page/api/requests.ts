@@ -1,0 +1,88 @@
+import { refusal, token } from './session.js'
+
+/** An error as the node words it. Without an answer, `status` is 0 and `code` is `unreachable`. */
+export class ApiError extends Error {
+  readonly status: number
+  readonly code: string
+  /** All fields of the node's `error` object, such as `outcome`. */
+  readonly detail: Readonly<Record<string, unknown>>
+
+  constructor (status: number, code: string, message: string, detail: Readonly<Record<string, unknown>> = {}) {
+    super(message)
+    this.status = status
+    this.code = code
+    this.detail = detail
+  }
+}
+
+export interface RequestOptions {
+  /** The default is `GET`. */
+  readonly method?: string
+  /** Parameters that are undefined are left out. */
+  readonly query?: Readonly<Record<string, string | number | boolean | undefined>>
+  readonly headers?: Readonly<Record<string, string>>
+  readonly body?: BodyInit
+  /** A body to be sent as JSON. */
+  readonly json?: unknown
+  readonly signal?: AbortSignal
+}
+
+/** A frozen node accepts connections and never answers. This is longer than the node's own default timeout. */
+const HEAD_WITHIN_MS = 20_000
+
+/**
+ * Sends a request with the token. `path` is such as `/v1/members`, and is resolved against the page's address, which may have a proxy's prefix.
+ * @returns the answer if its status is 2xx
+ * @throws {ApiError} otherwise, also if `signal` has aborted
+ */
+export async function request (path: string, { method = 'GET', query = {}, headers, body, json, signal }: RequestOptions = {}): Promise<Response> {
+  const parameters = Object.entries(query).flatMap(([name, value]) => value === undefined ? [] : `${name}=${encodeURIComponent(value)}`).join('&')
+  const secret = token.value
+  const abort = new AbortController()
+  if (signal?.aborted === true) abort.abort()
+  signal?.addEventListener('abort', () => { abort.abort() }, { once: true })
+  const timer = setTimeout(() => { abort.abort() }, HEAD_WITHIN_MS)
+  let response: Response
+  try {
+    response = await fetch(`.${path}${parameters === '' ? '' : path.includes('?') ? '&' : '?'}${parameters}`, {
+      method,
+      headers: { ...secret !== undefined && { Authorization: `Bearer ${secret}` }, ...json !== undefined && { 'Content-Type': 'application/json' }, ...headers },
+      body: json === undefined ? body ?? null : JSON.stringify(json),
+      signal: abort.signal,
+      cache: 'no-store' // otherwise the browser makes a request wait for another one to the same address
+    })
+  } catch {
+    throw unreachable(method)
+  } finally {
+    clearTimeout(timer)
+  }
+  if (response.ok) return response
+  const error = await errorIn(response)
+  if (error.status === 401 && secret === token.value && headers?.['Authorization'] === undefined) refusal.set(error.message)
+  throw error
+}
+
+/** `request`, for an answer in JSON. */
+export async function requestJson<Answer> (path: string, options: RequestOptions = {}): Promise<Answer> {
+  const response = await request(path, { ...options, headers: { Accept: 'application/json', ...options.headers } })
+  try {
+    return await response.json() as Answer
+  } catch {
+    throw unreachable(options.method ?? 'GET')
+  }
+}
+
+export const unreachable = (method: string): ApiError => method === 'GET' || method === 'HEAD'
+  ? new ApiError(0, 'unreachable', 'This node does not answer.', { outcome: 'unchanged' })
+  : new ApiError(0, 'unreachable', 'This node did not answer, so it is not known whether the change was made.', { outcome: 'unknown' })
+
+async function errorIn (response: Response): Promise<ApiError> {
+  const body = await response.json().catch(() => undefined) as { error?: Record<string, unknown> } | undefined
+  const { code, message } = body?.error ?? {}
+  if (typeof code === 'string' && typeof message === 'string') return new ApiError(response.status, code, message, body?.error)
+  return new ApiError(response.status, 'unexpected', `The answer was ${response.status} ${response.statusText}, perhaps from a proxy in front of the node.`)
+}
+
+/** Anything that was thrown, as an `ApiError`. */
+export const asApiError = (thrown: unknown): ApiError =>
+  thrown instanceof ApiError ? thrown : new ApiError(0, 'page', thrown instanceof Error ? thrown.message : String(thrown))

@@ -1,0 +1,5 @@
+import type { JSX } from 'preact'
+
+export function ClusterView (): JSX.Element {
+  return <p class='empty'>This view is being built.</p>
+}

@@ -1,0 +1,33 @@
+import type { ButtonHTMLAttributes, JSX } from 'preact'
+import { useId } from 'preact/hooks'
+
+interface ButtonProps extends Omit<ButtonHTMLAttributes, 'class'> {
+  readonly kind?: 'plain' | 'primary' | 'danger' | 'quiet'
+  /** Ignores clicks. Unlike `disabled`, it keeps the focus. */
+  readonly isBusy?: boolean
+}
+
+export function Button ({ kind = 'plain', isBusy = false, onClick, ...rest }: ButtonProps): JSX.Element {
+  return <button type='button' class={`button ${kind}`} aria-disabled={isBusy} onClick={isBusy ? (event) => { event.preventDefault() } : onClick} {...rest} />
+}
+
+interface FieldProps {
+  readonly label: string
+  readonly hint?: string | undefined
+  /** What is wrong with the input. It replaces the hint. */
+  readonly problem?: string | undefined
+  /** Makes the control, which has to take these attributes: `{(control) => <input {...control} />}`. */
+  readonly children: (control: { id: string, 'aria-describedby': string, 'aria-invalid': boolean }) => JSX.Element
+}
+
+/** A label, an input, select or textarea, and a hint. */
+export function Field ({ label, hint, problem, children }: FieldProps): JSX.Element {
+  const id = useId()
+  return (
+    <div class='field'>
+      <label for={id}>{label}</label>
+      {children({ id, 'aria-describedby': `${id}-hint`, 'aria-invalid': problem !== undefined })}
+      <small id={`${id}-hint`} class={problem === undefined ? 'muted' : 'field-problem'}>{problem ?? hint}</small>
+    </div>
+  )
+}

@@ -1,0 +1,54 @@
+import type { ComponentChildren, JSX } from 'preact'
+import { useId, useLayoutEffect, useRef } from 'preact/hooks'
+import { useAction } from '../api/index.js'
+import { Button } from './controls.js'
+import { Problem } from './notice.js'
+
+interface DialogProps {
+  readonly title: string
+  /** Has to stop rendering the dialog. Escape calls it too. */
+  readonly onClose: () => void
+  readonly children?: ComponentChildren
+}
+
+/** A modal dialog, open for as long as it is rendered. The browser keeps the focus inside, and gives it back afterwards. */
+export function Dialog ({ title, onClose, children }: DialogProps): JSX.Element {
+  const element = useRef<HTMLDialogElement>(null)
+  const id = useId()
+  useLayoutEffect(() => {
+    const dialog = element.current
+    dialog?.showModal()
+    return () => { dialog?.close() }
+  }, [])
+  return (
+    <dialog ref={element} aria-labelledby={id} onCancel={onClose}>
+      <div class='stack'>
+        <h2 id={id}>{title}</h2>
+        {children}
+      </div>
+    </dialog>
+  )
+}
+
+interface ConfirmProps extends DialogProps {
+  /** The words on the button, such as "Delete 12 keys". */
+  readonly action: string
+  readonly kind?: 'primary' | 'danger'
+  /** The dialog closes if this succeeds, and shows the error if not. */
+  readonly onConfirm: () => Promise<void>
+}
+
+/** Asks before something that cannot be undone. The focus begins on the button that does nothing. */
+export function Confirm ({ title, action, kind = 'danger', onConfirm, onClose, children }: ConfirmProps): JSX.Element {
+  const { isBusy, error, run } = useAction()
+  return (
+    <Dialog title={title} onClose={onClose}>
+      {children}
+      <Problem error={error} />
+      <div class='row end'>
+        <Button onClick={onClose}>Go back</Button>
+        <Button kind={kind} isBusy={isBusy} onClick={() => { run(() => onConfirm().then(onClose)) }}>{action}</Button>
+      </div>
+    </Dialog>
+  )
+}

@@ -1,0 +1,6 @@
+/** What all views are built from. */
+export { Button, Field } from './controls.js'
+export { Confirm, Dialog } from './dialog.js'
+export { counted, formatBytes, formatCount, formatMs, formatTime } from './format.js'
+export { Badge, Card, type Column, Table } from './layout.js'
+export { announce, Notice, Problem, type Tone } from './notice.js'

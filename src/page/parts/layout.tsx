@@ -1,0 +1,67 @@
+import type { ComponentChildren, JSX } from 'preact'
+import { useId } from 'preact/hooks'
+import type { Tone } from './notice.js'
+
+interface CardProps {
+  readonly title: string
+  /** Beside the title: buttons, or a remark. */
+  readonly actions?: ComponentChildren
+  readonly class?: string
+  readonly children: ComponentChildren
+}
+
+/** A section of a view, with a heading of level 2. */
+export function Card ({ title, actions, class: more = '', children }: CardProps): JSX.Element {
+  const id = useId()
+  return (
+    <section class={`card ${more}`} aria-labelledby={id}>
+      <div class='card-head'>
+        <h2 id={id}>{title}</h2>
+        {actions !== undefined && <div class='row'>{actions}</div>}
+      </div>
+      {children}
+    </section>
+  )
+}
+
+export function Badge ({ tone = 'info', children }: { readonly tone?: Tone, readonly children: ComponentChildren }): JSX.Element {
+  return <span class={`badge ${tone}`}>{children}</span>
+}
+
+export interface Column<Row> {
+  readonly title: string
+  readonly cell: (row: Row) => ComponentChildren
+  /** Aligns to the right. */
+  readonly isNumber?: boolean
+}
+
+interface TableProps<Row> {
+  /** The table's name for screen readers. */
+  readonly label: string
+  /** The first one names the row. */
+  readonly columns: ReadonlyArray<Column<Row>>
+  readonly rows: readonly Row[]
+  readonly keyOf: (row: Row) => string | number
+  /** Shown in place of a table without rows. */
+  readonly empty?: string
+}
+
+/** On a narrow screen it scrolls sideways, also by keyboard. */
+export function Table<Row> ({ label, columns, rows, keyOf, empty = 'None.' }: TableProps<Row>): JSX.Element {
+  if (rows.length === 0) return <p class='empty'>{empty}</p>
+  const classOf = ({ isNumber }: Column<Row>): string | undefined => isNumber === true ? 'number' : undefined
+  return (
+    <div class='table' role='group' aria-label={label} tabIndex={0}>
+      <table aria-label={label}>
+        <thead><tr>{columns.map((column) => <th scope='col' class={classOf(column)}>{column.title}</th>)}</tr></thead>
+        <tbody>
+          {rows.map((row) => (
+            <tr key={keyOf(row)}>
+              {columns.map((column, index) => index === 0 ? <th scope='row'>{column.cell(row)}</th> : <td class={classOf(column)}>{column.cell(row)}</td>)}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  )
+}

@@ -1,0 +1,55 @@
+import type { JSX } from 'preact'
+import { useEffect, useErrorBoundary, useRef } from 'preact/hooks'
+import { asApiError, hashFor, useLocation, useStore } from '../api/index.js'
+import { useLiveOverview } from '../api/live.js'
+import { changeToken, isSigningIn, refusal, token } from '../api/session.js'
+import { Button, Card, Dialog, Notice, Problem } from '../parts/index.js'
+import { Announcements } from '../parts/notice.js'
+import { SignIn } from './sign-in.js'
+import { ThemeSwitch } from './theme.js'
+import { type View, VIEWS } from './views.js'
+
+/** What is around every view: navigation, signing in, and the stream of overviews. */
+export function Shell (): JSX.Element {
+  const { view: name } = useLocation()
+  const view = VIEWS.find((each) => each.name === name) ?? VIEWS[0]
+  const secret = useStore(token)
+  const refused = useStore(refusal)
+  const heading = useRef<HTMLHeadingElement>(null)
+  const shown = useRef(view)
+  useLiveOverview(secret)
+  useEffect(() => {
+    document.title = `${view.title} · GoKeyDB`
+    if (shown.current !== view) heading.current?.focus() // a screen reader learns in this way that the view has changed
+    shown.current = view
+  }, [view])
+  const closeSignIn = (): void => { isSigningIn.set(false) }
+  return (
+    <>
+      <header class='top'>
+        <span class='brand'>GoKeyDB</span>
+        <nav aria-label='Views'>
+          {VIEWS.map((each) => <a href={hashFor(each.name)} aria-current={each === view ? 'page' : undefined}>{each.title}</a>)}
+        </nav>
+        <div class='top-tools'>
+          <ThemeSwitch />
+          {secret !== undefined && <Button kind='quiet' onClick={() => { changeToken(undefined) }}>Sign out</Button>}
+        </div>
+      </header>
+      <main class='stack'>
+        <h1 ref={heading} tabIndex={-1} class='unseen'>{view.title}</h1>
+        {refused === undefined
+          ? <Guarded key={`${view.name} ${secret}`} view={view} />
+          : <Card title='Sign in' class='sign-in'>{secret !== undefined && <Notice tone='warning'><p class='sentence'>{refused}</p></Notice>}<SignIn /></Card>}
+      </main>
+      {useStore(isSigningIn) && <Dialog title='Use another token' onClose={closeSignIn}><SignIn onCancel={closeSignIn} /></Dialog>}
+      <Announcements />
+    </>
+  )
+}
+
+/** A bug in one view leaves the others usable. */
+function Guarded ({ view: { Content } }: { readonly view: View }): JSX.Element {
+  const [thrown] = useErrorBoundary((error) => { reportError(error) }) as [unknown, unknown]
+  return thrown === undefined ? <Content /> : <Problem error={asApiError(`This view has failed; reload the page. ${asApiError(thrown).message}`)} />
+}

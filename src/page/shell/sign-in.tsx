@@ -1,0 +1,34 @@
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import { request, useAction } from '../api/index.js'
+import { changeToken } from '../api/session.js'
+import { Button, Field, Notice, Problem } from '../parts/index.js'
+
+/** Takes a token only after the node has accepted it. */
+export function SignIn ({ onCancel }: { readonly onCancel?: () => void }): JSX.Element {
+  const [text, setText] = useState('')
+  const { isBusy, error, run } = useAction()
+  const submit = (event: Event): void => {
+    event.preventDefault()
+    run(async () => {
+      const secret = text.trim()
+      if (!/^[!-~]+$/.test(secret)) throw new Error('That is not a token: a token is one word of letters, digits and signs.')
+      await request('/v1/members', { headers: { Authorization: `Bearer ${secret}` } })
+      changeToken(secret)
+    })
+  }
+  return (
+    <form class='stack' onSubmit={submit}>
+      <Field label='Token' hint='It is kept in this tab until you close it or sign out.'>
+        {(control) => <input {...control} type='password' required autocomplete='off' value={text} onInput={(event) => { setText(event.currentTarget.value) }} />}
+      </Field>
+      <p class='muted'>To make one that may do everything, run this on the machine of a node: <code>gokeydb token create NAME --admin</code></p>
+      {!isSecureContext && <Notice tone='warning'>This connection has no TLS, so others on the network can read the token.</Notice>}
+      <Problem error={error} />
+      <div class='row end'>
+        {onCancel !== undefined && <Button onClick={onCancel}>Go back</Button>}
+        <Button kind='primary' type='submit' isBusy={isBusy}>Sign in</Button>
+      </div>
+    </form>
+  )
+}
