@@ -288,6 +288,7 @@ function lateApi (driver: () => NodeDriver | undefined): NodeApi {
     status: () => driver()?.status(),
     members: () => driver()?.members() ?? [],
     partitions: () => driver()?.partitions() ?? [],
+    clusterState: () => driver()?.clusterState(),
     surveyMembers: (answer) => {
       const found = driver()
       if (found === undefined) answer([])

@@ -52,6 +52,7 @@ export function guardedApi (api: NodeApi, principal: Principal): NodeApi {
     status: () => api.status(),
     members: () => api.members(),
     partitions: () => api.partitions(),
+    clusterState: () => api.clusterState(),
     surveyMembers: (answer) => { api.surveyMembers(answer) },
     surveyPartitions: (answer) => { api.surveyPartitions(answer) },
     readiness: () => api.readiness()

@@ -10,6 +10,7 @@ import { wantsPage } from './media.js'
 import type { Need } from './middleware/access-control.js'
 import { openApiDocument } from './openapi/document.js'
 import { pageFile, servePage } from './page-routes.js'
+import { health, overview } from './overview-routes.js'
 import { DATABASE_PATH, KEY_PATH, WATCH_PATH } from './paths.js'
 import { badRequest, quote } from './refusal.js'
 import { readJsonHeaders } from './reply.js'
@@ -57,6 +58,8 @@ const routes: ReadonlyMap<string, ReadonlyMap<string, Entry>> = new Map([
   [DATABASE_PATH, methods(getting('read', count))],
   ['/status', methods(getting('read', status))],
   ['/metrics', methods(getting('read', metrics))],
+  ['/v1/health', methods(getting('read', health))],
+  ['/v1/overview', methods(getting('read', overview))],
   ['/v1/members', methods(getting('read', members))],
   ['/v1/partitions', methods(getting('read', partitions))],
   ['/v1/cluster/leave', methods({ POST: ['admin', leave] })],

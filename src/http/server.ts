@@ -10,6 +10,7 @@ import { Exchange } from './exchange.js'
 import { FastFront } from './fast/front.js'
 import { LastingRequests } from './lasting-requests.js'
 import { type HttpOptions, assertHttpOptions } from './options.js'
+import { OverviewFeed } from './overview-feed.js'
 import { needOf, paths, route } from './router.js'
 import type { HttpShared } from './shared.js'
 import { answerSocketError, endWithError, EVICTED, plainRefusal } from './socket-errors.js'
@@ -59,6 +60,7 @@ export class HttpServer {
       pages: new PageWriter(options.answersBytesMax / 4),
       connections: new Connections(gate.limits),
       lasting: new LastingRequests(options.connectionsMax, gate),
+      overviews: new OverviewFeed(api, () => options.tls?.report(), log),
       middleware: new MiddlewareChain([...middleware, new AccessControl(gate, api, needOf), counts]),
       counts,
       stopping: false

@@ -5,6 +5,7 @@ import type { BodyQueue } from './body-queue.js'
 import type { Connections } from './connections.js'
 import type { LastingRequests } from './lasting-requests.js'
 import type { HttpOptions } from './options.js'
+import type { OverviewFeed } from './overview-feed.js'
 import type { MiddlewareChain } from './middleware/hooks.js'
 import type { RequestCounts } from './middleware/request-counts.js'
 import type { PageWriter } from './store/key-list.js'
@@ -25,6 +26,7 @@ export interface HttpShared {
   readonly pages: PageWriter
   readonly connections: Connections
   readonly lasting: LastingRequests
+  readonly overviews: OverviewFeed
   readonly middleware: MiddlewareChain
   readonly counts: RequestCounts
   /** Set when the server prepares to stop. While it is true, each connection is closed after the answer to its last pending request. */

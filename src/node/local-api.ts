@@ -1,10 +1,11 @@
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import { storeApiOf } from '../ports/index.js'
-import type { AdminRequest, AdmissionChange, AnswerCallback, ChangeCallback, ChangeMemberOptions, AccessList, MapCallback, MapReport, MemberReport, NearbyRequest, NearbyValue, NodeApi, NodeCounts, NodeInput, PartitionReport, PlanCallback, ReadinessReport, SettingsCallback, StatusReport, SurveyedMember, SurveyedPartition, TokenChange } from '../ports/index.js'
+import type { AdminRequest, AdmissionChange, AnswerCallback, ChangeCallback, ChangeMemberOptions, ClusterState, AccessList, MapCallback, MapReport, MemberReport, NearbyRequest, NearbyValue, NodeApi, NodeCounts, NodeInput, PartitionReport, PlanCallback, ReadinessReport, SettingsCallback, StatusReport, SurveyedMember, SurveyedPartition, TokenChange } from '../ports/index.js'
 import type { NodeParts } from './assembly.js'
 import { changeAdmission } from './coordination/admission-changes.js'
 import type { SurveyAnswer, SurveySource } from './coordination/survey.js'
 import { changeTokens } from './coordination/token-changes.js'
+import { clusterState } from './status/cluster-state.js'
 import { readinessReport } from './status/readiness.js'
 import { memberReports, partitionReports } from './status/reports.js'
 import type { NodeView } from './status/reports.js'
@@ -154,6 +155,10 @@ export abstract class LocalApi implements NodeApi, SurveySource {
 
   partitions (): readonly PartitionReport[] {
     return partitionReports(this.view())
+  }
+
+  clusterState (): ClusterState | undefined {
+    return clusterState(this.view())
   }
 
   readiness (): ReadinessReport {

@@ -1,3 +1,6 @@
 /** What operators see of a cluster: the JSON that the page, `gokeydb check` and `gokeydb top` share. */
 export type * from './activity.js'
+export * from './elections.js'
+export type * from './facts.js'
+export * from './judge.js'
 export type * from './overview.js'

@@ -6,6 +6,7 @@
 export * from './channel-limits.js'
 export * from './disk.js'
 export * from './client-limits.js'
+export * from './cluster-state.js'
 export * from './memory-budgets.js'
 export * from './counters.js'
 export * from './node-api.js'

@@ -2,6 +2,7 @@ import type { KvErrorDetail, PartitionId, Revision } from '../base/index.js'
 import type { AdmissionCommand, ClusterMap, MapToken, PlanStage, PlanState, PlanStepKind } from '../../protocols/cluster/messages.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import type { DiskRoom } from '../../protocols/replication/messages.js'
+import type { ClusterState } from './cluster-state.js'
 import type { Counters } from './counters.js'
 import type { StoreApi } from './store-api.js'
 
@@ -428,6 +429,8 @@ export interface NodeApi {
   members (): readonly MemberReport[]
   /** The partitions as this node knows them, without asking other nodes. */
   partitions (): readonly PartitionReport[]
+  /** Members, masters and replicas in one report that is cheap enough to be read several times a second. Undefined if the node has no map. */
+  clusterState (): ClusterState | undefined
   /** Asks the members about themselves. `answer` is called within a second, with what is known by then. */
   surveyMembers (answer: (members: readonly SurveyedMember[]) => void): void
   /** Asks the members which partitions they are the masters of. `answer` is called within a second, with what is known by then. */

@@ -210,6 +210,10 @@ export class FakeNode implements NodeApi {
     setImmediate(() => { answer(undefined) })
   }
 
+  clusterState (): ReturnType<NodeApi['clusterState']> {
+    return undefined
+  }
+
   surveyMembers (answer: (members: readonly SurveyedMember[]) => void): void {
     setImmediate(() => { answer(this.members().map((member) => ({ ...member, answer: 'given', version: '0.1.0', ready: true, room: 'ample', freeBytes: undefined, cannotReach: [] }))) })
   }

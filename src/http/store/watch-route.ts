@@ -13,7 +13,7 @@ import { AnswerStream, type StreamOwner } from './answer-stream.js'
 import { changesData } from './event-data.js'
 
 /** `X-Accel-Buffering` keeps nginx from collecting events. */
-const eventHeaders = new CommonHeaders('Content-Type', 'text/event-stream', 'Cache-Control', 'no-store', 'X-Accel-Buffering', 'no')
+export const eventHeaders = new CommonHeaders('Content-Type', 'text/event-stream', 'Cache-Control', 'no-store', 'X-Accel-Buffering', 'no')
 const watchFields = formFields('since', 'previous', 'latest', 'key', 'prefix', 'db')
 /** About 3 MiB: the most targets of the greatest length with every byte escaped, and 64 KiB for the longest position and the other fields. */
 const FORM_BYTES_MAX = WATCH_TARGET_COUNT_MAX * ('&prefix='.length + 3 * KEY_BYTES_MAX) + 64 * 1024

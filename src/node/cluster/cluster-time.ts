@@ -85,6 +85,12 @@ export class ClusterTime implements TimeEstimate {
     }
   }
 
+  /** By how many ms the clock of this node or of a connected peer is ahead of the estimate. Undefined if that clock has not been heard. */
+  clockAheadMs (peer: PeerId): number | undefined {
+    const offsetMs = peer === this.#options.peer ? this.#ownOffsetMs : this.#readings.get(peer)?.offsetMs
+    return offsetMs === undefined ? undefined : offsetMs - this.#offsetMs
+  }
+
   /** The value of `askedMs` for a handshake or a ping that is sent now. */
   question (nowMs: number): { readonly askedMs?: number } {
     return nowMs < 0 ? {} : { askedMs: Math.floor(nowMs) }

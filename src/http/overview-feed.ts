@@ -1,0 +1,182 @@
+import type { Logger } from '../base/index.js'
+import { Elections, type Facts, type Overview, isPlanActive, overviewOf } from '../overview/index.js'
+import type { ClusterState, NodeApi } from '../ports/index.js'
+import { toJson } from './report-routes.js'
+import { Piece } from './store/answer-stream.js'
+
+/** The node's state is read this often, in ms: as often as `POLL_SHARE_MAX` of the time allows, within these bounds. */
+const POLL_MS_MIN = 100
+const POLL_MS_MAX = 300
+const POLL_SHARE_MAX = 0.005
+/** The judgement is renewed at least this often, in ms, for what is not part of the state: readiness, certificates, the age of elections. */
+const JUDGE_EVERY_MS = 1000
+/** The members are asked about themselves this often, in ms. A survey costs one message from each, so large clusters are asked less often. */
+const SURVEY_EVERY_MS = 2000
+const SURVEY_MS_PER_MEMBER = 200
+/** The coordinator is asked about a running plan this often, in ms, and has as long to answer. */
+const PLAN_EVERY_MS = 1000
+
+/** An overview, in the forms that all its readers share. */
+export class Edition {
+  readonly overview: Overview
+  readonly json: string
+  #event: Piece | undefined
+
+  constructor (overview: Overview, json: string) {
+    this.overview = overview
+    this.json = json
+  }
+
+  get event (): Piece {
+    return this.#event ??= new Piece(Buffer.from(`data: ${this.json}\n\n`))
+  }
+}
+
+/**
+ * Called after each judgement, at least once a second. The edition is the same object until something changes, and undefined while the node starts.
+ * @param isSettled whether the members have had their time to answer, and no election is under way whose outcome decides the judgement
+ */
+export type OverviewReader = (edition: Edition | undefined, isSettled: boolean) => void
+
+/** Computes the overview once for all readers, and does nothing while there is none (`../overview/DESIGN.md`). */
+export class OverviewFeed {
+  readonly #api: NodeApi
+  readonly #certificate: () => Facts['certificate']
+  readonly #log: Logger
+  readonly #readers = new Set<OverviewReader>()
+  #observer: Observer | undefined
+
+  constructor (api: NodeApi, certificate: () => Facts['certificate'], log: Logger) {
+    this.#api = api
+    this.#certificate = certificate
+    this.#log = log
+  }
+
+  /** The reader is first called within one poll, and never before this method returns. @returns a function that ends the subscription */
+  subscribe (reader: OverviewReader): () => void {
+    this.#readers.add(reader)
+    this.#observer ??= new Observer(this.#api, this.#certificate, this.#log, (edition, isSettled) => { for (const each of this.#readers) each(edition, isSettled) })
+    this.#observer.judgeSoon()
+    return () => {
+      this.#readers.delete(reader)
+      if (this.#readers.size > 0) return
+      this.#observer?.stop()
+      this.#observer = undefined
+    }
+  }
+}
+
+/** A question to other nodes that is repeated, but never while it is open. */
+class Repeated {
+  #isOpen = false
+  #answeredMs = -Infinity
+
+  get isAnswered (): boolean {
+    return this.#answeredMs > -Infinity
+  }
+
+  /** @param ask has to call `done` when it has the answer */
+  askIfOlder (ageMs: number, ask: (done: () => void) => void): void {
+    if (this.#isOpen || performance.now() - this.#answeredMs < ageMs) return
+    this.#isOpen = true
+    ask(() => {
+      this.#isOpen = false
+      this.#answeredMs = performance.now()
+    })
+  }
+}
+
+/** Gathers the facts from the first reader's arrival to the last one's departure. */
+class Observer {
+  readonly #api: NodeApi
+  readonly #certificate: () => Facts['certificate']
+  readonly #log: Logger
+  readonly #publish: OverviewReader
+  readonly #elections = new Elections()
+  readonly #survey = new Repeated()
+  readonly #plan = new Repeated()
+  #surveyed: Facts['surveyed'] = []
+  #planWaitsFor = ''
+  #stateJson = ''
+  #edition: Edition | undefined
+  #judgeAtMs = 0
+  #timer: NodeJS.Timeout | undefined
+  #isStopped = false
+
+  constructor (api: NodeApi, certificate: () => Facts['certificate'], log: Logger, publish: OverviewReader) {
+    this.#api = api
+    this.#certificate = certificate
+    this.#log = log
+    this.#publish = publish
+    this.#pollIn(0)
+  }
+
+  judgeSoon (): void {
+    this.#judgeAtMs = 0
+  }
+
+  stop (): void {
+    this.#isStopped = true
+    clearTimeout(this.#timer)
+  }
+
+  #pollIn (delayMs: number): void {
+    clearTimeout(this.#timer)
+    if (!this.#isStopped) this.#timer = setTimeout(() => { this.#poll() }, delayMs).unref()
+  }
+
+  #poll (): void {
+    const beganMs = performance.now()
+    try {
+      const state = this.#api.clusterState()
+      const stateJson = JSON.stringify(state) ?? ''
+      this.#pollIn(Math.min(POLL_MS_MAX, Math.max(POLL_MS_MIN, (performance.now() - beganMs) / POLL_SHARE_MAX)))
+      this.#ask(state)
+      if (stateJson === this.#stateJson && beganMs < this.#judgeAtMs) return
+      this.#stateJson = stateJson
+      this.#judgeAtMs = beganMs + JUDGE_EVERY_MS - POLL_MS_MAX
+      this.#judge(state, beganMs)
+    } catch (error) {
+      // A fault in a report must not stop a node that serves its keys.
+      this.#log.error('the overview cannot be computed', { error: error instanceof Error ? error.stack : String(error) })
+      this.#pollIn(JUDGE_EVERY_MS)
+      this.#publish(undefined, true)
+    }
+  }
+
+  #ask (state: ClusterState | undefined): void {
+    this.#survey.askIfOlder(Math.max(SURVEY_EVERY_MS, SURVEY_MS_PER_MEMBER * (state?.members.length ?? 0)), (done) => {
+      this.#api.surveyMembers((members) => {
+        this.#surveyed = members
+        this.#answered(done)
+      })
+    })
+    if (!isPlanActive(state?.plan)) {
+      this.#planWaitsFor = ''
+      return
+    }
+    this.#plan.askIfOlder(PLAN_EVERY_MS, (done) => {
+      this.#api.plan({ partitions: undefined, timeoutMs: PLAN_EVERY_MS }, (answer) => {
+        this.#planWaitsFor = answer.kind === 'plan' ? answer.plan.waitingFor : ''
+        this.#answered(done)
+      })
+    })
+  }
+
+  /** Answers arrive within a turn of the node's main loop, where the state may be half changed, so the judgement waits for a timer. */
+  #answered (done: () => void): void {
+    done()
+    this.judgeSoon()
+    this.#pollIn(0)
+  }
+
+  #judge (state: ClusterState | undefined, nowMs: number): void {
+    const status = this.#api.status()
+    if (status === undefined) return this.#publish(undefined, true)
+    const { overdue, isUnderWay } = this.#elections.update(state, nowMs)
+    const overview = overviewOf({ status, state, overdue, surveyed: this.#surveyed, planWaitsFor: this.#planWaitsFor, certificate: this.#certificate() })
+    const json = toJson(overview)
+    if (json !== this.#edition?.json) this.#edition = new Edition(overview, json)
+    this.#publish(this.#edition, this.#survey.isAnswered && !isUnderWay && (this.#plan.isAnswered || !isPlanActive(state?.plan)))
+  }
+}

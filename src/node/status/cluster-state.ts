@@ -1,0 +1,73 @@
+import { SYSTEM_PARTITION } from '../../base/index.js'
+import type { MemberId, PartitionId } from '../../base/index.js'
+import { memberById, rolesOf } from '../../cluster-map/index.js'
+import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
+import type { ClusterMap } from '../../../protocols/cluster/index.js'
+import type { ClusterState, GroupState, MemberState } from '../../ports/index.js'
+import type { NodeView } from './reports.js'
+
+const NONE: readonly never[] = []
+
+/** What this node knows about its cluster without asking. Undefined if it has no map. */
+export function clusterState (view: NodeView): ClusterState | undefined {
+  const { cluster: { map }, options, rebalancer } = view
+  if (map === undefined) return undefined
+  const groupOf = groupStates(view, map)
+  return {
+    epoch: map.epoch,
+    members: memberStates(view, map),
+    partitions: map.partitions.map(({ id, range, replicas }) => ({ id, buckets: range, ...groupOf(id, replicas) })),
+    system: groupOf(SYSTEM_PARTITION, map.systemVoters),
+    hearsMasters: rebalancer.reports.isListener,
+    placedByFile: map.replicaCount === PLACED_BY_FILE,
+    replaceAfterMs: options.tuning.replaceAfterMs,
+    plan: map.plan && { state: map.plan.state, from: map.plan.from.partitionCount, to: map.plan.to.partitionCount }
+  }
+}
+
+function memberStates ({ options, cluster, peerManager, rebalancer, time, nowMs }: NodeView, map: ClusterMap): MemberState[] {
+  const records = new Map(peerManager.members().map(({ record }) => [record.peer, record]))
+  return map.members.map(({ id, name, peer, leaving }): MemberState => {
+    const record = peer === undefined ? undefined : records.get(peer)
+    const revoked = peer !== undefined && cluster.entry.isRevoked(peer)
+    const goneSinceMs = peer === undefined ? undefined : peerManager.goneSinceMs(peer)
+    const aheadMs = peer === undefined ? undefined : time.clockAheadMs(peer)
+    const self = peer === options.peer
+    return {
+      name, self, leaving, revoked,
+      health: revoked ? 'dead' : record?.health ?? 'unknown',
+      http: record?.http ?? '',
+      running: peerManager.isRunning(id),
+      diskHangs: self ? rebalancer.health.isOwnDiskHanging : rebalancer.health.isHanging(id),
+      goneSeconds: goneSinceMs === undefined || goneSinceMs === -Infinity ? undefined : Math.max(0, Math.floor((nowMs - goneSinceMs) / 1000)),
+      clockAheadSeconds: aheadMs === undefined ? undefined : Math.trunc(aheadMs / 1000) + 0 // no -0
+    }
+  }).sort((a, b) => a.name < b.name ? -1 : 1)
+}
+
+/** Returns a function that describes a group: by this node's replica if that is up to date, and otherwise by the last report of the group's master. */
+function groupStates ({ cluster: { selfMember }, peerManager, rebalancer, replicas }: NodeView, map: ClusterMap): (partition: PartitionId, desired: readonly MemberId[]) => GroupState {
+  const nameOf = (member: MemberId): string => memberById(map, member)?.name ?? `member ${member}`
+  const namesOf = (members: readonly MemberId[]): readonly string[] => members.length === 0 ? NONE : members.map(nameOf)
+  // A suspected member that is still connected may well be a master, and large clusters have no connections to judge by.
+  const mayLead = new Set(map.members.flatMap(({ id }) => peerManager.isRunning(id) || (peerManager.isPresent(id) && peerManager.isConnected(id) !== false) ? [id] : []))
+  return (partition, desired) => {
+    const report = rebalancer.reports.of(partition)
+    const replica = replicas.get(partition)
+    const own = replica !== undefined && replica.failure === undefined && replica.group.isMember && replica.group.term >= (report?.term ?? 0) ? replica : undefined
+    // A replica that does not hear from a master with which the others get along is the only one in trouble.
+    const isLedElsewhere = own?.master === undefined && selfMember !== undefined && report?.unavailable?.includes(selfMember) === true
+    const master = own === undefined || isLedElsewhere ? report?.master : own.master
+    const { voters, learners } = own?.group.configuration ?? report ?? rolesOf(desired)
+    const holders = [...voters, ...learners.filter((member) => report?.incomplete?.includes(member) !== true && (report === undefined || report.learners.includes(member) || report.voters.includes(member)))]
+    return {
+      master: master !== undefined && mayLead.has(master) ? nameOf(master) : undefined,
+      term: own?.group.term ?? report?.term,
+      voters: namesOf(voters),
+      holders: namesOf(holders),
+      arriving: namesOf(desired.filter((member) => !holders.includes(member))),
+      unavailable: report === undefined ? NONE : namesOf([...new Set([...report.unavailable ?? NONE, ...report.silent ?? NONE, ...report.unusable ?? NONE])]),
+      full: namesOf(report?.full ?? NONE)
+    }
+  }
+}

@@ -1,0 +1,85 @@
+import type { ClusterState, MemberState } from '../ports/index.js'
+import type { Facts } from './facts.js'
+import type { Finding } from './overview.js'
+import { type Votes, healthOf, isWorking } from './votes.js'
+import { agreeing, listed, roughly, sentence } from './words.js'
+
+/** A clock is reported from this distance to the cluster's time, as in the node's own log. */
+const CLOCK_FAR_SECONDS = 2
+
+const namesOf = (members: ReadonlyArray<{ readonly name: string }>): string => listed(members.map(({ name }) => name))
+const are = (members: ReadonlyArray<{ readonly name: string }>): string => `${namesOf(members)} ${agreeing(members, 'is', 'are')}`
+const have = (members: ReadonlyArray<{ readonly name: string }>): string => `${namesOf(members)} ${agreeing(members, 'has', 'have')}`
+const them = (members: readonly unknown[]): string => agreeing(members, 'it', 'them')
+const warning = (code: string, what: string, next: string): Finding => ({ code, severity: 'warning', what, next })
+
+/** Findings about members that do not run, or are on their way out. */
+export function * presenceFindings (state: ClusterState, votes: Votes): Iterable<Finding> {
+  const staying = state.members.filter(({ leaving, revoked }) => !leaving && !revoked)
+  const [dead = [], stopped = [], unknown = [], suspect = []] = (['dead', 'left', 'unknown', 'suspect'] as const).map((health) => staying.filter((member) => healthOf(member) === health))
+  if (dead.length > 0) yield warning('member_dead', `${are(dead)} dead.`, replacement(dead, state, votes))
+  if (stopped.length > 0) yield warning('member_stopped', `${have(stopped)} been stopped.`, replacement(stopped, state, votes))
+  if (unknown.length > 0) {
+    yield warning('member_unknown', `${have(unknown)} not been heard from since this node started.`, `Start ${them(unknown)}, or find out with "gokeydb doctor" what is in the way.`)
+  }
+  if (suspect.length > 0) {
+    yield warning('member_suspect', `${namesOf(suspect)} ${agreeing(suspect, 'does', 'do')} not answer.`, 'A member that stays silent for some more seconds is declared dead.')
+  }
+  const leaving = state.members.filter((member) => member.leaving || member.revoked)
+  if (leaving.length > 0) {
+    yield warning('member_leaving', `${are(leaving)} leaving the cluster.`, 'The copies move to other nodes first. If that does not end, "gokeydb members" says what it waits for.')
+  }
+}
+
+/** What becomes of the copies of members that are gone. */
+function replacement (gone: readonly MemberState[], state: ClusterState, votes: Votes): string {
+  const start = `Start ${them(gone)} again, or if the disk is lost: "gokeydb leave -node=${gone.length === 1 ? gone[0]?.name : 'NAME'}".`
+  const groups = [state.system, ...state.partitions].filter(({ holders }) => gone.some(({ name }) => holders.includes(name)))
+  if (groups.length === 0) return `No copies depend on ${them(gone)}. ${start}`
+  const working = state.members.filter((member) => isWorking(member) && !member.leaving)
+  const their = agreeing(gone, 'Its', 'Their')
+  if (votes.spare(state.system) < 0 || groups.every((group) => votes.spare(group) < 0)) return `${their} copies cannot be replaced without a quorum. ${start}`
+  if (groups.every(({ holders }) => working.every(({ name }) => holders.includes(name)))) return `There is no other node to take over ${their.toLowerCase()} copies. ${start}`
+  const leftSeconds = state.replaceAfterMs / 1000 - Math.max(...gone.map(({ goneSeconds }) => goneSeconds ?? 0))
+  if (leftSeconds <= 0) return `${their} copies are being replaced on other nodes. ${start}`
+  return `${their} copies will be replaced on other nodes in ${roughly(leftSeconds)}, unless ${agreeing(gone, 'it returns', 'they return')} first.`
+}
+
+/** Findings about members that run: their disks, connections and readiness. */
+export function * conditionFindings ({ surveyed }: Facts, state: ClusterState): Iterable<Finding> {
+  const others = new Set(state.members.filter((member) => isWorking(member) && !member.self).map(({ name }) => name))
+  const running = new Set(state.members.filter((member) => member.running).map(({ name }) => name))
+  const told = surveyed.filter(({ name }) => running.has(name))
+  const hanging = state.members.filter((member) => member.running && member.diskHangs)
+  if (hanging.length > 0) yield warning('disk_hangs', `${have(hanging)} a disk that does not finish its writes.`, 'Other nodes take over as masters. Check the disk and the kernel\'s log.')
+  const full = told.filter(({ room }) => room === 'none')
+  if (full.length > 0) yield warning('disk_full', `${have(full)} a full disk.`, 'The copies there fall behind. Free disk space, or add nodes.')
+  const short = told.filter(({ room }) => room === 'short')
+  if (short.length > 0) yield warning('disk_short', `${are(short)} down to the reserve of disk space.`, 'No new values are stored there. Free disk space, delete keys, or add nodes.')
+  const unready = told.filter(({ name, ready }) => ready === false && others.has(name))
+  if (unready.length > 0) {
+    yield warning('member_not_ready', `${are(unready)} not ready for requests.`, `That is normal for a moment after a start. If it lasts, a disk may have failed: "gokeydb check" on ${them(unready)} says why.`)
+  }
+  const silent = told.filter(({ name, answer }) => answer === 'silent' && others.has(name))
+  if (silent.length > 0) yield warning('member_silent', `${namesOf(silent)} did not answer within a second.`, 'The process may be frozen or overloaded. If it stays silent, it is declared dead.')
+  const pairs = new Set(told.flatMap(({ name, cannotReach = [] }) => cannotReach.filter((other) => running.has(other)).map((other) => [name, other].sort().join('–'))))
+  if (pairs.size > 0) {
+    yield warning('members_separated', `Some members run but cannot connect to each other: ${listed([...pairs].sort())}.`, 'Check the firewalls between them, and the addresses that they announce.')
+  }
+}
+
+/** Findings about things that should be the same on all members. */
+export function * agreementFindings ({ surveyed, status: { level } }: Facts, state: ClusterState): Iterable<Finding> {
+  const far = state.members.flatMap(({ name, clockAheadSeconds: ahead = 0 }) => Math.abs(ahead) < CLOCK_FAR_SECONDS ? [] : `${name} (${Math.abs(ahead)} s ${ahead > 0 ? 'ahead' : 'behind'})`)
+  if (far.length > 0) {
+    yield warning('clock_skew', `The clock is off on ${listed(far)}.`, 'Set the clocks, for instance with NTP. Keys expire by the time of the majority, and late if no majority agrees.')
+  }
+  const versions = [...new Set(surveyed.flatMap(({ version }) => version ?? []))].sort()
+  if (versions.length > 1) {
+    const groups = versions.map((version) => `${version} (${namesOf(surveyed.filter((member) => member.version === version))})`)
+    yield warning('mixed_versions', `The members run different versions: ${listed(groups)}.`, 'Finish the upgrade, one node at a time (docs/upgrade.md).')
+  }
+  if (level.heldBackBy.length > 0) {
+    yield warning('level_held_back', `The cluster stays at level ${level.cluster} of ${level.known} because of ${namesOf(level.heldBackBy)}.`, sentence(level.advice ?? 'see docs/upgrade.md'))
+  }
+}

@@ -1,0 +1,53 @@
+import type { MemberReport, PlanReport } from './node-api.js'
+
+/** A member of the cluster map. */
+export interface MemberState extends Pick<MemberReport, 'name' | 'health' | 'http' | 'self' | 'leaving' | 'revoked'> {
+  /** Whether its process certainly runs. After a kill this is false at once, seconds before `health` changes. */
+  readonly running: boolean
+  /** Its process runs, but a write to its disk does not end. */
+  readonly diskHangs: boolean
+  /** For how many whole seconds it has been dead or stopped. Undefined if it is present, or if this node has never heard of it. */
+  readonly goneSeconds: number | undefined
+  /** Whole seconds by which its clock is ahead of the cluster's time; negative if it is behind. Undefined if this node does not hear its clock. */
+  readonly clockAheadSeconds: number | undefined
+}
+
+/** A Raft group, with members by name. */
+export interface GroupState {
+  /** The last known master. Undefined if there is none, or if it is believed to be gone. */
+  readonly master: string | undefined
+  readonly term: number | undefined
+  /** The actual voters if this node knows them, otherwise the desired ones. */
+  readonly voters: readonly string[]
+  /** The members with a replica that has all data, voting or not. */
+  readonly holders: readonly string[]
+  /** The members that are to get a replica, and do not have all of it yet. */
+  readonly arriving: readonly string[]
+  /** The members with a replica that the master cannot count on: they do not answer it, or their data is unusable. */
+  readonly unavailable: readonly string[]
+  /** The members with a replica whose disks are too full for new values. */
+  readonly full: readonly string[]
+}
+
+export interface PartitionState extends GroupState {
+  readonly id: number
+  readonly buckets: { readonly first: number, readonly last: number }
+}
+
+/** What a node knows about its cluster without asking. It has no counters, so two states are equal for as long as nothing happens. */
+export interface ClusterState {
+  readonly epoch: number
+  /** By name. */
+  readonly members: readonly MemberState[]
+  /** In the order of the key space. */
+  readonly partitions: readonly PartitionState[]
+  /** The group that replicates the cluster map. Its master is the coordinator. */
+  readonly system: GroupState
+  /** Whether the masters report to this node. If not, it knows little about the partitions of which it has no replica. */
+  readonly hearsMasters: boolean
+  /** Whether `cluster.master_slaves` of a configuration file says where the replicas are. */
+  readonly placedByFile: boolean
+  /** `tuning.replace_after_ms` of this node. */
+  readonly replaceAfterMs: number
+  readonly plan: { readonly state: PlanReport['state'], readonly from: number, readonly to: number } | undefined
+}
