@@ -81,7 +81,7 @@ async function itemsOf (response: Response, type: string, what: string): Promise
   if (type === 'application/x-ndjson') return (await response.text()).trimEnd().split('\n').map((line): unknown => JSON.parse(line))
   if (type !== 'text/event-stream') return [await response.text()]
   const reader = new EventReader(response)
-  const events = await reader.until(what.includes('start') ? 'current' : 'mark')
+  const events = await reader.until(what.includes('/v1/overview') ? 'message' : what.includes('start') ? 'current' : 'mark')
   await reader.close()
   return events.map(({ data }) => data)
 }
