@@ -1,8 +1,7 @@
 import type { Logger } from '../base/index.js'
 import { Elections, type Facts, type Overview, isPlanActive, overviewOf } from '../overview/index.js'
 import type { ClusterState, NodeApi } from '../ports/index.js'
-import { toJson } from './report-routes.js'
-import { Piece } from './store/answer-stream.js'
+import { toJson } from './to-json.js'
 
 /** The node's state is read this often, in ms: as often as `POLL_SHARE_MAX` of the time allows, within these bounds. */
 const POLL_MS_MIN = 100
@@ -16,20 +15,10 @@ const SURVEY_MS_PER_MEMBER = 200
 /** The coordinator is asked about a running plan this often, in ms, and has as long to answer. */
 const PLAN_EVERY_MS = 1000
 
-/** An overview, in the forms that all its readers share. */
-export class Edition {
+/** An overview with its JSON, which all readers share. */
+export interface Edition {
   readonly overview: Overview
   readonly json: string
-  #event: Piece | undefined
-
-  constructor (overview: Overview, json: string) {
-    this.overview = overview
-    this.json = json
-  }
-
-  get event (): Piece {
-    return this.#event ??= new Piece(Buffer.from(`data: ${this.json}\n\n`))
-  }
 }
 
 /**
@@ -176,7 +165,7 @@ class Observer {
     const { overdue, isUnderWay } = this.#elections.update(state, nowMs)
     const overview = overviewOf({ status, state, overdue, surveyed: this.#surveyed, planWaitsFor: this.#planWaitsFor, certificate: this.#certificate() })
     const json = toJson(overview)
-    if (json !== this.#edition?.json) this.#edition = new Edition(overview, json)
+    if (json !== this.#edition?.json) this.#edition = { overview, json }
     this.#publish(this.#edition, this.#survey.isAnswered && !isUnderWay && (this.#plan.isAnswered || !isPlanActive(state?.plan)))
   }
 }

@@ -4,9 +4,9 @@ import { errorObject } from './error-status.js'
 import type { Exchange } from './exchange.js'
 import type { Edition } from './overview-feed.js'
 import { answersOverloaded } from './reply.js'
-import { toJson } from './report-routes.js'
-import { AnswerStream, type StreamOwner } from './store/answer-stream.js'
+import { AnswerStream, Piece, type StreamOwner } from './store/answer-stream.js'
 import { eventHeaders } from './store/watch-route.js'
+import { toJson } from './to-json.js'
 
 const STARTING: KvErrorDetail = { code: 'not_ready', reason: 'it is still starting' }
 /** A single answer waits at most this many ms for a settled judgement. During a plan, one election may follow the other for longer. */
@@ -36,6 +36,15 @@ function answerOnce (exchange: Exchange, textOf: (edition: Edition) => string): 
       else if (isSettled || exchange.shared.stopping || performance.now() >= dueMs) exchange.succeedJson(textOf(edition))
     })
   }))
+}
+
+const events = new WeakMap<Edition, Piece>()
+
+/** An edition as an event, encoded once for all streams. */
+function eventOf (edition: Edition): Piece {
+  const event = events.get(edition) ?? new Piece(Buffer.from(`data: ${edition.json}\n\n`))
+  events.set(edition, event)
+  return event
 }
 
 /** One reader of events. If it is slow, it skips editions: nothing queues up for it. */
@@ -91,6 +100,6 @@ class OverviewStream implements StreamOwner {
     const stream = this.#stream ??= new AnswerStream(this.#exchange, eventHeaders, this)
     if (!stream.hasRoom()) return
     this.#sent = edition
-    if (!stream.write(edition.event)) this.#exchange.fail(answersOverloaded)
+    if (!stream.write(eventOf(edition))) this.#exchange.fail(answersOverloaded)
   }
 }

@@ -5,6 +5,7 @@ import type { MemberReport } from '../ports/index.js'
 import type { Exchange } from './exchange.js'
 import { errorObject } from './error-status.js'
 import { CommonHeaders } from './reply.js'
+import { toJson } from './to-json.js'
 
 /**
  * `/status` waits until `failureTolerance` (how many nodes may fail now) is known. It checks again up to `RECHECKS_MAX` times, every
@@ -13,8 +14,7 @@ import { CommonHeaders } from './reply.js'
 const RECHECKS_MAX = 5
 const RECHECK_EVERY_MS = 100
 
-/** Converts a report to JSON. Fields that are `undefined` become `null` instead of being left out. */
-export const toJson = (report: unknown): string => JSON.stringify(report, (_name, value: unknown) => value === undefined ? null : value)
+export { toJson }
 
 /**
  * `GET /status`: the state of this node. In a large cluster the node may first have to ask the coordinator (the node that manages the cluster map)
