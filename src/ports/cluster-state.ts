@@ -1,7 +1,13 @@
-import type { MemberReport, PlanReport } from './node-api.js'
+import type { PlanState } from '../../protocols/cluster/messages.js'
 
-/** A member of the cluster map. */
-export interface MemberState extends Pick<MemberReport, 'name' | 'health' | 'http' | 'self' | 'leaving' | 'revoked'> {
+/** A member of the cluster map. The first fields are those of `MemberReport`. */
+export interface MemberState {
+  readonly name: string
+  readonly health: 'alive' | 'suspect' | 'dead' | 'left' | 'unknown'
+  readonly http: string
+  readonly self: boolean
+  readonly leaving: boolean
+  readonly revoked: boolean
   /** Whether its process certainly runs. After a kill this is false at once, seconds before `health` changes. */
   readonly running: boolean
   /** Its process runs, but a write to its disk does not end. */
@@ -49,5 +55,5 @@ export interface ClusterState {
   readonly placedByFile: boolean
   /** `tuning.replace_after_ms` of this node. */
   readonly replaceAfterMs: number
-  readonly plan: { readonly state: PlanReport['state'], readonly from: number, readonly to: number } | undefined
+  readonly plan: { readonly state: PlanState, readonly from: number, readonly to: number } | undefined
 }
