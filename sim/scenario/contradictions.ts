@@ -12,8 +12,8 @@ import type { LocatedStep } from './step-form.js'
 export function findContradictions (scenario: Scenario, steps: readonly LocatedStep[], file: Mapping, report: Report): void {
   const { groups, nodes, clients, durationUs } = scenario
   const at = (key: string): Parameters<Report>[0] => file.entry(key)?.keyAt ?? file.located.at
-  if (groups === undefined && nodes - scenario.joiners.length > PARTITION_REPLICA_COUNT_MAX) {
-    report(at('nodes'), `at most ${PARTITION_REPLICA_COUNT_MAX} nodes may hold one partition, so ${nodes} nodes need groups`)
+  if (groups === undefined && scenario.replicas === 0 && nodes - scenario.joiners.length > PARTITION_REPLICA_COUNT_MAX) {
+    report(at('nodes'), `at most ${PARTITION_REPLICA_COUNT_MAX} nodes may hold one partition, so ${nodes} nodes need groups or replicas`)
   }
   for (const group of groups ?? []) {
     const twice = group.find((name, index) => group.indexOf(name) < index)
