@@ -7,6 +7,7 @@ import { completionScript, configText, DECISION_MS_MAX, drainMsOf, firstWords, S
 import type { Access, Command, Options, ScaleAction, StartSettings, StopSignal, WithToken } from './cli/index.js'
 import type { Logger } from './base/index.js'
 import { chooseMemory, formatProblem } from './config/index.js'
+import { openRelay } from './lab/index.js'
 import { DEPARTED_MS, liveBytesMaxOf, memoryBudgetsOf } from './ports/index.js'
 import type { MemoryGauge } from './ports/index.js'
 import { containerMemoryBytes, createLogger, guardMemory, stderrStream } from './runtime/index.js'
@@ -42,7 +43,7 @@ export async function run (main: string): Promise<void> {
       process.stdout.write(`gokeydb ${VERSION}\n`)
       return
     case 'local':
-      process.exit(await runLocal(command.options, main, containerMemoryBytes()))
+      process.exit(await runLocal(command.options, main, containerMemoryBytes(), keyProofsOf))
       return
     case 'tls':
       process.exitCode = await runCommand(async () => {
@@ -82,9 +83,12 @@ async function askNodes (command: ClientCommand, terminal: Terminal): Promise<nu
 
 async function tokenOf (access: Access | undefined): Promise<WithToken['token']> {
   if (access === undefined) return undefined
-  if ('token' in access) return () => access.token
+  return 'token' in access ? () => access.token : await keyProofsOf(access.directory)
+}
+
+async function keyProofsOf (directory: string): Promise<() => string> {
   const { keyProofs } = await import('./key-proof.js') // loads libp2p
-  return await keyProofs(access.directory)
+  return await keyProofs(directory)
 }
 
 /** Runs a command that sends requests to a node, and returns the exit code. If the command fails, the error message is printed. */
@@ -175,7 +179,7 @@ async function start (options: Options): Promise<void> {
   surviveClosedOutput([process.stdout])
   try {
     const { startNode } = await import('./start-node.js') // loaded only here, because libp2p and level take long to load and no other command needs them
-    const node = await startNode(settings, log, fail, () => { stopSignals.departed() })
+    const node = await startNode({ ...settings, lab: openRelay() }, log, fail, () => { stopSignals.departed() })
     const stopSignals = new StopSignals({
       leave: (decided) => { node.api.changeMember(undefined, 'leave', { timeoutMs: DECISION_MS_MAX, whileRunning: true }, decided) },
       checkLeaving: leavingCheck(node),

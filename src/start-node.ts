@@ -9,6 +9,7 @@ import { dialableIp, isLoopbackMultiaddr, isWildcard } from './config/index.js'
 import { createHttpServer, httpOptionsDefault, middlewareOf } from './http/index.js'
 import type { HttpOptions, HttpServer } from './http/index.js'
 import { newInvite, takeInvite } from './invites.js'
+import type { LabRelay } from './lab/index.js'
 import { openDataDirectory } from './open-storage.js'
 import { EffectRunner, refuseCall, storeApiOf, memoryBudgetsOf, nodeTuningOf } from './ports/index.js'
 import { NodeDriver, Shutdown, SHUTDOWN_CHECK_MS } from './node/index.js'
@@ -18,7 +19,7 @@ import { RedisServer, redisOptionsDefault } from './redis/index.js'
 import type { RedisOptions } from './redis/index.js'
 import { createScheduler, descriptorsMax, nowMs, oncePerMs, randomSeed, shareDescriptors, wallClock } from './runtime/index.js'
 import { TlsGate } from './sockets/index.js'
-import { createSignatures, createTransport, transportLimits } from './transport/index.js'
+import { Cable, createSignatures, createTransport, transportLimits } from './transport/index.js'
 import { VERSION } from './version.js'
 
 /** How long a stopping node may take to answer the requests that clients have already sent, in ms. */
@@ -31,8 +32,8 @@ const CLOSE_CONNECTIONS_MS = 1000
 /** How long idle connections stay open after a draining node has closed its port, in ms. A request in that time gets `Connection: close`. */
 const LAST_ANSWER_MS = 1000
 
-/** `memory` is set if the program that owns the process monitors its memory use (`guardMemory`). */
-type NodeSettings = StartSettings & { readonly memory?: MemoryGauge }
+/** `memory` is set if the program that owns the process monitors its memory use (`guardMemory`), and `lab` if the process has an ipc channel. */
+type NodeSettings = StartSettings & { readonly memory?: MemoryGauge, readonly lab?: LabRelay | undefined }
 
 /** A running node. */
 export interface RunningNode {
@@ -87,7 +88,7 @@ async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 
   const limits = new Limits({ quota: settings.quota, connectionsMax: connections.clients, requestsMax: tuning.requestsMax })
   const gate = new Gate(api, log, { trusts: trustedBy(settings), timeMs: oncePerMs(timeMs), verify: signatures.verify, limits })
   const redis = new RedisServer({ ...api, timeMs }, redisOptionsOf(settings, connections.clients, budgets), log, gate)
-  const httpServer = createHttpServer(api, { ...httpOptionsOf(settings, connections.clients, budgets), timeMs, tls: tlsGateOf(settings, log, undo), newInvite: () => newInvite({ api, signatures, secret: settings.secret }) }, log, middlewareOf(settings, log), redis, gate)
+  const httpServer = createHttpServer(api, { ...httpOptionsOf(settings, connections.clients, budgets), timeMs, lab: settings.lab, tls: tlsGateOf(settings, log, undo), newInvite: () => newInvite({ api, signatures, secret: settings.secret }) }, log, middlewareOf(settings, log), redis, gate)
   const http = await listen(settings, httpServer, redis, undo)
   const transport = await createTransport({
     privateKey: identity.privateKey,
@@ -98,6 +99,7 @@ async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 
     clusterName: settings.clusterName,
     limits: { connectionsMax: connections.peers, sendQueueBytesMax: (budgets ?? transportLimits).sendQueueBytesMax },
     isDiskBehind: () => disk.isBehind,
+    cable: settings.lab && cableOf(settings.lab),
     logger: log
   }, input)
   undo.push(() => transport.stop())
@@ -138,6 +140,12 @@ async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 
 }
 
 const trustedBy = ({ isInsecure, requiresToken }: StartSettings): NonNullable<GateOptions['trusts']> => isInsecure ? 'all' : requiresToken ? 'none' : 'local'
+
+function cableOf (lab: LabRelay): Cable {
+  const cable = new Cable()
+  lab.onCut = (isCut) => { cable.setCut(isCut) }
+  return cable
+}
 
 function tlsGateOf ({ tls }: StartSettings, log: Logger, undo: Array<() => Promise<void>>): TlsGate | undefined {
   if (tls === undefined) return undefined

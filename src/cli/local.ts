@@ -1,5 +1,6 @@
-import { gatherProblems, originOf, parseConfig, shareMemory } from '../config/index.js'
+import { dialableIp, gatherProblems, originOf, parseConfig, shareMemory } from '../config/index.js'
 import type { ConfigProblem } from '../config/index.js'
+import type { Layout } from '../lab/index.js'
 import type { Options } from './command-line.js'
 import { readConfigFile, resolveStart } from './resolve-start.js'
 import type { ReadFile, StartSettings } from './resolve-start.js'
@@ -8,12 +9,14 @@ import type { ReadFile, StartSettings } from './resolve-start.js'
 export interface LocalNode {
   readonly name: string
   readonly dataDirectory: string
+  /** An address of this machine at which the node's HTTP port listens. */
+  readonly ip: string
   /** The arguments after the path of the program: `-config=… -node=…` and other options. */
   readonly args: readonly string[]
 }
 
 export type LocalResult =
-  | { readonly ok: true, readonly nodes: readonly LocalNode[], readonly warning: string | undefined }
+  | { readonly ok: true, readonly nodes: readonly LocalNode[], readonly layout: Layout, readonly warning: string | undefined }
   | { readonly ok: false, readonly problems: readonly ConfigProblem[] }
 
 /**
@@ -50,11 +53,15 @@ export function resolveLocal (options: Options, readFile: ReadFile, containerByt
   const level = options.logLevel === undefined ? [] : [`--log-level=${options.logLevel.value}`]
   const share = containerBytes < Infinity && parsed.config.memoryBytes === undefined ? shareMemory(containerBytes, all.length) : undefined
   if (share !== undefined) forwardedOptions.push(`--memory=${share.text}`)
+  const { nodes, partitions, groups, replicas } = parsed.config
   return {
     ok: true,
+    layout: { names: nodes.map(({ name }) => name), partitions, groups: groups?.map(({ master, slaves }) => [master, ...slaves]), replicas },
     warning: share?.warning,
     // no draining: all nodes stop together, so a load balancer has no other node to switch to
-    nodes: all.map(({ name = '', dataDirectory }) => ({ name, dataDirectory, args: [`-config=${file}`, `-node=${name}`, '--drain=0', ...forwardedOptions, ...level] }))
+    nodes: all.map(({ name = '', dataDirectory, httpHost }) => ({
+      name, dataDirectory, ip: dialableIp(httpHost), args: [`-config=${file}`, `-node=${name}`, '--drain=0', ...forwardedOptions, ...level]
+    }))
   }
 }
 

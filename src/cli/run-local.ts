@@ -1,15 +1,27 @@
 import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { formatProblem } from '../config/index.js'
+import { Freezer } from '../lab/index.js'
+import type { Clock, Lab } from '../lab/index.js'
 import { surviveClosedOutput } from './closed-output.js'
 import type { Options } from './command-line.js'
 import { LineSplitter } from './lines.js'
+import { localLab } from './local-lab.js'
+import type { KeyProofs } from './local-lab.js'
 import { resolveLocal } from './local.js'
 import type { LocalNode } from './local.js'
 import { RotatingLogFile } from './log-file.js'
 import { STOP_SIGNALS } from './stop-signals.js'
 import { Supervisor } from './supervisor.js'
 import type { Child, ChildEvents } from './supervisor.js'
+
+const clock: Clock = {
+  nowMs: () => performance.now(),
+  after: (delayMs, body) => {
+    const timer = setTimeout(body, delayMs)
+    return { cancel: () => { clearTimeout(timer) } }
+  }
+}
 
 /**
  * `gokeydb local`: runs every node of a configuration file, each as a child process, until Ctrl-C, SIGTERM or SIGHUP.
@@ -18,7 +30,7 @@ import type { Child, ChildEvents } from './supervisor.js'
  * @param containerBytes the memory that the container allows for all nodes together, or Infinity
  * @returns the exit code: 0 after a requested stop, 1 if all nodes died, or 2 if the configuration is invalid and nothing was started
  */
-export async function runLocal (options: Options, main: string, containerBytes: number): Promise<number> {
+export async function runLocal (options: Options, main: string, containerBytes: number, keyProofs: KeyProofs): Promise<number> {
   const say = (line: string): void => { process.stdout.write(`${line}\n`) }
   const warn = (line: string): void => { process.stderr.write(`${line}\n`) }
   const resolved = resolveLocal(options, (path) => readFileSync(path, 'utf8'), containerBytes)
@@ -27,18 +39,16 @@ export async function runLocal (options: Options, main: string, containerBytes: 
     return 2
   }
   if (resolved.warning !== undefined) warn(resolved.warning)
-  const supervisor = new Supervisor(resolved.nodes, {
-    spawn: (node, events) => spawnNode(main, node, events),
+  const supervisor: Supervisor = new Supervisor(resolved.nodes, {
+    ...clock,
+    spawn: (node, events) => spawnNode(main, node, events, lab),
     openLog: ({ name, dataDirectory }) => new RotatingLogFile(dataDirectory, (reason) => { warn(`${name}'s log is no longer written: ${reason}`) }),
     say,
-    warn,
-    nowMs: () => performance.now(),
-    after: (delayMs, body) => {
-      const timer = setTimeout(body, delayMs)
-      return { cancel: () => { clearTimeout(timer) } }
-    }
+    warn
   })
+  const lab = localLab({ ...resolved, supervisor }, { ...clock, say }, keyProofs)
   const stop = (signal: NodeJS.Signals): void => {
+    lab.stop()
     // A second stop signal kills the nodes. Closing a terminal can send SIGHUP twice, so a SIGHUP during the shutdown is ignored.
     if (signal !== 'SIGHUP' || !supervisor.isStopping) supervisor.stop()
   }
@@ -47,15 +57,17 @@ export async function runLocal (options: Options, main: string, containerBytes: 
   try {
     return await supervisor.start()
   } finally {
+    lab.stop()
     for (const signal of STOP_SIGNALS) process.off(signal, stop)
   }
 }
 
 /**
  * Starts a node as a child process. The child has its own process group, so that Ctrl-C at the terminal reaches it only through the supervisor. The
- * `ipc` channel closes when the supervisor exits for any reason, and the child then stops (`onSupervisorGone`).
+ * `ipc` channel closes when the supervisor exits for any reason, and the child then stops (`onSupervisorGone`). It also carries the
+ * messages of the fault lab.
  */
-function spawnNode (main: string, node: LocalNode, { onOutput, onLog, onExit }: ChildEvents): Child {
+function spawnNode (main: string, node: LocalNode, { onOutput, onLog, onExit }: ChildEvents, lab: Lab): Child {
   const child = spawn(process.execPath, [main, ...node.args], { detached: true, stdio: ['ignore', 'pipe', 'pipe', 'ipc'] })
   const streams = [{ stream: child.stdout, onLine: onOutput }, { stream: child.stderr, onLine: onLog }]
   for (const { stream, onLine } of streams) {
@@ -66,12 +78,19 @@ function spawnNode (main: string, node: LocalNode, { onOutput, onLog, onExit }: 
   }
   let ended = false
   const end = (reason: string): void => {
-    if (!ended) onExit(reason)
+    if (ended) return
     ended = true
+    onExit(reason)
+    lab.exited(node.name)
   }
   child.on('error', (problem) => { if (child.pid === undefined) end(problem.message) })
   child.on('close', (code, signal) => { end(signal ?? `exit code ${code ?? '?'}`) })
-  return { kill: (signal) => { child.kill(signal) } }
+  child.on('message', (message) => { lab.receive(node.name, message) })
+  const freezer = new Freezer(child)
+  // A message to a process that has just ended is dropped.
+  const send: Child['send'] = (message) => { if (child.connected) child.send(message, () => {}) }
+  send({ lab: 'hello' })
+  return { kill: (signal) => { child.kill(signal) }, freeze: (isFrozen) => { freezer.set(isFrozen) }, send }
 }
 
 /** Calls `stop` when the supervisor has exited, so that no node keeps running. Does nothing in a process that `local` did not start. */

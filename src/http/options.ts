@@ -1,5 +1,6 @@
 import { assert } from '../base/index.js'
 import type { PeerId } from '../base/index.js'
+import type { LabRelay } from '../lab/index.js'
 import { TUNING } from '../ports/index.js'
 import type { TlsGate } from '../sockets/index.js'
 
@@ -73,6 +74,8 @@ export interface HttpOptions {
   readonly tls?: TlsGate | undefined
   /** Makes the key of an invite. Without it, this server gives out no invites. */
   readonly newInvite?: () => NewInvite
+  /** Set if this process has an ipc channel, at whose other end `gokeydb local` may be. */
+  readonly lab?: Pick<LabRelay, 'isAvailable' | 'call'> | undefined
 }
 
 /** An invite that the cluster does not know yet. */
@@ -97,7 +100,7 @@ export const httpOptionsDefault: HttpOptions = {
 }
 
 /** Asserts that the options fit together. The caller has checked the configuration, so a violation is a bug. */
-export function assertHttpOptions ({ timeMs: _clock, tls: _tls, newInvite: _newInvite, ...options }: HttpOptions): void {
+export function assertHttpOptions ({ timeMs: _clock, tls: _tls, newInvite: _newInvite, lab: _lab, ...options }: HttpOptions): void {
   for (const [name, value] of Object.entries(options)) {
     assert(Number.isSafeInteger(value) && value > 0, `http option ${name} must be a positive integer, got ${value}`)
   }

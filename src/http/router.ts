@@ -5,6 +5,7 @@ import { cancelPlan, config, leave, plan, recover, scale, stay } from './cluster
 import { type Route, deleteByBody, deleteByQuery, get, queryBytes, set } from './data-routes.js'
 import type { Exchange } from './exchange.js'
 import { cancelInvites, createInvite, listInvites, revokeNode } from './invite-routes.js'
+import { causeFault, clearFaults, labReport, repair, scenario, startCheck, stopCheck } from './lab-routes.js'
 import { map } from './map-routes.js'
 import { wantsPage } from './media.js'
 import type { Need } from './middleware/access-control.js'
@@ -73,6 +74,11 @@ const routes: ReadonlyMap<string, ReadonlyMap<string, Entry>> = new Map([
   ['/v1/cluster/map', methods(getting('read', map))],
   ['/v1/tokens', methods({ ...getting('admin', listTokens), POST: ['admin', createToken], DELETE: ['admin', withoutBody(revokeToken)] })],
   ['/v1/invites', methods({ ...getting('admin', listInvites), POST: ['admin', createInvite], DELETE: ['admin', cancelInvites] })],
+  ['/v1/lab', methods(getting('read', labReport))],
+  ['/v1/lab/faults', methods({ POST: ['admin', causeFault], DELETE: ['admin', clearFaults] })],
+  ['/v1/lab/repair', methods({ POST: ['admin', repair] })],
+  ['/v1/lab/check', methods({ POST: ['admin', startCheck], DELETE: ['admin', stopCheck] })],
+  ['/v1/lab/scenario', methods(getting('admin', scenario))],
   ['/openapi.json', methods(getting('nothing', openApi))],
   ['/livez', methods(getting('nothing', livez))],
   ['/readyz', methods(getting('nothing', readyz))]
@@ -134,7 +140,7 @@ const badHost = (reason: string): KvErrorDetail => ({ code: 'bad_request', field
  */
 function writeProblem ({ isSafe, path, request: { headers } }: Exchange): KvErrorDetail | undefined {
   if (isSafe) return undefined
-  const unknown = path.startsWith('/v1/cluster/') || path === '/v1/tokens' || path === '/v1/invites' ? ['Content-Range', 'If-Match', 'If-None-Match'] : ['Content-Range']
+  const unknown = path.startsWith('/v1/cluster/') || path.startsWith('/v1/lab/') || path === '/v1/tokens' || path === '/v1/invites' ? ['Content-Range', 'If-Match', 'If-None-Match'] : ['Content-Range']
   const feature = unknown.find((name) => headers[name.toLowerCase()] !== undefined)
   return feature === undefined ? undefined : { code: 'not_implemented', feature }
 }

@@ -1,4 +1,5 @@
 import type { AbortOptions, ConnectionProtector, MessageStream } from '@libp2p/interface'
+import type { Cable } from './cable.js'
 import { writeInOnePiece } from './joined-writes.js'
 
 /** A libp2p node that encrypts with Noise first sends these bytes, in one write: the multistream-select header and one protocol proposal. */
@@ -11,8 +12,15 @@ const HANDSHAKE_START = Buffer.from('\x13/multistream/1.0.0\n\x07/noise\n')
  * bytes, so they cannot block the process. This class plugs into libp2p as a `ConnectionProtector`, a hook that is meant for pre-shared keys.
  */
 export class HandshakeGuard implements ConnectionProtector {
+  readonly #cable: Cable | undefined
+
+  constructor (cable?: Cable) {
+    this.#cable = cable
+  }
+
   /** @throws {Error} if the first bytes differ, or do not arrive in time; libp2p then closes the connection */
   async protect (connection: MessageStream, options?: AbortOptions): Promise<MessageStream> {
+    this.#cable?.add(connection)
     if (connection.direction === 'inbound') await readHandshakeStart(connection, options?.signal)
     writeInOnePiece(connection)
     return connection

@@ -1,5 +1,6 @@
 import '../runtime/polyfill.js'
 
+export { Cable } from './cable.js'
 export { channelTable, DHT_PROTOCOL } from './channel-table.js'
 export type { ChannelRules } from './channel-table.js'
 export type { TransportCounters } from './counters.js'

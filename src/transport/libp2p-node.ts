@@ -8,6 +8,7 @@ import { kadDHT, passthroughMapper } from '@libp2p/kad-dht'
 import type { KadDHT, KadDHTComponents } from '@libp2p/kad-dht'
 import type { Libp2p, PrivateKey } from '@libp2p/interface'
 import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
+import type { Cable } from './cable.js'
 import { DHT_PROTOCOL } from './channel-table.js'
 import { encrypter } from './encrypter.js'
 import type { Prologues } from './encrypter.js'
@@ -27,6 +28,7 @@ export interface NodeOptions {
   /** Bytes derived from the cluster's secret. A Noise handshake succeeds only if both ends use the same bytes. */
   readonly prologues: Prologues
   readonly limits: TransportLimits
+  readonly cable?: Cable | undefined
   /** Returns the real addresses of the listeners. libp2p itself would withhold public addresses that were not verified. */
   readonly announceFilter: (verified: Libp2pMultiaddr[]) => Libp2pMultiaddr[]
 }
@@ -68,7 +70,7 @@ export async function createNode (options: NodeOptions): Promise<Node> {
     nodeInfo: { name: 'gokeydb', version: '1.0.0', userAgent: `gokeydb/1.0.0 ${randomBytes(8).toString('hex')}` }, // `Processes` distinguishes processes by the random number
     addresses: { listen: [...options.listen], announce: [...options.announce], announceFilter: options.announceFilter },
     transports: [tcp()],
-    connectionProtector: () => new HandshakeGuard(),
+    connectionProtector: () => new HandshakeGuard(options.cable),
     connectionEncrypters: [encrypter(prologues)],
     streamMuxers: [guardedYamux({
       maxInboundStreams: STREAMS_PER_CONNECTION_MAX,

@@ -1,6 +1,7 @@
 import type { PrivateKey } from '@libp2p/interface'
 import type { Logger, Multiaddr, PeerId } from '../base/index.js'
 import { channelLimits, snapshotLimits } from '../ports/index.js'
+import type { Cable } from './cable.js'
 
 /** The options of a transport. */
 export interface TransportOptions {
@@ -26,6 +27,8 @@ export interface TransportOptions {
    * Whether the disk has a backlog of work (`LevelDisk.isBehind`). Incoming Raft snapshots wait while this returns true. By default they never wait.
    */
   readonly isDiskBehind?: () => boolean
+  /** Set if the fault lab may cut this node off. */
+  readonly cable?: Cable | undefined
   /** Overrides of `transportLimits`. */
   readonly limits?: Partial<TransportLimits>
 }

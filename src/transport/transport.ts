@@ -33,6 +33,7 @@ export async function createTransport (options: TransportOptions, onInput: (inpu
     announce: options.announce ?? [],
     prologues: { own: await derivePrologue(options.secret), fallback: options.fallback && await derivePrologue(options.fallback.secret) },
     limits,
+    cable: options.cable,
     announceFilter: (verified) => announced ? verified : listeningAt(listeners, self)
   })
   node.addEventListener('transport:listening', ({ detail }) => { listeners.add(detail) })

@@ -23,7 +23,7 @@ const POLYFILL = 'src/runtime/polyfill.ts'
 
 const core: RoomRules = { rooms: ['base', 'protocols'], packages: PURE_MODULES, pure: true }
 const adapter: RoomRules = { rooms: ['base', 'protocols', 'ports'], packages: ['node:'], pure: false }
-const ROOMS = ['base', 'protocols', 'ports', ...CORES, 'node', 'storage', 'transport', 'runtime', 'certificates', 'sockets', 'access', 'metrics', 'overview', 'http', 'redis', 'config', 'client', 'cli']
+const ROOMS = ['base', 'protocols', 'ports', ...CORES, 'node', 'storage', 'transport', 'runtime', 'certificates', 'sockets', 'access', 'metrics', 'overview', 'http', 'redis', 'config', 'client', 'lab', 'cli']
 
 /** Imports go only downward (`README.md`, "The rooms"). Most npm packages may be used in only one room. */
 export const RULES: Readonly<Record<string, RoomRules>> = {
@@ -40,13 +40,14 @@ export const RULES: Readonly<Record<string, RoomRules>> = {
   access: { ...adapter, rooms: [...adapter.rooms, 'sockets'] },
   metrics: { rooms: ['ports', 'certificates'], packages: ['prom-client'], pure: false },
   overview: { rooms: ['base', 'ports'], packages: [], pure: true },
-  http: { ...adapter, rooms: [...adapter.rooms, 'sockets', 'access', 'metrics', 'overview'], packages: ['node:', '@remix-run/multipart-parser'] },
+  http: { ...adapter, rooms: [...adapter.rooms, 'sockets', 'access', 'metrics', 'overview', 'lab'], packages: ['node:', '@remix-run/multipart-parser'] },
   redis: { ...adapter, rooms: [...adapter.rooms, 'sockets', 'access', 'placement'] },
   config: { rooms: ['base', 'protocols', 'ports', 'certificates'], packages: ['node:', 'yaml', 'valibot', '@multiformats/multiaddr'], pure: false },
   // a client speaks only HTTP, and knows nothing of a node's inside
   client: { rooms: ['base'], packages: ['node:'], pure: false },
   level: { rooms: ['client'], packages: ['abstract-level'], pure: false },
-  cli: { rooms: ['base', 'protocols', 'certificates', 'sockets', 'config', 'client', 'overview'], packages: ['node:'], pure: false },
+  lab: { rooms: ['base', 'client'], packages: ['node:'], pure: false },
+  cli: { rooms: ['base', 'protocols', 'certificates', 'sockets', 'config', 'client', 'overview', 'lab'], packages: ['node:'], pure: false },
   // the page runs in a browser, where it may read the time of day. Like any client, it knows only the HTTP API
   page: { rooms: ['overview', 'ports'], packages: ['preact'], pure: false },
   // the files directly in src: the program and the entry point for embedding. Only they create adapters.

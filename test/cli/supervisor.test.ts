@@ -16,11 +16,11 @@ class Stage {
   #nowMs = 0
 
   constructor (...names: string[]) {
-    const nodes = names.map((name): LocalNode => ({ name, dataDirectory: `/d/${name}`, args: [] }))
+    const nodes = names.map((name): LocalNode => ({ name, dataDirectory: `/d/${name}`, ip: '127.0.0.1', args: [] }))
     this.supervisor = new Supervisor(nodes, {
       spawn: (node, events) => {
         this.children.set(node.name, events)
-        return { kill: (signal) => { this.killed.push(`${node.name} ${signal}`) } }
+        return { kill: (signal) => { this.killed.push(`${node.name} ${signal}`) }, freeze: () => {}, send: () => {} }
       },
       openLog: ({ name }) => {
         const lines: string[] = []

@@ -1,5 +1,6 @@
 import { clusterPaths } from './cluster-paths.js'
 import { clusterSchemas } from './cluster-schemas.js'
+import { labPaths, labSchemas } from './lab-paths.js'
 import { overviewPaths, overviewSchemas } from './overview.js'
 import { type Operation, type Paths, type Response, jsonAnswer, ref, whole } from './schema.js'
 import { storePaths } from './store-paths.js'
@@ -35,10 +36,10 @@ export function openApiDocument (): object {
       description: 'A replicated key-value store. Any node answers any request. `x-itemSchema` describes each line of NDJSON, and the data of each server-sent event.',
       license: { name: 'MIT', identifier: 'MIT' }
     },
-    paths: mapValues({ ...storePaths, ...clusterPaths, ...overviewPaths }, complete),
+    paths: mapValues({ ...storePaths, ...clusterPaths, ...overviewPaths, ...labPaths }, complete),
     security: [{ token: [] }, {}],
     components: {
-      schemas: { ...storeSchemas, ...clusterSchemas, ...overviewSchemas },
+      schemas: { ...storeSchemas, ...clusterSchemas, ...overviewSchemas, ...labSchemas },
       securitySchemes: { token: { type: 'http', scheme: 'bearer', description: 'From "gokeydb token create". Health checks need none, and by default nor do clients on the node\'s machine.' } }
     }
   }

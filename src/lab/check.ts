@@ -1,0 +1,205 @@
+import type { Clock, Timer } from './clock.js'
+import type { ClusterClient } from './cluster-client.js'
+import { Ledger } from './ledger.js'
+import type { Write } from './ledger.js'
+import type { CheckReport, LabNodeState } from './report.js'
+
+/** One write and one read begin this often: 40 of each in a second. */
+const TICK_MS = 25
+/** A key that the check could not delete expires after this time. */
+export const TTL_MS = 600_000
+/** A key that is this old is no longer judged, because it may expire before a read is answered. */
+const JUDGED_MS_MAX = TTL_MS - 60_000
+/** A write is read again when it is this old, and its node has had no fault for as long: a refused write might appear when the node is back. */
+export const SETTLE_MS = 5000
+const AUDIT_EVERY_MS = 500
+/** The limit of a batch. */
+const AUDIT_KEYS_MAX = 128
+/** Failed writes are tried again, to measure the pause. The oldest ones are enough for that. */
+const RETRYING_MAX = 8
+const RETRY_AFTER_MS = 100
+/** How long a stopping check tries to read its last writes. */
+export const FINISH_MS_MAX = 10_000
+
+export interface CheckWorld extends Clock {
+  readonly client: ClusterClient
+  readonly nodes: () => ReadonlyArray<{ readonly name: string, readonly state: LabNodeState }>
+  /** A write that began at `sinceMs` has been acknowledged now, or is still being tried. */
+  readonly waited: (sinceMs: number) => void
+}
+
+interface Entry extends Write {
+  readonly sentAtMs: number
+  /** Whether the key is being deleted, so that a read of it proves nothing any more. */
+  isRetired: boolean
+}
+
+/** A workload through all nodes, also the frozen and the cut off ones, whose answers a `Ledger` judges (`DESIGN.md`, "The check"). */
+export class Check {
+  readonly #world: CheckWorld
+  readonly #prefix: string
+  readonly #ledger = new Ledger()
+  /** The writes that have not been read again. `JUDGED_MS_MAX` bounds them to about 50,000. */
+  readonly #unaudited = new Set<Entry>()
+  /** By node: when it was last seen in another state than `running`. */
+  readonly #troubledAtMs = new Map<string, number>()
+  #latest: Entry | undefined
+  #state: CheckReport['state'] = 'running'
+  #timer: Timer | undefined
+  #tickCount = 0
+  #turn = 0
+  #writingCount = 0
+  #retryingCount = 0
+  #finishByMs = Infinity
+
+  /** Starts at once. @param prefix of all keys; no key may begin with it yet, and it has no braces */
+  constructor (world: CheckWorld, prefix: string) {
+    this.#world = world
+    this.#prefix = prefix
+    this.#tick()
+    void this.#audit()
+  }
+
+  report (): CheckReport {
+    return { state: this.#state, prefix: this.#prefix, ...this.#ledger.counts() }
+  }
+
+  /** Stops writing, reads the last writes again, and deletes them. */
+  finish (): void {
+    if (this.#state !== 'running') return
+    this.#state = 'finishing'
+    this.#timer?.cancel()
+    this.#finishByMs = this.#world.nowMs() + FINISH_MS_MAX
+  }
+
+  /** Stops at once. The keys are left to expire. */
+  abort (): void {
+    this.#state = 'stopped'
+    this.#timer?.cancel()
+    for (const entry of this.#unaudited) this.#ledger.gaveUp(entry)
+    this.#unaudited.clear()
+    this.#world.client.close()
+  }
+
+  #tick (): void {
+    this.#timer = this.#world.after(TICK_MS, () => { this.#tick() })
+    const count = ++this.#tickCount
+    const nodes = this.#world.nodes()
+    for (const { name, state } of nodes) if (state !== 'running') this.#troubledAtMs.set(name, this.#world.nowMs())
+    const listening = nodes.filter(({ state }) => state === 'running' || state === 'frozen' || state === 'cut')
+    const targets = listening.length > 0 ? listening : nodes
+    // The reader's distance from the writer changes each round, so that every node reads the writes of every node.
+    const writer = targets[count % targets.length]
+    const reader = targets[(count + Math.floor(count / targets.length)) % targets.length]
+    if (writer !== undefined) void this.#writeUntilAcknowledged(writer.name, `${this.#prefix}{${count}}`)
+    if (reader !== undefined) void this.#readLatest(reader.name)
+  }
+
+  /** Does what a client with retries does. Each attempt has a key of its own, which the common tag puts into the same partition. */
+  async #writeUntilAcknowledged (node: string, tagged: string): Promise<void> {
+    const sinceMs = this.#world.nowMs()
+    const wasSound = this.#soundNodes().includes(node)
+    let isDone = await this.#write(node, tagged)
+    if (!wasSound || !this.#soundNodes().includes(node)) return
+    this.#world.waited(sinceMs)
+    if (this.#retryingCount >= RETRYING_MAX) return
+    this.#retryingCount++
+    for (let attempt = 2; !isDone; attempt++) {
+      await this.#sleep(RETRY_AFTER_MS)
+      if (this.#state !== 'running') break
+      isDone = await this.#write(this.#nextSoundNode(), `${tagged}.${attempt}`)
+      this.#world.waited(sinceMs)
+    }
+    this.#retryingCount--
+  }
+
+  /** @returns whether the write was acknowledged */
+  async #write (node: string, key: string): Promise<boolean> {
+    const sentAtMs = this.#world.nowMs()
+    const value = `written by the fault lab through ${node}`
+    this.#writingCount++
+    const outcome = await this.#world.client.set(node, { key, value, ttlMs: TTL_MS })
+    this.#writingCount--
+    if (this.#state === 'stopped') return false
+    const entry = { key, value, node, outcome, sentAtMs, isRetired: false }
+    this.#ledger.wrote(entry)
+    this.#unaudited.add(entry)
+    if (outcome === 'acknowledged') this.#latest = entry
+    return outcome === 'acknowledged'
+  }
+
+  async #readLatest (node: string): Promise<void> {
+    const entry = this.#latest
+    if (entry === undefined || entry.isRetired) return
+    const found = await this.#world.client.get(node, entry.key)
+    if (found !== undefined && !entry.isRetired && !this.#mayHaveExpired(entry)) this.#ledger.read(entry, node, found.value)
+  }
+
+  async #audit (): Promise<void> {
+    while (this.#state !== 'stopped') {
+      const due = this.#takeDue()
+      const judgedCount = due.length === 0 ? 0 : await this.#readAgain(due)
+      const isDrained = this.#writingCount === 0 && this.#unaudited.size === 0
+      if (this.#state === 'finishing' && (isDrained || this.#world.nowMs() >= this.#finishByMs)) return this.abort()
+      if (judgedCount < AUDIT_KEYS_MAX / 2) await this.#sleep(this.#state === 'running' ? AUDIT_EVERY_MS : RETRY_AFTER_MS)
+    }
+  }
+
+  /** The next writes to read again. They move to the end of the queue, so that a partition without a quorum does not hold up the others. */
+  #takeDue (): Entry[] {
+    const nowMs = this.#world.nowMs()
+    const due: Entry[] = []
+    for (const entry of this.#unaudited) {
+      const isSettled = nowMs - Math.max(entry.sentAtMs, this.#troubledAtMs.get(entry.node) ?? -Infinity) >= SETTLE_MS
+      if (this.#mayHaveExpired(entry)) {
+        this.#unaudited.delete(entry)
+        this.#ledger.gaveUp(entry)
+      } else if (due.length < AUDIT_KEYS_MAX && (isSettled || this.#state === 'finishing' || nowMs - entry.sentAtMs > TTL_MS / 2)) {
+        due.push(entry)
+      }
+    }
+    for (const entry of due) {
+      this.#unaudited.delete(entry)
+      this.#unaudited.add(entry)
+    }
+    return due
+  }
+
+  /** Judges the keys that can be read, and deletes them. @returns how many that were */
+  async #readAgain (entries: readonly Entry[]): Promise<number> {
+    const node = this.#nextSoundNode()
+    const answers = await this.#world.client.getMany(node, entries.map(({ key }) => key))
+    const present: string[] = []
+    let judgedCount = 0
+    for (const [index, entry] of entries.entries()) {
+      const found = answers[index]
+      if (found === undefined || this.#mayHaveExpired(entry) || !this.#unaudited.delete(entry)) continue
+      judgedCount++
+      entry.isRetired = true
+      this.#ledger.audited(entry, found.value)
+      if (found.value !== undefined) present.push(entry.key)
+    }
+    if (present.length > 0) await this.#world.client.deleteMany(node, present)
+    return judgedCount
+  }
+
+  #mayHaveExpired ({ sentAtMs }: Entry): boolean {
+    return this.#world.nowMs() - sentAtMs > JUDGED_MS_MAX
+  }
+
+  /** The nodes that a load balancer would use: those without a fault, or all if there is none. */
+  #soundNodes (): string[] {
+    const nodes = this.#world.nodes()
+    const sound = nodes.filter(({ state }) => state === 'running')
+    return (sound.length > 0 ? sound : nodes).map(({ name }) => name)
+  }
+
+  #nextSoundNode (): string {
+    const names = this.#soundNodes()
+    return names[this.#turn++ % names.length] ?? ''
+  }
+
+  #sleep (ms: number): Promise<void> {
+    return new Promise((resolve) => { this.#world.after(ms, resolve) })
+  }
+}

@@ -1,0 +1,13 @@
+/** The fault lab of `gokeydb local` (`DESIGN.md`). */
+export type { Clock, Timer } from './clock.js'
+export { HttpClusterClient } from './cluster-client.js'
+export type { Door } from './cluster-client.js'
+export { Freezer } from './freezer.js'
+export { Lab } from './lab.js'
+export type { Processes } from './lab.js'
+export type { LabAnswer, LabCall, ToNode } from './messages.js'
+export { openRelay } from './relay.js'
+export type { LabRelay } from './relay.js'
+export { FAULT_KINDS } from './report.js'
+export type * from './report.js'
+export type { Layout } from './scenario.js'

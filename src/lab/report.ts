@@ -1,0 +1,66 @@
+/** The JSON of `/v1/lab`. Times are in ms since `gokeydb local` started. */
+
+export const FAULT_KINDS = ['kill', 'freeze', 'cut'] as const
+export type FaultKind = typeof FAULT_KINDS[number]
+
+/** One fault of one node. A node has at most one at a time. */
+export interface Fault {
+  readonly kind: FaultKind
+  readonly node: string
+  readonly atMs: number
+  /** When it ended, or null while it lasts. */
+  readonly endedAtMs: number | null
+  /** When it ends by itself, or null if it lasts until it is repaired. */
+  readonly dueAtMs: number | null
+  /** The longest that a write through the other nodes took, with its retries, in ms. Null if the check has measured none. */
+  readonly pauseMs: number | null
+}
+
+/** `stopped`: the process has ended, but not by the lab. */
+export type LabNodeState = 'running' | 'starting' | 'killed' | 'frozen' | 'cut' | 'stopped'
+
+/** `lost`: an acknowledged write is gone. `stale`: a read missed an earlier write. `phantom`: a write that was refused has taken effect. */
+export type ViolationKind = 'lost' | 'stale' | 'phantom'
+
+export interface CheckCounts {
+  /** Writes by their outcome. */
+  readonly acknowledged: number
+  readonly refused: number
+  readonly unknown: number
+  /** Answered reads of a write that was acknowledged just before. */
+  readonly reads: number
+  /** Acknowledged writes that were found again, and refused ones that were not, some seconds later. */
+  readonly foundAgain: number
+  readonly stayedAbsent: number
+  /** Writes that could not be read again before the check ended or their keys expired. */
+  readonly unverified: number
+  readonly violations: Readonly<Record<ViolationKind, number>>
+  /** The first violations, as sentences. */
+  readonly examples: readonly string[]
+}
+
+export interface CheckReport extends CheckCounts {
+  /** `finishing`: it reads its last writes again, and deletes its keys. */
+  readonly state: 'running' | 'finishing' | 'stopped'
+  /** All keys of the check begin with this. */
+  readonly prefix: string
+}
+
+export interface LabReport {
+  readonly available: true
+  /** The node that answers. */
+  readonly node: string
+  readonly nowMs: number
+  /** How long a kill or a freeze of `node` lasts if no duration is given. */
+  readonly ownFaultSeconds: number
+  readonly nodes: ReadonlyArray<{ readonly name: string, readonly state: LabNodeState }>
+  /** The oldest first. */
+  readonly faults: readonly Fault[]
+  /** The running check or the last one. */
+  readonly check: CheckReport | null
+  /** Why `GET /v1/lab/scenario` would be refused, or null. */
+  readonly scenarioProblem: string | null
+}
+
+/** `GET /v1/lab`. It is no error if there is no lab for this client, so that a page can ask. */
+export type LabStatus = LabReport | { readonly available: false, readonly reason: 'not_local' | 'needs_admin' }
