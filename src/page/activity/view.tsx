@@ -1,5 +1,133 @@
 import type { JSX } from 'preact'
+import type { ActiveKey, Activity, Json, Latency } from '../../overview/index.js'
+import { hashFor, live, useStore } from '../api/index.js'
+import { Badge, Card, counted, formatCount, formatMs, Problem, Table } from '../parts/index.js'
+import { Traffic } from './traffic.js'
+import { useActivity } from './use-activity.js'
+
+type Report = Json<Activity>
 
 export function ActivityView (): JSX.Element {
-  return <p class='empty'>This view is being built.</p>
+  const activity = useActivity()
+  const hasContact = useStore(live).error === undefined
+  const { data, error } = activity
+  return (
+    <>
+      {hasContact && <Problem error={error} />}
+      <Traffic activity={activity} />
+      {data !== undefined && (
+        <>
+          <div class='columns'><HotKeys report={data} /><SlowKeys report={data} /></div>
+          <div class='columns'><HotPartitions report={data} /><SlowPartitions report={data} /></div>
+          <ByNode report={data} />
+        </>
+      )}
+    </>
+  )
+}
+
+const IDLE = 'No requests in this time.'
+const spanOf = ({ windowSeconds }: Report): string => `last ${windowSeconds < 120 ? counted(Math.round(windowSeconds), 'second') : counted(Math.round(windowSeconds / 60), 'minute')}`
+const remark = (text: string): JSX.Element => <small class='muted'>{text}</small>
+const idOf = ({ db, key, keyEncoding }: Json<ActiveKey>): string => `${db} ${keyEncoding} ${key}`
+
+function keyLink ({ db, key, keyEncoding }: Json<ActiveKey>): JSX.Element {
+  const isBinary = keyEncoding === 'base64'
+  return (
+    <span class='activity-key'>
+      {isBinary ? <span class='mono' title={key}>{key}</span> : <a class='mono' title={key} href={hashFor('keys', { db: String(db), key })}>{key}</a>}
+      {isBinary && <Badge>base64</Badge>}
+      {db !== 0 && <Badge>db {db}</Badge>}
+    </span>
+  )
+}
+
+/** A figure beside a bar that shows its share of the highest one. */
+function bar (text: string, value: number, highest = value): JSX.Element {
+  return <span class='activity-bar'>{text}<i><i style={{ width: `${100 * value / (highest || 1)}%` }} /></i></span>
+}
+
+function MasterOf ({ partition }: { readonly partition: number }): JSX.Element {
+  return <>{useStore(live).overview?.partitions[partition]?.master ?? '–'}</>
+}
+
+function HotKeys ({ report }: { readonly report: Report }): JSX.Element {
+  const rows = report.hotKeys
+  return (
+    <Card title='Hottest keys' actions={remark(`${spanOf(report)}, estimated from a sample`)}>
+      <Table
+        label='Keys by requests' rows={rows} keyOf={idOf} empty={IDLE} columns={[
+          { title: 'Key', cell: keyLink },
+          { title: 'Partition', cell: ({ partition }) => partition, isNumber: true },
+          { title: 'Per second', cell: ({ perSecond }) => bar(formatCount(perSecond), perSecond, rows[0]?.perSecond), isNumber: true }
+        ]}
+      />
+    </Card>
+  )
+}
+
+function SlowKeys ({ report }: { readonly report: Report }): JSX.Element {
+  const rows = report.slowKeys
+  return (
+    <Card title='Slowest keys' actions={remark(spanOf(report))}>
+      <Table
+        label='Keys by their slowest request' rows={rows} keyOf={(row) => `${idOf(row)} ${row.kind} ${row.node}`} empty={IDLE} columns={[
+          { title: 'Key', cell: keyLink },
+          { title: 'Request', cell: ({ kind, node, agoSeconds }) => <small class='muted'>{kind} on {node}, {Math.round(agoSeconds)} s ago</small> },
+          { title: 'Took', cell: ({ ms }) => formatMs(ms), isNumber: true }
+        ]}
+      />
+    </Card>
+  )
+}
+
+function HotPartitions ({ report }: { readonly report: Report }): JSX.Element {
+  const rows = report.hotPartitions
+  return (
+    <Card title='Hottest partitions' actions={remark(spanOf(report))}>
+      <Table
+        label='Partitions by requests' rows={rows} keyOf={({ partition }) => partition} empty={IDLE} columns={[
+          { title: 'Partition', cell: ({ partition }) => partition },
+          { title: 'Master', cell: ({ partition }) => <MasterOf partition={partition} /> },
+          { title: 'Per second', cell: ({ perSecond }) => bar(formatCount(perSecond), perSecond, rows[0]?.perSecond), isNumber: true }
+        ]}
+      />
+    </Card>
+  )
+}
+
+function SlowPartitions ({ report }: { readonly report: Report }): JSX.Element {
+  const rows = report.slowPartitions
+  return (
+    <Card title='Slowest partitions' actions={remark(spanOf(report))}>
+      <Table
+        label='Partitions by latency' rows={rows} keyOf={({ partition }) => partition} empty={IDLE} columns={[
+          { title: 'Partition', cell: ({ partition }) => partition },
+          { title: 'Master', cell: ({ partition }) => <MasterOf partition={partition} /> },
+          { title: 'Slowest', cell: ({ maxMs }) => formatMs(maxMs), isNumber: true },
+          { title: 'Mean', cell: ({ meanMs }) => bar(formatMs(meanMs), meanMs, Math.max(...rows.map((row) => row.meanMs))), isNumber: true }
+        ]}
+      />
+    </Card>
+  )
+}
+
+const quantiles = (latency: Json<Latency> | null | undefined): string => latency === null || latency === undefined ? '–' : `${formatMs(latency.p50)} / ${formatMs(latency.p99)}`
+const rate = (perSecond: number | undefined): string => perSecond === undefined ? '–' : formatCount(perSecond)
+
+function ByNode ({ report }: { readonly report: Report }): JSX.Element {
+  return (
+    <Card title='By node' actions={remark('the node that the client asked')}>
+      <Table
+        label='Requests by node' rows={report.nodes} keyOf={({ name }) => name} columns={[
+          { title: 'Node', cell: ({ name, rates }) => <>{name} {rates === null && <Badge tone='warning'>no answer</Badge>}</> },
+          { title: 'Reads/s', cell: ({ rates }) => rate(rates?.readsPerSecond), isNumber: true },
+          { title: 'Writes/s', cell: ({ rates }) => rate(rates?.writesPerSecond), isNumber: true },
+          { title: 'Failures/s', cell: ({ rates }) => rate(rates?.failuresPerSecond), isNumber: true },
+          { title: 'Read, median / p99', cell: ({ rates }) => quantiles(rates?.readMs), isNumber: true },
+          { title: 'Write, median / p99', cell: ({ rates }) => quantiles(rates?.writeMs), isNumber: true }
+        ]}
+      />
+    </Card>
+  )
 }

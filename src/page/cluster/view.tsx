@@ -1,5 +1,45 @@
 import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import { Traffic } from '../activity/traffic.js'
+import { useActivity } from '../activity/use-activity.js'
+import { live, useStore } from '../api/index.js'
+import { isUnderWay } from './changes.js'
+import { byName, colourOf } from './colours.js'
+import { Nodes } from './nodes.js'
+import { Partitions } from './partitions.js'
+import { RunningPlan } from './plan.js'
+import { RecentChanges } from './recent.js'
+import { Verdict } from './verdict.js'
 
-export function ClusterView (): JSX.Element {
-  return <p class='empty'>This view is being built.</p>
+export function ClusterView (): JSX.Element | null {
+  const { overview, error } = useStore(live)
+  const [wantedNode, setWantedNode] = useState<string>()
+  if (overview === undefined) return error === undefined ? <p class='empty'>Connecting…</p> : null
+  const isStale = error !== undefined
+  const names = overview.members.map(({ name }) => name).sort(byName)
+  for (const name of names) colourOf(name) // in this order, so that the pages of all nodes have the same colours
+  const chosenNode = names.find((name) => name === wantedNode)
+  return (
+    <>
+      <Verdict health={overview.health} isStale={isStale} />
+      {overview.partitions.length > 0 && (
+        <div class={isStale ? 'stack cluster-stale' : 'stack'}>
+          <CurrentTraffic />
+          <div class='cluster-columns'>
+            <Partitions overview={overview} chosenNode={chosenNode} />
+            <div class='stack'>
+              {overview.plan !== null && isUnderWay(overview.plan) && !isStale && <RunningPlan plan={overview.plan} />}
+              <Nodes members={overview.members} chosenNode={chosenNode} onChoose={setWantedNode} />
+              <RecentChanges />
+            </div>
+          </div>
+        </div>
+      )}
+    </>
+  )
+}
+
+/** A component of its own, so that new rates do not render the rest again. */
+function CurrentTraffic (): JSX.Element {
+  return <Traffic activity={useActivity()} />
 }

@@ -5,6 +5,7 @@ import { useLiveOverview } from '../api/live.js'
 import { changeToken, isSigningIn, refusal, token } from '../api/session.js'
 import { Button, Card, Dialog, Notice, Problem } from '../parts/index.js'
 import { Announcements } from '../parts/notice.js'
+import { ContactNotice, HealthMark } from './connection.js'
 import { SignIn } from './sign-in.js'
 import { ThemeSwitch } from './theme.js'
 import { type View, VIEWS } from './views.js'
@@ -19,7 +20,6 @@ export function Shell (): JSX.Element {
   const shown = useRef(view)
   useLiveOverview(secret)
   useEffect(() => {
-    document.title = `${view.title} · GoKeyDB`
     if (shown.current !== view) heading.current?.focus() // a screen reader learns in this way that the view has changed
     shown.current = view
   }, [view])
@@ -27,17 +27,19 @@ export function Shell (): JSX.Element {
   return (
     <>
       <header class='top'>
-        <span class='brand'>GoKeyDB</span>
+        <span class='brand'><svg viewBox='0 0 16 16' aria-hidden='true'><circle cx='8' cy='8' r='5.7' /></svg>GoKeyDB</span>
         <nav aria-label='Views'>
           {VIEWS.map((each) => <a href={hashFor(each.name)} aria-current={each === view ? 'page' : undefined}>{each.title}</a>)}
         </nav>
         <div class='top-tools'>
+          <HealthMark title={view.title} />
           <ThemeSwitch />
           {secret !== undefined && <Button kind='quiet' onClick={() => { changeToken(undefined) }}>Sign out</Button>}
         </div>
       </header>
       <main class='stack'>
         <h1 ref={heading} tabIndex={-1} class='unseen'>{view.title}</h1>
+        <ContactNotice />
         {refused === undefined
           ? <Guarded key={`${view.name} ${secret}`} view={view} />
           : <Card title='Sign in' class='sign-in'>{secret !== undefined && <Notice tone='warning'><p class='sentence'>{refused}</p></Notice>}<SignIn /></Card>}

@@ -1,0 +1,21 @@
+/** Far apart, and without the red that means trouble. Further nodes get hues a golden angle apart. */
+const HUES = [258, 178, 80, 310, 135, 222, 50, 345]
+const GOLDEN_ANGLE = 137.5
+/** Names of nodes that are long gone are forgotten when there are this many. */
+const NAME_COUNT_MAX = 10_000
+
+const colours = new Map<string, string>()
+
+/** A node keeps its colour while the page is open, whichever nodes come and go. */
+export function colourOf (name: string): string {
+  let colour = colours.get(name)
+  if (colour === undefined) {
+    if (colours.size >= NAME_COUNT_MAX) colours.clear()
+    colour = `oklch(var(--node-shade) ${HUES[colours.size] ?? Math.round(colours.size * GOLDEN_ANGLE % 360)})`
+    colours.set(name, colour)
+  }
+  return colour
+}
+
+/** `node2` comes before `node10`. */
+export const byName = new Intl.Collator('en', { numeric: true }).compare

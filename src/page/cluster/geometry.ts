@@ -1,0 +1,47 @@
+/** The ring's shapes. The centre is at 0, 0; bucket 0 begins at the top, and the buckets go clockwise. */
+
+export const BUCKET_COUNT = 1024
+
+export interface Buckets {
+  readonly first: number
+  readonly last: number
+}
+
+/** The radii between which a ring is drawn. */
+export interface Band {
+  readonly inner: number
+  readonly outer: number
+}
+
+export const MASTER_BAND: Band = { inner: 142, outer: 178 }
+export const MARK_BAND: Band = { inner: 181, outer: 185 }
+export const NUMBER_RADIUS = 195
+/** The slaves share the room between the masters and this radius. */
+export const CENTRE_RADIUS = 106
+const SLAVE_WIDTH_MAX = 15
+
+/** The band of the slave at `index`, counted inwards, if no partition has more than `count`. */
+export function slaveBand (index: number, count: number): Band {
+  const width = Math.min(SLAVE_WIDTH_MAX, (MASTER_BAND.inner - CENTRE_RADIUS) / count)
+  const outer = MASTER_BAND.inner - index * width
+  return { inner: outer - width, outer: outer - width / 5 }
+}
+
+/** In radians. */
+export const angleOf = (bucket: number): number => bucket / BUCKET_COUNT * 2 * Math.PI
+export const middleOf = ({ first, last }: Buckets): number => angleOf((first + last + 1) / 2)
+
+export const bucketAt = (x: number, y: number): number => Math.floor((Math.atan2(x, -y) / (2 * Math.PI) + 1) % 1 * BUCKET_COUNT)
+
+export const pointAt = (radius: number, angle: number): string => `${Math.round(radius * Math.sin(angle) * 100) / 100} ${Math.round(-radius * Math.cos(angle) * 100) / 100}`
+
+/** The path of a piece of a band. Pieces that are wide enough leave a gap to their neighbours. */
+export function sector ({ first, last }: Buckets, { inner, outer }: Band): string {
+  const size = last - first + 1
+  const gap = size >= 32 ? 1.5 : size >= 8 ? 0.6 : 0
+  const from = (radius: number): string => pointAt(radius, angleOf(first) + gap / radius)
+  const to = (radius: number): string => pointAt(radius, angleOf(last + 1) - gap / radius)
+  if (size <= 4) return `M${from(outer)}L${to(outer)} ${to(inner)} ${from(inner)}Z` // looks the same, and is drawn faster
+  const isLarge = Number(size > BUCKET_COUNT / 2)
+  return `M${from(outer)}A${outer} ${outer} 0 ${isLarge} 1 ${to(outer)}L${to(inner)}A${inner} ${inner} 0 ${isLarge} 0 ${from(inner)}Z`
+}

@@ -1,0 +1,60 @@
+import { createServer, request, type Server, type ServerResponse } from 'node:http'
+import type { AddressInfo } from 'node:net'
+
+/**
+ * A proxy that has a real node under the path `/db/`, and answers the reports itself. It shows the real page what no test machine can run: 50 nodes,
+ * or a plan that stands still.
+ */
+export class MadeUpNode {
+  /** Answers by path, such as `/v1/activity`. */
+  readonly answers = new Map<string, unknown>()
+  /** Such as `POST /v1/cluster/cancel`, of the requests that `answers` has answered. */
+  readonly asked: string[] = []
+  readonly streams = new Set<ServerResponse>()
+  readonly #server: Server
+  readonly #keepAlive = setInterval(() => { this.#write(': alive\n\n') }, 1000)
+  #event = ''
+
+  private constructor (nodeUrl: string) {
+    this.#server = createServer((asking, response) => {
+      const path = asking.url?.startsWith('/db/') === true ? asking.url.slice('/db'.length) : undefined
+      if (path === undefined) {
+        response.writeHead(404).end()
+      } else if (path === '/v1/overview') {
+        response.writeHead(200, { 'Content-Type': 'text/event-stream' }).write(this.#event)
+        this.streams.add(response.on('close', () => this.streams.delete(response)))
+      } else if (this.answers.has(path)) {
+        this.asked.push(`${asking.method} ${path}`)
+        response.writeHead(200, { 'Content-Type': 'application/json' }).end(JSON.stringify(this.answers.get(path)))
+      } else {
+        asking.pipe(request(nodeUrl + path, { method: asking.method, headers: asking.headers }, (answer) => {
+          answer.pipe(response.writeHead(answer.statusCode ?? 502, answer.headers))
+        }).on('error', () => response.destroy()))
+      }
+    })
+  }
+
+  static async start (nodeUrl: string): Promise<MadeUpNode> {
+    const node = new MadeUpNode(nodeUrl)
+    await new Promise<void>((resolve) => { node.#server.listen(0, '127.0.0.1', resolve) })
+    return node
+  }
+
+  get url (): string {
+    return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}/db/`
+  }
+
+  /** Sends an overview to all open pages, and to those that are opened later. */
+  publish (overview: unknown): void {
+    this.#write(this.#event = `data: ${JSON.stringify(overview)}\n\n`)
+  }
+
+  stop (): void {
+    clearInterval(this.#keepAlive)
+    this.#server.close().closeAllConnections()
+  }
+
+  #write (text: string): void {
+    for (const stream of this.streams) stream.write(text)
+  }
+}
