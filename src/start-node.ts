@@ -109,7 +109,7 @@ async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 
   const scheduler = createScheduler(() => { driver?.turn(nowMs()) })
   undo.push(() => { scheduler.stop(); return Promise.resolve() })
   const effects = new EffectRunner({ disk, transport }, (result) => { started.input(result) })
-  const started: NodeDriver = new NodeDriver(options, boot, { disk, transport, effects, scheduler, wallClock, log, memory: settings.memory, signatures, fatal: ends.fatal, departed: ends.departed }, nowMs())
+  const started: NodeDriver = new NodeDriver(options, boot, { disk, transport, effects, scheduler, wallClock, stopwatch: nowMs, log, memory: settings.memory, signatures, fatal: ends.fatal, departed: ends.departed }, nowMs())
   driver = started
   for (const each of early) started.input(each)
   disk.reclaim(() => started.diskUses)
@@ -245,6 +245,7 @@ function lateApi (driver: () => NodeDriver | undefined): NodeApi {
   const refusal = { kind: 'failed', detail: { code: 'not_ready', reason: 'it is still starting' } } as const
   return {
     ...lateKeys(driver, refusal),
+    ...lateReports(driver),
     changeMember: (name, change, options, answer) => {
       const found = driver()
       if (found === undefined) answer(refusal.detail)
@@ -291,23 +292,7 @@ function lateApi (driver: () => NodeDriver | undefined): NodeApi {
       const found = driver()
       if (found === undefined) answer(refusal.detail)
       else found.changeAdmission(change, options, answer)
-    },
-    accessList: () => driver()?.accessList(),
-    status: () => driver()?.status(),
-    members: () => driver()?.members() ?? [],
-    partitions: () => driver()?.partitions() ?? [],
-    clusterState: () => driver()?.clusterState(),
-    surveyMembers: (answer) => {
-      const found = driver()
-      if (found === undefined) answer([])
-      else found.surveyMembers(answer)
-    },
-    surveyPartitions: (answer) => {
-      const found = driver()
-      if (found === undefined) answer([])
-      else found.surveyPartitions(answer)
-    },
-    readiness: () => driver()?.readiness() ?? { ready: false, checks: [{ name: 'running', ok: false, detail: 'it is still starting' }] }
+    }
   }
 }
 
@@ -348,5 +333,32 @@ function lateKeys (driver: () => NodeDriver | undefined, refusal: Failed): Pick<
       if (found === undefined) answer(refusal)
       else found.write(operation, options, answer)
     }
+  }
+}
+
+/** The part of `lateApi` that reports on the node and its cluster. */
+function lateReports (driver: () => NodeDriver | undefined): Pick<NodeApi, 'accessList' | 'status' | 'members' | 'partitions' | 'clusterState' | 'surveyMembers' | 'surveyPartitions' | 'activity' | 'readiness'> {
+  return {
+    accessList: () => driver()?.accessList(),
+    status: () => driver()?.status(),
+    members: () => driver()?.members() ?? [],
+    partitions: () => driver()?.partitions() ?? [],
+    clusterState: () => driver()?.clusterState(),
+    surveyMembers: (answer) => {
+      const found = driver()
+      if (found === undefined) answer([])
+      else found.surveyMembers(answer)
+    },
+    surveyPartitions: (answer) => {
+      const found = driver()
+      if (found === undefined) answer([])
+      else found.surveyPartitions(answer)
+    },
+    activity: (answer) => {
+      const found = driver()
+      if (found === undefined) answer(undefined)
+      else found.activity(answer)
+    },
+    readiness: () => driver()?.readiness() ?? { ready: false, checks: [{ name: 'running', ok: false, detail: 'it is still starting' }] }
   }
 }

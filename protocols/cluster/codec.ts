@@ -8,6 +8,7 @@ import { readClockReading, writeClockReading } from '../clock.js'
 import type { ClockReading } from '../clock.js'
 import { decodeFrame, decodeOneof, encodeFrame, encodeFrames } from '../frames.js'
 import type { FrameCodec } from '../frames.js'
+import { activityReplySizeGuess, readActivityReply, readActivityRequest, writeActivityReply } from './activity.js'
 import { readInviteProof, writeInviteProof } from './admission.js'
 import {
   PLACEMENT_SIZE_GUESS, readChangeReply, readChangeRequest, readPlacementReport, readPlanReply, readPlanRequest, writeChangeReply, writeChangeRequest,
@@ -34,7 +35,7 @@ const fieldByKind = {
   'hello': 1, 'refuse': 2, 'found-propose': 3, 'found-accept': 4, 'map-request': 5, 'map': 6, 'admit-request': 7,
   'placement-report': 8, 'change-request': 9, 'change-reply': 10, 'plan-request': 11, 'plan-reply': 12, 'map-changes': 13,
   'welcome': 14, 'doubled': 15, 'mark': 16, 'forward': 17, 'copies-request': 18, 'copies-reply': 19, 'survey-request': 20, 'survey-reply': 21,
-  'settings-request': 22, 'settings-reply': 23, 'level-request': 24, 'level-reply': 25
+  'settings-request': 22, 'settings-reply': 23, 'level-request': 24, 'level-reply': 25, 'activity-request': 26, 'activity-reply': 27
 } as const satisfies Record<ClusterMessage['kind'], number>
 
 function writeHello (writer: Writer, hello: Hello): void {
@@ -276,6 +277,8 @@ function write (writer: Writer, message: ClusterMessage): void {
     case 'settings-reply': writeSettingsReply(writer, message); return
     case 'level-request': writeLevelRequest(writer, message); return
     case 'level-reply': writeLevelReply(writer, message); return
+    case 'activity-request': writer.uint(1, message.id); return
+    case 'activity-reply': writeActivityReply(writer, message); return
     case 'forward': writeForward(writer, message); return
     case 'doubled': writeMultiaddrs(writer, 1, [message.multiaddr]); return
     case 'mark': writer.string(1, message.peer).uint(2, message.mark.position).uint(3, message.mark.mark); return
@@ -291,6 +294,7 @@ function sizeGuess (message: ClusterMessage): number {
     case 'placement-report': return 8 + message.placements.length * PLACEMENT_SIZE_GUESS
     case 'copies-reply': return 8 + message.copies.length * COPY_SIZE_GUESS
     case 'survey-reply': return surveyReplySizeGuess(message)
+    case 'activity-reply': return activityReplySizeGuess(message)
     case 'settings-reply': return 32 + message.refusal.length + requestsSizeGuess(message.requests)
     case 'plan-reply': return 2400 + message.plan.left.length * 64
     case 'map-changes': return 8 + message.commands.length * CHANGE_SIZE_GUESS
@@ -310,7 +314,7 @@ const codec: FrameCodec<ClusterMessage> = {
     (reader) => ({ kind: 'map', map: readMap(reader) }), readAdmitRequest, readPlacementReport, readChangeRequest, readChangeReply,
     readPlanRequest, readPlanReply, readMapChanges, readWelcome, readDoubled, readMark,
     readForward, readCopiesRequest, readCopiesReply, readSurveyRequest, readSurveyReply, readSettingsRequest, readSettingsReply,
-    readLevelRequest, readLevelReply
+    readLevelRequest, readLevelReply, readActivityRequest, readActivityReply
   ]
 }
 

@@ -1,3 +1,4 @@
+export { LATENCY_BOUNDS_MS } from './activity.js'
 export { certificateStatement, decodeInvite, encodeInvite, proofStatement } from './admission.js'
 export * from './codec.js'
 export * from './limits.js'

@@ -94,3 +94,6 @@ export const MAP_CHANGES_SIZE_BYTES_MAX = 256 * KIB
 export const CLUSTER_FRAME_SIZE_BYTES_MAX = 1024 * KIB
 /** A batch of messages with more bytes than this is spread over several frames. Only a frame with a single message may be larger. */
 export const CLUSTER_FRAME_SIZE_BYTES_TARGET = 256 * KIB
+/** Keys in each of the two lists of a `NodeActivity`, and partitions in its third. The largest reply has 70 KiB. */
+export const ACTIVITY_KEY_COUNT_MAX = 32
+export const ACTIVITY_LOAD_COUNT_MAX = 128

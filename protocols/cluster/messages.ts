@@ -3,8 +3,10 @@ import type { ClockReading } from '../clock.js'
 import type { AdmissionCommand, InviteProof, MapAdmission } from './admission-messages.js'
 import type { PlanView, ScalePlan } from './plan-messages.js'
 import type { ConfiguredPlacement, SettingRequest, SettingsReply, SettingsRequest } from './settings-messages.js'
+import type { ActivityReply, ActivityRequest } from './activity-messages.js'
 import type { SurveyReply, SurveyRequest } from './survey-messages.js'
 
+export type * from './activity-messages.js'
 export type * from './admission-messages.js'
 export type * from './plan-messages.js'
 export type * from './settings-messages.js'
@@ -453,6 +455,8 @@ export type ClusterMessage =
   | { readonly kind: 'level-reply', readonly known: number, readonly promised: number }
   | SurveyRequest
   | SurveyReply
+  | ActivityRequest
+  | ActivityReply
   | SettingsRequest
   | SettingsReply
   /** Carries `message` to the members `to`, which `from` cannot connect to. A third member acts as a relay, and passes it on once to each of them. */
@@ -464,7 +468,7 @@ export type ForwardableMessage = Extract<ClusterMessage, { readonly kind: typeof
 /** Messages between nodes about the placement of replicas, about members that leave, and for the reports that operators ask for. */
 export type RebalancingMessage = Extract<ClusterMessage, { readonly kind: ForwardableMessage['kind'] | 'forward' }>
 
-export const FORWARDABLE_KINDS = ['placement-report', 'change-request', 'change-reply', 'plan-request', 'plan-reply', 'copies-request', 'copies-reply', 'survey-request', 'survey-reply', 'settings-request', 'settings-reply', 'level-request', 'level-reply'] as const
+export const FORWARDABLE_KINDS = ['placement-report', 'change-request', 'change-reply', 'plan-request', 'plan-reply', 'copies-request', 'copies-reply', 'survey-request', 'survey-reply', 'settings-request', 'settings-reply', 'level-request', 'level-reply', 'activity-request', 'activity-reply'] as const
 
 export type ChangeOutcome =
   | { readonly kind: 'done' }

@@ -179,6 +179,8 @@ function describeCluster (message: ClusterMessage): string {
     case 'copies-reply': return `copies-reply #${message.id} of ${message.copies.map(({ partition }) => partition).join(' ')}`
     case 'level-request': return `level-request promise ${message.promise}`
     case 'level-reply': return `level-reply known ${message.known} promised ${message.promised}`
+    case 'activity-request':
+    case 'activity-reply': return `${message.kind} #${message.id}`
     case 'survey-request': return `survey-request #${message.id}`
     case 'survey-reply': return `survey-reply #${message.id} from the master of ${message.mastered.length} partitions`
     case 'settings-request': return `settings-request #${message.id}${message.file === undefined ? '' : ` with edits of ${message.file.edits.map(({ setting }) => setting).join(' and ')}`}`

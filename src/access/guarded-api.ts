@@ -1,5 +1,5 @@
 import type { KvErrorDetail } from '../base/index.js'
-import type { ChangeCallback, Failed, NodeApi, StoreApi } from '../ports/index.js'
+import type { ActivityReport, ChangeCallback, Failed, NodeApi, PlacedKey, StoreApi } from '../ports/index.js'
 import type { Transaction } from '../../protocols/kv/index.js'
 import type { Principal } from './principal.js'
 
@@ -55,8 +55,15 @@ export function guardedApi (api: NodeApi, principal: Principal): NodeApi {
     clusterState: () => api.clusterState(),
     surveyMembers: (answer) => { api.surveyMembers(answer) },
     surveyPartitions: (answer) => { api.surveyPartitions(answer) },
+    activity: (answer) => { api.activity((report) => { answer(report && readableActivity(report, principal)) }) },
     readiness: () => api.readiness()
   }
+}
+
+function readableActivity (report: ActivityReport, principal: Principal): ActivityReport {
+  const hasLapsed = principal.lapse?.() !== undefined
+  const isReadable = ({ database, key }: PlacedKey): boolean => !hasLapsed && principal.may('read', database, key)
+  return { ...report, hotKeys: report.hotKeys.filter(isReadable), slowKeys: report.slowKeys.filter(isReadable) }
 }
 
 function guardedStore (store: StoreApi, principal: Principal): StoreApi {

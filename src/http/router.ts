@@ -1,5 +1,6 @@
 import type { IncomingMessage } from 'node:http'
 import type { KvErrorDetail } from '../base/index.js'
+import { activity } from './activity-route.js'
 import { keyBodyBytesMax } from './body.js'
 import { cancelPlan, config, leave, plan, recover, scale, stay } from './cluster-routes.js'
 import { type Route, deleteByBody, deleteByQuery, get, queryBytes, set } from './data-routes.js'
@@ -61,6 +62,7 @@ const routes: ReadonlyMap<string, ReadonlyMap<string, Entry>> = new Map([
   ['/metrics', methods(getting('read', metrics))],
   ['/v1/health', methods(getting('read', health))],
   ['/v1/overview', methods(getting('read', overview))],
+  ['/v1/activity', methods(getting('read', activity))],
   ['/v1/members', methods(getting('read', members))],
   ['/v1/partitions', methods(getting('read', partitions))],
   ['/v1/cluster/leave', methods({ POST: ['admin', leave] })],

@@ -32,6 +32,7 @@ import type { ReadMoment } from './replicas/queue-services.js'
 import { DeferredAnswers } from './requests/deferred-answers.js'
 import { Gateway } from './requests/gateway.js'
 import { ReceivedRequests } from './requests/received-requests.js'
+import { RequestMeter } from './requests/request-meter.js'
 import { SnapshotReceiver } from './snapshots/snapshot-receiver.js'
 import { SnapshotSender } from './snapshots/snapshot-sender.js'
 import { ListingCache } from './store/listing-cache.js'
@@ -50,6 +51,11 @@ export interface NodePorts {
   readonly effects: Effects
   readonly scheduler: Scheduler
   readonly wallClock: WallClock
+  /**
+   * The clock of the turns, read within and between them. It only times requests for reports, and no decision depends on it. Without it, a request that
+   * is answered in its first turn takes 0 ms.
+   */
+  readonly stopwatch?: () => number
   readonly log: Logger
   /** Undefined if the node has no memory limit. */
   readonly memory?: MemoryGauge | undefined
@@ -91,7 +97,8 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
   /** The watches of keys. `watches` has those of the map. */
   readonly changes: WatchService
   readonly early = new EarlyFrames()
-  readonly answers = new DeferredAnswers()
+  readonly meter: RequestMeter
+  readonly answers: DeferredAnswers
   readonly places: NumberedPlaces
   readonly #queries: Queries
   readonly #sides: BucketSides
@@ -105,6 +112,8 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     const random = new Prng(options.seed)
     const [peersRandom, replicasRandom, rebalancerRandom] = [new Prng(random.uint32()), new Prng(random.uint32()), new Prng(random.uint32())]
     this.fitnessMonitor = new FitnessMonitor(options.tuning, nowMs)
+    this.meter = new RequestMeter(new Prng(`${options.seed}/meter`), nowMs)
+    this.answers = new DeferredAnswers(this.meter)
     this.time = new ClusterTime(ports.wallClock, log, options)
     const listings = new ListingCache(options.tuning.valueCacheBytes / 2)
     this.overlay = new ValueOverlay(options.tuning.valueCacheBytes, listings)
@@ -120,7 +129,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     this.requestLimits = new RequestLimits(cluster)
     this.watches = new MapWatches(cluster)
     this.peerManager = new PeerManager({ cluster, time: this.time, commit, outbox, transport, effects, signatures, log, turn }, options, boot, peersRandom, nowMs)
-    this.rebalancer = new Rebalancer({ cluster, replicas, peers: this.peerManager, commit, outbox, log, source: turn }, options, boot, rebalancerRandom, nowMs)
+    this.rebalancer = new Rebalancer({ cluster, replicas, peers: this.peerManager, commit, outbox, log, source: turn, meter: this.meter }, options, boot, rebalancerRandom, nowMs)
     const locations = new ReplicaDirectory(options.peer, cluster, this.rebalancer.reports, this.peerManager)
     this.gateway = this.#newGateway(locations)
     this.changes = new WatchService({ cluster, replicas, locations, gateway: this.gateway, commit, outbox, disk, transport, scheduler: ports.scheduler, turn, log }, options, boot.history)

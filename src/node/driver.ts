@@ -34,6 +34,8 @@ export class NodeDriver extends LocalApi implements Turn {
   readonly #startedMs: number
   readonly #masterless = new MasterlessTime()
   #inputs: NodeInput[] = []
+  /** When the first of `#inputs` was queued, by the stopwatch. */
+  #firstInputMs: number | undefined
   nowMs: number
   #expireAtMs = 0
   #fitness: Fitness = 'fit'
@@ -56,7 +58,7 @@ export class NodeDriver extends LocalApi implements Turn {
 
   /** Queues an input and asks for a turn. Callable at any time, also from within a turn. */
   input (input: NodeInput): void {
-    this.#inputs.push(input)
+    if (this.#inputs.push(input) === 1) this.#firstInputMs = this.#ports.stopwatch?.()
     this.#ports.scheduler.requestTurn()
   }
 
@@ -67,6 +69,7 @@ export class NodeDriver extends LocalApi implements Turn {
     if (this.#failed !== undefined) return
     this.parts.fitnessMonitor.turn(this.parts.commit.flushDueMs, nowMs)
     this.parts.replicas.queues.beginTurn(nowMs)
+    this.parts.answers.arrivedMs = this.#firstInputMs ?? nowMs
     const inputs = this.#inputs
     this.#inputs = []
     for (const input of inputs) this.#take(input, nowMs)
@@ -89,7 +92,7 @@ export class NodeDriver extends LocalApi implements Turn {
     this.parts.commit.flush(nowMs)
     this.parts.outbox.flush()
     this.parts.changes.endTurn(nowMs)
-    this.parts.answers.deliver(this.#ports.scheduler)
+    this.parts.answers.deliver(this.#ports, nowMs)
     if (this.parts.replicas.queues.endTurn() || this.parts.gateway.wantsTurn) this.#ports.scheduler.requestTurn()
     const wakeMs = Math.min(Math.ceil(this.#nextDeadlineMs() / TICK_MS) * TICK_MS, this.parts.replicas.queues.submitDeadlineMs)
     this.parts.fitnessMonitor.expect(wakeMs)
@@ -115,11 +118,11 @@ export class NodeDriver extends LocalApi implements Turn {
   #take (input: NodeInput, nowMs: number): void {
     switch (input.kind) {
       case 'get':
-        this.parts.gateway.get(input.key, input, this.parts.answers.deferred(input.answer), nowMs)
+        this.parts.gateway.get(input.key, input, this.parts.answers.deferred(input.answer, input), nowMs)
         return
-      case 'get-nearby': new NearbyReads(input.request, this.parts.gateway, this.parts.answers.deferred(input.answer)).begin(this.parts.replicas, nowMs); return
+      case 'get-nearby': new NearbyReads(input.request, this.parts.gateway, this.parts.answers.deferred(input.answer, input)).begin(this.parts.replicas, nowMs); return
       case 'write':
-        this.parts.gateway.write(input.operation, input, this.parts.answers.deferred(input.answer), nowMs)
+        this.parts.gateway.write(input.operation, input, this.parts.answers.deferred(input.answer, input), nowMs)
         return
       case 'store': this.parts.takeCall(input.call); return
       case 'frame': this.#frame(input, nowMs); return

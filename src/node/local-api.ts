@@ -1,6 +1,6 @@
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import { storeApiOf } from '../ports/index.js'
-import type { AdminRequest, AdmissionChange, AnswerCallback, ChangeCallback, ChangeMemberOptions, ClusterState, AccessList, MapCallback, MapReport, MemberReport, NearbyRequest, NearbyValue, NodeApi, NodeCounts, NodeInput, PartitionReport, PlanCallback, ReadinessReport, SettingsCallback, StatusReport, SurveyedMember, SurveyedPartition, TokenChange } from '../ports/index.js'
+import type { ActivityCallback, AdminRequest, AdmissionChange, AnswerCallback, ChangeCallback, ChangeMemberOptions, ClusterState, AccessList, MapCallback, MapReport, MemberReport, NearbyRequest, NearbyValue, NodeApi, NodeCounts, NodeInput, PartitionReport, PlanCallback, ReadinessReport, SettingsCallback, StatusReport, SurveyedMember, SurveyedPartition, TokenChange } from '../ports/index.js'
 import type { NodeParts } from './assembly.js'
 import { changeAdmission } from './coordination/admission-changes.js'
 import type { SurveyAnswer, SurveySource } from './coordination/survey.js'
@@ -93,6 +93,10 @@ export abstract class LocalApi implements NodeApi, SurveySource {
     this.input({ kind: 'survey-partitions', answer })
   }
 
+  activity (answer: ActivityCallback): void {
+    this.input({ kind: 'activity', answer })
+  }
+
   surveyAnswer (wantsReported: boolean): SurveyAnswer {
     return surveyAnswer(this.view(), wantsReported)
   }
@@ -109,6 +113,7 @@ export abstract class LocalApi implements NodeApi, SurveySource {
       case 'change-tokens': changeTokens({ cluster, client, watches }, request.change, { timeoutMs: request.timeoutMs, nowMs }, request.answer); return
       case 'change-admission': changeAdmission({ cluster, client, watches }, { self: this.view().options.peer, known: this.parts.peerManager }, request.change, { timeoutMs: request.timeoutMs, nowMs }, request.answer); return
       case 'settings': this.#reportSettings(request.timeoutMs, nowMs, request.answer); return
+      case 'activity': this.parts.rebalancer.activity.ask(nowMs, request.answer); return
       case 'survey-members': surveys.ask('members', nowMs, (findings) => { request.answer(surveyedMembers(this.view(), findings)) }); return
       case 'survey-partitions': surveys.ask('partitions', nowMs, (findings) => { request.answer(surveyedPartitions(this.view(), findings)) }); return
       case 'watch-map': if (request.isWanted()) request.onStarted(watches.watch(request.after, request.timeoutMs, nowMs, request.answer))

@@ -3,6 +3,7 @@
  * synchronously, and learns the outcome of writes and messages from later inputs or callbacks. In production, they are implemented with LevelDB and
  * libp2p, and in the simulator with a virtual disk and network. The other files define a node's options and inputs, and the requests that it answers.
  */
+export * from './activity.js'
 export * from './channel-limits.js'
 export * from './disk.js'
 export * from './client-limits.js'

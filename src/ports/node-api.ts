@@ -3,6 +3,7 @@ import type { AdmissionCommand, ClusterMap, MapToken, PlanStage, PlanState, Plan
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import type { DiskRoom } from '../../protocols/replication/messages.js'
 import type { ClusterState } from './cluster-state.js'
+import type { ActivityCallback } from './activity.js'
 import type { Counters } from './counters.js'
 import type { StoreApi } from './store-api.js'
 
@@ -435,6 +436,8 @@ export interface NodeApi {
   surveyMembers (answer: (members: readonly SurveyedMember[]) => void): void
   /** Asks the members which partitions they are the masters of. `answer` is called within a second, with what is known by then. */
   surveyPartitions (answer: (partitions: readonly SurveyedPartition[]) => void): void
+  /** Asks the members what their clients ask. `answer` is called within half a second, with a report that is at most a second old. */
+  activity (answer: ActivityCallback): void
   readiness (): ReadinessReport
 }
 

@@ -1,5 +1,6 @@
 import type { PartitionId } from '../base/index.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
+import type { ActivityCallback } from './activity.js'
 import type { AdmissionChange, AnswerCallback, ChangeCallback, ChangeMemberOptions, MapCallback, NearbyRequest, NearbyValue, PlanCallback, SettingsCallback, SurveyedMember, SurveyedPartition, TokenChange } from './node-api.js'
 import type { DiskError, DiskErrorCode, KeyRange, RangeResult } from './disk.js'
 import type { StoreCall } from './store-api.js'
@@ -62,6 +63,7 @@ export type AdminRequest =
   | { readonly kind: 'change-tokens', readonly change: TokenChange, readonly timeoutMs: number, readonly answer: ChangeCallback }
   | { readonly kind: 'change-admission', readonly change: AdmissionChange, readonly timeoutMs: number, readonly answer: ChangeCallback }
   | { readonly kind: 'settings', readonly timeoutMs: number, readonly answer: SettingsCallback }
+  | { readonly kind: 'activity', readonly answer: ActivityCallback }
   | { readonly kind: 'survey-members', readonly answer: (members: readonly SurveyedMember[]) => void }
   | { readonly kind: 'survey-partitions', readonly answer: (partitions: readonly SurveyedPartition[]) => void }
   /** `isWanted` returns whether the client is still connected. `onStarted` receives the function that cancels the watch. */

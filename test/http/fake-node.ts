@@ -1,5 +1,5 @@
 import { type KvErrorDetail, toPartitionId, toRevision } from '../../src/base/index.js'
-import type { AnswerCallback, ChangeCallback, AccessList, TokenChange, KvAnswer, MapAnswer, MapCallback, MapReport, MemberReport, NodeApi, PartitionReport, PlanCallback, PlanReport, ReadinessReport, SettingsCallback, StatusReport, SurveyedMember, SurveyedPartition } from '../../src/ports/index.js'
+import type { ActivityCallback, ActivityReport, AnswerCallback, ChangeCallback, AccessList, TokenChange, KvAnswer, MapAnswer, MapCallback, MapReport, MemberReport, NodeApi, PartitionReport, PlanCallback, PlanReport, ReadinessReport, SettingsCallback, StatusReport, SurveyedMember, SurveyedPartition } from '../../src/ports/index.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import { ScriptedStore } from './scripted-store.js'
 
@@ -212,6 +212,17 @@ export class FakeNode implements NodeApi {
 
   clusterState (): ReturnType<NodeApi['clusterState']> {
     return undefined
+  }
+
+  activity (answer: ActivityCallback): void {
+    const rates = { readsPerSecond: 2, writesPerSecond: 0, failuresPerSecond: 0, readMs: { p50: 0.1, p99: 1 }, writeMs: undefined }
+    const keys = [Buffer.from('app:1'), Buffer.from('secret'), Buffer.of(0xff)].map((key) => ({ database: 0, key, partition: 0 }))
+    const report: ActivityReport = {
+      total: rates, nodes: [{ name: 'node0', rates }, { name: 'node1', rates: undefined }], windowSeconds: 120,
+      hotKeys: keys.map((key) => ({ ...key, perSecond: 1 })), slowKeys: keys.map((key) => ({ ...key, kind: 'read', ms: 1, node: 'node0', agoSeconds: 3 })),
+      hotPartitions: [{ partition: 0, perSecond: 2 }], slowPartitions: [{ partition: 0, meanMs: 0.2, maxMs: 1 }]
+    }
+    setImmediate(() => { answer(report) })
   }
 
   surveyMembers (answer: (members: readonly SurveyedMember[]) => void): void {

@@ -375,6 +375,16 @@ const forwardable: fc.Arbitrary<ForwardableMessage> = fc.oneof(
   fc.record({ kind: fc.constant('copies-reply' as const), id: count, epoch, copies: fc.array(groupCopy, { maxLength: 5 }) }),
   fc.record({ kind: fc.constant('level-request' as const), promise: count }),
   fc.record({ kind: fc.constant('level-reply' as const), known: count, promised: count }),
+  fc.record({ kind: fc.constant('activity-request' as const), id: count }),
+  fc.record({
+    kind: fc.constant('activity-reply' as const), id: count,
+    activity: fc.record({
+      ratesMs: count, failures: count, reads: fc.array(count, { maxLength: 4 }), writes: fc.array(count, { maxLength: 4 }), windowMs: count,
+      hotKeys: fc.array(fc.record({ database: fc.nat(65_535), key: fc.uint8Array({ maxLength: 8 }), count }), { maxLength: 3 }),
+      slowKeys: fc.array(fc.record({ database: fc.nat(65_535), key: fc.uint8Array({ maxLength: 8 }), micros: count, agoMs: count, isWrite: fc.boolean() }), { maxLength: 3 }),
+      loads: fc.array(fc.record({ bucket: fc.nat(1023).map(toBucket), count, meanMicros: count, maxMicros: count }), { maxLength: 3 })
+    })
+  }),
   fc.record({ kind: fc.constant('survey-request' as const), id: count, wantsReported: fc.boolean() }),
   fc.record({
     kind: fc.constant('survey-reply' as const), id: count,

@@ -168,6 +168,12 @@ export const goldenBytes: Readonly<Record<string, string>> = {
     '0a05b20102080d',
   'cluster settings-reply with the founding':
     '0a1dba011a080d10011a002212080112086e6f6465733a2038180120022801',
+  'cluster activity-request':
+    '0a05d20102080d',
+  'cluster activity-reply':
+    '0a38da0135080d10ac1b1801220300ac023090bf053a08080112016b18c801420c080012017318dc0b201428014a0b08800410ac02180c20dc0b',
+  'cluster activity-reply of an idle node':
+    '0a0bda01080800100018003000',
   'cluster survey-request':
     '0a07a20104080c1001',
   'cluster survey-reply':

@@ -163,6 +163,18 @@ suite('hostile counts', ({ test }) => {
     expect.throws(() => decodeClusterFrame(frameOf(13, hex('0801'), repeat(leave, MAP_CHANGE_COUNT_MAX + 1))), /too many changes/)
   })
 
+  test('an activity reply is refused with too many keys, partitions or counts, and with a bucket or a database that does not exist', () => {
+    const reply = (rest: Uint8Array): Buffer => frameOf(27, hex('0800100018003000'), rest)
+    for (const [entry, countMax] of [['3a06080012001801', 32], ['420a08001200180120012801', 32], ['4a080800100118012001', 128]] as const) {
+      expect.is(decodeClusterFrame(reply(repeat(entry, countMax))).length, 1)
+      expect.throws(() => decodeClusterFrame(reply(repeat(entry, countMax + 1))), /too many entries/)
+    }
+    expect.is(decodeClusterFrame(reply(hex(`2240${'01'.repeat(64)}`))).length, 1)
+    for (const wrong of [`2241${'01'.repeat(65)}`, '4a09088008100118012001', '3a080880800412001801']) {
+      expect.throws(() => decodeClusterFrame(reply(hex(wrong))), (error: unknown) => error instanceof DecodeError)
+    }
+  })
+
   test('a survey reply is refused with one partition or one byte of its version too many, and skipped with an unknown room', () => {
     const reply = (version: string, room: number, rest: Uint8Array = hex('')): Buffer =>
       frameOf(21, new Writer().uint(1, 1).string(2, version).bool(3, true).uint(4, 0).uint(5, room).uint(6, 0).finish(), rest)

@@ -257,6 +257,15 @@ export const clusterSamples: readonly ClusterMessage[] = [
     kind: 'settings-reply', id: 13, epoch: toEpoch(9), refusal: '',
     requests: [{ setting: 'partitions', value: 'nodes: 8', source: 'file', node: toNodeName('a'), state: 'accepted', epoch: toEpoch(9), leaving: [toNodeName('b')], missing: [toNodeName('c')] }]
   },
+  { kind: 'activity-request', id: 13 },
+  {
+    kind: 'activity-reply', id: 13,
+    activity: {
+      ratesMs: 3500, failures: 1, reads: [0, 300], writes: [], windowMs: 90_000, hotKeys: [{ database: 1, key: Buffer.from('k'), count: 200 }],
+      slowKeys: [{ database: 0, key: Buffer.from('s'), micros: 1500, agoMs: 20, isWrite: true }], loads: [{ bucket: toBucket(512), count: 300, meanMicros: 12, maxMicros: 1500 }]
+    }
+  },
+  { kind: 'activity-reply', id: 0, activity: { ratesMs: 0, failures: 0, reads: [], writes: [], windowMs: 0, hotKeys: [], slowKeys: [], loads: [] } },
   { kind: 'survey-request', id: 12, wantsReported: true },
   {
     kind: 'survey-reply', id: 12, condition: { version: '0.1.0', isReady: true, localHealth: 1, room: 'short', freeBytes: 2 ** 32, unreached: [] },

@@ -320,6 +320,12 @@ function clusterMessagePlain (message: ClusterMessage): Plain {
     case 'settings-reply': return { settingsReply: { id: message.id, epoch: message.epoch, refusal: message.refusal, ...requestsPlain(message.requests) } }
     case 'level-request': return { levelRequest: { promise: message.promise } }
     case 'level-reply': return { levelReply: { known: message.known, promised: message.promised } }
+    case 'activity-request': return { activityRequest: { id: message.id } }
+    case 'activity-reply': {
+      const { reads, writes, hotKeys, slowKeys, loads, ...numbers } = message.activity
+      const lists = Object.entries({ hotKeys, slowKeys, loads }).map(([name, list]) => repeated(name, list.map((each) => ({ ...each }))))
+      return { activityReply: Object.assign({ id: message.id, ...numbers }, repeated('reads', reads), repeated('writes', writes), ...lists) as Plain }
+    }
     case 'survey-request': return { surveyRequest: { id: message.id, wantsReported: message.wantsReported } }
     case 'survey-reply': {
       const { id, condition: { unreached, ...condition }, mastered, reported } = message

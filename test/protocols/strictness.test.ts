@@ -8,6 +8,7 @@ import { goldenBytes } from './golden.js'
 const MAY_BE_ABSENT = new Set([
   'Entry.term', 'Entry.payload', 'Command.value', 'Hello.clusterId', 'Refuse.clusterId', 'MapMember.peer', 'MemberRecord.accuser',
   'MapMember.leaving', 'MapMember.leavingProcess', 'MapLeaving.generation', 'MapPartition.initialVoters', 'ClusterMap.replicaCount', 'ClusterMap.systemInitialVoters', 'ClusterMap.memberIdMax',
+  'ActivityReply.reads',
   'GroupPlacement.learners', 'SliceReport.unconfirmed', 'GroupPlacement.slice', 'GroupPlacement.mapEpoch', 'SnapshotHeader.learners', 'ChangeReply.refusal', 'MapPartition.id', 'MapPartition.bucketCount',
   'MapPartition.merge', 'PartitionMerge.sealedAt', 'ClusterMap.partitionIdMax', 'ClusterMap.foundingPartitionCount', 'ClusterMap.plan',
   'ScalePlan.cancelledByOperator', 'MapCancelling.byOperator', 'MapScaling.keepsPartitionCount', 'SettingsRequest.file', 'SettingRequest.node',

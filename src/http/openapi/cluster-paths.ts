@@ -35,6 +35,20 @@ const metrics: Operation = {
   responses: { 200: { description: 'In the text format of Prometheus, version 0.0.4.', content: { 'text/plain': { schema: text() } } } }
 }
 
+const latency = orNull(object({ p50: number(), p99: number() }, 'In ms.'))
+const rates = object({ readsPerSecond: number(), writesPerSecond: number(), failuresPerSecond: number(), readMs: latency, writeMs: latency }, 'Of the last few seconds.')
+const activeKey = { db: whole(), key: text(), 'keyEncoding?': text('`base64` if the key is not UTF-8.'), partition: whole() }
+
+const activity = object({
+  total: rates,
+  nodes: list(object({ name: text(), rates: orNull(rates) }), 'By the node that the clients asked. A member that did not answer has no rates.'),
+  windowSeconds: whole('The time that the lists cover.'),
+  hotKeys: list(object({ ...activeKey, perSecond: number() }), 'Estimated from a sample. Only keys that the token may read.'),
+  slowKeys: list(object({ ...activeKey, kind: text('`read` or `write`.'), ms: number(), node: text(), agoSeconds: whole() }), 'Only keys that the token may read.'),
+  hotPartitions: list(object({ partition: whole(), perSecond: number() })),
+  slowPartitions: list(object({ partition: whole(), meanMs: number(), maxMs: number() }))
+})
+
 const patterns = (what: string): Schema => list(text(), `The keys that may be ${what}. One that ends with \`*\` stands for all keys with that prefix.`)
 const rights = { admin: flag('May do everything.'), read: patterns('read'), write: patterns('written and read'), db: list(whole(), 'The databases in which `read` and `write` hold. By default all.') }
 const token = { name: text(), ...rights, createdAt: whole('In ms since 1970.'), expiresAt: orNull(whole()), expired: flag() }
@@ -96,6 +110,7 @@ export const clusterPaths: Paths = {
   '/readyz': { get: readyz },
   '/status': report('status', 'The state of this node', ref('Status')),
   '/metrics': { get: metrics },
+  '/v1/activity': report('activity', 'What clients ask of the whole cluster: rates, latencies, and the hottest and slowest keys and partitions', activity),
   '/v1/members': report('members', 'The members as this node sees them', object({ members: list(ref('Member')) }), verbose('Also ask each member about itself.')),
   '/v1/partitions': report('partitions', 'All partitions with their masters', object({ partitions: list(ref('Partition')) })),
   '/v1/cluster/map': report('map', 'The cluster map, or its changes', anyOf(ref('ClusterMap'), ref('MapChanges')),

@@ -15,7 +15,7 @@ const NON_MEMBER_REQUESTS_MAX = 4
 export function isCostly (message: ClusterMessage): boolean {
   const { kind } = message.kind === 'forward' ? message.message : message
   return kind === 'map-request' || kind === 'plan-request' || kind === 'survey-request' || kind === 'settings-request' || kind === 'copies-request' ||
-    kind === 'change-request' || kind === 'admit-request' || kind === 'found-accept'
+    kind === 'change-request' || kind === 'admit-request' || kind === 'found-accept' || kind === 'activity-request'
 }
 
 /**

@@ -134,7 +134,7 @@ export class Surveys {
       return
     }
     const survey: Survey = { id: this.#nextId++, findings: new Findings(map), clients: [answer], deadlineMs: nowMs + SURVEY_MS_MAX, askAtMs: nowMs }
-    for (const member of map === undefined ? [] : this.#membersToAsk(subject, map)) survey.findings.silent.add(member)
+    for (const member of map === undefined ? [] : membersToAsk(this.#parts, subject, map)) survey.findings.silent.add(member)
     if (survey.findings.silent.size === 0) this.#end(subject, survey)
     else this.#running.set(subject, survey)
   }
@@ -163,27 +163,6 @@ export class Surveys {
     }
   }
 
-  /**
-   * Lists the voters of the system partition (the cluster map's Raft group) first, because they know all masters. Members later in the
-   * list may be cut off by `SURVEY_DIALS_MAX`.
-   */
-  #membersToAsk (subject: SurveySubject, map: ClusterMap): MemberId[] {
-    const { cluster, health } = this.#parts
-    const holders = new Set([...map.systemVoters, ...map.partitions.flatMap(({ replicas }) => replicas)])
-    let dialCount = 0
-    return [...new Set([...holders, ...map.members.map(({ id }) => id)])].filter((member) => {
-      const peer = cluster.peerOf(member)
-      if (peer === undefined || member === cluster.selfMember) return false
-      // A member whose disk hangs does not count as present, but it can still answer.
-      if (!health.isPresent(member)) return health.isHanging(member) && cluster.isAccepted(peer)
-      // While replicas move, the master may be a member that the map no longer lists for the partition. So in a full mesh, all members are asked.
-      const isFullMesh = health.isConnected(member) !== undefined
-      if (isFullMesh) return true
-      if (subject === 'partitions' && !holders.has(member)) return false
-      return cluster.isAccepted(peer) || dialCount++ < SURVEY_DIALS_MAX
-    })
-  }
-
   #askSilent (subject: SurveySubject, { id, findings }: Survey): void {
     const { cluster, relay, reports } = this.#parts
     const lacksReports = subject === 'partitions' && !reports.isListener
@@ -205,4 +184,24 @@ export class Surveys {
     if (selfMember !== undefined) findings.add(selfMember, source.surveyAnswer(false))
     return findings
   }
+}
+
+/**
+ * Lists the voters of the system partition (the cluster map's Raft group) first, because they know all masters. Members later in the
+ * list may be cut off by `SURVEY_DIALS_MAX`.
+ */
+export function membersToAsk ({ cluster, health }: Pick<SurveysParts, 'cluster' | 'health'>, subject: SurveySubject, map: ClusterMap): MemberId[] {
+  const holders = new Set([...map.systemVoters, ...map.partitions.flatMap(({ replicas }) => replicas)])
+  let dialCount = 0
+  return [...new Set([...holders, ...map.members.map(({ id }) => id)])].filter((member) => {
+    const peer = cluster.peerOf(member)
+    if (peer === undefined || member === cluster.selfMember) return false
+    // A member whose disk hangs does not count as present, but it can still answer.
+    if (!health.isPresent(member)) return health.isHanging(member) && cluster.isAccepted(peer)
+    // While replicas move, the master may be a member that the map no longer lists for the partition. So in a full mesh, all members are asked.
+    const isFullMesh = health.isConnected(member) !== undefined
+    if (isFullMesh) return true
+    if (subject === 'partitions' && !holders.has(member)) return false
+    return cluster.isAccepted(peer) || dialCount++ < SURVEY_DIALS_MAX
+  })
 }

@@ -5,6 +5,7 @@ import type { ClusterMap, RebalancingMessage } from '../../../protocols/cluster/
 import type { NodeOptions } from '../../ports/index.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { Outbox } from '../connections/outbox.js'
+import { ActivitySurvey } from '../coordination/activity-survey.js'
 import { Changes } from '../coordination/changes.js'
 import { CoordinatorClient } from '../coordination/coordinator-client.js'
 import { FileProposal } from '../coordination/file-proposal.js'
@@ -21,6 +22,7 @@ import { HangingDisks } from '../presence/hanging-disks.js'
 import { MemberHealth } from '../presence/member-health.js'
 import type { PeerHealth } from '../presence/peer-health.js'
 import type { ReplicaSet } from '../replicas/replica-set.js'
+import type { RequestMeter } from '../requests/request-meter.js'
 import { CoordinatorService } from './coordinator-service.js'
 import { Coordinator } from './coordinator.js'
 import { Departures } from './departures.js'
@@ -39,6 +41,7 @@ export interface RebalancerParts {
   readonly outbox: Outbox
   readonly log: Logger
   readonly source: SurveySource
+  readonly meter: RequestMeter
 }
 
 /**
@@ -55,6 +58,7 @@ export class Rebalancer {
   readonly reports: PlacementReports
   /** Asks the other members about themselves when a client of this node requests a report. */
   readonly surveys: Surveys
+  readonly activity: ActivitySurvey
   /** Asks the coordinator about the cluster's settings. */
   readonly settings: SettingsQuestions
   readonly #settingsService: SettingsService
@@ -91,6 +95,7 @@ export class Rebalancer {
     this.health = health
     this.reports = reports
     this.surveys = new Surveys({ cluster, health, relay, reports, source: parts.source }, new Prng(`${seed}/surveys`))
+    this.activity = new ActivitySurvey({ cluster, health, relay, meter: parts.meter }, name, new Prng(`${seed}/activity`))
     this.#relay = relay
     this.#coordinator = coordinator
     this.#recovery = recovery
@@ -144,11 +149,11 @@ export class Rebalancer {
 
   /** How many client requests of each kind are waiting for the coordinator or for other members. */
   get underWay (): Readonly<Record<string, number>> {
-    return { clusterChanges: this.#changes.count, planQuestions: this.#questions.count, surveyClients: this.surveys.count, settingsQuestions: this.settings.count }
+    return { clusterChanges: this.#changes.count, planQuestions: this.#questions.count, surveyClients: this.surveys.count + this.activity.count, settingsQuestions: this.settings.count }
   }
 
   get nextDeadlineMs (): number {
-    return Math.min(this.#coordinator.nextDeadlineMs, this.#isPlaced ? this.#reconciler.nextDeadlineMs : Infinity, this.#changes.nextDeadlineMs, this.#questions.nextDeadlineMs, this.#newcomer.nextDeadlineMs, this.#tolerance.nextDeadlineMs, this.#file.nextDeadlineMs, this.surveys.nextDeadlineMs, this.settings.nextDeadlineMs, this.#settingsService.nextDeadlineMs, this.#levelRaiser.nextDeadlineMs)
+    return Math.min(this.#coordinator.nextDeadlineMs, this.#isPlaced ? this.#reconciler.nextDeadlineMs : Infinity, this.#changes.nextDeadlineMs, this.#questions.nextDeadlineMs, this.#newcomer.nextDeadlineMs, this.#tolerance.nextDeadlineMs, this.#file.nextDeadlineMs, this.surveys.nextDeadlineMs, this.activity.nextDeadlineMs, this.settings.nextDeadlineMs, this.#settingsService.nextDeadlineMs, this.#levelRaiser.nextDeadlineMs)
   }
 
   tick (nowMs: number): void {
@@ -170,6 +175,7 @@ export class Rebalancer {
     this.#tolerance.tick(nowMs)
     this.#questions.tick(nowMs)
     this.surveys.tick(nowMs)
+    this.activity.tick(nowMs)
   }
 
   /** Handles a message from a connected peer that belongs to this cluster. */
@@ -193,6 +199,8 @@ export class Rebalancer {
       case 'plan-reply': this.#questions.reply(message); return
       case 'survey-request': this.surveys.request(from, message); return
       case 'survey-reply': if (member !== undefined) this.surveys.reply(member, message); return
+      case 'activity-request': if (member !== undefined) this.activity.request(from, message, nowMs); return
+      case 'activity-reply': if (member !== undefined) this.activity.reply(member, message, nowMs); return
       case 'settings-request': this.settings.request(from, message, nowMs); return
       case 'settings-reply': this.settings.reply(message); return
       case 'level-request': if (member !== undefined) this.#levelRaiser.request(from, message.promise); return

@@ -1,19 +1,29 @@
 import type { Scheduler } from '../../ports/index.js'
+import type { Answered, Asked, RequestMeter } from './request-meter.js'
 
 /** Defers answers to clients to the end of the turn: each answer is a system call, and disk and network work should start first. */
 export class DeferredAnswers {
-  #answers: Array<{ readonly tell: (answer: never) => void, readonly answer: unknown }> = []
+  /** The requests of the present turn are timed from here. */
+  arrivedMs = 0
+  readonly #meter: RequestMeter
+  #answers: Array<Answered & { readonly tell: (answer: never) => void }> = []
 
-  /** Returns a callback that passes its answer to `tell` once the turn is over. */
-  deferred<Answer> (tell: (answer: Answer) => void): (answer: Answer) => void {
-    return (answer) => { this.#answers.push({ tell, answer }) }
+  constructor (meter: RequestMeter) {
+    this.#meter = meter
+  }
+
+  /** Returns a callback that passes the answer to `asked` to `tell` once the turn is over. */
+  deferred<Answer> (tell: (answer: Answer) => void, asked: Asked): (answer: Answer) => void {
+    const { arrivedMs } = this
+    return (answer) => { this.#answers.push({ tell, answer, asked, arrivedMs }) }
   }
 
   /** To be called at the end of each turn. */
-  deliver (scheduler: Scheduler): void {
+  deliver ({ scheduler, stopwatch }: { readonly scheduler: Scheduler, readonly stopwatch?: () => number }, nowMs: number): void {
     if (this.#answers.length === 0) return
     const answers = this.#answers
     this.#answers = []
+    this.#meter.record(answers, stopwatch?.() ?? nowMs)
     scheduler.whenSent(() => { for (const { tell, answer } of answers) tell(answer as never) })
   }
 }

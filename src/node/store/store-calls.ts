@@ -19,10 +19,10 @@ export class StoreCalls {
   take (call: StoreCall): void {
     const parts = this.#parts
     switch (call.call) {
-      case 'transact': transact(parts, call.transaction, call.options, parts.answers.deferred(call.answer)); return
-      case 'scan': this.#scans.scan(call.request, call.options, parts.answers.deferred(call.answer)); return
-      case 'clear': new Clearing(parts, this.#scans, call.options, parts.answers.deferred(call.answer)).begin(call.request); return
-      case 'count': count(parts, call.database, call.options, parts.answers.deferred(call.answer)); return
+      case 'transact': transact(parts, call.transaction, call.options, parts.answers.deferred(call.answer, call)); return
+      case 'scan': this.#scans.scan(call.request, call.options, parts.answers.deferred(call.answer, call)); return
+      case 'clear': new Clearing(parts, this.#scans, call.options, parts.answers.deferred(call.answer, call)).begin(call.request); return
+      case 'count': count(parts, call.database, call.options, parts.answers.deferred(call.answer, call)); return
       default: refuseCall(call, { code: 'not_implemented', feature: call.call })
     }
   }

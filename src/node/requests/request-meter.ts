@@ -1,0 +1,200 @@
+import { Histogram } from '../../base/index.js'
+import type { KvErrorCode, Prng } from '../../base/index.js'
+import { LATENCY_BOUNDS_MS } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, NodeActivity } from '../../../protocols/cluster/index.js'
+import type { Operation, Transaction } from '../../../protocols/kv/index.js'
+import { KEY_BYTES_MAX, REQUEST_KINDS, REQUEST_OUTCOMES } from '../../ports/index.js'
+import type { Failed, NearbyRequest, NearbyValue, NodeInput, RequestKind, RequestOutcome, StoreCall } from '../../ports/index.js'
+import { RecentKeys } from './recent-keys.js'
+
+/** Rates cover the current second and this many before it. */
+const RATE_SECONDS = 3
+/** About this many keys are sampled in a second, or all if there are fewer. A sample costs a microsecond. */
+const SAMPLES_PER_SECOND = 1000
+
+/** A client's request, as the node has received it. */
+export type Asked = Extract<NodeInput, { readonly kind: 'get' | 'get-nearby' | 'write' }> | Extract<StoreCall, { readonly answer: unknown }>
+
+export interface Answered {
+  readonly asked: Asked
+  readonly arrivedMs: number
+  readonly answer: unknown
+}
+
+/** The requests of one kind since the start. */
+class Tally {
+  readonly kind: RequestKind
+  readonly isWrite: boolean
+  /** In the order of `REQUEST_OUTCOMES`. */
+  readonly outcomes = REQUEST_OUTCOMES.map(() => 0)
+  readonly latencyMs = new Histogram(LATENCY_BOUNDS_MS)
+
+  constructor (kind: RequestKind) {
+    this.kind = kind
+    this.isWrite = kind !== 'get' && kind !== 'scan' && kind !== 'count'
+  }
+}
+
+class Second {
+  readonly number: number
+  readonly reads = new Histogram(LATENCY_BOUNDS_MS)
+  readonly writes = new Histogram(LATENCY_BOUNDS_MS)
+  failures = 0
+  count = 0
+
+  constructor (number: number) {
+    this.number = number
+  }
+}
+
+const [OK, CONFLICT, INVALID, OVERLOADED] = (['ok', 'conflict', 'invalid', 'overloaded'] as const).map((outcome) => REQUEST_OUTCOMES.indexOf(outcome)) as [number, number, number, number]
+
+/** Any other error is the request's fault. */
+const FAILURES: Partial<Record<KvErrorCode, RequestOutcome>> = {
+  overloaded: 'overloaded', no_quorum: 'unavailable', not_ready: 'unavailable', stopping: 'unavailable', read_timeout: 'unavailable', disk_full: 'unavailable',
+  storage_failed: 'unavailable', upgrade_pending: 'unavailable', write_unknown: 'unknown', internal: 'unknown'
+}
+
+function outcomeOf (answer: unknown): number {
+  const { kind } = answer as { readonly kind: string }
+  if (kind === 'failed') return REQUEST_OUTCOMES.indexOf(FAILURES[(answer as Failed).detail.code] ?? 'invalid')
+  return kind === 'conflict' ? CONFLICT : kind === 'invalid' ? INVALID : OK
+}
+
+const withoutLastZeros = ({ counts }: Histogram): number[] => counts.slice(0, counts.findLastIndex((count) => count > 0) + 1)
+
+/**
+ * Measures the requests of this node's clients, whichever way they came (`../DESIGN.md`, "Measuring requests"). It sees the answers of a turn together.
+ * A request costs a few additions, and only a sampled one or the slowest of its turn has its key looked at.
+ */
+export class RequestMeter {
+  readonly #tallies = Object.fromEntries(REQUEST_KINDS.map((kind) => [kind, new Tally(kind)])) as Readonly<Record<RequestKind, Tally>>
+  readonly #keys: RecentKeys
+  readonly #random: Prng
+  readonly #startedMs: number
+  #second = new Second(0)
+  #seconds = [this.#second]
+  #countBefore = 0
+  /** The next sample is the last of `#gap` keys, of which `#untilSample` are still to come. */
+  #gap = 1
+  #untilSample = 1
+  /** Of the answer that is being counted: its latency, the place of that in the histograms, and its outcome. */
+  #ms = 0
+  #place = 0
+  #outcome = OK
+  /** The slowest request of the turn, if it is slow enough to be listed. */
+  readonly #slowest = { ms: 0, database: 0, key: undefined as Uint8Array | undefined, isWrite: false }
+
+  constructor (random: Prng, nowMs: number) {
+    this.#random = random
+    this.#startedMs = nowMs
+    this.#keys = new RecentKeys(nowMs)
+  }
+
+  /** Since the start. */
+  get tallies (): ReadonlyArray<Pick<Tally, 'kind' | 'outcomes' | 'latencyMs'>> {
+    return Object.values(this.#tallies)
+  }
+
+  /** Counts the answers of one turn, which leave at `nowMs`. */
+  record (answers: readonly Answered[], nowMs: number): void {
+    this.#advance(nowMs)
+    const tallies = this.#tallies
+    const slowest = this.#slowest
+    slowest.ms = this.#keys.slowFloorMs
+    for (const { asked, arrivedMs, answer } of answers) {
+      const ms = nowMs - arrivedMs
+      if (ms !== this.#ms) this.#place = this.#second.reads.placeOf(this.#ms = ms)
+      this.#outcome = outcomeOf(answer)
+      if ('call' in asked) {
+        if (asked.call === 'transact') this.#transaction(asked.transaction)
+        else this.#count(tallies[asked.call], 1)
+      } else if (asked.kind === 'write') this.#key(this.#tallyOf(asked.operation.op), 0, asked.operation.key)
+      else if (asked.kind === 'get') this.#key(tallies.get, 0, asked.key)
+      else this.#nearby(asked.request, answer as readonly NearbyValue[])
+    }
+    if (slowest.key !== undefined) this.#keys.slow(slowest.database, slowest.key, slowest.ms, slowest.isWrite)
+    slowest.key = undefined
+  }
+
+  /** The part of `activity` that is cheap to get. */
+  rates (nowMs: number): Pick<NodeActivity, 'ratesMs' | 'failures' | 'reads' | 'writes'> {
+    this.#advance(nowMs)
+    const sum = new Second(0)
+    for (const { reads, writes, failures } of this.#seconds) {
+      sum.reads.addCounts(reads.counts)
+      sum.writes.addCounts(writes.counts)
+      sum.failures += failures
+    }
+    const ratesMs = Math.round(nowMs - this.#startedMs - 1000 * Math.max(0, this.#second.number - RATE_SECONDS))
+    return { ratesMs, failures: sum.failures, reads: withoutLastZeros(sum.reads), writes: withoutLastZeros(sum.writes) }
+  }
+
+  activity (map: ClusterMap, nowMs: number): NodeActivity {
+    return { ...this.rates(nowMs), ...this.#keys.report(map) }
+  }
+
+  #advance (nowMs: number): void {
+    this.#keys.advance(nowMs)
+    const number = Math.floor((nowMs - this.#startedMs) / 1000)
+    if (number <= this.#second.number) return
+    this.#countBefore = number === this.#second.number + 1 ? this.#second.count : 0
+    this.#second = new Second(number)
+    this.#seconds = [...this.#seconds.filter((second) => second.number >= number - RATE_SECONDS), this.#second]
+    // A gap that was chosen under load would hide the first requests of a quiet time.
+    if (this.#countBefore < SAMPLES_PER_SECOND) this.#gap = this.#untilSample = 1
+  }
+
+  #tallyOf (op: Operation['op']): Tally {
+    const tallies = this.#tallies
+    return op === 'set' ? tallies.set : op === 'get' ? tallies.get : op === 'delete' ? tallies.delete : tallies.update
+  }
+
+  /** The Redis front end joins pipelined commands into one transaction, so it is the operations that correspond to clients' requests. */
+  #transaction ({ database, checks, operations }: Transaction): void {
+    for (const { op, key } of operations) this.#key(this.#tallyOf(op), database, key)
+    if (operations.length === 0) for (const { key } of checks) this.#key(this.#tallies.get, database, key)
+  }
+
+  /** A key that was left out is asked again the usual way, and counted then. */
+  #nearby ({ database, keys }: NearbyRequest, values: readonly NearbyValue[]): void {
+    let count = 0
+    for (let at = 0; at < values.length; at++) {
+      if (values[at] === undefined) continue
+      if (count++ === 0 || this.#untilSample === 1) this.#look(false, database, keys[at] as Uint8Array)
+      else this.#untilSample--
+    }
+    this.#count(this.#tallies.get, count)
+  }
+
+  #key (tally: Tally, database: number, key: Uint8Array): void {
+    this.#count(tally, 1)
+    if (this.#outcome !== INVALID) this.#look(tally.isWrite, database, key)
+  }
+
+  #count ({ outcomes, latencyMs, isWrite }: Tally, times: number): void {
+    const second = this.#second
+    outcomes[this.#outcome] = (outcomes[this.#outcome] as number) + times
+    latencyMs.add(this.#ms, times, this.#place)
+    const recent = isWrite ? second.writes : second.reads
+    recent.add(this.#ms, times, this.#place)
+    second.count += times
+    if (this.#outcome >= OVERLOADED) second.failures += times
+  }
+
+  #look (isWrite: boolean, database: number, key: Uint8Array): void {
+    if (key.length > KEY_BYTES_MAX) return // a program that embeds the node may pass any key
+    const slowest = this.#slowest
+    if (this.#ms > slowest.ms) {
+      slowest.ms = this.#ms
+      slowest.database = database
+      slowest.key = key
+      slowest.isWrite = isWrite
+    }
+    if (--this.#untilSample > 0) return
+    this.#keys.sampled(database, key, this.#ms, this.#gap)
+    // The gaps are random, because a fixed one would always meet the same key of a client that goes round a few.
+    const meanGap = Math.max(1, Math.floor(Math.max(this.#countBefore, this.#second.count) / SAMPLES_PER_SECOND))
+    this.#gap = this.#untilSample = 1 + this.#random.below(2 * meanGap - 1)
+  }
+}

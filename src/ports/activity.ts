@@ -1,0 +1,48 @@
+/** What is asked of the store. Each operation of a transaction counts by itself. `update` changes a counter or an expiry. */
+export const REQUEST_KINDS = ['get', 'set', 'delete', 'update', 'scan', 'count', 'clear'] as const
+export type RequestKind = typeof REQUEST_KINDS[number]
+
+/**
+ * `conflict`: a condition did not hold. `invalid`: the request is at fault. The other three are failures of the cluster, and after `unknown` a write
+ * may have taken effect.
+ */
+export const REQUEST_OUTCOMES = ['ok', 'conflict', 'invalid', 'overloaded', 'unavailable', 'unknown'] as const
+export type RequestOutcome = typeof REQUEST_OUTCOMES[number]
+
+/** Quantiles of the time from a request to its answer, in ms. */
+export interface Latency {
+  readonly p50: number
+  readonly p99: number
+}
+
+/** Requests of clients, of both protocols, in the last few seconds. A latency is undefined if there was no such request. */
+export interface Rates {
+  readonly readsPerSecond: number
+  readonly writesPerSecond: number
+  readonly failuresPerSecond: number
+  readonly readMs: Latency | undefined
+  readonly writeMs: Latency | undefined
+}
+
+/** `partition` is the position of the key's partition. */
+export interface PlacedKey {
+  readonly database: number
+  readonly key: Uint8Array
+  readonly partition: number
+}
+
+/** What clients ask of the whole cluster. The lists cover the last `windowSeconds`, and have the hottest or slowest first. */
+export interface ActivityReport<Key = PlacedKey> {
+  readonly total: Rates
+  /** By the node that the clients asked. `rates` is undefined if the member did not answer. */
+  readonly nodes: ReadonlyArray<{ readonly name: string, readonly rates: Rates | undefined }>
+  readonly windowSeconds: number
+  /** Estimates from a sample. Keys that the asking client may not read are left out. */
+  readonly hotKeys: ReadonlyArray<Key & { readonly perSecond: number }>
+  readonly slowKeys: ReadonlyArray<Key & { readonly kind: 'read' | 'write', readonly ms: number, readonly node: string, readonly agoSeconds: number }>
+  readonly hotPartitions: ReadonlyArray<{ readonly partition: number, readonly perSecond: number }>
+  readonly slowPartitions: ReadonlyArray<{ readonly partition: number, readonly meanMs: number, readonly maxMs: number }>
+}
+
+/** The report is undefined if the node does not belong to a cluster yet. */
+export type ActivityCallback = (report: ActivityReport | undefined) => void
