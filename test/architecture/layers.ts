@@ -49,7 +49,7 @@ export const RULES: Readonly<Record<string, RoomRules>> = {
   lab: { rooms: ['base', 'client'], packages: ['node:'], pure: false },
   cli: { rooms: ['base', 'protocols', 'certificates', 'sockets', 'config', 'client', 'overview', 'lab'], packages: ['node:'], pure: false },
   // the page runs in a browser, where it may read the time of day. Like any client, it knows only the HTTP API
-  page: { rooms: ['overview', 'ports'], files: ['src/overview/words.ts'], packages: ['preact'], pure: false },
+  page: { rooms: ['overview', 'ports', 'lab'], files: ['src/overview/words.ts'], packages: ['preact'], pure: false },
   // the files directly in src: the program and the entry point for embedding. Only they create adapters.
   program: { rooms: ROOMS, packages: ['node:'], pure: false },
   // the simulator runs the real main loop of a node in a virtual world, without real adapters or a command line

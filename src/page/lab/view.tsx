@@ -1,5 +1,58 @@
 import type { JSX } from 'preact'
+import type { LabReport } from '../../lab/index.js'
+import { live, useStore } from '../api/index.js'
+import { isSigningIn } from '../api/session.js'
+import { byName, colourOf } from '../cluster/colours.js'
+import { Ring } from '../cluster/ring.js'
+import { Verdict } from '../cluster/verdict.js'
+import { Button, Card, Problem } from '../parts/index.js'
+import { Nodes } from './nodes.js'
+import { Promises } from './promises.js'
+import { Timeline } from './timeline.js'
+import { useLab } from './use-lab.js'
 
 export function LabView (): JSX.Element {
-  return <p class='empty'>This view is being built.</p>
+  const { status, pollError, sendError, send } = useLab()
+  if (status === undefined) return pollError === undefined ? <p class='empty'>Connecting…</p> : <Problem error={pollError} />
+  if (!status.available) return <NoLab needsAdmin={status.reason === 'needs_admin'} />
+  for (const name of status.nodes.map((node) => node.name).sort(byName)) colourOf(name) // in the same order as the cluster view
+  const ownState = status.nodes.find(({ name }) => name === status.node)?.state
+  const isDown = ownState === 'killed' || ownState === 'frozen'
+  const props = { report: status, isAway: isDown || pollError !== undefined, send }
+  return (
+    <>
+      <div class='lab-columns'>
+        <Nodes {...props} />
+        <Cluster report={status} isDown={isDown} />
+        <Promises {...props} />
+      </div>
+      <Problem error={sendError ?? (pollError?.code === 'unreachable' ? undefined : pollError)} />
+      <Timeline {...props} />
+    </>
+  )
+}
+
+/** The verdict is below the ring, so that the ring does not jump when findings come and go. */
+function Cluster ({ report: { node }, isDown }: { readonly report: LabReport, readonly isDown: boolean }): JSX.Element {
+  const { overview, error } = useStore(live)
+  const isStale = isDown || error !== undefined
+  return (
+    <Card title={`As ${node} sees it`} class='lab-cluster'>
+      {overview !== undefined && overview.partitions.length > 0 && <div class={isStale ? 'cluster-stale' : undefined}><Ring overview={overview} chosenNode={undefined} /></div>}
+      {isDown
+        ? <p class='lab-away'>{node} serves this page, which stands still until the lab brings {node} back in a few seconds. A running check goes on meanwhile.</p>
+        : overview !== undefined && <Verdict health={overview.health} isStale={isStale} />}
+    </Card>
+  )
+}
+
+function NoLab ({ needsAdmin }: { readonly needsAdmin: boolean }): JSX.Element {
+  return (
+    <Card title={needsAdmin ? 'The fault lab is for administrators' : 'This cluster has no fault lab'} class='lab-absent'>
+      <p>In the fault lab you kill, freeze and cut off nodes, and watch that no write is lost and no read is stale.</p>
+      {needsAdmin
+        ? <div class='row'><Button kind='primary' onClick={() => { isSigningIn.set(true) }}>Use another token</Button></div>
+        : <p class='lab-command'>It exists only on a cluster that runs on one machine, for trying things out: <code>npx gokeydb local --config config.yaml</code></p>}
+    </Card>
+  )
 }

@@ -1,0 +1,66 @@
+import type { JSX } from 'preact'
+import type { CheckReport, ViolationKind } from '../../lab/index.js'
+import { Badge, Button, Card, counted, formatCount, Notice, StatusIcon } from '../parts/index.js'
+import type { LabProps } from './use-lab.js'
+
+interface PromiseRow {
+  readonly kind: ViolationKind
+  readonly title: string
+  /** The field that counts how often the promise was put to the test and held, and the words for that. */
+  readonly evidence: 'foundAgain' | 'reads' | 'stayedAbsent'
+  readonly what: string
+}
+
+const PROMISES: readonly PromiseRow[] = [
+  { kind: 'lost', title: 'No acknowledged write is lost', evidence: 'foundAgain', what: 'found again' },
+  { kind: 'stale', title: 'No read is stale', evidence: 'reads', what: 'checked' },
+  { kind: 'phantom', title: 'A refused write never appears', evidence: 'stayedAbsent', what: 'still absent' }
+]
+const OUTCOMES = [['acknowledged', 'Writes acknowledged'], ['refused', 'Refused, unchanged'], ['unknown', 'Outcome unknown']] as const
+
+export function Promises ({ report: { check }, isAway, send }: LabProps): JSX.Element {
+  const state = check?.state ?? 'stopped'
+  const toggle = (): void => {
+    send(state === 'stopped' ? { method: 'POST', path: 'check', done: 'The check has started.' } : { method: 'DELETE', path: 'check', done: 'The check is ending.' })
+  }
+  const button = (
+    <Button kind={state === 'stopped' ? 'primary' : 'plain'} isBusy={isAway || state === 'finishing'} onClick={toggle}>
+      {{ stopped: 'Start the check', running: 'Stop the check', finishing: 'Reading the last writes…' }[state]}
+    </Button>
+  )
+  return (
+    <Card title='Promises' actions={button}>
+      <dl class='lab-counts'>
+        {OUTCOMES.map(([field, title]) => <div><dt class='muted'>{title}</dt><dd data-count={field}>{check === null ? '–' : formatCount(check[field])}</dd></div>)}
+      </dl>
+      <ul class='lab-promises'>{PROMISES.map((row) => <PromiseItem row={row} check={check} />)}</ul>
+      {check !== null && check.examples.length > 0 && (
+        <Notice tone='critical'>
+          <div>
+            <p><strong>A promise was broken</strong>, unless another client has changed the keys of the check.</p>
+            <ul class='lab-examples'>{check.examples.map((example) => <li><code>{example}</code></li>)}</ul>
+          </div>
+        </Notice>
+      )}
+      <small class='muted'>
+        {state === 'stopped' ? 'The check writes' : 'It is writing'} 40 keys a second through all nodes, under <code>{check?.prefix ?? 'gokeydb-lab:'}</code>, reads each one back and
+        deletes it. It stops 30 seconds after you leave this view.
+        {check !== null && check.unverified > 0 && ` ${counted(check.unverified, 'write')} could not be read back in time.`}
+      </small>
+    </Card>
+  )
+}
+
+/** A promise counts as holding only once it has been put to the test. */
+function PromiseItem ({ row: { kind, title, evidence, what }, check }: { readonly row: PromiseRow, readonly check: CheckReport | null }): JSX.Element {
+  const [brokenCount, testedCount] = [check?.violations[kind] ?? 0, check?.[evidence] ?? 0]
+  const [tone, word] = brokenCount > 0 ? ['critical', `broken ${counted(brokenCount, 'time')}`] as const : testedCount > 0 ? ['ok', 'holds'] as const : ['info', 'not tested'] as const
+  return (
+    <li>
+      <StatusIcon tone={tone} />
+      <span>{title}</span>
+      {testedCount > 0 && <small class='muted'>{formatCount(testedCount)} {what}</small>}
+      <Badge tone={tone}>{word}</Badge>
+    </li>
+  )
+}

@@ -1,0 +1,59 @@
+import { useRef, useState } from 'preact/hooks'
+import type { LabReport, LabStatus } from '../../lab/index.js'
+import { type ApiError, asApiError, pause, requestJson, type RequestOptions, useAction, useWhileVisible } from '../api/index.js'
+import { announce } from '../parts/index.js'
+
+const POLL_MS = 400
+
+export interface LabRequest extends Pick<RequestOptions, 'query'> {
+  readonly method: 'POST' | 'DELETE'
+  readonly path: 'faults' | 'repair' | 'check'
+  /** What is announced if it succeeds. */
+  readonly done: string
+}
+
+/** What the cards of the lab get. */
+export interface LabProps {
+  readonly report: LabReport
+  /** Whether the node that serves the page can take no request now. */
+  readonly isAway: boolean
+  readonly send: (request: LabRequest) => void
+}
+
+interface LabState {
+  readonly status: LabStatus | undefined
+  readonly pollError: ApiError | undefined
+  readonly sendError: ApiError | undefined
+  readonly send: LabProps['send']
+}
+
+/** Polls the lab, which also keeps its check running. The answer to a change shows at once, because it may be the last one for some seconds. */
+export function useLab (): LabState {
+  const [status, setStatus] = useState<LabStatus>()
+  const [pollError, setPollError] = useState<ApiError>()
+  const changeCount = useRef(0)
+  const action = useAction()
+  useWhileVisible(async (signal) => {
+    while (!signal.aborted) {
+      const before = changeCount.current
+      try {
+        const answer = await requestJson<LabStatus>('/v1/lab', { signal })
+        if (before === changeCount.current) setStatus(answer) // otherwise it may be older than the answer to the change
+        setPollError(undefined)
+        if (!answer.available) return
+      } catch (thrown) {
+        if (signal.aborted) return
+        setPollError(asApiError(thrown))
+      }
+      await pause(POLL_MS, signal)
+    }
+  }, [])
+  const send = ({ path, done, ...options }: LabRequest): void => {
+    action.run(async () => {
+      setStatus(await requestJson<LabReport>(`/v1/lab/${path}`, options))
+      changeCount.current++
+      announce(done)
+    })
+  }
+  return { status, pollError, sendError: action.error, send }
+}

@@ -1,0 +1,18 @@
+import type { FaultKind, LabNodeState } from '../../lab/index.js'
+import type { Tone } from '../parts/index.js'
+
+/** The buttons that cause and repair each fault, the state that it leads to, and the word for its repair. */
+export const FAULTS = {
+  kill: { cause: 'Kill', repair: 'Restart', state: 'killed', repaired: 'starting' },
+  freeze: { cause: 'Freeze', repair: 'Thaw', state: 'frozen', repaired: 'thawed' },
+  cut: { cause: 'Cut off', repair: 'Reconnect', state: 'cut', repaired: 'reconnected' }
+} as const satisfies Record<FaultKind, { cause: string, repair: string, state: LabNodeState, repaired: string }>
+
+export const STATES: Readonly<Record<LabNodeState, { readonly word: string, readonly tone: Tone }>> = {
+  running: { word: 'running', tone: 'ok' },
+  starting: { word: 'starting', tone: 'info' },
+  killed: { word: 'killed', tone: 'critical' },
+  frozen: { word: 'frozen', tone: 'warning' },
+  cut: { word: 'cut off', tone: 'warning' },
+  stopped: { word: 'stopped', tone: 'critical' }
+}
