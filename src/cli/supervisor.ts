@@ -208,6 +208,7 @@ export class Supervisor implements Processes {
     this.#summarised = true
     const first = ready[0]
     this.#io.say(`${ready.length} of ${this.#runs.length} nodes are running. Logs: ${first === undefined ? '' : logPath(first)} and so on. Ctrl-C stops them.`)
+    this.#io.say(`Watch them in a browser: ${plainIfLocal(first?.http ?? '')}/`)
     this.#io.say(`try: curl -X POST ${plainIfLocal(first?.http ?? '')}/set -d 'key=mykey&value=myvalue'`)
     this.#io.say(`     curl '${plainIfLocal(ready.at(-1)?.http ?? '')}/get?key=mykey'`)
   }

@@ -73,7 +73,7 @@ suite('the supervisor', ({ test }) => {
     stage.ready('a', 8080)
     expect.is(stage.said[1], 'ready a http://127.0.0.1:8080 /ip4/127.0.0.1/tcp/9080/p2p/ID')
     expect.match(stage.said[2] ?? '', /^2 of 2 nodes are running\. Logs: .*d\/a\/log\.jsonl and so on\. Ctrl-C stops them\.$/)
-    expect.equal(stage.said.slice(3), ["try: curl -X POST http://127.0.0.1:8080/set -d 'key=mykey&value=myvalue'", "     curl 'http://127.0.0.1:8081/get?key=mykey'"])
+    expect.equal(stage.said.slice(3), ['Watch them in a browser: http://127.0.0.1:8080/', "try: curl -X POST http://127.0.0.1:8080/set -d 'key=mykey&value=myvalue'", "     curl 'http://127.0.0.1:8081/get?key=mykey'"])
     stage.child('a').onOutput('something else')
     expect.equal(stage.logs.get('a'), ['something else'])
   })

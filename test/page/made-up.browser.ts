@@ -139,5 +139,8 @@ browserSuite('the page under a path prefix, with made-up reports', ({ before, af
     expect.ok(updateMs < 50 * slowness(), `${updateMs} ms per update`)
     expect.ok(elementCount < 2000, `${elementCount} elements`)
     await tab.checkLooks('large')
+    await page.getByRole('button', { name: 'node3', exact: true }).click()
+    await page.locator('.cluster-ring .master[data-node=node3]').waitFor()
+    await tab.screenshot('large-chosen')
   })
 })

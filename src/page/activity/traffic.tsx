@@ -48,14 +48,13 @@ export function Traffic ({ activity: { data, error, samples } }: { readonly acti
 
 const WIDTH = 200
 const HEIGHT = 40
-const SPAN_MS_MIN = 20_000
 /** The curve is interrupted where samples are further apart. */
 const GAP_MS = 4 * POLL_MS
 
 /** From zero to the highest value, with the present at the right edge. */
 function Curve ({ samples, figure }: { readonly samples: readonly Sample[], readonly figure: Figure }): JSX.Element {
   const endMs = samples.at(-1)?.atMs ?? 0
-  const spanMs = Math.max(SPAN_MS_MIN, endMs - (samples[0]?.atMs ?? 0))
+  const spanMs = Math.max(POLL_MS, endMs - (samples[0]?.atMs ?? 0))
   const highest = Math.max(0, ...samples.map(({ rates }) => figure.valueOf(rates) ?? 0))
   const runs: Array<Array<readonly [string, string]>> = []
   let lastMs = -Infinity
@@ -63,7 +62,7 @@ function Curve ({ samples, figure }: { readonly samples: readonly Sample[], read
     const value = figure.valueOf(rates)
     if (value === undefined) continue
     if (atMs - lastMs > GAP_MS) runs.push([])
-    runs.at(-1)?.push([(WIDTH * (1 - (endMs - atMs) / spanMs)).toFixed(1), (HEIGHT - 1 - (HEIGHT - 4) * value / (highest || 1)).toFixed(1)])
+    runs.at(-1)?.push([(WIDTH * (1 - (endMs - atMs) / spanMs)).toFixed(1), (HEIGHT - 2 - (HEIGHT - 8) * value / (highest || 1)).toFixed(1)])
     lastMs = atMs
   }
   const label = `In the last ${formatMs(spanMs)} at most ${figure.format(highest)}`

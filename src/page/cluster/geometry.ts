@@ -36,9 +36,9 @@ export const bucketAt = (x: number, y: number): number => Math.floor((Math.atan2
 export const pointAt = (radius: number, angle: number): string => `${Math.round(radius * Math.sin(angle) * 100) / 100} ${Math.round(-radius * Math.cos(angle) * 100) / 100}`
 
 /** The path of a piece of a band. Pieces that are wide enough leave a gap to their neighbours. */
-export function sector ({ first, last }: Buckets, { inner, outer }: Band): string {
+export function sector ({ first, last }: Buckets, { inner, outer }: Band, hasGaps = true): string {
   const size = last - first + 1
-  const gap = size >= 32 ? 1.5 : size >= 8 ? 0.6 : 0
+  const gap = !hasGaps || size < 8 ? 0.05 : size < 32 ? 0.6 : 1.5 // never 0: an arc cannot end where it begins
   const from = (radius: number): string => pointAt(radius, angleOf(first) + gap / radius)
   const to = (radius: number): string => pointAt(radius, angleOf(last + 1) - gap / radius)
   if (size <= 4) return `M${from(outer)}L${to(outer)} ${to(inner)} ${from(inner)}Z` // looks the same, and is drawn faster

@@ -2,7 +2,7 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import type { Json, Overview, OverviewPartition } from '../../overview/index.js'
 import { Badge, Button, Card, type Column, Table } from '../parts/index.js'
-import { Ring } from './ring.js'
+import { COLOURED_COUNT_MAX, Ring } from './ring.js'
 
 const ROWS_PER_PAGE = 32
 const LEGEND = [['master', 'master'], ['slave', 'slave'], ['arriving', 'being copied'], ['down', 'unreachable'], ['masterless', 'no master']] as const
@@ -25,6 +25,7 @@ export function Partitions ({ overview, chosenNode }: { readonly overview: Json<
           <>
             <Ring overview={overview} chosenNode={chosenNode} />
             <ul class='cluster-legend' aria-hidden='true'>{LEGEND.map(([role, words]) => <li><i class={role} />{words}</li>)}</ul>
+            {overview.partitions.length > COLOURED_COUNT_MAX && <p class='cluster-legend'>Choose a node to see where its replicas are.</p>}
           </>
           )}
     </Card>

@@ -6,7 +6,7 @@ import { request, useJson } from '../api/index.js'
 import { announce, Badge, Button, Card, type Column, Confirm, counted, formatBytes, formatMs, Notice, Problem, Table } from '../parts/index.js'
 
 const POLL_MS = 500
-const STEP_COUNT_MAX = 5
+const STEP_COUNT_MAX = 3
 const STAGES = { split: 'Split', move: 'Move', merge: 'Merge' } as const
 const STAGE_TONES = { waiting: 'info', running: 'warning', done: 'ok' } as const
 
@@ -43,7 +43,8 @@ function Progress ({ plan: { steps, bytes, stages, left, waitingFor, reason } }:
   const shares = [steps, bytes].filter(({ total }) => total > 0).map(({ done, total }) => Math.min(1, done / total))
   const share = shares.reduce((sum, each) => sum + each / shares.length, 0)
   const deadlineMs = stages.find(({ state }) => state === 'running')?.deadlineMs ?? undefined
-  const next = left.slice(0, STEP_COUNT_MAX)
+  const [isWhole, setIsWhole] = useState(false)
+  const next = (isWhole ? left : left.slice(0, STEP_COUNT_MAX)).map((step, at) => ({ ...step, at }))
   return (
     <>
       <progress aria-label='Progress of the plan' value={share} />
@@ -53,8 +54,8 @@ function Progress ({ plan: { steps, bytes, stages, left, waitingFor, reason } }:
       </div>
       {reason !== '' && <p class='muted'>Cancelled: {reason}.</p>}
       {waitingFor !== '' && <Notice tone='warning'>Waiting: {waitingFor}.{deadlineMs !== undefined && ` The plan is cancelled in ${formatMs(deadlineMs)} unless it can go on.`}</Notice>}
-      {next.length > 0 && <Table label='Next steps of the plan' columns={COLUMNS} rows={next} keyOf={(step) => next.indexOf(step)} />}
-      {left.length > next.length && <small class='muted'>and {counted(left.length - next.length, 'more step')}</small>}
+      {next.length > 0 && <Table<PlanStep & { at: number }> label='Next steps of the plan' columns={COLUMNS} rows={next} keyOf={({ at }) => at} />}
+      {left.length > STEP_COUNT_MAX && <Button kind='quiet' onClick={() => { setIsWhole(!isWhole) }}>{isWhole ? 'Show only the next steps' : `Show all ${counted(left.length, 'remaining step')}`}</Button>}
     </>
   )
 }

@@ -5,7 +5,7 @@ import { listed } from '../../overview/words.js'
 import { useStore } from '../api/index.js'
 import { formatCount } from '../parts/index.js'
 import { colourOf } from './colours.js'
-import { angleOf, type Band, bucketAt, CENTRE_RADIUS, MARK_BAND, MASTER_BAND, middleOf, NUMBER_RADIUS, pointAt, sector, slaveBand } from './geometry.js'
+import { angleOf, bucketAt, type Buckets, CENTRE_RADIUS, MARK_BAND, MASTER_BAND, middleOf, NUMBER_RADIUS, pointAt, sector, slaveBand } from './geometry.js'
 import { recent } from './recent.js'
 
 type Partition = Json<OverviewPartition>
@@ -14,10 +14,12 @@ type Role = 'master' | 'slave' | 'arriving' | 'down' | 'masterless'
 /** With more partitions there is no room for their numbers, or for the names of their masters. */
 const NUMBERED_COUNT_MAX = 32
 const NAMED_COUNT_MAX = 16
+/** With more, the colours of the nodes would blur to grey. Only trouble and the chosen node then stand out. */
+export const COLOURED_COUNT_MAX = 128
 const LETTER_WIDTH = 7.5
 /** As long as the animation `cluster-mark`. */
 const MARK_MS = 6000
-const MARK_COUNT_MAX = 8
+const MARK_COUNT_MAX = 4
 const KEY_STEPS: Readonly<Record<string, number>> = { ArrowRight: 1, ArrowUp: 1, ArrowLeft: -1, ArrowDown: -1, PageUp: 16, PageDown: -16, Home: -Infinity, End: Infinity }
 
 interface RingProps {
@@ -64,26 +66,43 @@ export function Ring ({ overview, chosenNode }: RingProps): JSX.Element {
   )
 }
 
-/** One path for each node and role, so that 1,024 partitions need no more elements than 16. */
+/** Replicas that look alike. `name` is empty if they are of several nodes. */
+interface Layer {
+  readonly role: Role
+  readonly name: string
+  /** By band: 0 for masters, and from 1 for slaves. */
+  readonly pieces: Buckets[][]
+}
+
+/** One path for each layer, so that 1,024 partitions need no more elements than 16. */
 function bandsOf ({ partitions, members }: Json<Overview>, chosenNode: string | undefined): JSX.Element {
   const alive = new Set(members.filter(({ health }) => health === 'alive').map(({ name }) => name))
-  const innerCount = Math.max(...partitions.map(({ slaves, arriving }) => slaves.length + arriving.length))
-  const paths = new Map<string, { role: Role, name: string, shape: string }>()
-  for (const { buckets, master, slaves, arriving } of partitions) {
-    const add = (role: Role, name: string, band: Band): void => {
-      const path = paths.get(`${role} ${name}`) ?? { role, name, shape: '' }
-      path.shape += sector(buckets, band)
-      paths.set(`${role} ${name}`, path)
-    }
-    add(master === null ? 'masterless' : 'master', master ?? '', MASTER_BAND)
-    for (const [index, name] of slaves.entries()) add(alive.has(name) ? 'slave' : 'down', name, slaveBand(index, innerCount))
-    for (const [index, name] of arriving.entries()) add('arriving', name, slaveBand(slaves.length + index, innerCount))
+  const isDense = partitions.length > COLOURED_COUNT_MAX
+  const layers = new Map<string, Layer>()
+  const add = (role: Role, node: string, band: number, buckets: Buckets): void => {
+    const name = isDense && node !== chosenNode ? '' : node
+    const layer = layers.get(`${role} ${name}`) ?? { role, name, pieces: [] }
+    layers.set(`${role} ${name}`, layer)
+    const pieces = layer.pieces[band] ??= []
+    const before = pieces.at(-1)
+    if (isDense && before?.last === buckets.first - 1) pieces[pieces.length - 1] = { first: before.first, last: buckets.last }
+    else pieces.push(buckets)
   }
+  for (const { buckets, master, slaves, arriving } of partitions) {
+    add(master === null ? 'masterless' : 'master', master ?? '', 0, buckets)
+    for (const [index, name] of slaves.entries()) add(alive.has(name) ? 'slave' : 'down', name, 1 + index, buckets)
+    for (const [index, name] of arriving.entries()) add('arriving', name, 1 + slaves.length + index, buckets)
+  }
+  const slaveCount = Math.max(...[...layers.values()].map(({ pieces }) => pieces.length)) - 1
+  const shapeOf = ({ pieces }: Layer): string =>
+    pieces.flatMap((each, band) => each.map((piece) => sector(piece, band === 0 ? MASTER_BAND : slaveBand(band - 1, slaveCount), !isDense))).join('')
   return (
     <g>
-      {[...paths].map(([key, { role, name, shape }]) => (
-        <path key={key} class={chosenNode === undefined || chosenNode === name ? role : `${role} faded`} data-node={name} d={shape} style={{ color: name && colourOf(name) }} />
-      ))}
+      {[...layers].map(([key, layer]) => {
+        const { role, name } = layer
+        const isFaded = chosenNode !== undefined && chosenNode !== name
+        return <path key={key} class={isFaded ? `${role} faded` : role} data-node={name} d={shapeOf(layer)} style={{ color: name && colourOf(name) }} />
+      })}
     </g>
   )
 }
@@ -103,15 +122,13 @@ function Labels ({ partition: { partition, buckets, master }, isNamed }: { reado
   )
 }
 
-/** Arcs that fade, outside the partitions that have just changed. Each is a picture of its own, which the browser fades without drawing the ring again. */
+/** Arcs outside the partitions that have just changed, until they fade. They are a picture of their own, so that the ring is not drawn again. */
 function Marks (): JSX.Element {
   const marked = useStore(recent).filter(({ places, atMs }) => places.length > 0 && Date.now() - atMs < MARK_MS).slice(0, MARK_COUNT_MAX).reverse()
   return (
-    <>
-      {marked.map(({ id, tone, places }) => (
-        <svg key={id} class={`cluster-mark ${tone}`} viewBox='-208 -208 416 416' aria-hidden='true'><path d={places.map((place) => sector(place, MARK_BAND)).join('')} /></svg>
-      ))}
-    </>
+    <svg viewBox='-208 -208 416 416' aria-hidden='true'>
+      {marked.map(({ id, tone, places }) => <path key={id} class={`cluster-mark ${tone}`} d={places.map((place) => sector(place, MARK_BAND)).join('')} />)}
+    </svg>
   )
 }
 

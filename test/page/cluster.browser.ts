@@ -1,0 +1,99 @@
+import type { Page } from 'playwright-core'
+import { expect } from '../harness.js'
+import { eventually, getKey, json, setKey } from '../process/processes.js'
+import { slowness } from '../slowness.js'
+import { Cluster } from '../store/cluster.js'
+import { browserSuite } from './browser.js'
+
+const events = (page: Page, text: string | RegExp): Promise<void> => page.getByRole('region', { name: 'Recent events' }).getByText(text).first().waitFor()
+const allIsWell = (page: Page): Promise<void> => page.getByRole('heading', { name: 'All is well' }).waitFor()
+
+/** Begins to watch for a text. @returns a function that waits for the first frame with the text, and gives its time in ms since 1970 */
+async function watchFor (page: Page, text: string): Promise<() => Promise<number>> {
+  const watch = await page.evaluateHandle((text) => ({
+    atMs: new Promise<number>((resolve) => {
+      new MutationObserver((_, observer) => {
+        if (!new RegExp(text).test(document.body.textContent)) return
+        observer.disconnect()
+        requestAnimationFrame(() => { resolve(Date.now()) })
+      }).observe(document.body, { subtree: true, childList: true, characterData: true })
+    })
+  }), text)
+  return () => watch.evaluate(({ atMs }) => atMs)
+}
+
+browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
+  let cluster: Cluster
+  let url: string
+  // node2 is the master of all partitions, and the page comes from node1.
+  before(async () => {
+    cluster = await Cluster.start(3, 4, 1)
+    url = cluster.urls[0]!
+  })
+  after(() => cluster.stop())
+
+  test('shows the death of a master within a second, then its successor, and its return', async () => {
+    const tab = await open(url)
+    const { page } = tab
+    await allIsWell(page)
+    await page.getByRole('row', { name: 'node2 alive 4 4' }).waitFor()
+    const [noticed, replaced] = [await watchFor(page, 'node2 (does not answer|is declared dead)'), await watchFor(page, 'node[13] became master')]
+    const killedAtMs = Date.now()
+    await cluster.kill(1)
+    const [noticedMs, replacedMs] = [await noticed() - killedAtMs, await replaced() - killedAtMs]
+    console.log(`\nkill -9 of the master: on the page after ${noticedMs} ms, a new master after ${replacedMs} ms`)
+    expect.ok(noticedMs < 1000 * slowness(), `${noticedMs} ms`)
+    await page.locator('.cluster-ring .down[data-node=node2]').waitFor()
+    await page.locator('.cluster-ring :is(.master[data-node=node2], .masterless)').first().waitFor({ state: 'detached' })
+    await page.getByRole('region', { name: 'Health' }).getByText('node2').first().waitFor()
+    await tab.checkLooks('failover')
+    await cluster.revive(1)
+    await events(page, 'node2 is back')
+    await allIsWell(page)
+  }, { limitMs: 300_000 })
+
+  test('shows the rates of requests, and the key that most of them are for', async () => {
+    const tab = await open(`${url}/#/activity`)
+    const hot = tab.page.getByRole('region', { name: 'Hottest keys' }).getByRole('link', { name: 'hot\\key' })
+    const writes = tab.page.locator('.activity-figures .card', { hasText: 'Writes per second' }).locator('.value')
+    await eventually('the page shows the requests', async () => {
+      await Promise.all(Array.from({ length: 20 }, (_, at) => at % 2 === 0 ? setKey(url, 'hot\\key', 'its value') : getKey(url, 'hot\\key')))
+      return await hot.count() > 0 && /^[1-9]/.test(await writes.innerText())
+    })
+    await tab.checkLooks('activity')
+  }, { limitMs: 300_000 })
+
+  test('says so when its own node is frozen or gone, leads to the others, and goes on by itself', async () => {
+    const tab = await open(url)
+    const { page } = tab
+    tab.allow(/net::ERR_|status of 503/)
+    await allIsWell(page)
+    process.kill(cluster.pids[0]!, 'SIGSTOP')
+    try {
+      await page.getByRole('alert').getByText('No contact with node1').waitFor()
+      await page.getByRole('heading', { name: 'The state of the cluster is not known' }).waitFor()
+      expect.is(await page.getByRole('alert').getByRole('link', { name: 'node3' }).getAttribute('href'), `${cluster.urls[2]}/`)
+      await tab.checkLooks('no-contact')
+    } finally {
+      process.kill(cluster.pids[0]!, 'SIGCONT')
+    }
+    await allIsWell(page)
+    await cluster.kill(0)
+    await page.getByRole('alert').getByText('This node does not answer').waitFor()
+    await cluster.revive(0)
+    await allIsWell(page)
+    expect.is(await page.getByRole('alert').count(), 0)
+  }, { limitMs: 300_000 })
+
+  test('scales to 8 partitions, and shows the splits and the end', async () => {
+    const tab = await open(url)
+    const { page } = tab
+    await allIsWell(page)
+    await fetch(`${url}/v1/cluster/scale?partitions=8`, { method: 'POST' })
+    await events(page, /^Split /)
+    await events(page, 'Scaling from 4 to 8 partitions is done')
+    expect.is(await page.getByRole('slider').getAttribute('aria-valuemax'), '7')
+    expect.is((await json(url, '/v1/cluster/plan') as { state: string }).state, 'done')
+    await tab.screenshot('scaled')
+  }, { limitMs: 300_000 })
+})
