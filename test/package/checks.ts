@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect } from '../harness.js'
-import { eventually, freePorts, getKey, MAIN, setKey, Stop } from '../process/processes.js'
+import { ask, eventually, freePorts, getKey, MAIN, setKey, Stop } from '../process/processes.js'
 import { outputOf, start } from './stranger.js'
 import type { Command, Stranger } from './stranger.js'
 import { differences, installedVersions, lockedVersions } from './versions.js'
@@ -20,6 +20,8 @@ const EMBEDDING = `
   const { parseCommandLine, resolveStart, silentLogger, startNode } = await import('gokeydb')
   const { options } = parseCommandLine(['--data', 'embedded', '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0'], {})
   const node = await startNode(resolveStart(options).settings, silentLogger, (reason) => { throw new Error(reason) })
+  const script = await fetch(node.http + '/page.js')
+  if (!script.ok || (await script.text()) === '') throw new Error('an embedded node does not serve the page')
   await node.stop()
   console.log('stopped')`
 
@@ -70,6 +72,7 @@ network: {port: 0, bind_ip: 127.0.0.1, hosts: {${hosts.join(', ')}}}
     const [, second = '', third = ''] = await Promise.all(nodes.map(readyUrl))
     expect.is((await setKey(second, 'key', 'value')).status, 200)
     expect.is((await getKey(third, 'key')).body, 'value')
+    expect.match((await ask(third, 'GET', '/', undefined, { accept: 'text/html' })).body, '<title>GoKeyDB</title>')
   } finally {
     for (const node of nodes) node.stop()
     await Promise.all(nodes.map(({ ended }) => ended))
@@ -102,7 +105,7 @@ export const CHECKS: Readonly<Record<string, (stranger: Stranger) => void | Prom
   'every package has the version in the lock file, and npm ls agrees': checkVersions,
   'the native addon is there for all platforms': checkAddons,
   'gokeydb --version': checkCommand,
-  'three nodes serve a set and a get, and stop without a warning': checkCluster,
+  'three nodes serve a set, a get and the page, and stop without a warning': checkCluster,
   'gokeydb sim runs a seed exactly as the checkout does': checkSimulator,
   'all exports load, and an embedded node starts and stops': checkExports
 }

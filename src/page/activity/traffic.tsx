@@ -1,5 +1,6 @@
 import type { JSX } from 'preact'
 import type { Json, Rates } from '../../overview/index.js'
+import { live, useStore } from '../api/index.js'
 import { formatCount, formatMs } from '../parts/index.js'
 import { type ActivityWithHistory, POLL_MS, type Sample } from './use-activity.js'
 
@@ -25,7 +26,8 @@ const FIGURES: readonly Figure[] = [
 
 /** The rates and latencies of the whole cluster, each with its curve. */
 export function Traffic ({ activity: { data, error, samples } }: { readonly activity: ActivityWithHistory }): JSX.Element {
-  const rates = error === undefined ? data?.total : undefined
+  const hasContact = useStore(live).error === undefined
+  const rates = hasContact && error === undefined ? data?.total : undefined
   return (
     <section aria-label='Requests of clients'>
       <dl class='activity-figures'>

@@ -32,7 +32,7 @@ export function RecentChanges (): JSX.Element {
   return (
     <Card title='Recent events' actions={<small class='muted'>since this page was opened</small>}>
       {changes.length === 0
-        ? <p class='empty'>Nothing has changed. Failovers, splits and moves appear here as they happen.</p>
+        ? <p class='empty'>None so far. Failovers, splits and moves appear here as they happen.</p>
         : (
           <ol class='cluster-events' tabIndex={0} aria-label='Events, the newest first'>
             {changes.map(({ id, tone, text, atMs, isLate }) => (

@@ -97,7 +97,7 @@ function bandsOf ({ partitions, members }: Json<Overview>, chosenNode: string | 
   const shapeOf = ({ pieces }: Layer): string =>
     pieces.flatMap((each, band) => each.map((piece) => sector(piece, band === 0 ? MASTER_BAND : slaveBand(band - 1, slaveCount), !isDense))).join('')
   return (
-    <g>
+    <g class={isDense ? 'dense' : undefined}>
       {[...layers].map(([key, layer]) => {
         const { role, name } = layer
         const isFaded = chosenNode !== undefined && chosenNode !== name
@@ -127,7 +127,7 @@ function Marks (): JSX.Element {
   const marked = useStore(recent).filter(({ places, atMs }) => places.length > 0 && Date.now() - atMs < MARK_MS).slice(0, MARK_COUNT_MAX).reverse()
   return (
     <svg viewBox='-208 -208 416 416' aria-hidden='true'>
-      {marked.map(({ id, tone, places }) => <path key={id} class={`cluster-mark ${tone}`} d={places.map((place) => sector(place, MARK_BAND)).join('')} />)}
+      {marked.map(({ id, places }) => <path key={id} class='cluster-mark' d={places.map((place) => sector(place, MARK_BAND)).join('')} />)}
     </svg>
   )
 }
