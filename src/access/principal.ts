@@ -27,6 +27,8 @@ export class Principal {
   /** The token's name. Other principals have a name in brackets, which no token can have. */
   readonly name: string
   readonly isAdmin: boolean
+  /** As they were given, for showing them to the client. */
+  readonly rights: Rights
   /** Why the principal no longer counts, because its token was revoked or has expired. Undefined if that cannot happen. */
   readonly lapse: (() => KvErrorDetail | undefined) | undefined
   readonly #readable: readonly Pattern[]
@@ -38,6 +40,7 @@ export class Principal {
   constructor (name: string, { isAdmin, read, write, databases }: Rights, lapse?: () => KvErrorDetail | undefined) {
     this.name = name
     this.isAdmin = isAdmin
+    this.rights = { isAdmin, read, write, databases }
     this.lapse = lapse
     this.#writable = write.map(patternOf)
     this.#readable = [...this.#writable, ...read.map(patternOf)]

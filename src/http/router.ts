@@ -22,7 +22,7 @@ import { clear, count } from './store/database-routes.js'
 import { keyRequest, namesKey } from './store/key-routes.js'
 import { scan } from './store/scan-route.js'
 import { watch, watchByForm } from './store/watch-route.js'
-import { createToken, listTokens, revokeToken } from './token-routes.js'
+import { createToken, listTokens, ownRights, revokeToken } from './token-routes.js'
 
 const oneKey: Route = (exchange, query) => { keyRequest(exchange, queryBytes(exchange.pathParameter), queryBytes(query)) }
 /** `/v1/kv?key=…` is the same as `/v1/kv/{key}`. */
@@ -74,6 +74,7 @@ const routes: ReadonlyMap<string, ReadonlyMap<string, Entry>> = new Map([
   ['/v1/cluster/plan', methods(getting('read', plan))],
   ['/v1/cluster/config', methods(getting('read', config))],
   ['/v1/cluster/map', methods(getting('read', map))],
+  ['/v1/rights', methods(getting('read', ownRights))],
   ['/v1/tokens', methods({ ...getting('admin', listTokens), POST: ['admin', createToken], DELETE: ['admin', withoutBody(revokeToken)] })],
   ['/v1/invites', methods({ ...getting('admin', listInvites), POST: ['admin', createInvite], DELETE: ['admin', cancelInvites] })],
   ['/v1/lab', methods(getting('read', labReport))],

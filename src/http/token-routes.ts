@@ -20,13 +20,19 @@ const revokeFields = formFields('name', 'timeout')
 
 type Asked = Omit<MapToken, 'hash' | 'createdAtMs' | 'expiresAtMs'> & { readonly ttlMs: number | undefined }
 
-const rightsOf = ({ isAdmin, read, write, databases }: Asked | MapToken): object => ({ admin: isAdmin, read, write, db: databases })
+const rightsOf = ({ isAdmin, read, write, databases }: Pick<MapToken, 'isAdmin' | 'read' | 'write' | 'databases'>): object => ({ admin: isAdmin, read, write, db: databases })
 
 const described = (token: MapToken, nowMs: number): object =>
   ({ name: token.name, ...rightsOf(token), createdAt: token.createdAtMs, expiresAt: token.expiresAtMs, expired: (token.expiresAtMs ?? Infinity) <= nowMs })
 
 /** The cluster's time, in ms since 1970. */
 export const timeMsOf = ({ shared }: Exchange): number => Math.round(shared.options.timeMs?.() ?? 0)
+
+/** `GET /v1/rights`: who the asking client is, and what it may do. No listing is filtered, so a client with a limited token needs this to find its keys. */
+export function ownRights (exchange: Exchange): void {
+  const { name, rights } = exchange.principal
+  exchange.succeedJson(toJson({ name, ...rightsOf(rights) }))
+}
 
 /** `GET /v1/tokens`: all tokens as this node knows them, without their secrets. */
 export function listTokens (exchange: Exchange): void {

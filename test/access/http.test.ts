@@ -117,6 +117,11 @@ suite('tokens over HTTP', ({ test }) => {
     }
   }))
 
+  test('a token learns its own rights, and nothing of its secret', () => withGuarded({}, async ({ grant, send }) => {
+    const answer = await send('GET /v1/rights', grant('web', { read: ['motd'], write: ['session:*'], databases: [1] }))
+    expect.match(answer, /^200.*\{"name":"web","admin":false,"read":\["motd"\],"write":\["session:\*"\],"db":\[1\]\}\s*$/)
+  }))
+
   test('no token gets a secret as its name, or all databases from an empty list', () => withGuarded({}, async ({ grant, send }) => {
     const root = grant('root', { isAdmin: true })
     expect.match(await send('POST /v1/tokens', root, JSON.stringify({ name: root, admin: true })), /^400.*looks like a secret/)

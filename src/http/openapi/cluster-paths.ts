@@ -117,6 +117,7 @@ export const clusterPaths: Paths = {
     inQuery('after', whole(), 0, 'Wait for the changes after this epoch of the map.'), timeout),
   '/v1/cluster/config': report('config', 'The settings that the cluster follows, with their origins', ref('Settings'), timeout),
   '/v1/cluster/plan': report('plan', 'The progress of the last plan, or the steps that a new one would take', ref('Plan'), partitions, timeout),
+  '/v1/rights': report('rights', 'What the asking client may do', object({ name: text('Of its token, or else in brackets, such as `(local)`.'), ...rights })),
   '/v1/tokens': tokens,
   '/v1/invites': invites,
   '/v1/cluster/revoke': change('revokeNode', 'Shut a node out for good', object({ member: text(), revoked: flag() }),
