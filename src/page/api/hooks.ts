@@ -1,22 +1,10 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
+import { pause } from './pause.js'
 import { type ApiError, asApiError, requestJson } from './requests.js'
 import { Store, useStore } from './store.js'
 
 const isVisible = new Store(!document.hidden)
 document.addEventListener('visibilitychange', () => { isVisible.set(!document.hidden) })
-
-/** Resolves after `ms`, or as soon as `signal` aborts. */
-export function pause (ms: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const end = (): void => {
-      clearTimeout(timer)
-      signal.removeEventListener('abort', end)
-      resolve()
-    }
-    const timer = setTimeout(end, signal.aborted ? 0 : ms)
-    signal.addEventListener('abort', end)
-  })
-}
 
 /**
  * Runs `work`, such as a loop that reads a stream, while the tab is visible. A browser has only 6 connections to a node for all its tabs, so `signal`

@@ -1,7 +1,10 @@
 /** How views talk to the node. */
+export { useClusterTime } from './cluster-time.js'
 export { readEvents, type ServerEvent } from './events.js'
-export { type Action, type Loaded, pause, useAction, useJson, useWhileVisible } from './hooks.js'
+export { type Action, type Loaded, useAction, useJson, useWhileVisible } from './hooks.js'
 export { type Live, live } from './live.js'
 export { hashFor, useLocation } from './location.js'
+export { pause } from './pause.js'
 export { ApiError, asApiError, request, requestJson, type RequestOptions } from './requests.js'
+export type { Rights } from './rights.js'
 export { Store, useStore } from './store.js'

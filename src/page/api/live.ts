@@ -1,6 +1,7 @@
 import type { Json, Overview } from '../../overview/index.js'
 import { readEvents, type ServerEvent } from './events.js'
-import { pause, useWhileVisible } from './hooks.js'
+import { useWhileVisible } from './hooks.js'
+import { pause } from './pause.js'
 import { ApiError, asApiError, unreachable } from './requests.js'
 import { Store } from './store.js'
 

@@ -25,6 +25,10 @@ export interface RequestOptions {
   /** A body to be sent as JSON. */
   readonly json?: unknown
   readonly signal?: AbortSignal
+  /** How long the node may work on it, if that is longer than its default timeout. */
+  readonly waitMs?: number
+  /** For a `POST` that changes nothing, so that its error does not say that it may have. */
+  readonly isRead?: boolean
 }
 
 /** A frozen node accepts connections and never answers. This is longer than the node's own default timeout. */
@@ -35,13 +39,13 @@ const HEAD_WITHIN_MS = 20_000
  * @returns the answer if its status is 2xx
  * @throws {ApiError} otherwise, also if `signal` has aborted
  */
-export async function request (path: string, { method = 'GET', query = {}, headers, body, json, signal }: RequestOptions = {}): Promise<Response> {
+export async function request (path: string, { method = 'GET', query = {}, headers, body, json, signal, waitMs = 0, isRead = false }: RequestOptions = {}): Promise<Response> {
   const parameters = Object.entries(query).flatMap(([name, value]) => value === undefined ? [] : `${name}=${encodeURIComponent(value)}`).join('&')
   const secret = token.value
   const abort = new AbortController()
   if (signal?.aborted === true) abort.abort()
   signal?.addEventListener('abort', () => { abort.abort() }, { once: true })
-  const timer = setTimeout(() => { abort.abort() }, HEAD_WITHIN_MS)
+  const timer = setTimeout(() => { abort.abort() }, waitMs + HEAD_WITHIN_MS)
   let response: Response
   try {
     response = await fetch(`.${path}${parameters === '' ? '' : path.includes('?') ? '&' : '?'}${parameters}`, {
@@ -52,7 +56,7 @@ export async function request (path: string, { method = 'GET', query = {}, heade
       cache: 'no-store' // otherwise the browser makes a request wait for another one to the same address
     })
   } catch {
-    throw unreachable(method)
+    throw unreachable(isRead ? 'GET' : method)
   } finally {
     clearTimeout(timer)
   }
@@ -68,7 +72,7 @@ export async function requestJson<Answer> (path: string, options: RequestOptions
   try {
     return await response.json() as Answer
   } catch {
-    throw unreachable(options.method ?? 'GET')
+    throw unreachable(options.isRead === true ? 'GET' : options.method ?? 'GET')
   }
 }
 

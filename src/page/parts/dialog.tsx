@@ -52,3 +52,27 @@ export function Confirm ({ title, action, kind = 'danger', onConfirm, onClose, c
     </Dialog>
   )
 }
+
+interface FormDialogProps extends DialogProps {
+  /** The words on the button that submits. */
+  readonly action: string
+  /** The dialog shows the error if this fails. */
+  readonly onSubmit: () => Promise<void>
+}
+
+/** A dialog with fields. The focus begins in the first, and Enter submits. */
+export function FormDialog ({ title, action, onSubmit, onClose, children }: FormDialogProps): JSX.Element {
+  const { isBusy, error, run } = useAction()
+  return (
+    <Dialog title={title} onClose={onClose}>
+      <form class='stack' onSubmit={(event) => { event.preventDefault(); run(onSubmit) }}>
+        {children}
+        <Problem error={error} />
+        <div class='row end'>
+          <Button onClick={onClose}>Go back</Button>
+          <Button kind='primary' type='submit' isBusy={isBusy}>{action}</Button>
+        </div>
+      </form>
+    </Dialog>
+  )
+}

@@ -1,0 +1,51 @@
+import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import type { Json, OverviewMember } from '../../overview/index.js'
+import { live, requestJson, useStore } from '../api/index.js'
+import { Badge, Button, Card, type Column, Confirm, Notice, Table, announce, counted } from '../parts/index.js'
+
+type Member = Json<OverviewMember>
+
+function State ({ member: { health, leaving, revoked } }: { readonly member: Member }): JSX.Element {
+  if (revoked) return <Badge tone='critical'>revoked</Badge>
+  if (leaving && health !== 'left') return <Badge tone='warning'>{health === 'alive' ? 'leaving' : `${health}, leaving`}</Badge>
+  return <Badge tone={health === 'alive' ? 'ok' : health === 'dead' ? 'critical' : health === 'suspect' ? 'warning' : 'info'}>{health}</Badge>
+}
+
+/** Lets a member leave, or stay after all. */
+export function Members (): JSX.Element {
+  const { overview } = useStore(live)
+  const [asked, setAsked] = useState<Member>()
+  const end = (): void => { setAsked(undefined) }
+  const change = async (member: string, to: 'leave' | 'stay'): Promise<void> => {
+    await requestJson(`/v1/cluster/${to}`, { method: 'POST', query: { member } })
+    announce(`${member} ${to}s.`)
+  }
+  const columns: Array<Column<Member>> = [
+    { title: 'Node', cell: ({ name, self }) => <><b>{name}</b> {self && <small class='muted'>this one</small>}</> },
+    { title: 'State', cell: (member) => <State member={member} /> },
+    { title: 'Replicas', isNumber: true, cell: ({ replicas }) => replicas },
+    {
+      title: 'Action',
+      isNumber: true,
+      cell: (member) => !member.revoked && <Button aria-label={`Let ${member.name} ${member.leaving ? 'stay' : 'leave'}`} onClick={() => { setAsked(member) }}>{member.leaving ? 'Stay' : 'Leave'}</Button>
+    }
+  ]
+  return (
+    <Card title='Members' class='admin-members'>
+      <Table label='Members' columns={columns} rows={overview?.members ?? []} keyOf={({ name }) => name} empty='Reading…' />
+      {asked?.leaving === false && (
+        <Confirm title={`Let ${asked.name} leave the cluster?`} action='Leave' onClose={end} onConfirm={() => change(asked.name, 'leave')}>
+          <p>{asked.replicas === 0 ? 'It has no replicas, and leaves at once.' : `It hands its ${counted(asked.replicas, 'replica')} over to other nodes, and then leaves. Until then you can let it stay.`} A node that has left stops for good.</p>
+          {asked.health !== 'alive' && <Notice tone='warning'><p>{asked.name} does not answer. If it leaves now, it counts as lost for good, and its replicas are rebuilt from the other copies.</p></Notice>}
+          {asked.self && <Notice tone='warning'><p>This page comes from {asked.name}. Afterwards, open it at another node.</p></Notice>}
+        </Confirm>
+      )}
+      {asked?.leaving === true && (
+        <Confirm title={`Let ${asked.name} stay?`} action='Stay' kind='primary' onClose={end} onConfirm={() => change(asked.name, 'stay')}>
+          <p>It remains a member, and can get replicas again.</p>
+        </Confirm>
+      )}
+    </Card>
+  )
+}

@@ -1,0 +1,74 @@
+/** Keys and values have any bytes. This file converts between those bytes, the API's JSON, and the text that people read and type. */
+
+/** A string with one character for each byte. Unlike arrays, such strings sort in the store's order, and can be keys of a `Map`. */
+export type Bytes = string & { readonly isBytes: true }
+
+export const NO_BYTES = '' as Bytes
+export const KEY_BYTES_MAX = 1024
+export const VALUE_BYTES_MAX = 1024 * 1024
+
+/** A call takes only so many arguments. */
+const CHUNK_BYTES = 8192
+const ASCII = /^[^\u0080-\uffff]*$/
+/** By default a decoder drops a byte order mark, which would change the value. */
+const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+
+export function fromArray (array: Uint8Array): Bytes {
+  let bytes = ''
+  for (let at = 0; at < array.length; at += CHUNK_BYTES) bytes += String.fromCharCode(...array.subarray(at, at + CHUNK_BYTES))
+  return bytes as Bytes
+}
+
+export function toArray (bytes: Bytes): Uint8Array<ArrayBuffer> {
+  const array = new Uint8Array(bytes.length)
+  for (let at = 0; at < bytes.length; at++) array[at] = bytes.charCodeAt(at)
+  return array
+}
+
+export const fromText = (text: string): Bytes => ASCII.test(text) ? text as Bytes : fromArray(new TextEncoder().encode(text))
+
+/** Undefined if the bytes are not UTF-8. */
+export function toText (bytes: Bytes): string | undefined {
+  if (ASCII.test(bytes)) return bytes
+  try {
+    return decoder.decode(toArray(bytes))
+  } catch {
+    return undefined
+  }
+}
+
+/** A key or a value as the API's JSON has it. */
+export const fromJson = (text: string, encoding: string | undefined): Bytes => encoding === 'base64' ? atob(text) as Bytes : fromText(text)
+
+export const slice = (bytes: Bytes, from: number, to?: number): Bytes => bytes.slice(from, to) as Bytes
+
+export const hexOf = (byte: string): string => byte.charCodeAt(0).toString(16).padStart(2, '0')
+
+/** For a URL's query. `encodeURIComponent` would take the bytes for text, and encode them again. */
+export const percentEncoded = (bytes: Bytes): string => bytes.replace(/[^\w.~-]/g, (byte) => `%${hexOf(byte)}`)
+
+/** The first key after all those that begin with `prefix`. Undefined if there is none. */
+export function afterPrefix (prefix: Bytes): Bytes | undefined {
+  const kept = prefix.replace(/\xff+$/, '')
+  return kept === '' ? undefined : kept.slice(0, -1) + String.fromCharCode(kept.charCodeAt(kept.length - 1) + 1) as Bytes
+}
+
+/** What may be one character in UTF-8, or else one byte. */
+const CHARACTER = /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[^]/g
+/** Characters that cannot be seen, that look like a space, or that change the direction of the text around them. */
+const HIDDEN = /[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}]/u
+const ESCAPE = /\\x([0-9a-fA-F]{2})/
+
+/** A key for people, in which each byte that is no visible character is `\xNN`. `parseKey` is the inverse, so different keys never get the same text. */
+export function keyText (key: Bytes): string {
+  return key.replace(CHARACTER, (bytes, at: number) => {
+    const character = toText(bytes as Bytes)
+    if (character === ' ' && at > 0 && at < key.length - 1) return character
+    const looksLikeEscape = character === '\\' && ESCAPE.test(key.slice(at, at + 4))
+    return character === undefined || looksLikeEscape || HIDDEN.test(character) ? bytes.replace(/[^]/g, (byte) => `\\x${hexOf(byte)}`) : character
+  })
+}
+
+/** The key that a person has typed. `\xNN` is one byte, and any other backslash stands for itself. */
+export const parseKey = (text: string): Bytes =>
+  text.split(ESCAPE).map((part, index) => index % 2 === 0 ? fromText(part) : String.fromCharCode(parseInt(part, 16))).join('') as Bytes

@@ -1,0 +1,281 @@
+/** The keys of one database as a tree of folders, of which only the open ones are read, and of each only one page. */
+import { type Bytes, KEY_BYTES_MAX, afterPrefix, slice } from './bytes.js'
+import { coalesced, withOwnSignal } from './tasks.js'
+
+export interface ListedKey {
+  readonly key: Bytes
+  readonly revision: number
+  /** In ms since 1970, by the cluster's clock. */
+  readonly expiresAt?: number | undefined
+}
+
+export interface Change extends ListedKey {
+  readonly kind: 'set' | 'delete' | 'expired' | 'cleared'
+}
+
+/** Reads keys in byte order, beginning with `from`. It returns no keys only if there are none. */
+export type Scan = (range: { prefix: Bytes, from: Bytes, limit: number }, signal: AbortSignal) => Promise<{ keys: readonly ListedKey[], hasMore: boolean }>
+
+/** A key, or a folder, whose `key` is its prefix with the separator. */
+export interface Entry extends ListedKey {
+  readonly isFolder: boolean
+  /** Whether it was changed while it was shown. */
+  readonly isChanged?: boolean
+}
+
+/** One line of the tree. `folder` is the prefix of the folder that it is in. */
+export type Row = { readonly id: string, readonly depth: number, readonly folder: Bytes } & (
+  | { readonly kind: 'key' | 'folder', readonly entry: Entry, readonly name: Bytes, readonly isOpen: boolean }
+  | { readonly kind: 'previous' | 'next' | 'loading' }
+  | { readonly kind: 'failed', readonly error: unknown }
+)
+
+/** Keys and folders in a page. */
+export const PAGE_ENTRY_COUNT = 100
+/** Opening one more closes the folder that was opened first, which bounds the rows. */
+export const OPEN_FOLDER_COUNT_MAX = 20
+/** A scan of database 0 costs a seek in each bucket whatever its limit, so it pays to read through small folders rather than to skip each. */
+const SCAN_LIMIT = 500
+/** Scans in one call of `dropEmptyFolders`. */
+const PROBE_COUNT_MAX = 4
+
+/** An open folder. `entries` has all that lies from the last of `starts` up to `next`. */
+class Folder {
+  readonly prefix: Bytes
+  /** Where this page and those before it begin. */
+  readonly starts: Bytes[]
+  entries: Entry[] = []
+  /** Undefined if nothing follows. */
+  next: Bytes | undefined
+  isLoading = true
+  error: unknown
+  reading = new AbortController()
+
+  constructor (prefix: Bytes) {
+    this.prefix = this.next = prefix
+    this.starts = [prefix]
+  }
+
+  get start (): Bytes {
+    return this.starts.at(-1) ?? this.prefix
+  }
+
+  has (key: Bytes): boolean {
+    return key >= this.start && (this.next === undefined || key < this.next)
+  }
+
+  lists (key: Bytes): boolean {
+    return this.entries[this.indexOf(key)]?.key === key
+  }
+
+  /** Where the entry is, or would be. */
+  indexOf (key: Bytes): number {
+    const index = this.entries.findIndex((entry) => entry.key >= key)
+    return index === -1 ? this.entries.length : index
+  }
+
+  put (entry: Entry): void {
+    const index = this.indexOf(entry.key)
+    this.entries.splice(index, this.entries[index]?.key === entry.key ? 1 : 0, entry)
+    this.trim()
+  }
+
+  remove (key: Bytes): void {
+    this.entries = this.entries.filter((entry) => entry.key !== key)
+  }
+
+  trim (): void {
+    this.next = this.entries.splice(PAGE_ENTRY_COUNT)[0]?.key ?? this.next
+  }
+}
+
+export class KeyTree {
+  readonly #scan: Scan
+  readonly #separators: string
+  readonly #onChange: () => void
+  readonly #root: Folder
+  /** By prefix, the oldest first. The root is not among them. */
+  readonly #open = new Map<Bytes, Folder>()
+  /** For each scan under way, the changes that have come since it began. They are applied again after it, because its answer may be older. */
+  readonly #journals = new Set<Change[]>()
+  /** Folders that have lost a key, perhaps their last, and the folders that they are in. */
+  readonly #doubtful = new Map<Bytes, Folder>()
+  #isStopped = false
+
+  /** @param separators each of these characters ends a folder's name @param onChange is called when a scan or the user has changed the rows */
+  constructor ({ scan, prefix, separators, onChange }: { scan: Scan, prefix: Bytes, separators: string, onChange: () => void }) {
+    this.#scan = scan
+    this.#separators = separators
+    this.#onChange = onChange
+    this.#root = new Folder(prefix)
+  }
+
+  rows (): Row[] {
+    return this.#rowsOf(this.#root, 0)
+  }
+
+  /** Reads all open folders again. An error becomes a row. */
+  readonly refresh = coalesced(async () => {
+    for (const folder of [this.#root, ...this.#open.values()]) if (!this.#isStopped && this.#folderAt(folder.prefix) === folder) await this.#read(folder)
+  })
+
+  /** Opens the folders that have this key, as far as they are on the pages that are shown. */
+  async reveal (key: Bytes): Promise<void> {
+    for (let folder: Folder | undefined = this.#root; folder !== undefined && key.startsWith(folder.prefix) && !this.#isStopped;) {
+      const entry = this.#entryOf(folder, { key, revision: 0 })
+      if (!entry.isFolder || !folder.lists(entry.key)) return
+      await this.open(entry.key)
+      folder = this.#open.get(entry.key)
+    }
+  }
+
+  async open (prefix: Bytes): Promise<void> {
+    if (this.#folderAt(prefix) !== undefined) return
+    const oldest = [...this.#open.keys()].find((other) => !prefix.startsWith(other))
+    if (this.#open.size >= OPEN_FOLDER_COUNT_MAX && oldest !== undefined) this.close(oldest)
+    const folder = new Folder(prefix)
+    this.#open.set(prefix, folder)
+    this.#onChange()
+    await this.#read(folder)
+  }
+
+  /** Closes the folder and those in it. */
+  close (prefix: Bytes): void {
+    this.#closeWhere((other) => other.startsWith(prefix))
+    this.#onChange()
+  }
+
+  /** Shows another page of an open folder, or reads the same one again. */
+  async turn (prefix: Bytes, to: 'previous' | 'next' | 'same'): Promise<void> {
+    const folder = this.#folderAt(prefix)
+    if (folder === undefined) return
+    if (to === 'next' && folder.next !== undefined) folder.starts.push(folder.next)
+    if (to === 'previous' && folder.starts.length > 1) folder.starts.pop()
+    this.#closeWhere((other) => other !== prefix && other.startsWith(prefix))
+    Object.assign(folder, { entries: [], next: folder.start, isLoading: true, error: undefined })
+    this.#onChange()
+    await this.#read(folder)
+  }
+
+  /** Takes changes from a watch, without any request. After a `cleared`, which names no keys, the caller has to `refresh`. */
+  apply (changes: readonly Change[]): void {
+    for (const change of changes) {
+      for (const journal of this.#journals) journal.push(change)
+      this.#applyOne(change)
+    }
+  }
+
+  /** Finds out whether folders that have lost keys are empty now, for a few of them. @throws what the scan throws */
+  async dropEmptyFolders (): Promise<void> {
+    for (const [prefix, parent] of [...this.#doubtful].slice(0, PROBE_COUNT_MAX)) {
+      this.#doubtful.delete(prefix)
+      await this.#scanAndUse({ prefix, from: prefix, limit: 1 }, parent.reading.signal, ({ keys }) => { if (keys.length === 0) parent.remove(prefix) })
+    }
+  }
+
+  /** Ends all scans, for good. */
+  stop (): void {
+    this.#isStopped = true
+    this.#closeWhere(() => true)
+    this.#root.reading.abort()
+  }
+
+  #folderAt (prefix: Bytes): Folder | undefined {
+    return prefix === this.#root.prefix ? this.#root : this.#open.get(prefix)
+  }
+
+  #closeWhere (isClosed: (prefix: Bytes) => boolean): void {
+    for (const [prefix, folder] of this.#open) {
+      if (!isClosed(prefix)) continue
+      folder.reading.abort()
+      this.#open.delete(prefix)
+    }
+    for (const [prefix, parent] of this.#doubtful) if (this.#folderAt(parent.prefix) !== parent || !parent.has(prefix)) this.#doubtful.delete(prefix)
+  }
+
+  /** The entry of the folder that is this key, or has it. */
+  #entryOf (folder: Folder, { key, revision, expiresAt }: ListedKey): Entry {
+    for (let at = folder.prefix.length; at < key.length; at++) {
+      if (this.#separators.includes(key.charAt(at))) return { key: slice(key, 0, at + 1), revision, isFolder: true }
+    }
+    return { key, revision, expiresAt, isFolder: false }
+  }
+
+  /** Fills the page. When a scan ends within a folder, the next one begins after that folder, so a folder costs at most one scan however large it is. */
+  async #read (folder: Folder): Promise<void> {
+    folder.reading.abort()
+    const { signal } = folder.reading = new AbortController()
+    let from: Bytes | undefined = folder.start
+    try {
+      while (from !== undefined && folder.indexOf(from) < PAGE_ENTRY_COUNT && !signal.aborted) {
+        const start: Bytes = from
+        await this.#scanAndUse({ prefix: folder.prefix, from, limit: SCAN_LIMIT }, signal, ({ keys, hasMore }) => { from = this.#merge(folder, start, keys, hasMore) })
+      }
+      if (!signal.aborted) folder.error = undefined
+    } catch (error) {
+      if (!signal.aborted) folder.error = error
+    }
+    if (signal.aborted) return
+    folder.isLoading = false
+    this.#onChange()
+  }
+
+  async #scanAndUse (range: Parameters<Scan>[0], signal: AbortSignal, use: (page: Awaited<ReturnType<Scan>>) => void): Promise<void> {
+    const journal: Change[] = []
+    this.#journals.add(journal)
+    const page = await withOwnSignal(signal, (own) => this.#scan(range, own.signal)).finally(() => { this.#journals.delete(journal) })
+    if (signal.aborted) return
+    use(page)
+    for (const change of journal) this.#applyOne(change)
+    this.#closeWhere((prefix) => ![this.#root, ...this.#open.values()].some((folder) => folder.prefix !== prefix && folder.lists(prefix)))
+    this.#onChange()
+  }
+
+  /** Replaces the entries that a scan covers. Returns where the next scan begins, or undefined if none is needed. */
+  #merge (folder: Folder, from: Bytes, keys: readonly ListedKey[], hasMore: boolean): Bytes | undefined {
+    const found = keys.map((listed) => this.#entryOf(folder, listed)).filter((entry, index, all) => entry.key !== all[index - 1]?.key)
+    const last = found.at(-1)
+    const end = !hasMore || last === undefined ? undefined : last.isFolder ? afterPrefix(last.key) : after(last.key)
+    // Entries beyond `next` would leave a gap. `next` can have moved back since the scan began, if new keys have filled the page.
+    if (folder.next !== undefined && from > folder.next) return undefined
+    const first = folder.indexOf(from)
+    folder.entries.splice(first, (end === undefined ? folder.entries.length : folder.indexOf(end)) - first, ...found)
+    if (end === undefined || (folder.next !== undefined && end > folder.next)) folder.next = end
+    folder.trim()
+    return end
+  }
+
+  #applyOne (change: Change): void {
+    if (change.kind === 'cleared' || !change.key.startsWith(this.#root.prefix)) return
+    for (let folder: Folder | undefined = this.#root; folder !== undefined;) {
+      const entry = this.#entryOf(folder, change)
+      if (!folder.has(entry.key)) return
+      if (change.kind === 'set') folder.put({ ...entry, isChanged: true })
+      else if (!entry.isFolder) folder.remove(entry.key)
+      else if (this.#doubtful.size < PAGE_ENTRY_COUNT * OPEN_FOLDER_COUNT_MAX) this.#doubtful.set(entry.key, folder)
+      folder = entry.isFolder ? this.#open.get(entry.key) : undefined
+    }
+  }
+
+  #rowsOf (folder: Folder, depth: number): Row[] {
+    const place = (kind: Row['kind'], key = folder.prefix): Pick<Row, 'id' | 'depth' | 'folder'> => ({ id: rowId(kind, key), depth, folder: folder.prefix })
+    const rows: Row[] = folder.starts.length > 1 ? [{ kind: 'previous', ...place('previous') }] : []
+    for (const entry of folder.entries) {
+      const kind = entry.isFolder ? 'folder' : 'key'
+      const inner = entry.isFolder ? this.#open.get(entry.key) : undefined
+      const name = depth === 0 || entry.key === folder.prefix ? entry.key : slice(entry.key, folder.prefix.length)
+      rows.push({ kind, ...place(kind, entry.key), entry, name, isOpen: inner !== undefined })
+      if (inner !== undefined) rows.push(...this.#rowsOf(inner, depth + 1))
+    }
+    if (folder.error !== undefined) rows.push({ kind: 'failed', ...place('failed'), error: folder.error })
+    else if (folder.isLoading) rows.push({ kind: 'loading', ...place('loading') })
+    else if (folder.next !== undefined) rows.push({ kind: 'next', ...place('next') })
+    return rows
+  }
+}
+
+/** @param key of the row's entry, or else the prefix of its folder */
+export const rowId = (kind: Row['kind'], key: Bytes): string => `${kind} ${key}`
+
+/** The first possible key after this one. */
+const after = (key: Bytes): Bytes | undefined => key.length < KEY_BYTES_MAX ? `${key}\0` as Bytes : afterPrefix(key)

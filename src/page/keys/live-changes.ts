@@ -1,0 +1,66 @@
+/** Keeps the view of the keys current: by a watch while the changes are few enough, and otherwise by reading again and again. */
+import { pause } from '../api/pause.js'
+import type { Change } from './key-tree.js'
+import { withOwnSignal } from './tasks.js'
+
+/** `flooded`: more changes come than the page should take. `broken`: the watch has failed, and is tried again. */
+export type Liveness = 'connecting' | 'live' | 'flooded' | 'broken'
+
+/** Runs one watch until it ends. `onChanges` is first called without changes, as soon as the watch misses nothing. `sizeBytes` includes the values. */
+export type Watch = (onChanges: (changes: readonly Change[], sizeBytes: number) => void, signal: AbortSignal) => Promise<void>
+
+export interface Follower {
+  /** Is called for each event, so it must be quick. */
+  apply: (changes: readonly Change[]) => void
+  /** Reads all that is shown again. It must not reject. */
+  refresh: () => Promise<void>
+  onLiveness: (liveness: Liveness) => void
+}
+
+export interface LiveOptions {
+  /** A watch sends every value, although the tree shows none. Beyond either of these limits in one second, reading again is cheaper for both sides. */
+  readonly changeCountMax: number
+  readonly sizeBytesMax: number
+  /** The least pause between two readings without a watch. */
+  readonly pauseMs: number
+  /** How long to go without a watch after a flood. */
+  readonly floodMs: number
+}
+
+const DEFAULTS: LiveOptions = { changeCountMax: 2000, sizeBytesMax: 8 * 1024 * 1024, pauseMs: 2000, floodMs: 15_000 }
+/** The pause after a reading is this many times as long as the reading, so that an open page keeps a slow cluster busy for only a fifth of the time. */
+const PAUSE_FACTOR = 4
+
+/** Runs until `signal` is aborted. A new watch is followed by a new reading, so it needs no position, and no change is missed. */
+export async function followChanges (watch: Watch, follower: Follower, signal: AbortSignal, options = DEFAULTS): Promise<void> {
+  follower.onLiveness('connecting')
+  while (!signal.aborted) {
+    const liveness = await withOwnSignal(signal, (own) => watchOnce(watch, follower, own, options))
+    if (signal.aborted) return
+    follower.onLiveness(liveness)
+    const endMs = performance.now() + (liveness === 'flooded' ? options.floodMs : 0)
+    do {
+      const beganMs = performance.now()
+      await follower.refresh()
+      await pause(Math.max(options.pauseMs, PAUSE_FACTOR * (performance.now() - beganMs)), signal)
+    } while (performance.now() < endMs && !signal.aborted)
+  }
+}
+
+async function watchOnce (watch: Watch, follower: Follower, abort: AbortController, options: LiveOptions): Promise<'flooded' | 'broken'> {
+  const { signal } = abort
+  let second: { readonly endMs: number, changeCount: number, sizeBytes: number } | undefined
+  const onChanges = (changes: readonly Change[], sizeBytes: number): void => {
+    if (signal.aborted) return
+    if (second === undefined) follower.onLiveness('live')
+    if (second === undefined || changes.some(({ kind }) => kind === 'cleared')) void follower.refresh()
+    if (second === undefined || performance.now() > second.endMs) second = { endMs: performance.now() + 1000, changeCount: 0, sizeBytes: 0 }
+    second.changeCount += changes.length
+    second.sizeBytes += sizeBytes
+    if (second.changeCount > options.changeCountMax || second.sizeBytes > options.sizeBytesMax) abort.abort()
+    else follower.apply(changes)
+  }
+  // The error is not shown, because the reading that follows meets the same one if it lasts.
+  await Promise.allSettled([watch(onChanges, signal)])
+  return signal.aborted ? 'flooded' : 'broken'
+}

@@ -1,0 +1,93 @@
+/** The state of the keys view: the tree and the open key, and what keeps both current. */
+import { useEffect, useMemo, useState } from 'preact/hooks'
+import { type ApiError, Store, asApiError, pause, useWhileVisible } from '../api/index.js'
+import type { Bytes } from './bytes.js'
+import type { Database, Stored } from './database.js'
+import { type Change, KeyTree, type Row } from './key-tree.js'
+import { type Liveness, followChanges } from './live-changes.js'
+import type { Scope } from './rights.js'
+import { coalesced } from './tasks.js'
+
+/** Changes are drawn together, this often. */
+const DRAW_MS = 200
+const EMPTY_FOLDERS_MS = 1000
+/** A change of only the expiry is not sent to watches. */
+const REREAD_MS = 10_000
+
+export interface Listing {
+  readonly tree: KeyTree
+  readonly rows: Store<readonly Row[]>
+}
+
+export interface OpenKey {
+  readonly key: Bytes
+  /** `stored` is undefined if the key is missing, and stays as it was after an error. */
+  readonly state: Store<{ readonly isRead: boolean, readonly stored?: Stored | undefined, readonly error?: ApiError }>
+  readonly reread: () => Promise<void>
+}
+
+interface Shown {
+  readonly database: Database
+  /** Undefined if the token may not list it. */
+  readonly prefix: Bytes | undefined
+  readonly separators: string
+  readonly key: Bytes | undefined
+  readonly isPaused: boolean
+}
+
+function listingOf (database: Database, prefix: Bytes, separators: string): Listing {
+  const rows = new Store<readonly Row[]>([])
+  const tree: KeyTree = new KeyTree({ scan: database.scan, prefix, separators, onChange: () => { rows.set(tree.rows()) } })
+  rows.set(tree.rows())
+  return { tree, rows }
+}
+
+function openKeyOf (database: Database, key: Bytes): OpenKey {
+  const state: OpenKey['state'] = new Store<OpenKey['state']['value']>({ isRead: false })
+  const reread = coalesced(async () => {
+    try {
+      state.set({ isRead: true, stored: await database.read(key) })
+    } catch (thrown) {
+      state.set({ ...state.value, error: asApiError(thrown) })
+    }
+  })
+  return { key, state, reread }
+}
+
+export function useKeys ({ database, prefix, separators, key, isPaused }: Shown): { listing: Listing | undefined, open: OpenKey | undefined, liveness: Liveness, refresh: () => Promise<void> } {
+  const listing = useMemo(() => prefix === undefined ? undefined : listingOf(database, prefix, separators), [database, prefix, separators])
+  const open = useMemo(() => key === undefined ? undefined : openKeyOf(database, key), [database, key])
+  const [liveness, onLiveness] = useState<Liveness>('connecting')
+  // The watch outlives a change of the open key, so its callbacks look here.
+  const now = useMemo(() => ({ listing, open, isTreeStale: false, isKeyStale: false }), [])
+  Object.assign(now, { listing, open })
+  const refresh = async (): Promise<void> => { await Promise.all([now.listing?.tree.refresh(), now.open?.reread()]) }
+  useEffect(() => {
+    void listing?.tree.refresh().then(async () => { if (now.open !== undefined) await listing.tree.reveal(now.open.key) })
+    return () => { listing?.tree.stop() }
+  }, [listing])
+  useEffect(() => { void open?.reread() }, [open])
+
+  const isKeyApart = key !== undefined && (prefix === undefined || !key.startsWith(prefix))
+  const scopes: Scope[] = [...prefix === undefined ? [] : [{ kind: 'prefix', bytes: prefix } as const], ...isKeyApart ? [{ kind: 'key', bytes: key } as const] : []]
+  useWhileVisible(async (signal) => {
+    if (isPaused || scopes.length === 0) return
+    const apply = (changes: readonly Change[]): void => {
+      now.listing?.tree.apply(changes)
+      now.isTreeStale ||= changes.length > 0
+      now.isKeyStale ||= changes.some((change) => change.key === now.open?.key)
+    }
+    const every = async (ms: number, work: () => void | Promise<void>): Promise<void> => {
+      for (await pause(ms, signal); !signal.aborted; await pause(ms, signal)) await work()
+    }
+    const takes = (flag: 'isTreeStale' | 'isKeyStale'): boolean => now[flag] && !(now[flag] = false)
+    await Promise.all([
+      followChanges(database.watch(scopes), { apply, refresh, onLiveness }, signal),
+      every(DRAW_MS, () => { if (takes('isTreeStale')) now.listing?.rows.set(now.listing.tree.rows()) }),
+      every(DRAW_MS, () => takes('isKeyStale') ? now.open?.reread() : undefined),
+      every(REREAD_MS, () => now.open?.reread()),
+      every(EMPTY_FOLDERS_MS, () => now.listing?.tree.dropEmptyFolders().catch(refresh))
+    ])
+  }, [database, prefix, isKeyApart && key, isPaused])
+  return { listing, open, liveness, refresh }
+}

@@ -1,0 +1,29 @@
+import type { JSX } from 'preact'
+import { Field } from './controls.js'
+import { formatDuration, parseDuration } from './times.js'
+
+const PROBLEM = 'Write a time above 0, such as 30s, 10m, 2h or 7d.'
+
+interface Props {
+  readonly label: string
+  /** What an empty field means. */
+  readonly hint: string
+  readonly value: string
+  readonly onChange: (text: string) => void
+}
+
+/** Its form cannot be submitted unless it is empty or `parseDuration` understands it. */
+export function DurationField ({ label, hint, value, onChange }: Props): JSX.Element {
+  const seconds = parseDuration(value)
+  const problem = seconds === undefined && value.trim() !== '' ? PROBLEM : undefined
+  return (
+    <Field label={label} hint={seconds === undefined ? hint : `${formatDuration(1000 * seconds)} from now.`} problem={problem}>
+      {(control) => (
+        <input
+          {...control} ref={(input) => { input?.setCustomValidity(problem ?? '') }} placeholder='30s, 10m, 2h, 7d' autocomplete='off' autocapitalize='off'
+          value={value} onInput={(event) => { onChange(event.currentTarget.value) }}
+        />
+      )}
+    </Field>
+  )
+}
