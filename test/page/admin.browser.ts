@@ -2,8 +2,12 @@ import { expect } from '../harness.js'
 import { eventually, freePorts, NodeProcess, temporaryDirectory } from '../process/processes.js'
 import { browserSuite, type Tab } from './browser.js'
 import { button, dialogButton, expectRows, OtherClient, row, signIn, startGuardedNode } from './keys-helpers.js'
+import { type LocalCluster, startLocal } from './local-cluster.js'
 
 const sees = ({ page }: Tab, text: string | RegExp): Promise<void> => page.getByRole('main').getByText(text).first().waitFor()
+
+const isLeaving = async (client: OtherClient, member: string): Promise<boolean | undefined> =>
+  (await client.json<{ members: Array<{ name: string, leaving: boolean }> }>('GET', '/v1/cluster/map')).members.find(({ name }) => name === member)?.leaving
 
 browserSuite('the page of a node that requires tokens', ({ before, after, test }, open) => {
   let url: string
@@ -21,6 +25,14 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
   after(async () => { for (const node of nodes) await node.kill() })
 
   const grant = async (request: object): Promise<string> => (await admin.json<{ token: string }>('POST', '/v1/tokens', request)).token
+
+  async function startNode (name: string, args: readonly string[]): Promise<NodeProcess> {
+    const port = await freePorts(2)
+    const node = new NodeProcess([...args, '--name', name, '--data', temporaryDirectory(), '--port', String(port), '--listen', `/ip4/127.0.0.1/tcp/${port + 1}`])
+    nodes.push(node)
+    await node.ready()
+    return node
+  }
 
   async function openWith (token: string, view: string): Promise<Tab> {
     const tab = await open(`${url}/#/${view}`, (tab) => { tab.allow(/status of 401/) })
@@ -126,8 +138,7 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
       await sees(tab, 'Only invited nodes are admitted.')
       return command.split(' ').slice(1)
     }
-    const port = await freePorts(2)
-    nodes.push(new NodeProcess([...await invite(true), '--name', 'guest', '--data', temporaryDirectory(), '--port', String(port), '--listen', `/ip4/127.0.0.1/tcp/${port + 1}`]))
+    await startNode('guest', await invite(true))
     await button(tab, 'Let guest leave').waitFor()
     await sees(tab, /^used$/)
     await invite(false)
@@ -140,14 +151,42 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
     await sees(tab, 'Nodes need no invite:')
   })
 
-  test('a member is let leave and stay, each after a question', async () => {
+  test('a member leaves, but only after a question', async () => {
     const tab = await openWith(adminToken, 'admin')
-    const isLeaving = async (): Promise<boolean | undefined> => (await admin.json<{ members: Array<{ name: string, leaving: boolean }> }>('GET', '/v1/cluster/map')).members.find(({ name }) => name === 'guest')?.leaving
     await button(tab, 'Let guest leave').click()
     await dialogButton(tab, 'Go back').click()
-    expect.is(await isLeaving(), false)
+    expect.is(await isLeaving(admin, 'guest'), false)
     await button(tab, 'Let guest leave').click()
     await dialogButton(tab, 'Leave').click()
-    await eventually('guest leaves', async () => await isLeaving() !== false)
+    await eventually('its process has ended', () => nodes[1]?.exit?.code === 0)
+  })
+})
+
+browserSuite('the administration of a local cluster, without a token', ({ before, after, test }, open) => {
+  let cluster: LocalCluster
+  before(async () => { cluster = await startLocal(3, 2) })
+  after(() => cluster.stop())
+
+  // A lost member that the file names remains a member until it is replaced, so there is time to let it stay.
+  test('a refusal is shown, a dead member leaves after a warning, and can stay after all', async () => {
+    const client = new OtherClient(cluster.urls[0])
+    const tab = await open(`${cluster.urls[0]}/#/admin`)
+    tab.allow(/status of 409/)
+    await button(tab, 'Let node3 leave').click()
+    await dialogButton(tab, 'Leave').click()
+    await sees(tab, 'first take it out of master_slaves')
+    await dialogButton(tab, 'Go back').click()
+    await client.json('POST', '/v1/lab/faults?kind=kill&node=node3')
+    await sees(tab, /^dead$/)
+    await button(tab, 'Let node3 leave').click()
+    await sees(tab, 'it counts as lost for good')
+    await dialogButton(tab, 'Leave').click()
+    await button(tab, 'Let node3 stay').waitFor()
+    await tab.checkLooks('admin-members')
+    await button(tab, 'Let node3 stay').click()
+    expect.is(await isLeaving(client, 'node3'), true)
+    await dialogButton(tab, 'Stay').click()
+    await button(tab, 'Let node3 leave').waitFor()
+    expect.is(await isLeaving(client, 'node3'), false)
   })
 })

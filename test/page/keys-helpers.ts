@@ -64,7 +64,7 @@ export async function startGuardedNode (): Promise<{ url: string, adminToken: st
   const node = new NodeProcess(['--data', directory, '--partitions', '2', '--port', String(port), '--listen', `/ip4/127.0.0.1/tcp/${port + 1}`], { GOKEYDB_NETWORK_REQUIRE_TOKEN: 'true' })
   await node.ready()
   const url = `http://127.0.0.1:${port}`
-  const command = new NodeProcess(['token', 'create', 'ops', '--admin', '--data', directory, '--url', url])
+  const command = new NodeProcess(['token', 'create', 'ops', '--admin', '--data', directory, `127.0.0.1:${port}`])
   if ((await command.exited).code !== 0) throw new Error(command.err)
   return { url, adminToken: command.out.trim(), node }
 }

@@ -1,6 +1,7 @@
 import type { JSX } from 'preact'
 import type { ActiveKey, Activity, Json, Latency } from '../../overview/index.js'
 import { hashFor, live, useStore } from '../api/index.js'
+import { fromJson, keyText } from '../keys/bytes.js'
 import { Badge, Card, counted, formatCount, formatMs, Problem, Table } from '../parts/index.js'
 import { Traffic } from './traffic.js'
 import { useActivity } from './use-activity.js'
@@ -32,11 +33,10 @@ const remark = (text: string): JSX.Element => <small class='muted'>{text}</small
 const idOf = ({ db, key, keyEncoding }: Json<ActiveKey>): string => `${db} ${keyEncoding} ${key}`
 
 function keyLink ({ db, key, keyEncoding }: Json<ActiveKey>): JSX.Element {
-  const isBinary = keyEncoding === 'base64'
+  const text = keyText(fromJson(key, keyEncoding ?? undefined))
   return (
     <span class='activity-key'>
-      {isBinary ? <span class='mono' title={key}>{key}</span> : <a class='mono' title={key} href={hashFor('keys', { db: String(db), key })}>{key}</a>}
-      {isBinary && <Badge>base64</Badge>}
+      <a class='mono' title={text} href={hashFor('keys', { db: String(db), key: text })}>{text}</a>
       {db !== 0 && <Badge>db {db}</Badge>}
     </span>
   )
