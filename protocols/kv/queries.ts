@@ -3,6 +3,8 @@ import type { BucketRange, Reader, Revision, Writer } from '../types/index.js'
 import { readUints, revisionFrom } from '../fields.js'
 import { decodeOneof } from '../frames.js'
 import { bucketRangeFrom } from './changes.js'
+import { HELD_OVERHEAD_BYTES_MAX, readHeldQuery, readHeldResult, readHoldResult, writeHeldQuery, writeHeldResult, writeHoldResult } from './held-snapshots.js'
+import type { HeldQuery, HeldResult, HoldResult } from './held-snapshots.js'
 import { readStoreResult, resultSizeGuess, writeStoreResult } from './result-codec.js'
 import {
   readCountQuery, readCountResult, readPlaceQuery, readPlaceResult, readScanQuery, readScanResult, SCAN_OVERHEAD_BYTES_MAX, scanQuerySizeGuess,
@@ -20,6 +22,9 @@ export type Query =
   | PlaceQuery
   /** The partition's buckets and its newest revision, from which a watch begins. */
   | { readonly kind: 'head' }
+  /** Keeps the partition's present state for a backup. */
+  | { readonly kind: 'hold' }
+  | HeldQuery
 
 /** The answer to the query of the same kind. */
 export type QueryResult =
@@ -27,9 +32,11 @@ export type QueryResult =
   | ScanResult
   | CountResult
   | PlaceResult
+  | HoldResult
+  | HeldResult
   | { readonly kind: 'head', readonly range: BucketRange, readonly revision: Revision }
 
-const fieldByKind = { transaction: 1, scan: 2, count: 3, place: 4, head: 5 } as const satisfies Record<Query['kind'], number>
+const fieldByKind = { transaction: 1, scan: 2, count: 3, place: 4, head: 5, hold: 6, held: 7 } as const satisfies Record<Query['kind'], number>
 
 /** An upper bound on a query's encoded size, in bytes. */
 export function querySizeGuess (query: Query): number {
@@ -38,6 +45,8 @@ export function querySizeGuess (query: Query): number {
     case 'scan': return scanQuerySizeGuess(query)
     case 'count':
     case 'place': return SCAN_OVERHEAD_BYTES_MAX
+    case 'held': return HELD_OVERHEAD_BYTES_MAX + query.cursor.length
+    case 'hold':
     case 'head': return 8
   }
 }
@@ -49,6 +58,8 @@ export function queryResultSizeGuess (result: QueryResult): number {
     case 'count': return SCAN_OVERHEAD_BYTES_MAX
     case 'place': return SCAN_OVERHEAD_BYTES_MAX + (result.after?.length ?? 0)
     case 'head': return 24
+    case 'hold': return HELD_OVERHEAD_BYTES_MAX + 2 * result.databases.length
+    case 'held': return HELD_OVERHEAD_BYTES_MAX + result.keys.length + (result.cursor?.length ?? 0)
   }
 }
 
@@ -61,6 +72,8 @@ export function writeQuery (writer: Writer, field: number, query: Query): void {
     case 'scan': writeScanQuery(writer, query); break
     case 'count': writeCountQuery(writer, query); break
     case 'place': writePlaceQuery(writer, query); break
+    case 'held': writeHeldQuery(writer, query); break
+    case 'hold':
     case 'head': break
   }
   writer.end(inner).end(outer)
@@ -75,6 +88,8 @@ export function writeQueryResult (writer: Writer, field: number, result: QueryRe
     case 'scan': writeScanResult(writer, result); break
     case 'count': writeCountResult(writer, result); break
     case 'place': writePlaceResult(writer, result); break
+    case 'hold': writeHoldResult(writer, result); break
+    case 'held': writeHeldResult(writer, result); break
     case 'head': writer.uint(1, result.range.first).uint(2, result.range.last).uint(3, result.revision); break
   }
   writer.end(inner).end(outer)
@@ -83,6 +98,11 @@ export function writeQueryResult (writer: Writer, field: number, result: QueryRe
 function readHeadQuery (reader: Reader): Query {
   readUints('HeadQuery', reader, 0)
   return { kind: 'head' }
+}
+
+function readHoldQuery (reader: Reader): Query {
+  readUints('HoldQuery', reader, 0)
+  return { kind: 'hold' }
 }
 
 function readHead (reader: Reader): QueryResult {
@@ -97,7 +117,9 @@ const queryDecoders: ReadonlyArray<((reader: Reader) => Query) | undefined> = [
   readScanQuery,
   readCountQuery,
   readPlaceQuery,
-  readHeadQuery
+  readHeadQuery,
+  readHoldQuery,
+  readHeldQuery
 ]
 const resultDecoders: ReadonlyArray<((reader: Reader) => QueryResult) | undefined> = [
   undefined,
@@ -105,7 +127,9 @@ const resultDecoders: ReadonlyArray<((reader: Reader) => QueryResult) | undefine
   readScanResult,
   readCountResult,
   readPlaceResult,
-  readHead
+  readHead,
+  readHoldResult,
+  readHeldResult
 ]
 
 /** Both return undefined for a kind that only a newer version knows. @throws {DecodeError} */

@@ -92,10 +92,10 @@ export class VirtualDisk implements Disk {
   }
 
   /** Takes as long as a flush, but does not wait for writes, and is not held up by `stall`. Needs the option `defer`. */
-  readRanges (reads: readonly RangeRead[], done: (outcome: readonly RangeResult[] | DiskError) => void): void {
+  readRanges (reads: readonly RangeRead[], done: (outcome: readonly RangeResult[] | DiskError) => void, snapshot?: DiskSnapshot): void {
     assert(this.#defer !== undefined, 'a disk without `defer` cannot read ranges')
     const session = this.#session
-    const outcome = this.#medium.lost ?? this.#reads.failure ?? readRanges(this.#medium.visible, this.#reads, reads)
+    const outcome = this.#medium.lost ?? this.#reads.failure ?? (snapshot as VirtualSnapshot | undefined)?.readRanges(reads) ?? readRanges(this.#medium.visible, this.#reads, reads)
     this.#defer(() => { if (session === this.#session) done(outcome) }, 'read', this.flushFactor)
   }
 

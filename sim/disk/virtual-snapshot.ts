@@ -1,6 +1,7 @@
 import { DiskError } from '../../src/ports/index.js'
-import type { DiskEntry, DiskSnapshot, KeyRange } from '../../src/ports/index.js'
+import type { DiskEntry, DiskSnapshot, KeyRange, RangeRead, RangeResult } from '../../src/ports/index.js'
 import type { ByteMap } from './byte-map.js'
+import { readRanges } from './range-reads.js'
 import type { ReadFaults } from './read-faults.js'
 
 /** A read-only, point-in-time view of a `VirtualDisk`, valid until it is closed or the simulated process that took it ends. */
@@ -39,6 +40,11 @@ export class VirtualSnapshot implements DiskSnapshot {
       sizeBytes = 0
     }
     if (chunk.length > 0) yield chunk
+  }
+
+  /** For `Disk.readRanges`. */
+  readRanges (reads: readonly RangeRead[]): readonly RangeResult[] | DiskError {
+    return this.#open ? readRanges(this.#map, this.#faults, reads) : new DiskError('closed', 'the snapshot is closed')
   }
 
   close (): void {

@@ -14,7 +14,8 @@ const WORKLOADS_BY_KIND: Readonly<Record<Workload, readonly Workload[]>> = {
   watches: ['watches', 'expiry'],
   counters: ['counters'],
   locks: ['locks'],
-  upgrade: ['upgrade', 'expiry', 'counters']
+  upgrade: ['upgrade', 'expiry', 'counters'],
+  backups: ['backups', 'transactions', 'expiry']
 }
 
 /** How wrong a wall clock is set: from a little to a month. */

@@ -86,7 +86,7 @@ export interface ClientLoad {
 }
 
 /** What the store's clients can do. `sim/store/workloads` describes each. */
-export const WORKLOADS = ['transactions', 'expiry', 'clears', 'scans', 'watches', 'counters', 'locks', 'upgrade'] as const
+export const WORKLOADS = ['transactions', 'expiry', 'clears', 'scans', 'watches', 'counters', 'locks', 'upgrade', 'backups'] as const
 export type Workload = typeof WORKLOADS[number]
 
 export interface StoreLoad {

@@ -1,11 +1,11 @@
 import { outcomeByCode } from '../../src/base/index.js'
 import type { KvErrorCode, PeerId } from '../../src/base/index.js'
-import type { ClearAnswer, ClearRequest, CountAnswer, ScanAnswer, ScanRequest, StoreApi, StoreOptions, TransactionAnswer } from '../../src/ports/index.js'
+import type { ClearAnswer, ClearRequest, CountAnswer, ScanAnswer, ScanRequest, SnapshotAnswer, SnapshotRequest, StoreApi, StoreOptions, TransactionAnswer } from '../../src/ports/index.js'
 import type { Transaction } from '../../protocols/kv/index.js'
 import type { VirtualNode, World } from '../world/world.js'
 import { show } from './text.js'
 
-type Answer = TransactionAnswer | ScanAnswer | ClearAnswer | CountAnswer
+type Answer = TransactionAnswer | ScanAnswer | ClearAnswer | CountAnswer | SnapshotAnswer
 
 /** One request of a client, and its answer. */
 export interface Call<Request = unknown, Answered extends Answer = Answer> {
@@ -66,7 +66,7 @@ export class StoreClients {
     return this.#waiting.size
   }
 
-  /** In this method and the next three, `over` is called in an event of its own, when the answer has come or the process has ended. */
+  /** In this method and the next four, `over` is called in an event of its own, when the answer has come or the process has ended. */
   transact (node: VirtualNode, request: Transaction, options: StoreOptions, over: (call: TransactionCall) => void): void {
     this.transactions.push(this.#send(node, request, options, over, (store, answer) => { store.transact(request, options, answer) }))
   }
@@ -81,6 +81,10 @@ export class StoreClients {
 
   countKeys (node: VirtualNode, database: number, options: StoreOptions, over: (call: CountCall) => void): void {
     this.counts.push(this.#send(node, database, options, over, (store, answer) => { store.count(database, options, answer) }))
+  }
+
+  snapshot (node: VirtualNode, request: SnapshotRequest, options: StoreOptions, over: (call: Call<SnapshotRequest, SnapshotAnswer>) => void): void {
+    this.#send(node, request, options, over, (store, answer) => { store.snapshot(request, options, answer) })
   }
 
   #send<Request, Answered extends Answer> (

@@ -15,6 +15,8 @@ import { bucketFor, Model } from './model/model.js'
 import { show } from './text.js'
 import { Totals } from './totals.js'
 import type { Stage } from './workloads/actor.js'
+import { runBackups } from './workloads/backups.js'
+import type { ReadSnapshot } from './workloads/backups.js'
 import { runCounters } from './workloads/counters.js'
 import type { Counter } from './workloads/counters.js'
 import { Finale } from './workloads/finale.js'
@@ -55,6 +57,7 @@ export class StoreRun {
   readonly #oldNodes = new Set<VirtualNode>()
   readonly #violationCounts = new Map<string, number>()
   readonly #scans: Scan[] = []
+  #snapshots: readonly ReadSnapshot[] = []
   #watchers: StoreWatcher[] = []
   #counters: readonly Counter[] = []
   #locks: readonly Lock[] = []
@@ -95,6 +98,7 @@ export class StoreRun {
     if (this.#has('transactions', 'expiry')) runTransactions(stage)
     if (this.#has('transactions', 'clears')) runClears(stage)
     if (this.#has('scans')) runScans(stage, this.#scans)
+    if (this.#has('backups')) this.#snapshots = runBackups(stage, this.#broken)
     if (this.#has('watches')) this.#watchers = runWatches(stage, this.#broken)
     if (this.#has('counters')) this.#counters = runCounters(stage)
     if (this.#has('locks')) this.#locks = runLocks(stage)
@@ -160,7 +164,7 @@ export class StoreRun {
     if (isHealed) await this.#settles('visible-state', () => this.#disks.leftover(present()))
     await this.#checkWatches(isHealed)
     for (const watcher of this.#watchers) watcher.stop()
-    checkAnswers({ model: this.#model, report: this.#report, totals: this.totals, isOverdue: time.isOverdue }, stage.clients, this.#scans)
+    checkAnswers({ model: this.#model, report: this.#report, totals: this.totals, isOverdue: time.isOverdue }, stage.clients, this.#scans, this.#snapshots)
   }
 
   /** When clears were logged that emptied this key's bucket of database 0, in virtual µs. To be called after `verify`. */

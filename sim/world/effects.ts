@@ -69,8 +69,8 @@ export class ProcessDisk implements Disk {
     return this.#disk.snapshot()
   }
 
-  readRanges (reads: readonly RangeRead[], done: (outcome: readonly RangeResult[] | DiskError) => void): void {
-    this.#disk.readRanges(reads, done)
+  readRanges (reads: readonly RangeRead[], done: (outcome: readonly RangeResult[] | DiskError) => void, snapshot?: DiskSnapshot): void {
+    this.#disk.readRanges(reads, done, snapshot)
   }
 
   freeBytes (pendingBytes?: number): number {

@@ -302,6 +302,7 @@ export class VirtualNode implements Machine {
       scan: (request, options, answer) => { store.scan(request, options, this.#answering(running, answer)) },
       clear: (request, options, answer) => { store.clear(request, options, this.#answering(running, answer)) },
       count: (database, options, answer) => { store.count(database, options, this.#answering(running, answer)) },
+      snapshot: (request, options, answer) => { store.snapshot(request, options, this.#answering(running, answer)) },
       watch: (request, reader) => store.watch(request, { event: (event) => this.#process !== running || !running.budget.take() || reader.event(event) })
     }
   }

@@ -87,6 +87,9 @@ function guardedStore (store: StoreApi, principal: Principal): StoreApi {
     count: (database, options, answer) => {
       if (!refuses(principal.prefixProblem('read', database), answer)) store.count(database, options, answer)
     },
+    snapshot: (request, options, answer) => {
+      if (!refuses(principal.adminProblem(), answer)) store.snapshot(request, options, answer)
+    },
     watch: (request, reader) => {
       let problem: KvErrorDetail | undefined
       for (const { database, kind, key } of request.targets) problem ??= kind === 'key' ? principal.keyProblem('read', database, key) : principal.prefixProblem('read', database, key)

@@ -43,6 +43,7 @@ export type KvErrorDetail =
   /** `who` is the token's name, and `what` is a verb with its object. */
   | { readonly code: 'forbidden', readonly who: string, readonly what: string }
   | { readonly code: 'token_unknown' }
+  | { readonly code: 'snapshot_gone', readonly reason: string }
   | { readonly code: 'internal', readonly reason: string }
 
 export type KvErrorCode = KvErrorDetail['code']
@@ -83,6 +84,7 @@ export const outcomeByCode = {
   unauthorized: 'unchanged',
   forbidden: 'unchanged',
   token_unknown: 'unchanged',
+  snapshot_gone: 'unchanged',
   internal: 'unknown'
 } as const satisfies Record<KvErrorCode, Outcome>
 
@@ -141,6 +143,7 @@ export function describeKvError (detail: KvErrorDetail): string {
     case 'unauthorized': return detail.reason
     case 'forbidden': return `the token ${detail.who} may not ${detail.what}; "gokeydb token list" shows its rights`
     case 'token_unknown': return 'the cluster has no token of that name; "gokeydb token list" shows them'
+    case 'snapshot_gone': return `the snapshot cannot be read any more: ${detail.reason}`
     case 'internal': return `an internal error: ${detail.reason}`
   }
 }

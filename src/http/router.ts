@@ -21,6 +21,7 @@ import { batch } from './store/batch-route.js'
 import { clear, count } from './store/database-routes.js'
 import { keyRequest, namesKey } from './store/key-routes.js'
 import { scan } from './store/scan-route.js'
+import { holdSnapshot, readSnapshot, releaseSnapshot } from './store/snapshot-routes.js'
 import { watch, watchByForm } from './store/watch-route.js'
 import { createToken, listTokens, ownRights, revokeToken } from './token-routes.js'
 
@@ -58,6 +59,7 @@ const routes: ReadonlyMap<string, ReadonlyMap<string, Entry>> = new Map([
   ['/v1/batch', methods({ POST: ['read', (exchange, query) => { batch(exchange, queryBytes(query)) }] })],
   [WATCH_PATH, methods({ GET: ['read', watch], POST: ['read', watchByForm] })],
   [DATABASE_PATH, methods(getting('read', count))],
+  ['/v1/snapshots', methods({ ...getting('admin', readSnapshot), POST: ['admin', holdSnapshot], DELETE: ['admin', withoutBody(releaseSnapshot)] })],
   ['/status', methods(getting('read', status))],
   ['/metrics', methods(getting('read', metrics))],
   ['/v1/health', methods(getting('read', health))],

@@ -2,14 +2,14 @@
  * The state machine of one partition. It applies each write at most once, and tracks revisions and key counts. Values that are applied but not in the
  * database yet are kept in memory, in the `ValueOverlay`.
  */
-export type { Amount, Counts } from './counts.js'
+export { Counts, type Amount } from './counts.js'
 export type { Evaluation } from './evaluation.js'
 export { fingerprintOf, repeatedResult } from './idempotency.js'
 export { keyText } from './key-text.js'
 export { ValueOverlay, type OverlayObserver, type UnflushedWrite } from './overlay.js'
 export {
   EXPIRY_ORDER_END, expiryRecordKey, generationRange, idempotencyRecordKey, isValueRecord, parseRecordKey, recordText, valueRecordKey,
-  valueRecordRange, type RecordRange
+  valueRecordRange, VALUE_RECORDS_END, type RecordRange
 } from './record-keys.js'
 export { hasEnded, placeOf, RECORD_OVERHEAD_BYTES, valueBytesOf } from './records.js'
 export { decodeSession, encodeSession } from './session-codec.js'

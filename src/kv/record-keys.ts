@@ -61,6 +61,9 @@ export function expiryRecordKey (expiresAtMs: number, record: Uint8Array = NO_KE
   return key
 }
 
+/** The first record key after all that hold clients' keys. */
+export const VALUE_RECORDS_END: Uint8Array = Uint8Array.of(ESCAPE, KIND.expiry)
+
 /** The first record key after the order by expiry. */
 export const EXPIRY_ORDER_END: Uint8Array = Uint8Array.of(ESCAPE, KIND.idempotency)
 

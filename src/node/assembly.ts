@@ -6,7 +6,7 @@ import { batchKey, encodeBatchNumber } from '../disk-format/index.js'
 import type { NodeRecord } from '../disk-format/index.js'
 import type { Completion, DiskReader, Effects, MemoryGauge, NodeOptions, Scheduler, StoreCall, TransportReader, Turn, WallClock } from '../ports/index.js'
 import type { ClusterMap, MapCommand, RebalancingMessage } from '../../protocols/cluster/index.js'
-import type { Query } from '../../protocols/kv/index.js'
+import type { KvResponseMessage, Query } from '../../protocols/kv/index.js'
 import type { NodeHeartbeat, ReplicationMessage } from '../../protocols/replication/index.js'
 import type { Admission, Joining } from './cluster/admission.js'
 import type { ClusterOwner } from './cluster/cluster-owner.js'
@@ -35,10 +35,12 @@ import { ReceivedRequests } from './requests/received-requests.js'
 import { RequestMeter } from './requests/request-meter.js'
 import { SnapshotReceiver } from './snapshots/snapshot-receiver.js'
 import { SnapshotSender } from './snapshots/snapshot-sender.js'
+import { HeldSnapshots } from './store/held-snapshots.js'
 import { ListingCache } from './store/listing-cache.js'
 import { NumberedPlaces } from './store/numbered-places.js'
 import { Queries } from './store/queries.js'
 import { Reaper } from './store/reaper.js'
+import { SnapshotCalls } from './store/snapshot-calls.js'
 import { StoreCalls } from './store/store-calls.js'
 import { WatchService } from './watches/watch-service.js'
 import { FitnessMonitor } from './fitness-monitor.js'
@@ -100,6 +102,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
   readonly meter: RequestMeter
   readonly answers: DeferredAnswers
   readonly places: NumberedPlaces
+  readonly snapshotCalls: SnapshotCalls
   readonly #queries: Queries
   readonly #sides: BucketSides
   readonly #sender: SnapshotSender
@@ -121,7 +124,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     this.outbox = new Outbox(transport, effects, (peer, isAnswer) => { this.peerManager.sent(peer, isAnswer) }, () => this.cluster.entry)
     const { commit, outbox, overlay } = this
     const sides = this.#sides = new BucketSides({ commit, effects }, boot)
-    this.ranges = new RangeReader({ effects, sides, overlay, turn })
+    this.ranges = new RangeReader({ disk, effects, sides, overlay, turn })
     this.replicas = new ReplicaSet({ commit, disk, effects, sides, overlay, log, memory: ports.memory }, this, { tuning: options.tuning, promisedMs: boot.node.promiseMs }, replicasRandom)
     const { replicas } = this
     this.cluster = new Cluster({ system: replicas, time: this.time, commit, outbox, transport, effects, signatures, log, turn }, this, options, boot, nowMs)
@@ -134,9 +137,11 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     this.gateway = this.#newGateway(locations)
     this.changes = new WatchService({ cluster, replicas, locations, gateway: this.gateway, commit, outbox, disk, transport, scheduler: ports.scheduler, turn, log }, options, boot.history)
     const places = this.places = new NumberedPlaces({ cluster, gateway: this.gateway, outbox, turn }, boot.generation)
-    this.#queries = new Queries({ ranges: this.ranges, listings, replicas, turn })
-    this.housekeeping = new Housekeeping([cluster, this.time, this.peerManager, this.rebalancer, this.watches, places, new Reaper({ queues: replicas.queues, ranges: this.ranges, turn })])
-    this.receivedRequests = new ReceivedRequests({ cluster, replicas, gateway: this.gateway, places, outbox, turn, mapComparisons: new RequestLimits(cluster) }, REMOTE_REQUESTS_FACTOR * options.tuning.requestsMax)
+    const held = new HeldSnapshots({ cluster, ranges: this.ranges, replicas, commit, turn }, boot.generation)
+    this.snapshotCalls = new SnapshotCalls({ cluster, gateway: this.gateway, held, peers: this.peerManager, outbox, turn })
+    this.#queries = new Queries({ ranges: this.ranges, listings, replicas, turn }, held)
+    this.housekeeping = new Housekeeping([cluster, this.time, this.peerManager, this.rebalancer, this.watches, places, held, this.snapshotCalls, new Reaper({ queues: replicas.queues, ranges: this.ranges, turn })])
+    this.receivedRequests = new ReceivedRequests({ cluster, replicas, gateway: this.gateway, places, held, outbox, turn, mapComparisons: new RequestLimits(cluster) }, REMOTE_REQUESTS_FACTOR * options.tuning.requestsMax)
     this.store = new StoreCalls({ cluster, replicas, gateway: this.gateway, answers: this.answers, places, turn })
     this.snapshots = new SnapshotReceiver({ cluster, replicas, commit, sides, effects, log, turn }, options.tuning)
     this.#sender = new SnapshotSender({ cluster, replicas, commit, disk, effects, log, turn })
@@ -191,7 +196,14 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
 
   takeCall (call: StoreCall): void {
     if ('reader' in call) this.changes.take(call)
+    else if (call.call === 'snapshot') this.snapshotCalls.take(call.request, call.options, this.answers.deferred(call.answer))
     else this.store.take(call)
+  }
+
+  /** Passes a peer's response to the part that waits for it. */
+  takeResponse (from: PeerId, response: KvResponseMessage): void {
+    if (this.receivedRequests.answered(from, response) || this.places.answered(from, response) || this.snapshotCalls.answered(from, response)) return
+    this.gateway.response(from, response)
   }
 
   snapshotWanted (partition: PartitionId, to: MemberId): void {

@@ -221,7 +221,7 @@ export class NodeDriver extends LocalApi implements Turn {
           for (const message of decodeKvFrame(payload)) {
             if (message.kind === 'request') this.parts.receivedRequests.request(peer, message.request, nowMs)
             else if (message.kind !== 'response') this.parts.changes.step(peer, message)
-            else if (!this.parts.receivedRequests.answered(peer, message.response) && !this.parts.places.answered(peer, message.response)) this.parts.gateway.response(peer, message.response)
+            else this.parts.takeResponse(peer, message.response)
           }
       }
     } catch (error) {

@@ -107,8 +107,9 @@ export interface Disk {
   /**
    * Reads parts of ranges, all as they are at the moment of the call, and calls `done` with one result for each read, never before this call returns.
    * Nothing stays open afterwards. See also `RANGE_READS_BYTES_MAX`.
+   * @param snapshot one of this disk, to read as at its moment instead. If it is closed, the reads fail with `closed`
    */
-  readRanges (reads: readonly RangeRead[], done: (outcome: readonly RangeResult[] | DiskError) => void): void
+  readRanges (reads: readonly RangeRead[], done: (outcome: readonly RangeResult[] | DiskError) => void, snapshot?: DiskSnapshot): void
   /**
    * How many bytes can still be written without using the disk's reserve. The reserve is free space that is kept for deletions and compactions. The
    * measurement is at most a second old.

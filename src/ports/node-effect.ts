@@ -1,7 +1,7 @@
 import type { Multiaddr, PeerId } from '../base/index.js'
 import { unreachable } from '../base/index.js'
 import { DiskError } from './disk.js'
-import type { Disk, DiskOperation, KeyRange, RangeRead } from './disk.js'
+import type { Disk, DiskOperation, DiskSnapshot, KeyRange, RangeRead } from './disk.js'
 import type { Completion, NodeInput } from './node-input.js'
 import type { ChannelName, Transport } from './transport.js'
 
@@ -15,7 +15,7 @@ export type NodeEffect =
   /** The result is the input `work-done` with this `completion`, or `clear-failed`. The disk calls `isAwaited` while it deletes, to set its pace. */
   | { readonly kind: 'clear-range', readonly range: KeyRange, readonly completion: Completion, readonly isAwaited: () => boolean }
   /** The result is the completion `ranges-read` with the same `job`. */
-  | { readonly kind: 'read-ranges', readonly job: number, readonly reads: readonly RangeRead[] }
+  | { readonly kind: 'read-ranges', readonly job: number, readonly reads: readonly RangeRead[], readonly snapshot?: DiskSnapshot }
   | { readonly kind: 'send', readonly peer: PeerId, readonly channel: ChannelName, readonly frame: Uint8Array }
   | { readonly kind: 'set-addresses', readonly peer: PeerId, readonly multiaddrs: readonly Multiaddr[] }
   | { readonly kind: 'dial', readonly multiaddr: Multiaddr }
@@ -80,11 +80,11 @@ export class EffectRunner implements Effects {
     this.#disk.clear(range, (error) => { this.#deliver(error === undefined ? { kind: 'work-done', completion } : { kind: 'clear-failed', error }) }, isAwaited)
   }
 
-  #read ({ job, reads }: NodeEffect & { kind: 'read-ranges' }): void {
+  #read ({ job, reads, snapshot }: NodeEffect & { kind: 'read-ranges' }): void {
     this.#disk.readRanges(reads, (found) => {
       const outcome = found instanceof DiskError ? { code: found.code, reason: found.message } : found
       this.#deliver({ kind: 'work-done', completion: { kind: 'ranges-read', job, outcome } })
-    })
+    }, snapshot)
   }
 
   #sendSnapshot ({ peer, transfer, frames, isUrgent }: NodeEffect & { kind: 'send-snapshot' }): void {

@@ -3,8 +3,8 @@
  * meaning of their own. Every method checks its arguments, so bad input gets a `failed` answer. Callbacks are called exactly once, possibly before the
  * call returns.
  */
-import type { BucketRange, KvErrorDetail, Revision } from '../base/index.js'
-import type { Consistency, Transaction, TransactionResult } from '../../protocols/kv/index.js'
+import type { Bucket, BucketRange, KvErrorDetail, Revision } from '../base/index.js'
+import type { Consistency, HeldResult, HoldResult, Transaction, TransactionResult } from '../../protocols/kv/index.js'
 
 export interface Failed {
   readonly kind: 'failed'
@@ -105,6 +105,21 @@ export type ClearAnswer = { readonly kind: 'cleared', readonly keyCount: number 
  */
 export type CountAnswer = { readonly kind: 'count', readonly keyCount: number, readonly sizeBytes: number } | Failed
 
+/**
+ * The steps in which a backup reads a partition at one point of its log. `hold` keeps the present state of a bucket and the later ones of its
+ * partition. The other two may be asked of any node, and repeated. They fail with `snapshot_gone` if the state is no longer kept.
+ */
+export type SnapshotRequest =
+  | { readonly step: 'hold', readonly bucket: Bucket }
+  | { readonly step: 'read', readonly id: string, readonly cursor: Uint8Array | undefined }
+  | { readonly step: 'release', readonly id: string }
+
+/** `release` is answered with an empty last page. */
+export type SnapshotAnswer =
+  | ({ readonly kind: 'held', readonly id: string, readonly clusterId: string } & Omit<HoldResult, 'kind' | 'member' | 'snapshot'>)
+  | ({ readonly kind: 'page' } & Omit<HeldResult, 'kind'>)
+  | Failed
+
 /** The most keys, prefixes and databases in one watch. */
 export const WATCH_TARGET_COUNT_MAX = 1000
 
@@ -178,6 +193,8 @@ export interface StoreApi {
   scan (request: ScanRequest, options: StoreOptions, answer: (answer: ScanAnswer) => void): void
   clear (request: ClearRequest, options: StoreOptions, answer: (answer: ClearAnswer) => void): void
   count (database: number, options: StoreOptions, answer: (answer: CountAnswer) => void): void
+  /** A snapshot has every write that was acknowledged before it was asked for. It has the keys of all databases. */
+  snapshot (request: SnapshotRequest, options: StoreOptions, answer: (answer: SnapshotAnswer) => void): void
   /** The changes of one partition come in the order of its log, each once. */
   watch (request: WatchRequest, reader: WatchReader): WatchHandle
 }
@@ -188,6 +205,7 @@ export type StoreCall =
   | { readonly call: 'scan', readonly request: ScanRequest, readonly options: StoreOptions, readonly answer: (answer: ScanAnswer) => void }
   | { readonly call: 'clear', readonly request: ClearRequest, readonly options: StoreOptions, readonly answer: (answer: ClearAnswer) => void }
   | { readonly call: 'count', readonly database: number, readonly options: StoreOptions, readonly answer: (answer: CountAnswer) => void }
+  | { readonly call: 'snapshot', readonly request: SnapshotRequest, readonly options: StoreOptions, readonly answer: (answer: SnapshotAnswer) => void }
   | { readonly call: 'watch', readonly request: WatchRequest, readonly reader: WatchReader }
   | { readonly call: 'resume-watch' | 'cancel-watch', readonly reader: WatchReader }
 
@@ -198,6 +216,7 @@ export function storeApiOf (take: (call: StoreCall) => void): StoreApi {
     scan: (request, options, answer) => { take({ call: 'scan', request, options, answer }) },
     clear: (request, options, answer) => { take({ call: 'clear', request, options, answer }) },
     count: (database, options, answer) => { take({ call: 'count', database, options, answer }) },
+    snapshot: (request, options, answer) => { take({ call: 'snapshot', request, options, answer }) },
     watch: (request, given) => {
       let isCancelled = false
       const reader: WatchReader = { event: (event) => isCancelled || given.event(event) }

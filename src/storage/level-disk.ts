@@ -96,8 +96,9 @@ export class LevelDisk implements Disk {
     return new LevelSnapshot(this.#database)
   }
 
-  readRanges (reads: readonly RangeRead[], done: (outcome: readonly RangeResult[] | DiskError) => void): void {
-    void readRanges(this.#database, reads).then(done) // only `done` can throw, which would be a bug, and stops the process
+  readRanges (reads: readonly RangeRead[], done: (outcome: readonly RangeResult[] | DiskError) => void, snapshot?: DiskSnapshot): void {
+    const reading = snapshot === undefined ? readRanges(this.#database, reads) : (snapshot as LevelSnapshot).readRanges(reads)
+    void reading.then(done) // only `done` can throw, which would be a bug, and stops the process
   }
 
   freeBytes (pendingBytes = 0): number {

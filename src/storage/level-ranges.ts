@@ -18,10 +18,10 @@ interface NativeIterator {
   _nextv (size: number, options: unknown): Promise<unknown>
 }
 
-/** Implements `Disk.readRanges`. The database snapshot is taken before the first `await`. Never rejects. */
-export async function readRanges (database: Database, reads: readonly RangeRead[]): Promise<readonly RangeResult[] | DiskError> {
+/** Implements `Disk.readRanges`. Unless one is `given`, the database snapshot is taken before the first `await`. Never rejects. */
+export async function readRanges (database: Database, reads: readonly RangeRead[], given?: Snapshot): Promise<readonly RangeResult[] | DiskError> {
   try {
-    const snapshot = database.snapshot()
+    const snapshot = given ?? database.snapshot()
     const results = reads.map(() => LEFT_OUT)
     const waiting = reads.entries() // shared by the lanes
     let totalBytes = 0
@@ -34,7 +34,7 @@ export async function readRanges (database: Database, reads: readonly RangeRead[
       }
     }
     const ends = await Promise.allSettled(Array.from({ length: Math.min(LANE_COUNT, reads.length) }, lane))
-    await snapshot.close()
+    if (given === undefined) await snapshot.close()
     for (const end of ends) if (end.status === 'rejected') throw end.reason
     return results
   } catch (thrown) {

@@ -1,8 +1,9 @@
 import type { Snapshot } from 'classic-level'
-import type { DiskEntry, DiskSnapshot, KeyRange } from '../ports/index.js'
+import type { DiskEntry, DiskError, DiskSnapshot, KeyRange, RangeRead, RangeResult } from '../ports/index.js'
 import { toDiskError } from './disk-errors.js'
 import { readChunks } from './level-entries.js'
 import type { Database } from './level-entries.js'
+import { readRanges } from './level-ranges.js'
 
 /** A LevelDB snapshot. Until it is closed, overwritten data stays on the disk. Range reads that are still in progress fail when it is closed. */
 export class LevelSnapshot implements DiskSnapshot {
@@ -31,6 +32,11 @@ export class LevelSnapshot implements DiskSnapshot {
 
   range (range: KeyRange, chunkBytes: number): AsyncIterable<readonly DiskEntry[]> {
     return readChunks(this.#database, range, chunkBytes, this.#snapshot)
+  }
+
+  /** For `Disk.readRanges`. Never rejects. */
+  readRanges (reads: readonly RangeRead[]): Promise<readonly RangeResult[] | DiskError> {
+    return readRanges(this.#database, reads, this.#snapshot)
   }
 
   close (): void {

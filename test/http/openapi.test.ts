@@ -148,7 +148,8 @@ suite('/openapi.json', ({ test, before, after }) => {
         for (const call of documentedCalls(operation)) statuses.push(await send(node.http, method, path, call))
         // A cluster of one node has to refuse most changes. `cluster-changes.test.ts` and `plans.test.ts` have their other answers.
         // Nor has it a fault lab; `test/lab/process/local.test.ts` holds the answers of one against the document.
-        if (!(method === 'post' && path.startsWith('/v1/cluster/')) && !path.startsWith('/v1/lab/')) expect.ok(statuses.some((status) => status < 300), statuses.join())
+        // A snapshot's id comes from an earlier answer; `test/backup` reads real ones.
+        if (!(method === 'post' ? path.startsWith('/v1/cluster/') : path === '/v1/snapshots') && !path.startsWith('/v1/lab/')) expect.ok(statuses.some((status) => status < 300), statuses.join())
       })
     }
   }

@@ -21,7 +21,8 @@ class Bench {
   readonly #completed = (completion: Completion): void => { if (completion.kind === 'ranges-read') this.reader.completed(completion) }
   readonly reader: RangeReader = new RangeReader({
     effects: diskEffects(this.disk, { completed: this.#completed }),
-    sides: { dataKey: (bucket, key) => dataKey(bucket, key, true) },
+    disk: this.disk,
+    sides: { now: new Array<boolean>(1024).fill(true), dataKey: (bucket, key) => dataKey(bucket, key, true) },
     overlay: this,
     turn: { input: (input) => { if (input.kind === 'work-done') this.#steps.push(() => { this.#completed(input.completion) }) } }
   })

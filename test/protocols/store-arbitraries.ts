@@ -68,6 +68,8 @@ export const storeResult: fc.Arbitrary<StoreResult> = oneof(
 
 export const query: fc.Arbitrary<Query> = oneof(
   fc.constant({ kind: 'head' }),
+  fc.constant({ kind: 'hold' }),
+  record({ kind: constant('held'), snapshot: revision, cursor: fc.uint8Array(), isRelease: fc.boolean() }),
   record({ kind: constant('transaction'), transaction }),
   record({
     kind: constant('scan'), database, buckets, span: record({ from: bytes(0), to: fc.option(bytes(0), { nil: undefined }) }), reverse: fc.boolean(), order: constantFrom('bytes', 'any'),
@@ -79,6 +81,10 @@ export const query: fc.Arbitrary<Query> = oneof(
 
 export const queryResult: fc.Arbitrary<QueryResult> = oneof(
   record({ kind: constant('head'), range: buckets, revision }),
+  record({
+    kind: constant('hold'), member: fc.nat(), snapshot: revision, buckets, partition: fc.nat(), index: revision, revision, timeMs: revision, keyCount: revision, databases: fc.array(fc.nat(0xffff))
+  }),
+  record({ kind: constant('held'), keys: fc.uint8Array(), checksum: fc.nat(2 ** 32 - 1), cursor: keyOrNone }),
   record({ kind: constant('transaction'), result: storeResult }),
   record({ kind: constant('scan'), keys: fc.array(record({ key: anyKey, revision, value, expiresAtMs: timeMs }, 'value', 'expiresAtMs'), { maxLength: 3 }), last: anyBucket, after: keyOrNone }),
   record({ kind: constant('count'), last: anyBucket, keyCount: fc.maxSafeNat(), sizeBytes: fc.maxSafeNat() }),

@@ -53,6 +53,8 @@ export function storeResultPlain (result: StoreResult): Plain {
 export function queryPlain (query: Query): Plain {
   switch (query.kind) {
     case 'head': return { head: {} }
+    case 'hold': return { hold: {} }
+    case 'held': return { held: { snapshot: query.snapshot, isRelease: query.isRelease, cursor: query.cursor } }
     case 'transaction': return { transaction: transactionPlain(query.transaction) }
     case 'scan': {
       const { database, buckets, span: { from, to }, order, after, reverse, withValues, countMax, bytesMax } = query
@@ -66,6 +68,11 @@ export function queryPlain (query: Query): Plain {
 
 export function queryResultPlain (result: QueryResult): Plain {
   switch (result.kind) {
+    case 'hold': {
+      const { kind: _, buckets, databases, ...numbers } = result
+      return { hold: { ...numbers, firstBucket: buckets.first, lastBucket: buckets.last, databases: Uint8Array.from(databases.flatMap((database) => [database >> 8, database & 0xff])) } }
+    }
+    case 'held': return { held: { checksum: result.checksum, keys: result.keys, ...result.cursor && { cursor: result.cursor } } }
     case 'head': return { head: { ...result.range, revision: result.revision } }
     case 'transaction': return { transaction: storeResultPlain(result.result) }
     case 'scan': return { scan: { lastBucket: result.last, ...result.after && { after: result.after }, ...repeated('keys', result.keys) } }

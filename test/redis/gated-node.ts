@@ -113,6 +113,7 @@ export class GatedNode implements RedisNode {
     scan: (request, options, answer) => { this.#call('scan', undefined, answer, (told) => { this.#driver.store.scan(request, options, told) }) },
     clear: (request, options, answer) => { this.#call('clear', undefined, answer, (told) => { this.#driver.store.clear(request, options, told) }) },
     count: (database, options, answer) => { this.#call('count', undefined, answer, (told) => { this.#driver.store.count(database, options, told) }) },
+    snapshot: (request, options, answer) => { this.#driver.store.snapshot(request, options, answer) },
     watch: (request, reader) => this.#driver.store.watch(request, reader)
   }
 

@@ -133,5 +133,29 @@ export const storeMutants: readonly Mutant[] = [
     scenario: 'store-upgrade',
     scenarioKind: 'store=upgrade',
     seedsMax: 50
+  },
+  {
+    id: 'backup-reads-the-present-disk',
+    area: 'store',
+    about: 'The pages of a backup are read from the disk as it is now, not from the snapshot.',
+    breaks: 'backup: a snapshot has exactly the keys of one point of its log',
+    file: 'src/node/persistence/range-reader.ts',
+    find: '}, frozen?.snapshot)',
+    replace: '})',
+    scenario: 'store-backups',
+    scenarioKind: 'store=backups',
+    seedsMax: 20
+  },
+  {
+    id: 'backup-shares-unflushed-writes',
+    area: 'store',
+    about: 'A snapshot does not copy the unflushed writes, so later writes of the same keys change it.',
+    breaks: 'backup: a snapshot has exactly the keys of one point of its log',
+    file: 'src/node/persistence/range-reader.ts',
+    find: '.map((write) => ({ ...write }))',
+    replace: '',
+    scenario: 'store-backups',
+    scenarioKind: 'store=backups',
+    seedsMax: 20
   }
 ]

@@ -1,6 +1,8 @@
 import type { Call, StoreClients } from '../clients.js'
+import type { ReadSnapshot } from '../workloads/backups.js'
 import type { Scan } from '../workloads/scans.js'
 import { isReadOnly } from '../../../protocols/kv/index.js'
+import { checkSnapshot } from './backups.js'
 import type { Evidence } from './evidence.js'
 import { Floors } from './floors.js'
 import { checkRead } from './reads.js'
@@ -8,7 +10,7 @@ import { checkCount, checkPage, checkScan } from './scans.js'
 import { checkPrefixCleared, checkWrites } from './writes.js'
 
 /** Checks all answers against the model, in the order of their times, because each raises the floor for later requests. */
-export function checkAnswers (given: Omit<Evidence, 'floors'>, clients: StoreClients, scans: readonly Scan[]): void {
+export function checkAnswers (given: Omit<Evidence, 'floors'>, clients: StoreClients, scans: readonly Scan[], snapshots: readonly ReadSnapshot[] = []): void {
   const evidence: Evidence = { ...given, floors: new Floors() }
   const checks: Array<{ readonly call: Call, readonly check: () => void }> = []
   const add = <Some extends Call>(calls: readonly Some[], check: (evidence: Evidence, call: Some) => void): void => {
@@ -22,4 +24,5 @@ export function checkAnswers (given: Omit<Evidence, 'floors'>, clients: StoreCli
   add(clients.clears, checkPrefixCleared)
   for (const { check } of checks.sort((a, b) => a.call.returnedUs - b.call.returnedUs)) check()
   for (const scan of scans) checkScan(evidence, scan)
+  for (const snapshot of snapshots) checkSnapshot(evidence, snapshot)
 }

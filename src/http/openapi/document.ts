@@ -3,6 +3,7 @@ import { clusterSchemas } from './cluster-schemas.js'
 import { labPaths, labSchemas } from './lab-paths.js'
 import { overviewPaths, overviewSchemas } from './overview.js'
 import { type Operation, type Paths, type Response, jsonAnswer, ref, whole } from './schema.js'
+import { snapshotPaths } from './snapshot-paths.js'
 import { storePaths } from './store-paths.js'
 import { storeSchemas } from './store-schemas.js'
 
@@ -36,7 +37,7 @@ export function openApiDocument (): object {
       description: 'A replicated key-value store. Any node answers any request. `x-itemSchema` describes each line of NDJSON, and the data of each server-sent event.',
       license: { name: 'MIT', identifier: 'MIT' }
     },
-    paths: mapValues({ ...storePaths, ...clusterPaths, ...overviewPaths, ...labPaths }, complete),
+    paths: mapValues({ ...storePaths, ...snapshotPaths, ...clusterPaths, ...overviewPaths, ...labPaths }, complete),
     security: [{ token: [] }, {}],
     components: {
       schemas: { ...storeSchemas, ...clusterSchemas, ...overviewSchemas, ...labSchemas },

@@ -1,8 +1,8 @@
 import { assert, DecodeError } from '../../base/index.js'
-import type { Bucket } from '../../base/index.js'
-import { DATA_KEY_OVERHEAD_BYTES, decodeValueRecord } from '../../disk-format/index.js'
+import type { Bucket, BucketRange } from '../../base/index.js'
+import { DATA_KEY_OVERHEAD_BYTES, dataKey, decodeValueRecord } from '../../disk-format/index.js'
 import type { StoredValue, ValueOverlay } from '../../kv/index.js'
-import type { Completion, Effects, KeyRange, RangeRead, RangeResult, Turn } from '../../ports/index.js'
+import type { Completion, DiskReader, DiskSnapshot, Effects, KeyRange, RangeRead, RangeResult, Turn } from '../../ports/index.js'
 import type { BucketSides } from './bucket-sides.js'
 
 /** How many jobs the disk works on together. Each may hold `RANGE_READS_BYTES_MAX`, and a few reads more. */
@@ -38,12 +38,21 @@ export type RangeOutcome<Result> =
 /** The parts of the node that `RangeReader` works with. */
 export interface RangeReaderParts {
   readonly effects: Effects
-  readonly sides: Pick<BucketSides, 'dataKey'>
+  readonly disk: Pick<DiskReader, 'snapshot'>
+  readonly sides: Pick<BucketSides, 'dataKey' | 'now'>
   readonly overlay: Pick<ValueOverlay, 'unflushed'>
   readonly turn: Pick<Turn, 'input'>
 }
 
+/** The applied state of some buckets at one moment. Its `snapshot` has to be closed. */
+export interface FrozenState {
+  readonly snapshot: DiskSnapshot
+  readonly sides: Pick<BucketSides, 'dataKey'>
+  readonly overlay: Pick<ValueOverlay, 'unflushed'>
+}
+
 interface Job {
+  readonly snapshot: DiskSnapshot | undefined
   readonly plan: () => readonly RangeRead[]
   readonly done: (outcome: RangeOutcome<RangeResult>) => void
 }
@@ -70,22 +79,31 @@ export class RangeReader {
     this.#parts = parts
   }
 
-  /** Reads records of buckets as they are in the applied state, including changes that are not on the disk yet. */
-  read (plan: () => readonly BucketRead[], done: (outcome: RangeOutcome<BucketResult>) => void): void {
-    const { sides, overlay } = this.#parts
+  /** Keeps the applied state of these buckets for later reads. @throws {DiskError} */
+  freeze ({ first, last }: BucketRange): FrozenState {
+    const { disk, sides, overlay } = this.#parts
+    const isBack = [...sides.now]
+    // These are copies, because the next write of a key changes the overlay's object.
+    const unflushed = [...overlay.unflushed].filter(({ bucket }) => bucket >= first && bucket <= last).map((write) => ({ ...write }))
+    return { snapshot: disk.snapshot(), sides: { dataKey: (bucket, key) => dataKey(bucket, key, isBack[bucket]) }, overlay: { unflushed } }
+  }
+
+  /** Reads records of buckets as they are in the applied state, including changes that are not on the disk yet, or as they were in `frozen`. */
+  read (plan: () => readonly BucketRead[], done: (outcome: RangeOutcome<BucketResult>) => void, frozen?: FrozenState): void {
+    const { sides, overlay } = frozen ?? this.#parts
     let reads: readonly BucketRead[] = []
     let unflushed: readonly Unflushed[][] = []
     this.readRaw(() => {
       reads = plan()
       unflushed = unflushedOf(overlay, reads)
       return reads.map(({ bucket, from, to, reverse, countMax, bytesMax }) => ({ from: sides.dataKey(bucket, from), to: sides.dataKey(bucket, to), reverse, countMax, bytesMax }))
-    }, (outcome) => { done(outcome.kind === 'read' ? decoded(reads, outcome.results, unflushed) : outcome) })
+    }, (outcome) => { done(outcome.kind === 'read' ? decoded(reads, outcome.results, unflushed) : outcome) }, frozen?.snapshot)
   }
 
   /** Reads storage keys as they are on the disk. Records that still wait in the group commit may be missing, and no checksum is verified. */
-  readRaw (plan: () => readonly RangeRead[], done: (outcome: RangeOutcome<RangeResult>) => void): void {
+  readRaw (plan: () => readonly RangeRead[], done: (outcome: RangeOutcome<RangeResult>) => void, snapshot?: DiskSnapshot): void {
     if (this.#waiting.length < WAITING_MAX) {
-      this.#waiting.push({ plan, done })
+      this.#waiting.push({ plan, done, snapshot })
       this.#begin()
       return
     }
@@ -108,7 +126,7 @@ export class RangeReader {
       if (next === undefined) return
       const job = ++this.#jobCount
       this.#running.set(job, next.done)
-      this.#parts.effects.ask({ kind: 'read-ranges', job, reads: next.plan() })
+      this.#parts.effects.ask({ kind: 'read-ranges', job, reads: next.plan(), ...next.snapshot && { snapshot: next.snapshot } })
     }
   }
 }

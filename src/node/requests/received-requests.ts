@@ -3,7 +3,7 @@ import type { Bucket, PeerId } from '../../base/index.js'
 import { transactionBucket, writeBucket } from '../../kv/index.js'
 import { bucketOf } from '../../placement/index.js'
 import { COMMAND_LEVEL, isReadOnly } from '../../../protocols/kv/index.js'
-import type { KvRequestMessage, KvResponseMessage, PlaceQuery } from '../../../protocols/kv/index.js'
+import type { HeldQuery, KvRequestMessage, KvResponseMessage, PlaceQuery } from '../../../protocols/kv/index.js'
 import type { Turn } from '../../ports/index.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { Outbox } from '../connections/outbox.js'
@@ -22,6 +22,8 @@ export interface ReceivedRequestsParts {
   readonly gateway: Pick<Gateway, 'nextId'>
   /** The keys of the numeric cursors that this node has made. `NumberedPlaces` implements it. */
   readonly places: { keyOf (query: PlaceQuery): Uint8Array | undefined }
+  /** The snapshots that this node holds for backups. `HeldSnapshots` implements it. */
+  readonly held: { answer (query: HeldQuery, settle: (result: RequestResult) => void): void }
   readonly outbox: Outbox
   readonly turn: Turn
   /**
@@ -81,6 +83,7 @@ export class ReceivedRequests {
       settle({ kind: 'query', result: { kind: 'place', after: this.#parts.places.keyOf(request.query) }, ageMsMax: 0 })
       return
     }
+    if (request.op === 'query' && request.query.kind === 'held') return this.#parts.held.answer(request.query, settle)
     const bucket = requestBucket(request)
     if (bucket === undefined) {
       settle(failed('misrouted', 'no partition takes this transaction'))

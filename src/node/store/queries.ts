@@ -5,14 +5,17 @@ import { failed } from '../replicas/pending-request.js'
 import type { PendingRead } from '../replicas/pending-request.js'
 import type { ReadMoment } from '../replicas/queue-services.js'
 import type { RequestQueue } from '../replicas/request-queue.js'
+import type { HeldSnapshots } from './held-snapshots.js'
 import { ReplicaScans } from './replica-scans.js'
 import type { ReplicaScansParts } from './replica-scans.js'
 
 /** Answers queries at a replica that has the query's bucket, and whose state is as new as the query's consistency needs. */
 export class Queries {
   readonly #scans: ReplicaScans
+  readonly #held: HeldSnapshots
 
-  constructor (parts: ReplicaScansParts) {
+  constructor (parts: ReplicaScansParts, held: HeldSnapshots) {
+    this.#held = held
     this.#scans = new ReplicaScans(parts)
   }
 
@@ -23,6 +26,8 @@ export class Queries {
       case 'transaction': this.#read(queue, work, query.transaction, moment); return
       case 'scan': this.#scans.answer({ queue, work, query, moment }); return
       case 'count': this.#count(queue, work, query, moment); return
+      case 'hold': this.#held.hold(queue, work); return
+      case 'held':
       case 'place': work.settle(failed('misrouted', 'a replica keeps no cursors'))
     }
   }
