@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { isatty } from 'node:tty'
-import { completionScript, configText, DECISION_MS_MAX, drainMsOf, firstWords, STOP_SIGNALS, StopSignals, helpText, inviteOutput, leaveCluster, membersText, onSupervisorGone, parseCommandLine, partitionsText, printStartLines, readClientCertificate, recoverCluster, resolveStart, revokeOutput, runDataCommand, runLocal, scaleCluster, surviveClosedOutput, Terminal, tokenText, writeSelfSigned } from './cli/index.js'
+import { completionScript, configText, DECISION_MS_MAX, drainMsOf, firstWords, STOP_SIGNALS, StopSignals, helpText, inviteOutput, leaveCluster, membersText, onSupervisorGone, parseCommandLine, partitionsText, printStartLines, readClientCertificate, recoverCluster, resolveStart, revokeOutput, runBackupCommand, runDataCommand, runLocal, scaleCluster, surviveClosedOutput, Terminal, tokenText, writeSelfSigned } from './cli/index.js'
 import type { Access, Command, Options, ScaleAction, StartSettings, StopSignal, WithToken } from './cli/index.js'
 import type { Logger } from './base/index.js'
 import { chooseMemory, formatProblem } from './config/index.js'
@@ -19,7 +19,7 @@ const STOPPED = 0
 const FAILED = 1
 const BAD_USAGE = 2
 
-type ClientCommand = Extract<Command, { readonly url: string } | { readonly kind: 'data' }> & { readonly access?: Access }
+type ClientCommand = Extract<Command, { readonly url: string } | { readonly kind: 'data' | 'backup' }> & { readonly access?: Access }
 
 /**
  * The whole `gokeydb` command, from its arguments to its exit code.
@@ -68,6 +68,7 @@ async function askNodes (command: ClientCommand, terminal: Terminal): Promise<nu
   const io = Object.assign(terminal, presented)
   switch (command.kind) {
     case 'data': return await runDataCommand(command, process, presented)
+    case 'backup': return await runBackupCommand(command, process, presented)
     case 'members': process.stdout.write(await membersText(command.url, { ...command, ...presented })); break
     case 'partitions': process.stdout.write(await partitionsText(command.url, { ...command, ...presented })); break
     case 'config': process.stdout.write(await configText(command.url, { ...command, ...presented })); break

@@ -2,6 +2,8 @@ import { parseArgs } from 'node:util'
 import { closest, didYouMean, partitionCountProblem } from '../base/index.js'
 import { originOf } from '../config/index.js'
 import type { ConfigProblem, KeyOverride } from '../config/index.js'
+import { readBackupCommand } from './backup.js'
+import type { BackupCommand } from './backup.js'
 import { CLIENT_COMMANDS, COMMAND_DEFAULT, COMMAND_NAMES, commandInfo, isCommandName, isDataCommand, SHELLS } from './commands.js'
 import type { CommandName, DataCommandName, Shell } from './commands.js'
 import { Arguments } from './data/arguments.js'
@@ -58,6 +60,7 @@ export type Command =
   | { readonly kind: 'invite', readonly url: string, readonly action: InviteAction, readonly json: boolean }
   /** `member` is a name or a peer id. */
   | { readonly kind: 'revoke', readonly url: string, readonly member: string, readonly force: boolean }
+  | BackupCommand
   | TlsCommand
   /** The simulator parses everything after `sim` itself. */
   | { readonly kind: 'sim', readonly args: readonly string[] }
@@ -90,6 +93,9 @@ const READERS: Readonly<Record<Exclude<CommandName, DataCommandName>, Reader>> =
   scale: readScale,
   leave: readLeave,
   recover: readRecover,
+  backup: backupReader('backup'),
+  restore: backupReader('restore'),
+  verify: backupReader('verify'),
   token: readToken,
   invite: readInvite,
   join: readJoin,
@@ -214,6 +220,13 @@ function nodesReader (kind: 'start' | 'local'): Reader {
     if (problems.length === 0) problems.push(...words.map((word) => problem(word, `"${kind}" takes options only`)))
     if (kind === 'local' && !given.has('config')) problems.push(problem('local', 'needs the configuration file of the cluster to run: --config FILE'))
     return problems.length > 0 ? usageError(problems) : { kind, options: readOptions(given, env) }
+  }
+}
+
+function backupReader (action: BackupCommand['action']): Reader {
+  return (given, words, problems, env) => {
+    const command = readBackupCommand(action, new Arguments(given, env, problems), words)
+    return problems.length > 0 ? usageError(problems) : command
   }
 }
 

@@ -117,6 +117,31 @@ HEALTH is 0 if all is well; a higher number suggests that the member itself is s
     details: `Use it if the named nodes are lost with their disks, and too few copies are left for a majority.
 The cluster continues with the remaining copies; the newest writes may be missing.`
   },
+  backup: {
+    usage: 'backup FILE|-',
+    summary: 'saves all keys of a running cluster, each partition at one point of its log',
+    completes: 'file',
+    details: `  gokeydb backup sunday.backup
+  gokeydb backup monday.backup --base sunday.backup      only what has changed; keep both files
+  gokeydb backup - | gzip > all.backup.gz
+
+It needs an administrator's rights. An older FILE is replaced only once the new one is complete. See docs/backup.md.`
+  },
+  restore: {
+    usage: 'restore FILE…|-',
+    summary: 'writes a backup into a cluster of any size',
+    completes: 'file',
+    details: `Name the full backup, then the incremental ones in their order; or only the last one, if the others are beside it.
+All files are checked before anything is changed. Stop the clients first. Revisions and tokens are not restored: see docs/backup.md.
+
+Exit codes: 0 done, 1 failed and nothing changed, 2 bad usage, 5 stopped halfway: repeat it with --replace.`
+  },
+  verify: {
+    usage: 'verify FILE…|-',
+    summary: 'checks that backups are complete and undamaged, without a cluster',
+    completes: 'file',
+    details: 'An incremental backup is checked together with its bases, which must be named too, or be beside it.'
+  },
   token: {
     usage: 'token create|list|revoke [NAME] [HOST:PORT]',
     summary: 'manages the tokens with which clients on other machines are admitted',
@@ -184,7 +209,7 @@ export type DataCommandName = typeof DATA_COMMANDS[number]
 export const isDataCommand = (name: CommandName): name is DataCommandName => DATA_COMMANDS.some((each) => each === name)
 
 /** The commands that ask a running node, and so may need a token. */
-export const CLIENT_COMMANDS: readonly CommandName[] = [...DATA_COMMANDS, 'members', 'partitions', 'config', 'scale', 'leave', 'recover', 'token', 'invite', 'revoke']
+export const CLIENT_COMMANDS: readonly CommandName[] = [...DATA_COMMANDS, 'members', 'partitions', 'config', 'scale', 'leave', 'recover', 'backup', 'restore', 'token', 'invite', 'revoke']
 
 /** The command that is meant if the command line has none. */
 export const COMMAND_DEFAULT: CommandName = 'start'

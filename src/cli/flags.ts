@@ -14,6 +14,10 @@ export const NODE_COMMANDS: readonly CommandName[] = [...ONE_NODE, 'local']
 /** The defaults of `gokeydb tls self-signed`. Apple's systems refuse certificates that are valid for more than 825 days. */
 export const SELF_SIGNED = { directory: './tls', days: 730 } as const
 
+/** A backup or a restore is long and runs unattended, so it waits for a node to restart. */
+export const BACKUP_TIMEOUT_MS_DEFAULT = 60_000
+const BACKUP_TIMEOUT_HELP = `for how long a request is tried while nodes fail (${BACKUP_TIMEOUT_MS_DEFAULT / 1000}s)`
+
 const KEY_WRITES = ['set', 'del', 'incr'] as const
 
 /** One flag; `-name`, `-name=value`, `--name value` and `--name=value` mean the same. */
@@ -69,7 +73,7 @@ export const FLAGS = {
   days: { commands: ['tls'], value: 'COUNT', help: `for how many days the certificate is valid (${SELF_SIGNED.days})` },
   lost: { commands: ['recover'], value: 'NAMES', help: 'the nodes that are lost for good, with their disks, separated by commas' },
   force: { commands: ['revoke'], help: 'revokes the node even if partitions have no quorum without it' },
-  url: { commands: DATA_COMMANDS, value: 'HOST:PORT', repeatable: true, help: 'a node to ask; repeatable: if one fails, the next is asked [GOKEYDB_URL, with commas]' },
+  url: { commands: [...DATA_COMMANDS, 'backup', 'restore'], value: 'HOST:PORT', repeatable: true, help: 'a node to ask; repeatable: if one fails, the next is asked [GOKEYDB_URL, with commas]' },
   read: { commands: ['token'], value: 'KEYS', repeatable: true, help: 'the token may read this key, or with * at the end all keys with this prefix; repeatable' },
   write: { commands: ['token'], value: 'KEYS', repeatable: true, help: 'the token may write and read these keys; repeatable' },
   admin: { commands: ['token'], help: 'the token may do everything, also make tokens and change the cluster' },
@@ -96,10 +100,16 @@ export const FLAGS = {
   'keys-only': { commands: ['scan'], help: 'prints only the keys, one in each line' },
   limit: { commands: ['scan', 'watch'], value: 'COUNT', help: 'lists at most this many keys', helpFor: { watch: 'ends with the transaction that makes this many changes' } },
   since: { commands: ['watch'], value: 'POSITION', choices: ['start'], help: 'goes on after this position; "start" prints the present state first (from now on)' },
+  base: { commands: ['backup'], value: 'FILE', repeatable: true, help: 'saves only the changes since this backup; repeatable, if its own bases are not beside it' },
   previous: { commands: ['watch'], help: 'also prints the value before each change' },
   latest: { commands: ['watch'], help: 'if the output is read too slowly, prints only the newest change of each key' },
   escaped: { commands: [...KEY_WRITES, 'get', 'scan', 'watch'], help: 'keys and values in arguments have escapes, as in tables: \\xNN for any byte, \\n, \\r, \\t and \\\\' },
-  timeout: { commands: DATA_COMMANDS, value: 'TIME', help: `for how long a request is tried while nodes fail (${TIMEOUT_MS_DEFAULT / 1000}s)` },
+  resume: { commands: ['backup'], help: 'keeps the partitions that an interrupted backup has left in FILE.partial' },
+  replace: { commands: ['restore'], help: 'first DELETES all keys of all databases; without it, the cluster must be empty' },
+  timeout: {
+    commands: [...DATA_COMMANDS, 'backup', 'restore'], value: 'TIME', help: `for how long a request is tried while nodes fail (${TIMEOUT_MS_DEFAULT / 1000}s)`,
+    helpFor: { backup: BACKUP_TIMEOUT_HELP, restore: BACKUP_TIMEOUT_HELP }
+  },
   json: {
     commands: ['get', ...KEY_WRITES, 'scan', 'watch', 'batch', 'members', 'partitions', 'config', 'token', 'invite'], help: 'prints JSON, for programs',
     helpFor: { get: 'prints JSON with the value, its revision and its expiry', scan: 'prints a line of JSON for each key', watch: 'prints a line of JSON for each change and each mark' }

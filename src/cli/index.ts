@@ -1,3 +1,4 @@
+export { runBackupCommand } from './backup.js'
 export { surviveClosedOutput } from './closed-output.js'
 export { parseCommandLine } from './command-line.js'
 export type { Access, Command, GivenValue, Options, UsageError } from './command-line.js'

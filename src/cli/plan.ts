@@ -1,5 +1,5 @@
 import { isObject } from './ask-node.js'
-import { alignedText, countText, durationText, sizeText } from './text.js'
+import { alignedText, barText, countText, durationText, sizeText } from './text.js'
 
 /** One step in `GET /v1/cluster/plan`. A plan changes the number of partitions by splitting, moving and merging them. */
 interface Step {
@@ -36,7 +36,6 @@ export const isUnderWay = ({ state }: Plan): boolean => state === 'running' || s
 
 const KINDS = ['split', 'move', 'merge'] as const
 const VERB_BY_KIND = { split: 'splitting', move: 'moving', merge: 'merging' } as const
-const BAR_WIDTH = 24
 const COLUMN_NAMES = ['STEP', 'PARTITION', 'HELD BY', 'THEN BY', 'TO COPY'] as const
 
 /** Summary of what is left to do: `4 partitions become 8: 4 splits, 6 moves, 12.3 MiB to copy`. */
@@ -68,9 +67,8 @@ export function waitOf ({ waitingFor, stages }: Plan): string {
 
 /** A progress bar for one line of a terminal, followed by what the plan is waiting for if it is stalled, and otherwise by its progress. */
 export function progressBar (plan: Plan): string {
-  const filled = Math.floor(shareOf(plan) * BAR_WIDTH)
   const wait = waitOf(plan)
-  return `${'█'.repeat(filled)}${'░'.repeat(BAR_WIDTH - filled)} ${wait === '' ? progressOf(plan) : `${percentOf(plan)}, ${wait}`}`
+  return `${barText(shareOf(plan))} ${wait === '' ? progressOf(plan) : `${percentOf(plan)}, ${wait}`}`
 }
 
 const percentOf = (plan: Plan): string => `${Math.floor(shareOf(plan) * 100)} %`

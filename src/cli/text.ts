@@ -16,6 +16,11 @@ export function sizeText (bytes: number): string {
   return `${(bytes / 1024 ** power).toFixed(1)} ${SIZE_UNITS[power - 1]}`
 }
 
+const BAR_WIDTH = 24
+
+/** A progress bar. @param share from 0 to 1 */
+export const barText = (share: number): string => '█'.repeat(Math.floor(share * BAR_WIDTH)).padEnd(BAR_WIDTH, '░')
+
 /** A count with its noun in singular or plural: `1 split`, `2 splits`. */
 export const countText = (count: number, word: string): string => `${count} ${word}${count === 1 ? '' : 's'}`
 

@@ -23,7 +23,7 @@ const POLYFILL = 'src/runtime/polyfill.ts'
 
 const core: RoomRules = { rooms: ['base', 'protocols'], packages: PURE_MODULES, pure: true }
 const adapter: RoomRules = { rooms: ['base', 'protocols', 'ports'], packages: ['node:'], pure: false }
-const ROOMS = ['base', 'protocols', 'ports', ...CORES, 'node', 'storage', 'transport', 'runtime', 'certificates', 'sockets', 'access', 'metrics', 'overview', 'http', 'redis', 'config', 'client', 'lab', 'cli']
+const ROOMS = ['base', 'protocols', 'ports', ...CORES, 'node', 'storage', 'transport', 'runtime', 'certificates', 'sockets', 'access', 'metrics', 'overview', 'http', 'redis', 'config', 'client', 'lab', 'backup', 'cli']
 
 /** Imports go only downward (`README.md`, "The rooms"). Most npm packages may be used in only one room. */
 export const RULES: Readonly<Record<string, RoomRules>> = {
@@ -47,7 +47,8 @@ export const RULES: Readonly<Record<string, RoomRules>> = {
   client: { rooms: ['base'], packages: ['node:'], pure: false },
   level: { rooms: ['client'], packages: ['abstract-level'], pure: false },
   lab: { rooms: ['base', 'client'], packages: ['node:'], pure: false },
-  cli: { rooms: ['base', 'protocols', 'certificates', 'sockets', 'config', 'client', 'overview', 'lab'], packages: ['node:'], pure: false },
+  backup: { rooms: ['base', 'protocols', 'client'], packages: ['node:'], pure: false },
+  cli: { rooms: ['base', 'protocols', 'backup', 'certificates', 'sockets', 'config', 'client', 'overview', 'lab'], packages: ['node:'], pure: false },
   // the page runs in a browser, where it may read the time of day. Like any client, it knows only the HTTP API
   page: { rooms: ['overview', 'ports', 'lab'], files: ['src/overview/words.ts'], packages: ['preact'], pure: false },
   // the files directly in src: the program and the entry point for embedding. Only they create adapters.
@@ -74,7 +75,7 @@ export const IMPURE_EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
  */
 export const WALL_CLOCK_FILES: ReadonlySet<string> = new Set([
   'src/runtime/clock.ts', 'src/runtime/logger.ts', 'src/http/fast/answer-text.ts', 'src/cli/data/listings.ts', 'src/cli/token.ts',
-  'src/certificates/self-signed.ts', 'src/certificates/watcher.ts', 'src/certificates/x509.ts', 'src/sockets/certified-names.ts'
+  'src/certificates/self-signed.ts', 'src/certificates/watcher.ts', 'src/certificates/x509.ts', 'src/sockets/certified-names.ts', 'src/backup/progress.ts'
 ])
 
 /** The rooms inside src/node, the lowest first: each may import the ones before it. The files directly in src/node are above all of them. */

@@ -57,7 +57,7 @@ const LOCK_TTL_MS_DEFAULT = 15_000
 const LOCK_TTL_MS_MIN = 500
 /** Well below the 24 days that a timer can wait. */
 const LOCK_TTL_MS_MAX = 86_400_000
-const TIMEOUT_MS_MIN = 100
+export const TIMEOUT_MS_MIN = 100
 
 type ActionReader = (args: Arguments, words: readonly string[]) => DataAction
 
@@ -83,7 +83,8 @@ export function readDataCommand (name: DataCommandName, args: Arguments, words: 
 
 const usageOf = (name: DataCommandName): string => `usage: gokeydb ${commandInfo(name).usage}`
 
-function urlsOf (args: Arguments): string[] {
+/** The nodes that `--url` or `GOKEYDB_URL` names. */
+export function urlsOf (args: Arguments): string[] {
   const [source, lists] = args.has('url') ? ['--url', args.texts('url')] : [VARIABLES.urls, [args.variable(VARIABLES.urls) ?? '']]
   const addresses = lists.flatMap((list) => list.split(',')).map((address) => address.trim()).filter((address) => address !== '')
   if (args.has('url') && addresses.length === 0) args.refuse(source, 'names no node')

@@ -1,0 +1,142 @@
+/** The requests that backups and restores make. All of them can be repeated, so they are tried at one node after the other. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { crc32 } from 'node:zlib'
+import { BUCKET_COUNT } from '../base/index.js'
+import { ClientError, isTemporary, parseObject, pauseMs } from '../client/index.js'
+import type { Nodes } from '../client/index.js'
+import { decodeSavedKeys } from '../../protocols/kv/index.js'
+import type { SavedKey } from '../../protocols/kv/index.js'
+import { BackupError } from './errors.js'
+import { sectionName, shaped } from './format.js'
+import type { SectionBegin } from './format.js'
+import { KeyCursor } from './key-streams.js'
+import type { Keys } from './key-streams.js'
+import type { Observer } from './progress.js'
+
+/** The key that a cluster has from the first change of a restore until its end. */
+export const RESTORE_MARK = { database: 65_535, key: 'gokeydb:restore' } as const
+
+/** A page that does not come within this many ms is not waited for: a new snapshot at another replica is quicker. */
+const PAGE_TIMEOUT_MS = 15_000
+/** A snapshot that is not released ends by itself, so this is not worth a long wait. */
+const RELEASE_TIMEOUT_MS = 3000
+/** How often one partition is begun. More losses than these in a row are not bad luck. */
+const ATTEMPTS_MAX = 8
+
+export type Cluster = Pick<Nodes, 'ask'>
+
+/** A snapshot that a replica holds: the answer to `POST /v1/snapshots`. */
+export interface Snapshot extends SectionBegin {
+  readonly id: string
+  readonly clusterId: string
+  readonly keys: number
+  readonly databases: readonly number[]
+}
+
+async function hold (cluster: Cluster, first: number, clusterId: string | undefined): Promise<Snapshot> {
+  const { body } = await cluster.ask({ method: 'POST', path: `/v1/snapshots?bucket=${first}`, effect: 'read' }).catch((cause: unknown) => {
+    if (!(cause instanceof ClientError) || (cause.code !== 'route_unknown' && cause.code !== 'read_timeout')) throw cause
+    throw new BackupError(`${cause.message}; if nodes run a version without backups, upgrade them first`, { cause })
+  })
+  const answer = parseObject(body.toString())
+  const numbers = ['partition', 'first', 'last', 'index', 'revision', 'timeMs', 'keys']
+  const snapshot = shaped<Snapshot>({ ...answer, ...shaped<object>(answer?.['buckets'], []) }, numbers, ['id', 'clusterId'])
+  if (snapshot?.first !== first || snapshot.last < first || !Array.isArray(snapshot.databases)) throw new BackupError('the answer is not that of a GoKeyDB node; check the address')
+  if (clusterId !== undefined && snapshot.clusterId !== clusterId) throw new BackupError(`the addresses lead to two clusters, ${clusterId} and ${snapshot.clusterId}; name the nodes of one`)
+  return snapshot
+}
+
+async function release (cluster: Cluster, { id }: Snapshot): Promise<void> {
+  await cluster.ask({ method: 'DELETE', path: `/v1/snapshots?id=${encodeURIComponent(id)}`, effect: 'read' }, { timeoutMs: RELEASE_TIMEOUT_MS }).catch((error: unknown) => {
+    if (!(error instanceof ClientError)) throw error
+  })
+}
+
+async function readPage (cluster: Cluster, { id }: Snapshot, cursor?: string): Promise<{ readonly keys: readonly SavedKey[], readonly cursor: string }> {
+  const path = `/v1/snapshots?id=${encodeURIComponent(id)}${cursor === undefined ? '' : `&cursor=${cursor}`}`
+  const { body, headers } = await cluster.ask({ method: 'GET', path, effect: 'read' }, { timeoutMs: PAGE_TIMEOUT_MS })
+  const next = headers['x-cursor']
+  if (typeof next !== 'string' || headers['x-checksum'] !== String(crc32(body))) {
+    throw new ClientError('a page was changed on its way, or has lost its headers', { code: 'snapshot_gone', outcome: 'unchanged' })
+  }
+  return { keys: decodeSavedKeys(body), cursor: next }
+}
+
+async function * keysIn (cluster: Cluster, snapshot: Snapshot): Keys {
+  let page = await readPage(cluster, snapshot)
+  while (page.cursor !== 'end') {
+    const next = readPage(cluster, snapshot, page.cursor) // the node reads while the caller works
+    next.catch(() => {}) // the error is thrown where `next` is awaited; if the caller stops before that, it does not matter
+    yield page.keys
+    page = await next
+  }
+  yield page.keys
+}
+
+/** What a cluster has. Each partition answers for a moment of its own. */
+export interface Survey {
+  readonly clusterId: string
+  /** The cluster's time, in ms since 1970. */
+  readonly timeMs: number
+  /** Keys that have just ended may still be counted. */
+  readonly keyCount: number
+  readonly databases: ReadonlySet<number>
+  /** The text of `RESTORE_MARK`, if a restore is running or was interrupted. */
+  readonly unfinishedRestore: string | undefined
+}
+
+export async function survey (cluster: Cluster): Promise<Survey> {
+  const databases = new Set<number>()
+  let [clusterId, timeMs, keyCount]: [string | undefined, number, number] = [undefined, Infinity, 0]
+  for (let first = 0; first < BUCKET_COUNT;) {
+    const snapshot: Snapshot = await hold(cluster, first, clusterId)
+    await release(cluster, snapshot)
+    clusterId = snapshot.clusterId
+    timeMs = Math.min(timeMs, snapshot.timeMs)
+    keyCount += snapshot.keys
+    for (const database of snapshot.databases) databases.add(database)
+    first = snapshot.last + 1
+  }
+  const { database, key } = RESTORE_MARK
+  const mark = await cluster.ask({ method: 'GET', path: `/v1/kv?db=${database}&key=${key}`, effect: 'read', answerCodes: ['key_missing'] })
+  return { clusterId: clusterId as string, timeMs, keyCount, databases, unfinishedRestore: mark.status === 404 ? undefined : mark.body.toString() }
+}
+
+/** Reads a cluster, partition by partition, beside the keys of a backup. */
+export interface Walk {
+  readonly clusterId: string
+  readonly first: number
+  /** Begins to read the backup's keys. It is called again if a partition is begun again. */
+  saved (): Keys
+  /** Has to read both streams to their ends. They have the keys of the snapshot's buckets. */
+  visit (snapshot: Snapshot, keys: { readonly live: Keys, readonly saved: Keys }): Promise<void>
+  /** Called after `visit`, when the snapshot is released. If it was lost, the same buckets are visited again, perhaps divided otherwise. */
+  leave (outcome: 'read' | 'lost'): Promise<void>
+}
+
+/** Asks for buckets, never for partitions, so splits and merges cannot make it leave a key out or read one twice. */
+export async function walk (cluster: Cluster, plan: Walk, observer: Observer): Promise<void> {
+  let cursor: KeyCursor | undefined
+  for (let first = plan.first, attempt = 1; first < BUCKET_COUNT;) {
+    cursor ??= await new KeyCursor(plan.saved()).skipTo(first)
+    const snapshot = await hold(cluster, first, plan.clusterId)
+    let loss: ClientError | undefined
+    try {
+      await plan.visit(snapshot, { live: keysIn(cluster, snapshot), saved: cursor.upTo(snapshot.last) })
+    } catch (error) {
+      if (!(error instanceof ClientError && error.code === 'snapshot_gone') && !isTemporary(error)) throw error
+      loss = error
+    } finally {
+      await release(cluster, snapshot)
+    }
+    await plan.leave(loss === undefined ? 'read' : 'lost')
+    if (loss === undefined) {
+      [first, attempt] = [snapshot.last + 1, 1]
+      continue
+    }
+    if (attempt === ATTEMPTS_MAX) throw new BackupError(`${sectionName(snapshot)} was begun ${attempt} times in vain: ${loss.message}`, { cause: loss })
+    observer.note(`${sectionName(snapshot)} is read again: ${loss.message}`)
+    cursor = undefined
+    await sleep(pauseMs(++attempt))
+  }
+}

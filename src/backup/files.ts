@@ -1,0 +1,107 @@
+/** Opens, spools and replaces files. Backups have all data in the clear, so every file here is readable by its owner only. */
+import { randomUUID } from 'node:crypto'
+import { open, realpath, rename, stat, unlink } from 'node:fs/promises'
+import type { FileHandle } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { BackupError, messageOf } from './errors.js'
+
+const OWNER_ONLY = 0o600
+
+export const isMissing = (error: unknown): boolean => (error as NodeJS.ErrnoException | undefined)?.code === 'ENOENT'
+
+const unlessMissing = (error: unknown): undefined => {
+  if (!isMissing(error)) throw error
+}
+
+export interface OpenFile {
+  readonly name: string
+  readonly file: FileHandle
+  /** Undefined if the bytes came from a pipe. */
+  readonly path: string | undefined
+}
+
+/** The files of one command, which are closed together. */
+export class Files {
+  readonly #open: FileHandle[] = []
+  readonly #stdin: AsyncIterable<Buffer> | undefined
+
+  constructor (stdin?: AsyncIterable<Buffer>) {
+    this.#stdin = stdin
+  }
+
+  /** A file without a name, so that nothing is left behind however the process ends. */
+  async temporary (): Promise<FileHandle> {
+    const path = join(tmpdir(), `gokeydb-${randomUUID()}`)
+    const file = await this.#opened(path, 'wx+')
+    await unlink(path)
+    return file
+  }
+
+  /** Opens a backup for reading; `-` is stdin. A pipe is copied first, since a backup is read more than once. */
+  async input (path: string): Promise<OpenFile> {
+    const name = path === '-' ? 'stdin' : path
+    try {
+      const file = path === '-' ? undefined : await this.#opened(path, 'r')
+      if (file !== undefined && (await file.stat()).isFile()) return { name, file, path }
+      const copy = await this.temporary()
+      for await (const chunk of file?.createReadStream({ autoClose: false }) ?? this.#stdin ?? []) await copy.appendFile(chunk as Buffer)
+      return { name, file: copy, path: undefined }
+    } catch (cause) {
+      throw new BackupError(`${name} cannot be read: ${withSpaceAdvice(cause)}`, { cause })
+    }
+  }
+
+  /** Opens the file in which a backup grows until it is complete. Unless it is to be kept, a new one is made, so that two runs never share one. */
+  async partial ({ partialPath }: Target, isKept: boolean): Promise<FileHandle> {
+    const kept = isKept ? await this.#opened(partialPath, 'r+').catch(unlessMissing) : undefined
+    if (kept !== undefined) return kept
+    await unlink(partialPath).catch(unlessMissing)
+    return await this.#opened(partialPath, 'wx+')
+  }
+
+  async #opened (path: string, flags: string): Promise<FileHandle> {
+    const file = await open(path, flags, OWNER_ONLY)
+    this.#open.push(file)
+    return file
+  }
+
+  async close (): Promise<void> {
+    await Promise.allSettled(this.#open.splice(0).map((file) => file.close()))
+  }
+}
+
+/** The message of an error of a temporary file. */
+export const withSpaceAdvice = (error: unknown): string =>
+  `${messageOf(error)}${(error as NodeJS.ErrnoException).code === 'ENOSPC' ? `; if ${tmpdir()} is full, set TMPDIR to a directory with more room` : ''}`
+
+export interface Target {
+  readonly path: string
+  readonly partialPath: string
+}
+
+/** Where a backup named `given` is written. A symbolic link is followed. @throws {BackupError} if something other than a file is there */
+export async function targetOf (given: string): Promise<Target> {
+  if ((await stat(given).catch(unlessMissing))?.isFile() === false) throw new BackupError(`${given} is not a file; name a file, or write to stdout with "-"`)
+  const path = await realpath(given).catch(unlessMissing) ?? given
+  return { path, partialPath: `${path}.partial` }
+}
+
+export async function isAt (file: FileHandle, path: string): Promise<boolean> {
+  const [own, named] = [await file.stat(), await stat(path).catch(unlessMissing)]
+  return own.ino === named?.ino && own.dev === named.dev
+}
+
+/** Gives the complete backup its name, durably. Until then, an older file of that name is untouched. */
+export async function publish (file: FileHandle, { path, partialPath }: Target): Promise<void> {
+  await file.sync()
+  if (!await isAt(file, partialPath)) throw new BackupError(`${partialPath} was removed or replaced, perhaps by another backup to the same file`)
+  await rename(partialPath, path)
+  if (process.platform === 'win32') return // it cannot open a directory
+  const directory = await open(dirname(path), 'r')
+  try {
+    await directory.sync()
+  } finally {
+    await directory.close()
+  }
+}

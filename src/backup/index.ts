@@ -1,0 +1,13 @@
+/** Takes backups of a running cluster over HTTP, checks their files, and restores them (`DESIGN.md`). */
+export { backUp } from './backup.js'
+export type { BackupRequest, BackupResult } from './backup.js'
+export { verify } from './chain.js'
+export type { Backup } from './chain.js'
+export { RESTORE_MARK } from './cluster.js'
+export type { Cluster } from './cluster.js'
+export { BackupError } from './errors.js'
+export { Files } from './files.js'
+export { timeText } from './progress.js'
+export type { Observer } from './progress.js'
+export { restore } from './restore.js'
+export type { RestoreRequest, RestoreResult } from './restore.js'

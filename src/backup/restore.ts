@@ -1,0 +1,155 @@
+import { isUtf8 } from 'node:buffer'
+import { TRANSACTION_OPERATION_COUNT_MAX } from '../../protocols/kv/index.js'
+import type { SavedKey } from '../../protocols/kv/index.js'
+import { keysOf, openChain } from './chain.js'
+import type { Backup, Chain } from './chain.js'
+import { RESTORE_MARK, survey, walk } from './cluster.js'
+import type { Cluster, Survey } from './cluster.js'
+import { BackupError, messageOf } from './errors.js'
+import type { Files } from './files.js'
+import { hasSameValue, inGroups, join, tapped } from './key-streams.js'
+import type { GroupLimits } from './key-streams.js'
+import { timeText } from './progress.js'
+import type { Observer } from './progress.js'
+
+/** The keys of one transaction must share a bucket and a database. With its last value, one has at most 1.25 MiB. */
+const TRANSACTION: GroupLimits = {
+  sizeBytesTarget: 256 * 1024, countMax: TRANSACTION_OPERATION_COUNT_MAX, belongTogether: (one, next) => one.bucket === next.bucket && one.database === next.database
+}
+/** Transactions that arrive together share a log entry and an fsync. More than this would only wait at the master, and be refused as overload. */
+const RUNNING_COUNT_MAX = 32
+const RUNNING_BYTES_MAX = 2 * 1024 * 1024
+
+export interface RestoreRequest {
+  /** A full backup, then incremental ones. `-` is stdin. */
+  readonly paths: readonly string[]
+  /** Whether all keys that the cluster has are deleted first. Otherwise it must have none. */
+  readonly replace: boolean
+}
+
+export interface RestoreResult {
+  readonly chain: Chain
+  readonly keyCount: number
+  /** The keys that were left out because their time is over. */
+  readonly endedCount: number
+}
+
+/** Restores a backup. Nothing is changed before all files are known to be intact. @throws {BackupError} with `hasChangedCluster` after that */
+export async function restore (cluster: Cluster, files: Files, { paths, replace }: RestoreRequest, observer: Observer): Promise<RestoreResult> {
+  const chain = await openChain(files, paths, observer)
+  const found = await survey(cluster)
+  if (found.keyCount > 0 && !replace) {
+    const what = found.unfinishedRestore === undefined ? `the cluster has ${found.keyCount} key${found.keyCount === 1 ? '' : 's'} already` : `${found.unfinishedRestore} has not ended`
+    throw new BackupError(`${what}; nothing was changed. With --replace, all keys of all databases are deleted first`)
+  }
+  try {
+    await clear(cluster, found, `the restore of ${(chain.at(-1) as Backup).name} that began at ${timeText(found.timeMs)}`)
+    const counts = await load(cluster, chain, found.timeMs, observer)
+    await compare(cluster, chain, found.clusterId, observer)
+    await transact(cluster, RESTORE_MARK.database, [{ op: 'delete', key: RESTORE_MARK.key }])
+    return { chain, ...counts }
+  } catch (cause) {
+    throw new BackupError(`${messageOf(cause)}\nThe restore is not complete, and the cluster may have only a part of the keys. Repeat it with --replace.`, { cause, hasChangedCluster: true })
+  }
+}
+
+async function transact (cluster: Cluster, db: number, operations: readonly object[]): Promise<void> {
+  await post(cluster, JSON.stringify({ db, operations }))
+}
+
+const post = (cluster: Cluster, body: string): Promise<unknown> =>
+  cluster.ask({ method: 'POST', path: '/v1/batch', headers: { 'content-type': 'application/json' }, body, effect: 'repeatable' })
+
+/** Sets the mark, and deletes all other keys. The mark's database comes last, so the mark is only missing while the cluster has no key at all. */
+async function clear (cluster: Cluster, { databases }: Survey, text: string): Promise<void> {
+  const setMark = (): Promise<void> => transact(cluster, RESTORE_MARK.database, [{ op: 'set', key: RESTORE_MARK.key, value: text }])
+  const clearOne = (database: number): Promise<unknown> => cluster.ask({ method: 'DELETE', path: `/v1/kv?db=${database}&all=true`, effect: 'repeatable' })
+  await setMark()
+  const running = new Running()
+  for (const database of databases) if (database !== RESTORE_MARK.database) await running.add(0, () => clearOne(database))
+  await running.end()
+  if (!databases.has(RESTORE_MARK.database)) return
+  await clearOne(RESTORE_MARK.database)
+  await setMark()
+}
+
+const hasEnded = ({ expiresAtMs = Infinity }: SavedKey, timeMs: number): boolean => expiresAtMs <= timeMs
+
+/** Base64 even for text: its size is known, whereas JSON's escapes make a value of control characters six times as long. */
+const base64 = (bytes: Uint8Array = Buffer.alloc(0)): string => (bytes as Buffer).toString('base64')
+
+const setJson = ({ key, value, expiresAtMs }: SavedKey): string =>
+  `{"op":"set","keyEncoding":"base64","key":"${base64(key)}","encoding":"base64","value":"${base64(value)}"${expiresAtMs === undefined ? '' : `,"expiresAt":${expiresAtMs}`}}`
+
+/** @param timeMs the cluster's time. This machine's clock decides nothing, and a key that ends during the restore is removed by the cluster */
+async function load (cluster: Cluster, chain: Chain, timeMs: number, observer: Observer): Promise<Omit<RestoreResult, 'chain'>> {
+  const running = new Running()
+  let [keyCount, endedCount] = [0, 0]
+  try {
+    for await (const batch of keysOf(chain)) {
+      const living = batch.filter((saved) => !hasEnded(saved, timeMs))
+      endedCount += batch.length - living.length
+      for (const group of inGroups(living, TRANSACTION)) {
+        const body = `{"db":${(group[0] as SavedKey).database},"operations":[${group.map(setJson).join(',')}]}`
+        await running.add(body.length, () => post(cluster, body))
+        observer.progress('restoring', (keyCount += group.length) + endedCount, (chain.at(-1) as Backup).keyCount, 'keys')
+      }
+    }
+  } finally {
+    await running.end()
+  }
+  return { keyCount, endedCount }
+}
+
+/** Reads everything back. That finds what no answer shows: a clear that a frozen node delivered late, a second restore, clients that still write. */
+async function compare (cluster: Cluster, chain: Chain, clusterId: string, observer: Observer): Promise<void> {
+  let [doneCount, count] = [0, 0]
+  await walk(cluster, {
+    clusterId,
+    first: 0,
+    saved: () => keysOf(chain),
+    visit: async ({ timeMs }, { live, saved }) => {
+      count = doneCount
+      const counted = tapped(saved, ({ length }) => { observer.progress('reading back', count += length, (chain.at(-1) as Backup).keyCount, 'keys') })
+      // A partition whose logged time is ahead of the clocks shifts expiries, so only their presence is compared.
+      const isRestored = (wanted: SavedKey, found: SavedKey | undefined): boolean =>
+        hasEnded(wanted, timeMs) || (found !== undefined && hasSameValue(wanted, found) && (wanted.expiresAtMs === undefined) === (found.expiresAtMs === undefined))
+      for await (const [wrong] of join(counted, live, (wanted, found) => wanted === undefined || isRestored(wanted, found) ? undefined : wanted)) {
+        const { key, database } = wrong as SavedKey
+        const name = isUtf8(key) ? JSON.stringify(Buffer.from(key).toString()) : `0x${Buffer.from(key).toString('hex')}`
+        throw new BackupError(`the key ${name} of database ${database} was restored, but is missing or different now; stop the clients that write`)
+      }
+    },
+    leave: async (outcome) => { if (outcome === 'read') doneCount = count }
+  }, observer)
+}
+
+/** Requests that run together. After the first failure no further one begins. */
+class Running {
+  #count = 0
+  #sizeBytes = 0
+  #failure: { readonly error: unknown } | undefined
+  #wake = (): void => {}
+
+  /** Waits until there is room, and begins the request. @throws the failure of an earlier one */
+  async add (sizeBytes: number, request: () => Promise<unknown>): Promise<void> {
+    await this.#until(() => this.#count === 0 || (this.#count < RUNNING_COUNT_MAX && this.#sizeBytes + sizeBytes <= RUNNING_BYTES_MAX))
+    this.#count++
+    this.#sizeBytes += sizeBytes
+    void request().catch((error: unknown) => { this.#failure ??= { error } }).finally(() => {
+      this.#count--
+      this.#sizeBytes -= sizeBytes
+      this.#wake()
+    })
+  }
+
+  /** Waits for all requests. @throws the first failure */
+  end (): Promise<void> {
+    return this.#until(() => this.#count === 0)
+  }
+
+  async #until (condition: () => boolean): Promise<void> {
+    while (!condition()) await new Promise<void>((resolve) => { this.#wake = resolve })
+    if (this.#failure !== undefined) throw this.#failure.error
+  }
+}

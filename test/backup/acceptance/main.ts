@@ -1,0 +1,43 @@
+/** `npm run test:backup`: what docs/backup.md promises, with real processes. Linux only, for the memory. The last line is `N passed, N failed`. */
+import { Options, UsageError } from '../../bench/options.js'
+import { followThePage } from './the-page.js'
+import { backUpManyKeys } from './many-keys.js'
+import { backUpThroughFaults, restoreThroughFaults } from './faults.js'
+
+const USAGE = 'npm run test:backup -- [page] [moment] [restore] [many] [--keys 1000000]    without a name: all'
+
+function readChecks (options: Options): Array<readonly [claim: string, run: () => Promise<string>]> {
+  const keyCount = options.number('--keys', 1_000_000)
+  const checks = new Map<string, readonly [string, () => Promise<string>]>([
+    ['page', ['the commands of docs/backup.md work, with TLS and a token', followThePage]],
+    ['moment', ['each partition is saved at one moment, while nodes are killed and partitions split', backUpThroughFaults]],
+    ['restore', ['a restore survives the death of its master, and one that is killed can be repeated', restoreThroughFaults]],
+    ['many', [`${keyCount} keys are backed up under load and restored into another size, with flat memory`, () => backUpManyKeys(keyCount)]]
+  ])
+  const names = options.words()
+  return (names.length > 0 ? names : [...checks.keys()]).map((name) => {
+    const check = checks.get(name)
+    if (check === undefined) throw new UsageError(`there is no check "${name}"`)
+    return check
+  })
+}
+
+try {
+  const checks = readChecks(new Options(process.argv.slice(2)))
+  let failed = 0
+  for (const [claim, run] of checks) {
+    try {
+      console.log(`ok      ${claim}: ${await run()}`)
+    } catch (error) {
+      failed++
+      const { stack, details = '' } = error as Error & { details?: unknown }
+      console.log(`FAILED  ${claim}: ${stack}\n${String(details).slice(0, 2000)}`)
+    }
+  }
+  console.log(`${checks.length - failed} passed, ${failed} failed`)
+  process.exit(failed === 0 ? 0 : 1)
+} catch (error) {
+  if (!(error instanceof UsageError)) throw error
+  console.error(`${error.message}\n\n${USAGE}`)
+  process.exit(2)
+}

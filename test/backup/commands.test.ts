@@ -1,0 +1,218 @@
+/** `gokeydb backup`, `restore` and `verify` against whole nodes in this process. `npm run test:backup` has the cases in which nodes are killed. */
+import { copyFileSync, existsSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { Readable, Writable } from 'node:stream'
+import { backUp, restore } from '../../src/backup/index.js'
+import { parseCommandLine, runBackupCommand } from '../../src/cli/index.js'
+import { Client, ClientError } from '../../src/client/index.js'
+import type { RunningNode } from '../../src/index.js'
+import { expect, suite } from '../harness.js'
+import { startRealNode } from '../http/real-node.js'
+import { eventually, json, temporaryDirectory } from '../process/processes.js'
+import { batch, isLaterPage, isPage, meddled, scanLines } from './helpers.js'
+import type { Meddler } from './helpers.js'
+
+const DATABASES = [0, 1, 7, 9, 1025, 65_535]
+const LATER_MS = 2 ** 42
+const directory = temporaryDirectory()
+const at = (name: string): string => join(directory, name)
+const base64 = (latin1: string): string => Buffer.from(latin1, 'latin1').toString('base64')
+const set = (key: string, value = key, more = {}): object => ({ op: 'set', key: base64(key), keyEncoding: 'base64', value: base64(value), encoding: 'base64', ...more })
+
+interface Side { readonly node: RunningNode, readonly client: Client, readonly url: string }
+let source: Side
+let target: Side
+
+async function start (name: string, partitions: number): Promise<Side> {
+  const node = await startRealNode(name, `--partitions=${partitions}`)
+  return { node, client: new Client({ urls: [node.http], timeoutMs: 60_000 }), url: node.http }
+}
+
+async function contents ({ client }: Side): Promise<string> {
+  const lines: string[] = []
+  await scanLines(client, DATABASES, (line) => { lines.push(line) })
+  return lines.sort().join('\n')
+}
+
+async function run (argv: readonly string[], side?: Side, { stdin = Buffer.alloc(0), token }: { stdin?: Buffer, token?: string } = {}): Promise<{ code: number, out: Buffer, text: string }> {
+  const command = parseCommandLine([...argv, ...side === undefined ? [] : [`--url=${side.url}`]], {})
+  if (command.kind !== 'backup') return { code: 2, out: Buffer.alloc(0), text: JSON.stringify(command) }
+  const [out, err]: [Buffer[], Buffer[]] = [[], []]
+  const sink = (chunks: Buffer[]): Writable => new Writable({ write (chunk: Buffer, _encoding, done) { done(void chunks.push(chunk)) } })
+  const code = await runBackupCommand(command, { stdin: Readable.from([stdin]), stdout: sink(out), stderr: sink(err) }, { token: token === undefined ? undefined : () => token })
+  return { code, out: Buffer.concat(out), text: Buffer.concat(argv[0] === 'backup' && argv[1] === '-' ? err : [...out, ...err]).toString() }
+}
+
+async function ends (code: number, expected: string | RegExp, ...given: Parameters<typeof run>): Promise<Buffer> {
+  const ran = await run(...given)
+  expect.is(ran.code, code, ran.text)
+  expect.match(ran.text, expected, ran.text)
+  return ran.out
+}
+
+async function restoresTo (wanted: string, ...names: string[]): Promise<void> {
+  await ends(0, 'restored', ['restore', '--replace', ...names.map(at)], target)
+  expect.ok(await contents(target) === wanted, `${names.join(' + ')} gives the keys that were saved`)
+}
+
+const failure = (work: Promise<unknown>): Promise<string> => work.then(() => 'it succeeded', (error: unknown) => (error as Error).message)
+const backUpWith = (meddler: Meddler, to: Parameters<typeof backUp>[2]['to'], bases: string[] = [], notes: string[] = []): Promise<unknown> =>
+  meddled([source.url], meddler, (cluster, files, observer) => backUp(cluster, files, { to, bases, resume: false }, observer), notes)
+const restoreWith = (meddler: Meddler): Promise<unknown> =>
+  meddled([target.url], meddler, (cluster, files, observer) => restore(cluster, files, { paths: [at('full')], replace: true }, observer))
+
+suite('backups of a node', ({ test, before, after }) => {
+  let original = ''
+
+  before(async () => {
+    [source, target] = await Promise.all([start('source', 2), start('target', 1)])
+    const { client } = source
+    for (const db of [0, 1, 9]) await batch(client, db, [set('cleared')])
+    for (const db of [0, 1, 9]) await client.clear(db, Buffer.alloc(0))
+    await Promise.all(Array.from({ length: 40 }, (_, index) => batch(client, 0, [set(`key${index}`)])))
+    for (const db of [0, 1, 1025, 65_535]) for (const key of ['\0', '\xff', '\xff\x01', '\xff\x02a', '\xff'.repeat(1024)]) await batch(client, db, [set(key, `${db}\xfe`)])
+    await batch(client, 1, [set('empty', ''), set('renewed', 'r', { expiresAt: LATER_MS }), set('persisted', 'p', { expiresAt: LATER_MS }), set('lasting')])
+    await batch(client, 1025, [set('large', '\x01'.repeat(1024 * 1024))])
+    // More than one page in one bucket, which is in the second partition.
+    await Promise.all(Array.from({ length: 20 }, (_, group) => batch(client, 7, Array.from({ length: 110 }, (_unused, index) => set(`n${1000 + 110 * group + index}`, '0')))))
+    original = await contents(source)
+  })
+
+  after(async () => {
+    for (const { client, node } of [source, target]) {
+      client.close()
+      await node.stop()
+    }
+  })
+
+  test('come back in a cluster with other partitions: all databases, any bytes, expiries, and nothing that was cleared', async () => {
+    await ends(0, /^saved 2265 keys of 2 partitions/, ['backup', at('full')], source)
+    expect.is(statSync(at('full')).mode & 0o777, 0o600)
+    expect.not.ok(existsSync(at('full.partial')))
+    await ends(0, /full is intact: 2265 keys \(full\), 2 partitions/, ['verify', at('full')])
+    await ends(0, /^restored 2265 keys/, ['restore', at('full')], target)
+    expect.ok(await contents(target) === original)
+  })
+
+  test('change nothing without --replace, nor with it if the file is damaged', async () => {
+    await batch(target.client, 9, [set('own')])
+    const own = await contents(target)
+    await ends(1, 'the cluster has 2266 keys already; nothing was changed', ['restore', at('full')], target)
+    await ends(1, /stdin is incomplete: it ends at byte \d+, after partition/, ['restore', '-', '--replace'], target, { stdin: readFileSync(at('full')).subarray(0, -1) })
+    expect.ok(await contents(target) === own)
+    await ends(0, 'restored', ['restore', '-', '--replace'], target, { stdin: await ends(0, 'saved', ['backup', '-'], source) })
+    expect.ok(await contents(target) === original)
+  })
+
+  test('have a partition as it was at one moment, whatever is written between its pages', async () => {
+    let isWritten = false
+    await backUpWith(async (request, send) => {
+      if (isLaterPage(request) && !isWritten && Buffer.from(request.path.split('cursor=')[1] ?? '', 'base64url').readUInt16BE() >= 512) {
+        isWritten = true
+        await batch(source.client, 7, [set('n1000', '1'), { op: 'delete', key: 'n3199' }, set('n3198', '1'), set('new')])
+      }
+      return await send()
+    }, at('moment'))
+    expect.ok(isWritten)
+    await restoresTo(original, 'moment')
+  })
+
+  test('can be incremental, with deletions, clears and changed expiries, but only on top of their own bases', async () => {
+    await batch(source.client, 1, [{ op: 'expire', key: 'renewed', expiresAt: LATER_MS + 1 }, { op: 'persist', key: 'persisted' }, { op: 'expire', key: 'lasting', expiresAt: LATER_MS }])
+    await ends(0, /^saved 7 changes among 2265 keys/, ['backup', at('one'), '--base', at('full')], source)
+    const first = await contents(source)
+    await source.client.clear(65_535, Buffer.alloc(0))
+    await batch(source.client, 7, [set('n3199', 'back')])
+    await ends(0, /^saved 6 changes/, ['backup', at('two'), '--base', at('one')], source)
+    await restoresTo(first, 'full', 'one')
+    await restoresTo(await contents(source), 'two')
+    await ends(0, /(is intact.*\n.*){3}/, ['verify', at('two'), at('full')])
+    for (const names of [['full', 'two'], ['full', 'two', 'one'], ['moment', 'one'], ['full', 'one', 'one'], ['full', 'moment']]) {
+      await ends(1, 'does not continue', ['restore', '--replace', ...names.map(at)], target)
+    }
+    await ends(1, 'is a backup of the cluster', ['backup', at('foreign'), '--base', at('full')], target)
+    await ends(1, 'would replace its own base', ['backup', at('full'), '--base', at('two')], source)
+    renameSync(at('one'), at('renamed'))
+    await ends(1, 'needs its base, which was called one', ['verify', at('two')])
+    copyFileSync(at('moment'), at('one'))
+    await ends(1, 'does not continue', ['verify', at('two')])
+    await ends(0, 'intact', ['verify', at('two'), at('renamed')])
+  })
+
+  test('begin a partition again if its snapshot is lost or a page is changed, also on stdout and on top of a base', async () => {
+    const [chunks, notes]: [Buffer[], string[]] = [[], []]
+    let laterCount = 0
+    await backUpWith(async (request, send) => {
+      const isLast = isPage(request) && (await send()).headers['x-cursor'] === 'end' && isLaterPage(request)
+      const fault = isLast ? ++laterCount : 0
+      if (fault === 1) await fetch(`${source.url}${request.path.split('&')[0]}`, { method: 'DELETE' })
+      const answer = await send()
+      return fault === 2 ? { ...answer, body: Buffer.concat([answer.body, Buffer.of(0)]) } : answer
+    }, async (bytes) => { chunks.push(bytes) }, [at('full')], notes)
+    expect.match(notes.join('\n'), /read again: the snapshot cannot be read any more.*\n.*read again: a page was changed/)
+    writeFileSync(at('retried'), Buffer.concat(chunks))
+    await restoresTo(await contents(source), 'retried')
+  })
+
+  test('that fail leave the older file alone, and can be resumed after the number of partitions has changed', async () => {
+    copyFileSync(at('full'), at('nightly'))
+    let pageCount = 0
+    expect.match(await failure(backUpWith(async (request, send) => {
+      if (isPage(request) && ++pageCount > 2) throw new Error('cut off')
+      return await send()
+    }, at('nightly'))), /^cut off\n.*--resume/)
+    expect.ok(readFileSync(at('nightly')).equals(readFileSync(at('full'))))
+    await ends(1, /is incomplete: it ends at byte \d+, in partition 1/, ['verify', at('nightly.partial')])
+    await ends(1, 'was begun with another cluster', ['backup', at('nightly'), '--resume'], target)
+    await ends(1, 'was begun with another --base', ['backup', at('nightly'), '--resume', '--base', at('full')], source)
+    expect.ok((await fetch(`${source.url}/v1/cluster/scale`, { method: 'POST', body: new URLSearchParams({ partitions: '1' }) })).ok)
+    await eventually('the partitions are merged', async () => (await json(source.url, '/v1/cluster/plan') as { state: string }).state === 'done')
+    await ends(0, /of 2 partitions[^]*has 512 of the 1024 buckets/, ['backup', at('nightly'), '--resume'], source)
+    await restoresTo(await contents(source), 'nightly')
+  })
+
+  test('whose restore was interrupted leave a mark, which stops backups until the restore is repeated', async () => {
+    for (const stopAt of ['db=1&all', '"db":7']) {
+      expect.match(await failure(restoreWith(async (request, send) => {
+        if (`${request.path}${request.body}`.includes(stopAt)) throw new ClientError('full', { code: 'disk_full', outcome: 'unchanged' })
+        return await send()
+      })), /^full\n.*Repeat it with --replace/)
+      await ends(1, /the restore of .*full that began at .* has not ended/, ['restore', at('full')], target)
+      await ends(1, 'a restore is running or was interrupted', ['backup', at('half')], target)
+    }
+    await restoresTo(original, 'full')
+  })
+
+  test('are read back after a restore, which finds a clear that arrived late', async () => {
+    let isLoaded = false
+    expect.match(await failure(restoreWith(async (request, send) => {
+      isLoaded ||= request.body?.includes('"db":7') === true
+      if (isLoaded && request.path.endsWith('bucket=0')) await target.client.clear(7, Buffer.alloc(0))
+      return await send()
+    })), 'the key "n1000" of database 7 was restored, but is missing or different now')
+  })
+
+  test('do not bring back a key whose time is over', async () => {
+    await batch(source.client, 9, [set('brief', 'b', { expiresAt: LATER_MS - 1000 })])
+    await ends(0, 'saved', ['backup', at('brief')], source)
+    const { endedCount } = await meddled([target.url], async (request, send) => {
+      const answer = await send()
+      return request.path.includes('bucket=') ? { ...answer, body: Buffer.from(answer.body.toString().replace(/"timeMs":\d+/, `"timeMs":${LATER_MS - 1}`)) } : answer
+    }, (cluster, files, observer) => restore(cluster, files, { paths: [at('brief')], replace: true }, observer))
+    expect.is(endedCount, 1)
+    await source.client.clear(9, Buffer.alloc(0))
+    expect.ok(await contents(target) === await contents(source))
+  })
+
+  test('need an administrator, and a command line that makes sense', async () => {
+    const created = await fetch(`${source.url}/v1/tokens`, { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify({ name: 'all', write: ['*'] }) })
+    const { token } = await created.json() as { token: string }
+    expect.type(token, 'string')
+    await ends(1, 'the token all may not', ['backup', at('denied')], source, { token })
+    await ends(1, 'the token all may not', ['restore', at('full'), '--replace'], source, { token })
+    for (const method of ['GET', 'DELETE']) expect.is((await fetch(`${source.url}/v1/snapshots?id=a.1.1`, { method, headers: { authorization: `Bearer ${token}` } })).status, 403)
+    await ends(1, 'is not a file', ['backup', directory], source)
+    await ends(1, 'cannot be read: ENOENT', ['verify', at('nothing')])
+    for (const argv of [['backup'], ['backup', 'a', 'b'], ['backup', '-', '--resume'], ['restore', '-', '-'], ['verify', 'a', '--replace']]) expect.is((await run(argv)).code, 2, argv.join(' '))
+  })
+})
