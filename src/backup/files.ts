@@ -45,7 +45,8 @@ export class Files {
       const file = path === '-' ? undefined : await this.#opened(path, 'r')
       if (file !== undefined && (await file.stat()).isFile()) return { name, file, path }
       const copy = await this.temporary()
-      for await (const chunk of file?.createReadStream({ autoClose: false }) ?? this.#stdin ?? []) await copy.appendFile(chunk as Buffer)
+      const pipe = file?.createReadStream({ autoClose: false }) ?? this.#stdin
+      for await (const chunk of pipe ?? []) await copy.appendFile(chunk as Buffer)
       return { name, file: copy, path: undefined }
     } catch (cause) {
       throw new BackupError(`${name} cannot be read: ${withSpaceAdvice(cause)}`, { cause })

@@ -196,7 +196,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
 
   takeCall (call: StoreCall): void {
     if ('reader' in call) this.changes.take(call)
-    else if (call.call === 'snapshot') this.snapshotCalls.take(call.request, call.options, this.answers.deferred(call.answer))
+    else if (call.call === 'snapshot') this.snapshotCalls.take(call.request, call.options, this.answers.deferred(call.answer, call))
     else this.store.take(call)
   }
 
