@@ -337,13 +337,18 @@ function lateKeys (driver: () => NodeDriver | undefined, refusal: Failed): Pick<
 }
 
 /** The part of `lateApi` that reports on the node and its cluster. */
-function lateReports (driver: () => NodeDriver | undefined): Pick<NodeApi, 'accessList' | 'status' | 'members' | 'partitions' | 'clusterState' | 'surveyMembers' | 'surveyPartitions' | 'activity' | 'readiness'> {
+function lateReports (driver: () => NodeDriver | undefined): Pick<NodeApi, 'accessList' | 'status' | 'members' | 'partitions' | 'clusterState' | 'surveyMasters' | 'surveyMembers' | 'surveyPartitions' | 'activity' | 'readiness'> {
   return {
     accessList: () => driver()?.accessList(),
     status: () => driver()?.status(),
     members: () => driver()?.members() ?? [],
     partitions: () => driver()?.partitions() ?? [],
     clusterState: () => driver()?.clusterState(),
+    surveyMasters: (members, answer) => {
+      const found = driver()
+      if (found === undefined) answer([])
+      else found.surveyMasters(members, answer)
+    },
     surveyMembers: (answer) => {
       const found = driver()
       if (found === undefined) answer([])

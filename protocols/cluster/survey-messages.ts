@@ -33,6 +33,8 @@ export interface ReportedMaster {
   readonly partition: PartitionId
   readonly term: Term
   readonly master: MemberId
+  /** The members that are to get a replica, and do not have all of it yet. Absent if there are none, or if the sender's version does not tell. */
+  readonly arriving?: readonly MemberId[]
 }
 
 /**

@@ -3,7 +3,7 @@ import type { MemberId, Reader, Writer } from '../types/index.js'
 import {
   fieldSet, indexFrom, markSeen, memberFrom, namesByNumber, partitionFrom, readUints, requireFields, revisionFrom, termFrom, writeTruncatedString
 } from '../fields.js'
-import { MAP_MEMBER_COUNT_MAX, SURVEY_PARTITION_COUNT_MAX, VERSION_SIZE_BYTES_MAX } from './limits.js'
+import { MAP_MEMBER_COUNT_MAX, PARTITION_REPLICA_COUNT_MAX, SURVEY_PARTITION_COUNT_MAX, VERSION_SIZE_BYTES_MAX } from './limits.js'
 import { readMembers, writeMembers } from './members.js'
 import type { MasteredPartition, NodeCondition, ReportedMaster, SurveyReply, SurveyRequest } from './survey-messages.js'
 
@@ -31,9 +31,11 @@ export function writeSurveyReply (writer: Writer, { id, condition, mastered, rep
     const begun = writer.begin(7)
     writer.uint(1, partition).uint(2, term).uint(3, commitIndex).uint(4, appliedIndex).uint(5, revision).uint(6, keyCount).end(begun)
   }
-  for (const { partition, term, master } of reported) {
+  for (const { partition, term, master, arriving = [] } of reported) {
     const begun = writer.begin(8)
-    writer.uint(1, partition).uint(2, term).uint(3, master).end(begun)
+    writer.uint(1, partition).uint(2, term).uint(3, master)
+    if (arriving.length > 0) writeMembers(writer, 4, arriving)
+    writer.end(begun)
   }
   if (condition.unreached.length > 0) writeMembers(writer, 9, condition.unreached)
 }
@@ -84,7 +86,21 @@ function readMastered (reader: Reader): MasteredPartition {
   }
 }
 
+const REPORTED_REQUIRED = fieldSet(1, 2, 3)
+
 function readReported (reader: Reader): ReportedMaster {
-  const [partition, term, master] = readUints('reported master', reader, 3)
-  return { partition: partitionFrom(partition), term: termFrom(term), master: memberFrom(master) }
+  let [seen, partition, term, master] = [0, 0, 0, 0]
+  let arriving: MemberId[] = []
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    switch (field) {
+      case 1: partition = reader.uint(); break
+      case 2: term = reader.uint(); break
+      case 3: master = reader.uint(); break
+      case 4: arriving = readMembers(reader.message(), PARTITION_REPLICA_COUNT_MAX); break
+      default: reader.skip(); continue
+    }
+    seen = markSeen(seen, field)
+  }
+  requireFields('reported master', seen, REPORTED_REQUIRED)
+  return { partition: partitionFrom(partition), term: termFrom(term), master: memberFrom(master), ...arriving.length === 0 ? {} : { arriving } }
 }

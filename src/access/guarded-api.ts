@@ -53,6 +53,7 @@ export function guardedApi (api: NodeApi, principal: Principal): NodeApi {
     members: () => api.members(),
     partitions: () => api.partitions(),
     clusterState: () => api.clusterState(),
+    surveyMasters: (members, answer) => { api.surveyMasters(members, answer) },
     surveyMembers: (answer) => { api.surveyMembers(answer) },
     surveyPartitions: (answer) => { api.surveyPartitions(answer) },
     activity: (answer) => { api.activity((report) => { answer(report && readableActivity(report, principal)) }) },

@@ -1,17 +1,20 @@
 import type { Logger } from '../base/index.js'
-import { Elections, type Facts, type Overview, isPlanActive, overviewOf } from '../overview/index.js'
+import { Elections, type Facts, HeardMasters, type Overview, informants, isPlanActive, overviewOf } from '../overview/index.js'
 import type { ClusterState, NodeApi } from '../ports/index.js'
 import { toJson } from './to-json.js'
 
-/** The node's state is read this often, in ms: as often as `POLL_SHARE_MAX` of the time allows, within these bounds. */
-const POLL_MS_MIN = 100
-const POLL_MS_MAX = 300
-const POLL_SHARE_MAX = 0.005
-/** The judgement is renewed at least this often, in ms, for what is not part of the state: readiness, certificates, the age of elections. */
+/** The node's state is read this often, in ms. Reading takes longer with many partitions, and should stay below 1 % of the time. */
+const POLL_MS = 100
+const POLL_MS_PER_PARTITION = 0.2
+/** The judgement is renewed about this often, in ms, for what is not part of the state: readiness, certificates, the age of elections. */
 const JUDGE_EVERY_MS = 1000
 /** The members are asked about themselves this often, in ms. A survey costs one message from each, so large clusters are asked less often. */
 const SURVEY_EVERY_MS = 2000
 const SURVEY_MS_PER_MEMBER = 200
+/** Other members are asked this often, in ms, while they may know of masters that this node does not. */
+const MASTERS_EVERY_MS = 1000
+/** In the first seconds of a failover, the state is read and the others are asked this often, in ms. */
+const FAILOVER_EVERY_MS = 50
 /** The coordinator is asked about a running plan this often, in ms, and has as long to answer. */
 const PLAN_EVERY_MS = 1000
 
@@ -22,7 +25,7 @@ export interface Edition {
 }
 
 /**
- * Called after each judgement, at least once a second. The edition is the same object until something changes, and undefined while the node starts.
+ * Called after each judgement, about once a second. The edition is the same object until something changes, and undefined while the node starts.
  * @param isSettled whether the members have had their time to answer, and no election is under way whose outcome decides the judgement
  */
 export type OverviewReader = (edition: Edition | undefined, isSettled: boolean) => void
@@ -84,9 +87,14 @@ class Observer {
   readonly #elections = new Elections()
   readonly #survey = new Repeated()
   readonly #plan = new Repeated()
+  readonly #masters = new Repeated()
+  readonly #heard = new HeardMasters()
+  #informants: readonly string[] = []
+  #isFailover = false
   #surveyed: Facts['surveyed'] = []
   #planWaitsFor = ''
   #stateJson = ''
+  #factsJson = ''
   #edition: Edition | undefined
   #judgeAtMs = 0
   #timer: NodeJS.Timeout | undefined
@@ -119,12 +127,13 @@ class Observer {
     try {
       const state = this.#api.clusterState()
       const stateJson = JSON.stringify(state) ?? ''
-      this.#pollIn(Math.min(POLL_MS_MAX, Math.max(POLL_MS_MIN, (performance.now() - beganMs) / POLL_SHARE_MAX)))
+      if (stateJson !== this.#stateJson || beganMs >= this.#judgeAtMs) {
+        this.#stateJson = stateJson
+        this.#judgeAtMs = beganMs + JUDGE_EVERY_MS
+        this.#judge(state && this.#heard.complete(state), beganMs)
+      }
+      this.#pollIn(this.#isFailover ? FAILOVER_EVERY_MS : POLL_MS + POLL_MS_PER_PARTITION * (state?.partitions.length ?? 0))
       this.#ask(state)
-      if (stateJson === this.#stateJson && beganMs < this.#judgeAtMs) return
-      this.#stateJson = stateJson
-      this.#judgeAtMs = beganMs + JUDGE_EVERY_MS - POLL_MS_MAX
-      this.#judge(state, beganMs)
     } catch (error) {
       // A fault in a report must not stop a node that serves its keys.
       this.#log.error('the overview cannot be computed', { error: error instanceof Error ? error.stack : String(error) })
@@ -136,10 +145,18 @@ class Observer {
   #ask (state: ClusterState | undefined): void {
     this.#survey.askIfOlder(Math.max(SURVEY_EVERY_MS, SURVEY_MS_PER_MEMBER * (state?.members.length ?? 0)), (done) => {
       this.#api.surveyMembers((members) => {
-        this.#surveyed = members
+        this.#surveyed = members.map(({ name, answer, version, ready, room, cannotReach }) => ({ name, answer, version, ready, room, cannotReach }))
         this.#answered(done)
       })
     })
+    if (state !== undefined && this.#informants.length > 0) {
+      this.#masters.askIfOlder(this.#isFailover ? FAILOVER_EVERY_MS / 2 : MASTERS_EVERY_MS, (done) => {
+        this.#api.surveyMasters(this.#informants, (news) => {
+          this.#heard.hear(news, state)
+          this.#answered(done)
+        })
+      })
+    }
     if (!isPlanActive(state?.plan)) {
       this.#planWaitsFor = ''
       return
@@ -163,9 +180,21 @@ class Observer {
     const status = this.#api.status()
     if (status === undefined) return this.#publish(undefined, true)
     const { overdue, isUnderWay } = this.#elections.update(state, nowMs)
-    const overview = overviewOf({ status, state, overdue, surveyed: this.#surveyed, planWaitsFor: this.#planWaitsFor, certificate: this.#certificate() })
-    const json = toJson(overview)
-    if (json !== this.#edition?.json) this.#edition = { overview, json }
+    // The splits of a plan cause elections too, but may go on for minutes and are not worth the haste.
+    this.#isFailover = isUnderWay && state?.members.some(({ running }) => !running) === true
+    this.#informants = state === undefined ? [] : informants(state)
+    const { name, version, clusterName, ready, reasons, failureTolerance, level } = status
+    const facts: Facts = {
+      status: { name, version, clusterName, ready, reasons, failureTolerance, level },
+      state, overdue, surveyed: this.#surveyed, planWaitsFor: this.#planWaitsFor, certificate: this.#certificate()
+    }
+    const factsJson = JSON.stringify([facts, [...overdue]])
+    if (factsJson !== this.#factsJson) {
+      const overview = overviewOf(facts)
+      const json = toJson(overview)
+      if (json !== this.#edition?.json) this.#edition = { overview, json }
+      this.#factsJson = factsJson
+    }
     this.#publish(this.#edition, this.#survey.isAnswered && !isUnderWay && (this.#plan.isAnswered || !isPlanActive(state?.plan)))
   }
 }

@@ -1,11 +1,11 @@
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import { storeApiOf } from '../ports/index.js'
-import type { ActivityCallback, AdminRequest, AdmissionChange, AnswerCallback, ChangeCallback, ChangeMemberOptions, ClusterState, AccessList, MapCallback, MapReport, MemberReport, NearbyRequest, NearbyValue, NodeApi, NodeCounts, NodeInput, PartitionReport, PlanCallback, ReadinessReport, SettingsCallback, StatusReport, SurveyedMember, SurveyedPartition, TokenChange } from '../ports/index.js'
+import type { ActivityCallback, AdminRequest, AdmissionChange, AnswerCallback, ChangeCallback, ChangeMemberOptions, ClusterState, AccessList, MapCallback, MapReport, MasterNews, MemberReport, NearbyRequest, NearbyValue, NodeApi, NodeCounts, NodeInput, PartitionReport, PlanCallback, ReadinessReport, SettingsCallback, StatusReport, SurveyedMember, SurveyedPartition, TokenChange } from '../ports/index.js'
 import type { NodeParts } from './assembly.js'
 import { changeAdmission } from './coordination/admission-changes.js'
 import type { SurveyAnswer, SurveySource } from './coordination/survey.js'
 import { changeTokens } from './coordination/token-changes.js'
-import { clusterState } from './status/cluster-state.js'
+import { clusterState, masterNews } from './status/cluster-state.js'
 import { readinessReport } from './status/readiness.js'
 import { memberReports, partitionReports } from './status/reports.js'
 import type { NodeView } from './status/reports.js'
@@ -97,6 +97,10 @@ export abstract class LocalApi implements NodeApi, SurveySource {
     this.input({ kind: 'activity', answer })
   }
 
+  surveyMasters (members: readonly string[], answer: (news: readonly MasterNews[]) => void): void {
+    this.input({ kind: 'survey-masters', members, answer })
+  }
+
   surveyAnswer (wantsReported: boolean): SurveyAnswer {
     return surveyAnswer(this.view(), wantsReported)
   }
@@ -115,9 +119,16 @@ export abstract class LocalApi implements NodeApi, SurveySource {
       case 'settings': this.#reportSettings(request.timeoutMs, nowMs, request.answer); return
       case 'activity': this.parts.rebalancer.activity.ask(nowMs, request.answer); return
       case 'survey-members': surveys.ask('members', nowMs, (findings) => { request.answer(surveyedMembers(this.view(), findings)) }); return
+      case 'survey-masters': this.#reportMasters(request.members, nowMs, request.answer); return
       case 'survey-partitions': surveys.ask('partitions', nowMs, (findings) => { request.answer(surveyedPartitions(this.view(), findings)) }); return
       case 'watch-map': if (request.isWanted()) request.onStarted(watches.watch(request.after, request.timeoutMs, nowMs, request.answer))
     }
+  }
+
+  #reportMasters (names: readonly string[], nowMs: number, answer: (news: readonly MasterNews[]) => void): void {
+    const { cluster: { map }, rebalancer: { surveys } } = this.parts
+    const wanted = new Set(map?.members.flatMap(({ id, name }) => names.includes(name) ? id : []))
+    surveys.ask('masters', nowMs, (findings) => { answer(masterNews(this.view(), findings)) }, (member) => wanted.has(member))
   }
 
   #reportSettings (timeoutMs: number, nowMs: number, answer: SettingsCallback): void {

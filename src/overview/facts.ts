@@ -2,11 +2,11 @@ import type { ClusterState, StatusReport, SurveyedMember } from '../ports/index.
 
 /** Everything that the judgement depends on. */
 export interface Facts {
-  readonly status: Pick<StatusReport, 'name' | 'version' | 'clusterName' | 'ready' | 'reasons' | 'failureTolerance' | 'level' | 'time'>
+  readonly status: Pick<StatusReport, 'name' | 'version' | 'clusterName' | 'ready' | 'reasons' | 'failureTolerance' | 'level'>
   /** Undefined if the node belongs to no cluster yet. */
   readonly state: ClusterState | undefined
   /** What the members last said about themselves. Empty until they have been asked. */
-  readonly surveyed: ReadonlyArray<Pick<SurveyedMember, 'name' | 'answer' | 'version' | 'ready' | 'room' | 'freeBytes' | 'cannotReach'>>
+  readonly surveyed: ReadonlyArray<Pick<SurveyedMember, 'name' | 'answer' | 'version' | 'ready' | 'room' | 'cannotReach'>>
   /** The ids of the partitions that have had no master for longer than an election takes. */
   readonly overdue: ReadonlySet<number>
   /** Why the running plan makes no progress. Empty if it does. */

@@ -2,5 +2,6 @@
 export type * from './activity.js'
 export * from './elections.js'
 export type * from './facts.js'
+export * from './heard-masters.js'
 export * from './judge.js'
 export type * from './overview.js'

@@ -33,11 +33,22 @@ export interface GroupState {
   readonly unavailable: readonly string[]
   /** The members with a replica whose disks are too full for new values. */
   readonly full: readonly string[]
+  /** Whether this is the word of a replica on this node, which learns of a new master at once. */
+  readonly isLocal: boolean
 }
 
 export interface PartitionState extends GroupState {
   readonly id: number
   readonly buckets: { readonly first: number, readonly last: number }
+}
+
+/** What other members say about a partition (`NodeApi.surveyMasters`). */
+export interface MasterNews {
+  readonly id: number
+  readonly master: string
+  readonly term: number
+  /** As in `GroupState`. Only the voters of the cluster map tell this, and only to nodes to which masters do not report. */
+  readonly arriving: readonly string[] | undefined
 }
 
 /** What a node knows about its cluster without asking. It has no counters, so two states are equal for as long as nothing happens. */

@@ -2,7 +2,7 @@ import type { KvErrorDetail, PartitionId, Revision } from '../base/index.js'
 import type { AdmissionCommand, ClusterMap, MapToken, PlanStage, PlanState, PlanStepKind } from '../../protocols/cluster/messages.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import type { DiskRoom } from '../../protocols/replication/messages.js'
-import type { ClusterState } from './cluster-state.js'
+import type { ClusterState, MasterNews } from './cluster-state.js'
 import type { ActivityCallback } from './activity.js'
 import type { Counters } from './counters.js'
 import type { StoreApi } from './store-api.js'
@@ -436,6 +436,8 @@ export interface NodeApi {
   surveyMembers (answer: (members: readonly SurveyedMember[]) => void): void
   /** Asks the members which partitions they are the masters of. `answer` is called within a second, with what is known by then. */
   surveyPartitions (answer: (partitions: readonly SurveyedPartition[]) => void): void
+  /** Like `surveyPartitions`, but asks only the named members, and does not wait for those that have failed. */
+  surveyMasters (members: readonly string[], answer: (news: readonly MasterNews[]) => void): void
   /** Asks the members what their clients ask. `answer` is called within half a second, with a report that is at most a second old. */
   activity (answer: ActivityCallback): void
   readiness (): ReadinessReport

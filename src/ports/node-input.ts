@@ -1,6 +1,7 @@
 import type { PartitionId } from '../base/index.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import type { ActivityCallback } from './activity.js'
+import type { MasterNews } from './cluster-state.js'
 import type { AdmissionChange, AnswerCallback, ChangeCallback, ChangeMemberOptions, MapCallback, NearbyRequest, NearbyValue, PlanCallback, SettingsCallback, SurveyedMember, SurveyedPartition, TokenChange } from './node-api.js'
 import type { DiskError, DiskErrorCode, KeyRange, RangeResult } from './disk.js'
 import type { StoreCall } from './store-api.js'
@@ -65,6 +66,7 @@ export type AdminRequest =
   | { readonly kind: 'settings', readonly timeoutMs: number, readonly answer: SettingsCallback }
   | { readonly kind: 'activity', readonly answer: ActivityCallback }
   | { readonly kind: 'survey-members', readonly answer: (members: readonly SurveyedMember[]) => void }
+  | { readonly kind: 'survey-masters', readonly members: readonly string[], readonly answer: (news: readonly MasterNews[]) => void }
   | { readonly kind: 'survey-partitions', readonly answer: (partitions: readonly SurveyedPartition[]) => void }
   /** `isWanted` returns whether the client is still connected. `onStarted` receives the function that cancels the watch. */
   | { readonly kind: 'watch-map', readonly after: number, readonly timeoutMs: number, readonly answer: MapCallback, readonly isWanted: () => boolean, readonly onStarted: (cancel: () => void) => void }

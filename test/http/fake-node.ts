@@ -1,5 +1,5 @@
 import { type KvErrorDetail, toPartitionId, toRevision } from '../../src/base/index.js'
-import type { ActivityCallback, ActivityReport, AnswerCallback, ChangeCallback, AccessList, TokenChange, KvAnswer, MapAnswer, MapCallback, MapReport, MemberReport, NodeApi, PartitionReport, PlanCallback, PlanReport, ReadinessReport, SettingsCallback, StatusReport, SurveyedMember, SurveyedPartition } from '../../src/ports/index.js'
+import type { ActivityCallback, ActivityReport, AnswerCallback, ChangeCallback, AccessList, TokenChange, KvAnswer, MapAnswer, MapCallback, MapReport, ClusterState, MasterNews, MemberReport, NodeApi, PartitionReport, PlanCallback, PlanReport, ReadinessReport, SettingsCallback, StatusReport, SurveyedMember, SurveyedPartition } from '../../src/ports/index.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import { ScriptedStore } from './scripted-store.js'
 
@@ -33,6 +33,7 @@ export class FakeNode implements NodeApi {
   readonly unanswered: Array<() => void> = []
   /** How many more calls of `status` leave `failureTolerance` undefined, as a real node does until it knows the value. */
   looksUntilKnown = 0
+  state: ClusterState | undefined
   readiness_: ReadinessReport = { ready: true, checks: [{ name: 'admitted', ok: true, detail: 'member 1' }] }
   readonly #values = new Map<string, { value: Buffer, revision: number }>()
   #revision = 0
@@ -210,8 +211,12 @@ export class FakeNode implements NodeApi {
     setImmediate(() => { answer(undefined) })
   }
 
-  clusterState (): ReturnType<NodeApi['clusterState']> {
-    return undefined
+  clusterState (): ClusterState | undefined {
+    return this.state
+  }
+
+  surveyMasters (_members: readonly string[], answer: (news: readonly MasterNews[]) => void): void {
+    setImmediate(() => { answer([]) })
   }
 
   activity (answer: ActivityCallback): void {

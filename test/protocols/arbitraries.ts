@@ -390,7 +390,7 @@ const forwardable: fc.Arbitrary<ForwardableMessage> = fc.oneof(
     kind: fc.constant('survey-reply' as const), id: count,
     condition: fc.record({ version: text(16), isReady: fc.boolean(), localHealth: count, room: fc.constantFrom('ample', 'short', 'none'), freeBytes: count, unreached: fc.array(member, { maxLength: 3 }) }),
     mastered: fc.array(fc.record({ partition, term, commitIndex: index, appliedIndex: index, revision, keyCount: count }), { maxLength: 5 }),
-    reported: fc.array(fc.record({ partition, term, master: member }), { maxLength: 5 })
+    reported: fc.array(fc.record({ partition, term, master: member, arriving: fc.array(member, { minLength: 1, maxLength: 7 }) }, { requiredKeys: ['partition', 'term', 'master'] }), { maxLength: 5 })
   }),
   fc.record({
     kind: fc.constant('settings-request' as const), id: count,

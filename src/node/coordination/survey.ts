@@ -23,7 +23,7 @@ export const SURVEY_CLIENTS_MAX = 16
 export const SURVEY_DIALS_MAX = 16
 
 /** What a client wants to know. */
-export type SurveySubject = 'members' | 'partitions'
+export type SurveySubject = 'members' | 'partitions' | 'masters'
 
 /** What a node answers to a survey. */
 export type SurveyAnswer = Pick<SurveyReply, 'condition' | 'mastered' | 'reported'>
@@ -46,6 +46,8 @@ export class Findings {
   /** The members that were asked and have not answered. */
   readonly silent = new Set<MemberId>()
   readonly conditions = new Map<MemberId, NodeCondition>()
+  /** For the partitions that replies have reported on, the members that wait for their data. */
+  readonly arriving = new Map<PartitionId, readonly MemberId[]>()
   readonly #claims: Map<PartitionId, MasterClaim | undefined>
 
   /** Only claims about the partitions of `map` are kept. */
@@ -62,7 +64,10 @@ export class Findings {
     this.silent.delete(member)
     this.conditions.set(member, condition)
     for (const confirmed of mastered) this.#claim(confirmed.partition, { master: member, term: confirmed.term, confirmed })
-    for (const { partition, master, term } of reported) this.#claim(partition, { master, term })
+    for (const { partition, master, term, arriving = [] } of reported) {
+      this.#claim(partition, { master, term })
+      if (this.#claims.has(partition)) this.arriving.set(partition, arriving)
+    }
   }
 
   #claim (partition: PartitionId, claim: MasterClaim): void {
@@ -124,8 +129,9 @@ export class Surveys {
   /**
    * Begins a survey, or joins the one that is running on the same subject.
    * @param answer called once, when all members have answered, or after `SURVEY_MS_MAX` at the latest
+   * @param isWanted limits the members that a new survey asks
    */
-  ask (subject: SurveySubject, nowMs: number, answer: (findings: Findings) => void): void {
+  ask (subject: SurveySubject, nowMs: number, answer: (findings: Findings) => void, isWanted: (member: MemberId) => boolean = () => true): void {
     const { map } = this.#parts.cluster
     const running = this.#running.get(subject)
     if (running !== undefined) {
@@ -134,7 +140,7 @@ export class Surveys {
       return
     }
     const survey: Survey = { id: this.#nextId++, findings: new Findings(map), clients: [answer], deadlineMs: nowMs + SURVEY_MS_MAX, askAtMs: nowMs }
-    for (const member of map === undefined ? [] : membersToAsk(this.#parts, subject, map)) survey.findings.silent.add(member)
+    for (const member of map === undefined ? [] : membersToAsk(this.#parts, subject, map, isWanted)) survey.findings.silent.add(member)
     if (survey.findings.silent.size === 0) this.#end(subject, survey)
     else this.#running.set(subject, survey)
   }
@@ -155,7 +161,9 @@ export class Surveys {
   tick (nowMs: number): void {
     if (this.#running.size === 0) return
     for (const [subject, survey] of this.#running) {
-      if (nowMs >= survey.deadlineMs) this.#end(subject, survey)
+      // News of masters is wanted most when a member has just failed, so it does not wait for that member.
+      if (subject === 'masters') this.#giveUpOnFailed(survey.findings.silent, nowMs)
+      if (nowMs >= survey.deadlineMs || survey.findings.silent.size === 0) this.#end(subject, survey)
       else if (nowMs >= survey.askAtMs) {
         survey.askAtMs = Math.min(nowMs + ASK_EVERY_MS, survey.deadlineMs)
         this.#askSilent(subject, survey)
@@ -163,9 +171,14 @@ export class Surveys {
     }
   }
 
+  #giveUpOnFailed (silent: Set<MemberId>, nowMs: number): void {
+    const { health } = this.#parts
+    for (const member of silent) if (!health.isRunning(member) || health.isSilent(member, nowMs)) silent.delete(member)
+  }
+
   #askSilent (subject: SurveySubject, { id, findings }: Survey): void {
     const { cluster, relay, reports } = this.#parts
-    const lacksReports = subject === 'partitions' && !reports.isListener
+    const lacksReports = subject !== 'members' && !reports.isListener
     for (const member of findings.silent) {
       const peer = cluster.peerOf(member)
       const wantsReported = lacksReports && cluster.map?.systemVoters.includes(member) === true
@@ -190,12 +203,12 @@ export class Surveys {
  * Lists the voters of the system partition (the cluster map's Raft group) first, because they know all masters. Members later in the
  * list may be cut off by `SURVEY_DIALS_MAX`.
  */
-export function membersToAsk ({ cluster, health }: Pick<SurveysParts, 'cluster' | 'health'>, subject: SurveySubject, map: ClusterMap): MemberId[] {
+export function membersToAsk ({ cluster, health }: Pick<SurveysParts, 'cluster' | 'health'>, subject: SurveySubject, map: ClusterMap, isWanted: (member: MemberId) => boolean = () => true): MemberId[] {
   const holders = new Set([...map.systemVoters, ...map.partitions.flatMap(({ replicas }) => replicas)])
   let dialCount = 0
   return [...new Set([...holders, ...map.members.map(({ id }) => id)])].filter((member) => {
     const peer = cluster.peerOf(member)
-    if (peer === undefined || member === cluster.selfMember) return false
+    if (peer === undefined || member === cluster.selfMember || !isWanted(member)) return false
     // A member whose disk hangs does not count as present, but it can still answer.
     if (!health.isPresent(member)) return health.isHanging(member) && cluster.isAccepted(peer)
     // While replicas move, the master may be a member that the map no longer lists for the partition. So in a full mesh, all members are asked.

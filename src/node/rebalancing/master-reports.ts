@@ -13,6 +13,10 @@ export interface ReportedPlacement extends GroupPlacement {
   readonly receivedMs: number
 }
 
+/** Whether a member has a replica that is no longer being filled with data, according to a report. */
+export const hasData = ({ voters, learners, incomplete }: GroupPlacement, member: MemberId): boolean =>
+  (voters.includes(member) || learners.includes(member)) && incomplete?.includes(member) !== true
+
 /** The last report from the master (leader) of each partition's Raft group: which members have its replicas, and what data the replicas hold. */
 export class MasterReports {
   readonly #placements = new Map<PartitionId, ReportedPlacement>()
@@ -54,7 +58,8 @@ export class MasterReports {
 
   /** Like `hasCopy`, but false if the member's replica is still being filled with data. */
   hasData (partition: PartitionId, member: MemberId): boolean {
-    return this.hasCopy(partition, member) && this.#placements.get(partition)?.incomplete?.includes(member) !== true
+    const placement = this.#placements.get(partition)
+    return placement !== undefined && hasData(placement, member)
   }
 
   /**

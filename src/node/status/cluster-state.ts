@@ -3,7 +3,9 @@ import type { MemberId, PartitionId } from '../../base/index.js'
 import { memberById, rolesOf } from '../../cluster-map/index.js'
 import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
-import type { ClusterState, GroupState, MemberState } from '../../ports/index.js'
+import type { ClusterState, GroupState, MasterNews, MemberState } from '../../ports/index.js'
+import type { Findings } from '../coordination/survey.js'
+import { hasData } from '../rebalancing/master-reports.js'
 import type { NodeView } from './reports.js'
 
 const NONE: readonly never[] = []
@@ -59,7 +61,7 @@ function groupStates ({ cluster: { selfMember }, peerManager, rebalancer, replic
     const isLedElsewhere = own?.master === undefined && selfMember !== undefined && report?.unavailable?.includes(selfMember) === true
     const master = own === undefined || isLedElsewhere ? report?.master : own.master
     const { voters, learners } = own?.group.configuration ?? report ?? rolesOf(desired)
-    const holders = [...voters, ...learners.filter((member) => report?.incomplete?.includes(member) !== true && (report === undefined || report.learners.includes(member) || report.voters.includes(member)))]
+    const holders = [...voters, ...learners.filter((member) => report === undefined || hasData(report, member))]
     return {
       master: master !== undefined && mayLead.has(master) ? nameOf(master) : undefined,
       term: own?.group.term ?? report?.term,
@@ -67,7 +69,18 @@ function groupStates ({ cluster: { selfMember }, peerManager, rebalancer, replic
       holders: namesOf(holders),
       arriving: namesOf(desired.filter((member) => !holders.includes(member))),
       unavailable: report === undefined ? NONE : namesOf([...new Set([...report.unavailable ?? NONE, ...report.silent ?? NONE, ...report.unusable ?? NONE])]),
-      full: namesOf(report?.full ?? NONE)
+      full: namesOf(report?.full ?? NONE),
+      isLocal: own !== undefined && !isLedElsewhere
     }
   }
+}
+
+/** The masters that a survey has found. */
+export function masterNews ({ cluster: { map } }: NodeView, findings: Findings): MasterNews[] {
+  if (map === undefined) return []
+  const nameOf = (member: MemberId): string => memberById(map, member)?.name ?? `member ${member}`
+  return map.partitions.flatMap(({ id }) => {
+    const claim = findings.claimOf(id)
+    return claim === undefined ? [] : { id, master: nameOf(claim.master), term: claim.term, arriving: findings.arriving.get(id)?.map(nameOf) }
+  })
 }

@@ -5,6 +5,7 @@ import type { MapPartition, MasteredPartition, NodeCondition, ReportedMaster } f
 import type { MasterState, SurveyedMember, SurveyedPartition } from '../../ports/index.js'
 import { betterClaim } from '../coordination/survey.js'
 import type { Findings, MasterClaim, SurveyAnswer } from '../coordination/survey.js'
+import { hasData } from '../rebalancing/master-reports.js'
 import { readinessReport } from './readiness.js'
 import { memberReports, partitionReports } from './reports.js'
 import type { NodeView } from './reports.js'
@@ -13,15 +14,16 @@ import type { NodeView } from './reports.js'
 export function surveyAnswer (view: NodeView, wantsReported: boolean): SurveyAnswer {
   const mastered: MasteredPartition[] = []
   const reported: ReportedMaster[] = []
-  for (const { id: partition } of view.cluster.map?.partitions ?? []) {
+  for (const { id: partition, replicas: desired } of view.cluster.map?.partitions ?? []) {
     const queue = view.replicas.queue(partition)
     if (queue?.replica.isMaster === true) {
       const { term, commitIndex, appliedIndex } = queue.replica.group
       mastered.push({ partition, term, commitIndex, appliedIndex, revision: queue.machine.revision, keyCount: queue.machine.keyCount })
-    } else if (wantsReported) {
-      const report = view.rebalancer.reports.of(partition)
-      if (report !== undefined) reported.push({ partition, term: report.term, master: report.master })
     }
+    const report = wantsReported ? view.rebalancer.reports.of(partition) : undefined
+    if (report === undefined) continue
+    const arriving = desired.filter((member) => !hasData(report, member))
+    reported.push({ partition, term: report.term, master: report.master, ...arriving.length === 0 ? {} : { arriving } })
   }
   return { condition: ownCondition(view), mastered, reported }
 }
