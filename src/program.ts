@@ -3,8 +3,8 @@ import { spawn } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { isatty } from 'node:tty'
-import { completionScript, configText, DECISION_MS_MAX, drainMsOf, firstWords, STOP_SIGNALS, StopSignals, helpText, inviteOutput, leaveCluster, membersText, onSupervisorGone, parseCommandLine, partitionsText, printStartLines, readClientCertificate, recoverCluster, resolveStart, revokeOutput, runBackupCommand, runDataCommand, runLocal, scaleCluster, surviveClosedOutput, Terminal, tokenText, writeSelfSigned } from './cli/index.js'
-import type { Access, Command, Options, ScaleAction, StartSettings, StopSignal, WithToken } from './cli/index.js'
+import { checkCluster, completionScript, configText, DECISION_MS_MAX, drainMsOf, firstWords, STOP_SIGNALS, StopSignals, helpText, inviteOutput, leaveCluster, membersText, onSupervisorGone, parseCommandLine, partitionsText, printStartLines, readClientCertificate, recoverCluster, resolveStart, revokeOutput, runBackupCommand, runDataCommand, runDoctor, runLocal, runTop, scaleCluster, surviveClosedOutput, Terminal, tokenText, writeSelfSigned } from './cli/index.js'
+import type { Access, Command, Options, Outcome, ScaleAction, StartSettings, StopSignal, WithToken } from './cli/index.js'
 import type { Logger } from './base/index.js'
 import { chooseMemory, formatProblem } from './config/index.js'
 import { openRelay } from './lab/index.js'
@@ -19,7 +19,7 @@ const STOPPED = 0
 const FAILED = 1
 const BAD_USAGE = 2
 
-type ClientCommand = Extract<Command, { readonly url: string } | { readonly kind: 'data' | 'backup' }> & { readonly access?: Access }
+type ClientCommand = Exclude<Extract<Command, { readonly url: string } | { readonly kind: 'data' | 'backup' }>, { readonly kind: 'check' }> & { readonly access?: Access }
 
 /**
  * The whole `gokeydb` command, from its arguments to its exit code.
@@ -31,7 +31,7 @@ export async function run (main: string): Promise<void> {
     case 'usage-error':
       for (const problem of command.problems) process.stderr.write(`${formatProblem(problem)}\n`)
       process.stderr.write('gokeydb --help lists the commands, and gokeydb COMMAND --help the options of one\n')
-      process.exitCode = BAD_USAGE
+      process.exitCode = command.exitCode ?? BAD_USAGE
       return
     case 'help':
       process.stdout.write(helpText(command.command))
@@ -54,6 +54,15 @@ export async function run (main: string): Promise<void> {
     case 'sim':
       process.exitCode = await runSimulator(join(dirname(main), '../sim/main.js'), command.args)
       return
+    case 'check':
+      finish(await checkCluster(command, () => presentedBy(command.access)))
+      return
+    case 'doctor': {
+      const { thisMachine } = await import('./examined-machine.js') // loads libp2p and level
+      const token = command.access !== undefined && 'token' in command.access ? command.access : undefined
+      finish(await runDoctor(command, thisMachine((withKey) => presentedBy(withKey ? command.access : token))))
+      return
+    }
     case 'start':
       await start(command.options)
       return
@@ -64,11 +73,12 @@ export async function run (main: string): Promise<void> {
 
 /** Runs a command that asks running nodes, and returns its exit code. */
 async function askNodes (command: ClientCommand, terminal: Terminal): Promise<number> {
-  const presented = { token: await tokenOf(command.access), certificate: readClientCertificate(process.env) }
+  const presented = await presentedBy(command.access)
   const io = Object.assign(terminal, presented)
   switch (command.kind) {
     case 'data': return await runDataCommand(command, process, presented)
     case 'backup': return await runBackupCommand(command, process, presented)
+    case 'top': await runTop(command.url, presented); finish({ text: '', code: STOPPED }); break
     case 'members': process.stdout.write(await membersText(command.url, { ...command, ...presented })); break
     case 'partitions': process.stdout.write(await partitionsText(command.url, { ...command, ...presented })); break
     case 'config': process.stdout.write(await configText(command.url, { ...command, ...presented })); break
@@ -81,6 +91,13 @@ async function askNodes (command: ClientCommand, terminal: Terminal): Promise<nu
   }
   return STOPPED
 }
+
+/** Prints an outcome and ends the process, which a name lookup or a request that is still open would keep running. */
+function finish ({ text, code }: Outcome): void {
+  process.stdout.on('error', () => { process.exit(code) }).write(text, () => { process.exit(code) })
+}
+
+const presentedBy = async (access: Access | undefined): Promise<WithToken> => ({ token: await tokenOf(access), certificate: readClientCertificate(process.env) })
 
 async function tokenOf (access: Access | undefined): Promise<WithToken['token']> {
   if (access === undefined) return undefined

@@ -15,6 +15,17 @@ interface Member {
   readonly health: string
   /** Null for a peer that the cluster has not admitted. */
   readonly memberId?: number | null
+  readonly revoked?: boolean
+}
+
+/**
+ * The addresses at which a command can go on if the node at `givenUrl` fails. The token is sent to them, so this leaves out peers that are not members
+ * or are revoked, and loopback addresses that a remote node has reported. A command that began with TLS never goes on without.
+ */
+export function otherUrls (members: readonly Member[], givenUrl: string): string[] {
+  const urls = members.filter(({ http, health, memberId, revoked }) => http !== '' && health !== 'left' && memberId !== null && revoked !== true).map(({ http }) => http)
+  const near = urls.filter((url) => isLoopback(givenUrl) || !isLoopback(url))
+  return givenUrl.startsWith('https:') ? near.filter((url) => url.startsWith('https:')) : near.map(plainIfLocal)
 }
 
 /** The output and clock of a long-running command. They are injected so that tests do not have to wait in real time. */
@@ -29,9 +40,7 @@ export class ClusterClient {
   readonly #command: string
   readonly #flags: readonly string[]
   readonly #io: CommandIo
-  /** A command that began with TLS never goes on without. */
-  readonly #needsTls: boolean
-  readonly #isLocal: boolean
+  readonly #givenUrl: string
   /** The known nodes; the first is asked next. */
   #urls: string[]
   #nextUpdateMs = -Infinity
@@ -39,8 +48,7 @@ export class ClusterClient {
   /** `command` and `flags` are passed on to `NodeClient`, which suggests them if no node answers. */
   constructor (url: string, command: string, flags: readonly string[], io: CommandIo) {
     this.#urls = [url]
-    this.#needsTls = url.startsWith('https:')
-    this.#isLocal = isLoopback(url)
+    this.#givenUrl = url
     this.#command = command
     this.#flags = flags
     this.#io = io
@@ -74,7 +82,7 @@ export class ClusterClient {
     } catch (error) {
       if (this.#nextUpdateMs === -Infinity) throw error
       // A command on a member's machine needs no token there, but at the other nodes. It waits for its own node to come back.
-      const hasPresented = this.#io.token !== undefined || (this.#needsTls && this.#io.certificate !== undefined)
+      const hasPresented = this.#io.token !== undefined || (this.#givenUrl.startsWith('https:') && this.#io.certificate !== undefined)
       if (error instanceof AccessDenied && hasPresented) throw error
       return new Error(`${url} no longer answers`, { cause: error })
     }
@@ -86,9 +94,6 @@ export class ClusterClient {
     if (nowMs < this.#nextUpdateMs) return
     const members = await node.members<Member>()
     this.#nextUpdateMs = nowMs + MEMBER_LIST_INTERVAL_MS
-    // The token is sent to these addresses, so leave out peers that are not members, and loopback addresses that a remote node has reported.
-    const others = members.filter(({ http, health, memberId }) => http !== '' && health !== 'left' && memberId !== null && (this.#isLocal || !isLoopback(http))).map(({ http }) => http)
-    const usable = this.#needsTls ? others.filter((url) => url.startsWith('https:')) : others.map(plainIfLocal)
-    this.#urls = [...new Set([this.#urls[0] as string, ...usable])]
+    this.#urls = [...new Set([this.#urls[0] as string, ...otherUrls(members, this.#givenUrl)])]
   }
 }

@@ -4,6 +4,8 @@ import { originOf } from '../config/index.js'
 import type { ConfigProblem, KeyOverride } from '../config/index.js'
 import { readBackupCommand } from './backup.js'
 import type { BackupCommand } from './backup.js'
+import { CHECK_TIMEOUT_MS_DEFAULT, PLUGIN_EXIT } from './check.js'
+import type { CheckCommand } from './check.js'
 import { CLIENT_COMMANDS, COMMAND_DEFAULT, COMMAND_NAMES, commandInfo, isCommandName, isDataCommand, SHELLS } from './commands.js'
 import type { CommandName, DataCommandName, Shell } from './commands.js'
 import { Arguments } from './data/arguments.js'
@@ -61,6 +63,10 @@ export type Command =
   /** `member` is a name or a peer id. */
   | { readonly kind: 'revoke', readonly url: string, readonly member: string, readonly force: boolean }
   | BackupCommand
+  | CheckCommand
+  /** `patient` is a running node, perhaps with its data directory, or the options with which a node is started. */
+  | { readonly kind: 'doctor', readonly patient: { readonly address: string, readonly directory: string | undefined } | { readonly options: Options }, readonly json: boolean }
+  | { readonly kind: 'top', readonly url: string }
   | TlsCommand
   /** The simulator parses everything after `sim` itself. */
   | { readonly kind: 'sim', readonly args: readonly string[] }
@@ -76,6 +82,8 @@ export type Access = { readonly token: string } | { readonly directory: string }
 export interface UsageError {
   readonly kind: 'usage-error'
   readonly problems: readonly ConfigProblem[]
+  /** Replaces 2, which a monitor would take for "critical". */
+  readonly exitCode?: number
 }
 
 /**
@@ -87,6 +95,9 @@ type Reader = (given: GivenFlags, words: readonly string[], problems: ConfigProb
 const READERS: Readonly<Record<Exclude<CommandName, DataCommandName>, Reader>> = {
   start: nodesReader('start'),
   local: nodesReader('local'),
+  check: readCheck,
+  doctor: readDoctor,
+  top: readTop,
   members: (given, words, problems) => readReport('members', given, words, problems),
   partitions: (given, words, problems) => readReport('partitions', given, words, problems),
   config: (given, words, problems) => readReport('config', given, words, problems),
@@ -167,7 +178,8 @@ const INSTEAD: ReadonlyMap<string, string> = new Map([
   ['ttl', '"gokeydb get KEY --json", which shows when the key ends'],
   ['keys', '"gokeydb scan PREFIX --keys-only"'],
   ...['expire', 'persist', 'mget', 'mset'].map((name) => [name, '"gokeydb batch", with the operations get, set, expire and persist'] as const),
-  ...['ping', 'status'].map((name) => [name, '"gokeydb members"'] as const)
+  ...['ping', 'status'].map((name) => [name, '"gokeydb members"'] as const),
+  ['health', '"gokeydb check"']
 ])
 
 function unknownCommand (word: string): ConfigProblem {
@@ -234,6 +246,32 @@ function readReport (kind: 'members' | 'partitions' | 'config', given: GivenFlag
   for (const word of extra) problems.push(problem(word, `"${kind}" takes one address`))
   const url = readUrl(address, problems)
   return problems.length > 0 || url === undefined ? usageError(problems) : { kind, url, json: given.has('json') }
+}
+
+/** `check [HOST:PORT] [--json] [--timeout TIME]`. */
+function readCheck (given: GivenFlags, [address, ...extra]: readonly string[], problems: ConfigProblem[], env: Environment): Command | UsageError {
+  for (const word of extra) problems.push(problem(word, '"check" takes one address'))
+  const timeoutMs = new Arguments(given, env, problems).ms('timeout', 100, 600_000) ?? CHECK_TIMEOUT_MS_DEFAULT
+  const url = readUrl(address, problems)
+  return problems.length > 0 || url === undefined ? { ...usageError(problems), exitCode: PLUGIN_EXIT.unknown } : { kind: 'check', url, json: given.has('json'), timeoutMs }
+}
+
+/** `doctor HOST:PORT [--data DIR]`, or `doctor` with the flags of `start`. */
+function readDoctor (given: GivenFlags, [word, ...extra]: readonly string[], problems: ConfigProblem[], env: Environment): Command | UsageError {
+  for (const each of extra) problems.push(problem(each, '"doctor" takes one address'))
+  const address = word === undefined ? undefined : readUrl(word, problems)
+  const startFlags = word === undefined ? [] : [...given.keys()].filter((name) => !['data', 'json', '--'].includes(name))
+  for (const name of problems.length > 0 ? [] : startFlags) problems.push(problem(`--${name}`, 'describes a node that is to start; give either such flags or an address'))
+  if (problems.length > 0) return { ...usageError(problems), exitCode: PLUGIN_EXIT.unknown }
+  const directory = given.get('data')?.[0] ?? (env['GOKEYDB_DATA'] || undefined)
+  return { kind: 'doctor', patient: address === undefined ? { options: readOptions(given, env) } : { address, directory }, json: given.has('json') }
+}
+
+/** `top [HOST:PORT]`. */
+function readTop (_given: GivenFlags, [address, ...extra]: readonly string[], problems: ConfigProblem[]): Command | UsageError {
+  for (const word of extra) problems.push(problem(word, '"top" takes one address'))
+  const url = readUrl(address, problems)
+  return problems.length > 0 || url === undefined ? usageError(problems) : { kind: 'top', url }
 }
 
 /** `leave [HOST:PORT] [-node=NAME]`. */

@@ -85,6 +85,25 @@ the fencing token. COMMAND gets GOKEYDB_LOCK_TOKEN, GOKEYDB_LOCK_KEY, GOKEYDB_LO
 A write with --fenced is in the database of the lock; all other commands still need their own --db.
   gokeydb lock '{report}:lock' -- sh -c 'make-report | gokeydb set "{report}:text" --fenced'`
   },
+  check: {
+    usage: 'check [HOST:PORT]',
+    summary: 'says in one line whether all is well, for monitors and people',
+    details: `Exit codes, as those of monitoring plugins: 0 ok, 1 warning, 2 critical (some keys cannot be used), 3 unknown (no answer,
+or bad usage). With --json it prints every finding, with what happens next. See docs/is-it-well.md.`
+  },
+  doctor: {
+    usage: 'doctor [HOST:PORT | flags]',
+    summary: 'looks at configuration, ports, disk, clock, network and versions, and says what to do',
+    details: `  gokeydb doctor -config=config.yaml -node=node1     with the flags that start a node: before it starts, or while it runs
+  gokeydb doctor 10.0.0.1:8080                       a running node; on its machine, add --data to have its disk examined
+
+It changes nothing, and never opens the database. Exit codes: 0 ok, 1 warning, 2 critical, 3 bad usage.`
+  },
+  top: {
+    usage: 'top [HOST:PORT]',
+    summary: 'shows health, nodes, rates and hot keys as they change',
+    details: 'q quits. If the node fails, another member is asked. If stdout is no terminal, one frame is printed.'
+  },
   members: {
     usage: 'members [HOST:PORT]',
     summary: 'lists the members as that running node sees them',
@@ -209,7 +228,7 @@ export type DataCommandName = typeof DATA_COMMANDS[number]
 export const isDataCommand = (name: CommandName): name is DataCommandName => DATA_COMMANDS.some((each) => each === name)
 
 /** The commands that ask a running node, and so may need a token. */
-export const CLIENT_COMMANDS: readonly CommandName[] = [...DATA_COMMANDS, 'members', 'partitions', 'config', 'scale', 'leave', 'recover', 'backup', 'restore', 'token', 'invite', 'revoke']
+export const CLIENT_COMMANDS: readonly CommandName[] = [...DATA_COMMANDS, 'check', 'doctor', 'top', 'members', 'partitions', 'config', 'scale', 'leave', 'recover', 'backup', 'restore', 'token', 'invite', 'revoke']
 
 /** The command that is meant if the command line has none. */
 export const COMMAND_DEFAULT: CommandName = 'start'

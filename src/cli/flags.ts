@@ -1,13 +1,14 @@
 import { TIMEOUT_MS_DEFAULT } from '../client/index.js'
 import { OVERRIDABLE_KEYS, SETTINGS } from '../config/index.js'
 import type { SettingKey } from '../config/index.js'
+import { CHECK_TIMEOUT_MS_DEFAULT } from './check.js'
 import { CLIENT_COMMANDS, COMMAND_NAMES, DATA_COMMANDS, isDataCommand } from './commands.js'
 import type { CommandName } from './commands.js'
 
 export const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const
 
-/** The commands that start one node. */
-const ONE_NODE: readonly CommandName[] = ['start', 'join']
+/** The commands that take the flags of one node. `doctor` examines the node that they would start. */
+const ONE_NODE: readonly CommandName[] = ['start', 'join', 'doctor']
 /** The commands that start nodes. `local` starts several and passes its flags on to all of them, so it takes no per-node flags. */
 export const NODE_COMMANDS: readonly CommandName[] = [...ONE_NODE, 'local']
 
@@ -47,8 +48,8 @@ export const FLAGS = {
   node: { commands: [...ONE_NODE, 'leave'], value: 'NAME', variable: 'GOKEYDB_NODE', help: 'which of the file\'s nodes this is (with --config)', helpFor: { leave: 'the member that should leave (default: the node that this command connects to)' } },
   name: { commands: ONE_NODE, value: 'NAME', variable: 'GOKEYDB_NAME', help: 'this node\'s name (without --config); "node-" and the end of its peer id if left out' },
   data: {
-    commands: [...NODE_COMMANDS, ...CLIENT_COMMANDS], value: 'DIR', key: 'storage.path', help: `where data is stored; with --config in DIR/<node> (${SETTINGS['storage.path'].default})`,
-    helpFor: Object.fromEntries(CLIENT_COMMANDS.map((name) => [name, 'a member\'s data directory, whose key makes you an administrator; or else set GOKEYDB_DATA or GOKEYDB_TOKEN']))
+    commands: [...new Set([...NODE_COMMANDS, ...CLIENT_COMMANDS])], value: 'DIR', key: 'storage.path', help: `where data is stored; with --config in DIR/<node> (${SETTINGS['storage.path'].default})`,
+    helpFor: Object.fromEntries(CLIENT_COMMANDS.filter((name) => name !== 'doctor').map((name) => [name, 'a member\'s data directory, whose key makes you an administrator; or else set GOKEYDB_DATA or GOKEYDB_TOKEN']))
   },
   memory: { commands: NODE_COMMANDS, value: 'SIZE', key: 'storage.memory', help: 'the memory that a node may use, such as 256MiB (default: its container\'s limit)' },
   port: { commands: ONE_NODE, value: 'PORT', key: 'network.port', help: `the HTTP port; 0 lets the system choose (${SETTINGS['network.port'].default})` },
@@ -56,7 +57,7 @@ export const FLAGS = {
   'redis-database': { commands: NODE_COMMANDS, value: 'DB', key: 'network.redis_database', help: `the database in which a Redis connection begins (${SETTINGS['network.redis_database'].default})` },
   bind: { commands: NODE_COMMANDS, value: 'IP', key: 'network.bind_ip', help: `the address that the ports are bound to, 0.0.0.0 for all (${SETTINGS['network.bind_ip'].default})` },
   listen: { commands: ONE_NODE, value: 'MULTIADDR', key: 'network.listen', help: `where libp2p listens; repeatable (/ip4/<bind>/tcp/${SETTINGS['network.p2p_port'].default})` },
-  join: { commands: ['start'], value: 'MULTIADDR', key: 'network.join', help: 'a node of the cluster to join, with or without /p2p/ID; repeatable' },
+  join: { commands: ['start', 'doctor'], value: 'MULTIADDR', key: 'network.join', help: 'a node of the cluster to join, with or without /p2p/ID; repeatable' },
   announce: { commands: ONE_NODE, value: 'MULTIADDR', key: 'network.announce', help: 'the address told to other nodes, if not where libp2p listens; repeatable' },
   partitions: { commands: NODE_COMMANDS, value: 'COUNT', key: 'cluster.nodes', help: `a power of two, for a new cluster (${SETTINGS['cluster.nodes'].default}); with --config, a change scales the cluster` },
   'secret-file': { commands: NODE_COMMANDS, value: 'FILE', key: 'cluster.secret_file', help: 'the file with the cluster\'s secret; without one, any node may join' },
@@ -107,11 +108,11 @@ export const FLAGS = {
   resume: { commands: ['backup'], help: 'keeps the partitions that an interrupted backup has left in FILE.partial' },
   replace: { commands: ['restore'], help: 'first DELETES all keys of all databases; without it, the cluster must be empty' },
   timeout: {
-    commands: [...DATA_COMMANDS, 'backup', 'restore'], value: 'TIME', help: `for how long a request is tried while nodes fail (${TIMEOUT_MS_DEFAULT / 1000}s)`,
-    helpFor: { backup: BACKUP_TIMEOUT_HELP, restore: BACKUP_TIMEOUT_HELP }
+    commands: [...DATA_COMMANDS, 'backup', 'restore', 'check'], value: 'TIME', help: `for how long a request is tried while nodes fail (${TIMEOUT_MS_DEFAULT / 1000}s)`,
+    helpFor: { backup: BACKUP_TIMEOUT_HELP, restore: BACKUP_TIMEOUT_HELP, check: `the result is "unknown" if the node has not answered by then (${CHECK_TIMEOUT_MS_DEFAULT / 1000}s)` }
   },
   json: {
-    commands: ['get', ...KEY_WRITES, 'scan', 'watch', 'batch', 'members', 'partitions', 'config', 'token', 'invite'], help: 'prints JSON, for programs',
+    commands: ['get', ...KEY_WRITES, 'scan', 'watch', 'batch', 'check', 'doctor', 'members', 'partitions', 'config', 'token', 'invite'], help: 'prints JSON, for programs',
     helpFor: { get: 'prints JSON with the value, its revision and its expiry', scan: 'prints a line of JSON for each key', watch: 'prints a line of JSON for each change and each mark' }
   },
   'dry-run': { commands: ['scale'], help: 'shows every split, merge and move that would be needed, and changes nothing' },

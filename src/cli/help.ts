@@ -29,11 +29,11 @@ function commandHelp (command: CommandName): string {
   return [
     `gokeydb ${usage}: ${summary}\n`,
     ...(details === undefined ? [] : [`${details}\n`]),
-    ...(usage.includes('HOST:PORT') ? [`HOST:PORT is the HTTP address of a running node (${nodeUrl(undefined) ?? ''}).\n`] : []),
+    ...(usage.includes('HOST:PORT') && !startsNodes ? [`HOST:PORT is the HTTP address of a running node (${nodeUrl(undefined) ?? ''}).\n`] : []),
     `Flags${startsNodes || isDataCommand(command) ? ' (default)' : ''}:\n${alignedText(flags)}`,
     ...(command === 'backup' || command === 'restore' ? [DEFAULT_NODES] : []),
     ...(command === 'start' ? [otherVariables()] : []),
-    ...(startsNodes ? [EXIT_CODES] : []),
+    ...(startsNodes && command !== 'doctor' ? [EXIT_CODES] : []),
     ...(isDataCommand(command) ? [DEFAULT_NODES, command === 'lock' ? LOCK_EXIT_TEXT : EXIT_TEXT] : [])
   ].join('\n')
 }

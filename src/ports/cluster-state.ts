@@ -62,8 +62,6 @@ export interface ClusterState {
   readonly system: GroupState
   /** Whether the masters report to this node. If not, it knows little about the partitions of which it has no replica. */
   readonly hearsMasters: boolean
-  /** Whether `cluster.master_slaves` of a configuration file says where the replicas are. */
-  readonly placedByFile: boolean
   /** `tuning.replace_after_ms` of this node. */
   readonly replaceAfterMs: number
   readonly plan: { readonly state: PlanState, readonly from: number, readonly to: number } | undefined

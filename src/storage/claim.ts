@@ -35,10 +35,15 @@ export async function removePid (directory: string): Promise<void> {
  * Names the process that has the directory open, for an error message. Returns `another process` if its id is unknown or no such process is alive.
  */
 export async function describeHolder (directory: string): Promise<string> {
+  const pid = await livingHolder(directory)
+  return pid === undefined ? 'another process' : `process ${pid}`
+}
+
+/** The id that another process has stored in the directory, if a process with that id is alive. */
+export async function livingHolder (directory: string): Promise<number | undefined> {
   const text = await readFile(pidFile(directory), 'utf8').catch(() => '')
   const pid = Number(text.trim())
-  if (!Number.isSafeInteger(pid) || pid < 1 || pid === process.pid || !isAlive(pid)) return 'another process'
-  return `process ${pid}`
+  return !Number.isSafeInteger(pid) || pid < 1 || pid === process.pid || !isAlive(pid) ? undefined : pid
 }
 
 function isAlive (pid: number): boolean {

@@ -1,5 +1,6 @@
 export { damaged } from './disk-errors.js'
 export { writeFileDurably } from './durable-file.js'
+export { examineDirectory } from './examination.js'
 export { openLevelDisk } from './open-level-disk.js'
 export type { LevelDisk } from './level-disk.js'
 export { defaultLevelDiskOptions } from './options.js'

@@ -1,7 +1,6 @@
 import { SYSTEM_PARTITION } from '../../base/index.js'
 import type { MemberId, PartitionId } from '../../base/index.js'
 import { memberById, rolesOf } from '../../cluster-map/index.js'
-import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import type { ClusterState, GroupState, MasterNews, MemberState } from '../../ports/index.js'
 import type { Findings } from '../coordination/survey.js'
@@ -21,7 +20,6 @@ export function clusterState (view: NodeView): ClusterState | undefined {
     partitions: map.partitions.map(({ id, range, replicas }) => ({ id, buckets: range, ...groupOf(id, replicas) })),
     system: groupOf(SYSTEM_PARTITION, map.systemVoters),
     hearsMasters: rebalancer.reports.isListener,
-    placedByFile: map.replicaCount === PLACED_BY_FILE,
     replaceAfterMs: options.tuning.replaceAfterMs,
     plan: map.plan && { state: map.plan.state, from: map.plan.from.partitionCount, to: map.plan.to.partitionCount }
   }

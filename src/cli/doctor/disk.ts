@@ -1,0 +1,43 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { sizeText } from '../text.js'
+import { type Diagnosis, diagnosesOf } from './diagnosis.js'
+import type { DirectoryFacts, Machine } from './machine.js'
+
+const { ok, warning, critical } = diagnosesOf('disk')
+
+/** A disk that does not answer within this many ms hangs. */
+const EXAMINE_MS_MAX = 10_000
+/** Every write waits for an fsync. SSDs need 0.1 to 5 ms, and hard disks about 10. */
+const SYNC_SLOW_MS = 25
+/** Space is low below this share of the disk, unless that is more than `LOW_BYTES_MAX`. */
+const LOW_SHARE = 0.1
+const LOW_BYTES_MAX = 10 * 1024 ** 3
+
+/** Examines a data directory. Undefined if the disk does not answer. */
+export const examineInTime = (directory: string, machine: Machine): Promise<DirectoryFacts | undefined> =>
+  Promise.race([machine.examine(directory), sleep(EXAMINE_MS_MAX, undefined, { ref: false })])
+
+export function * diskDiagnoses (directory: string, facts: DirectoryFacts | undefined): Iterable<Diagnosis> {
+  if (facts === undefined) {
+    yield critical('disk_hangs', `${directory} did not answer within ${EXAMINE_MS_MAX / 1000} s.`, 'Check the disk and the kernel\'s log.')
+    return
+  }
+  if ('unusable' in facts) {
+    yield critical('directory_unusable', `This user cannot keep data in ${directory}: ${facts.unusable}.`, 'Run this as the node\'s user, give the directory to that user, or choose another one with --data.')
+    return
+  }
+  const { exists, isLost, isKeyExposed, fileSystem, availableBytes, capacityBytes, reserveBytes, syncMs } = facts
+  if (isLost) yield critical('data_lost', `${directory} belonged to a node, but its database is gone.`, 'Mount the right disk, or remove the whole directory and start as a new node (docs/when-a-machine-is-lost.md).')
+  else yield ok('directory', exists ? `${directory} can be written.` : `${directory} does not exist yet, and can be created.`)
+  if (isKeyExposed) yield warning('key_exposed', 'Other users can read the node\'s key, which makes them administrators.', `chmod 600 ${directory}/identity.key`)
+  if (fileSystem === 'memory') yield warning('disk_in_memory', `${directory} is in memory, so a reboot loses its data.`, 'Choose a directory on a disk with --data.')
+  if (fileSystem === 'network') yield warning('disk_on_network', `${directory} is on a network file system, whose locks and fsync may not be reliable.`, 'Use a local disk or a block device.')
+  const room = `${sizeText(availableBytes)} of ${sizeText(capacityBytes)} are free, and a node keeps ${sizeText(reserveBytes)} in reserve.`
+  if (availableBytes < reserveBytes) yield critical('no_room', room, 'Free disk space: a node takes no new values without its reserve.')
+  else if (availableBytes < Math.max(2 * reserveBytes, Math.min(LOW_SHARE * capacityBytes, LOW_BYTES_MAX))) yield warning('little_room', room, 'Free disk space soon, or add nodes.')
+  else yield ok('room', room)
+  const medianMs = syncMs[syncMs.length >> 1]
+  if (medianMs === undefined) return
+  const times = `An fsync takes ${medianMs.toFixed(1)} ms; the slowest of ${syncMs.length} took ${syncMs.at(-1)?.toFixed(1)} ms.`
+  yield medianMs < SYNC_SLOW_MS ? ok('fsync', times) : warning('fsync_slow', times, 'Every write waits that long. Use an SSD, and keep other heavy writers off it.')
+}

@@ -1,0 +1,34 @@
+import type { WithToken } from '../ask-node.js'
+import type { ReadFile } from '../resolve-start.js'
+
+/** What `examineDirectory` of the storage room finds. It documents the fields. */
+export type DirectoryFacts = { readonly unusable: string } | {
+  readonly exists: boolean
+  readonly holder: number | undefined
+  readonly isLost: boolean
+  readonly isKeyExposed: boolean
+  readonly availableBytes: number
+  readonly capacityBytes: number
+  readonly reserveBytes: number
+  readonly fileSystem: 'memory' | 'network' | undefined
+  readonly syncMs: readonly number[]
+}
+
+/** What the doctor needs to know of this process and its machine. */
+export interface Machine {
+  /** Of GoKeyDB. */
+  readonly version: string
+  /** Infinity without a limit. */
+  readonly containerBytes: number
+  readonly descriptorsMax: number
+  readonly readFile: ReadFile
+  /** In ms since 1970. */
+  timeMs (): number
+  examine (directory: string): Promise<DirectoryFacts>
+  /** The peer id of the key in a data directory, if it has one that can be read. */
+  peerOf (directory: string): Promise<string | undefined>
+  /** Reads the command's token and client certificate. @param withKey whether `--data` names a key, rather than a node's future directory */
+  present (withKey: boolean): Promise<WithToken>
+  /** Makes proofs of the key in a data directory. Rejects if it has none. */
+  keyProofs (directory: string): Promise<() => string>
+}

@@ -1,0 +1,97 @@
+import { type Server, connect, createServer } from 'node:net'
+import { isLoopbackMultiaddr } from '../../config/index.js'
+import type { StartSettings } from '../resolve-start.js'
+import { listText } from '../text.js'
+import { type Diagnosis, diagnosesOf } from './diagnosis.js'
+
+const ports = diagnosesOf('ports')
+const reach = diagnosesOf('reachability')
+
+const DIAL_MS_MAX = 3000
+/** At most this many other nodes are dialled. */
+export const DIALS_MAX = 64
+const NAMED_MAX = 5
+
+export interface Endpoint {
+  readonly host: string
+  readonly port: number
+}
+
+/** The host and port of a multiaddr such as `/ip4/10.0.0.1/tcp/9080`. */
+export function endpointOf (multiaddr: string): Endpoint {
+  const [, , host = '', , port = '0'] = multiaddr.split('/')
+  return { host, port: Number(port) }
+}
+
+export const endpointText = ({ host, port }: Endpoint): string => `${host.includes(':') ? `[${host}]` : host}:${port}`
+
+export const someOf = (names: readonly string[]): string => names.length > NAMED_MAX ? `${names.slice(0, NAMED_MAX).join(', ')} and ${names.length - NAMED_MAX} more` : listText(names)
+
+/** `refused`: the machine is there, and nothing listens. `unnamed`: the host name is not known. */
+export type Dialled = 'open' | 'refused' | 'unnamed' | 'silent'
+
+/** Opens a TCP connection, and closes it again. */
+export function dial (endpoint: Endpoint): Promise<Dialled> {
+  return new Promise((resolve) => {
+    const end = (result: Dialled): void => {
+      socket.destroy()
+      resolve(result)
+    }
+    const socket = connect({ ...endpoint, signal: AbortSignal.timeout(DIAL_MS_MAX) }, () => { end('open') })
+    socket.on('error', ({ code = '' }: NodeJS.ErrnoException) => { end(code === 'ECONNREFUSED' ? 'refused' : ['ENOTFOUND', 'EAI_AGAIN'].includes(code) ? 'unnamed' : 'silent') })
+  })
+}
+
+/** Listens at an address for a moment. @returns the system's code if that fails */
+function tryListening (endpoint: Endpoint): Promise<string | undefined> {
+  return new Promise((resolve) => {
+    const server: Server = createServer((socket) => { socket.destroy() })
+    server.on('error', ({ code, message }: NodeJS.ErrnoException) => { resolve(code ?? message) })
+    server.listen(endpoint, () => { server.close(() => { resolve(undefined) }) })
+  })
+}
+
+/** Whether a node that does not run yet could open its ports. */
+export async function portDiagnoses ({ httpHost, httpPort, redisPort, listen }: StartSettings): Promise<Diagnosis[]> {
+  const wanted = [
+    { purpose: 'clients', flag: '--port', host: httpHost, port: httpPort },
+    ...redisPort === undefined ? [] : [{ purpose: 'Redis clients', flag: '--redis-port', host: httpHost, port: redisPort }],
+    ...listen.map((multiaddr) => ({ purpose: 'other nodes', flag: '--listen', ...endpointOf(multiaddr) }))
+  ]
+  const found: Diagnosis[] = []
+  for (const { purpose, flag, host, port } of wanted) {
+    const code = await tryListening({ host, port })
+    const at = `${endpointText({ host, port })}, for ${purpose},`
+    if (code === undefined) found.push(ports.ok('port', `${at} is free.`))
+    else if (code === 'EADDRINUSE') found.push(ports.critical('port_in_use', `${at} is used by another process.`, `Stop that process ("ss -ltnp" names it), or choose another port with ${flag}.`))
+    else if (code === 'EACCES') found.push(ports.critical('port_forbidden', `${at} is not allowed to this user.`, `Choose a port above 1023 with ${flag}.`))
+    else found.push(ports.critical('address_foreign', `${at} is not an address of this machine (${code}).`, 'Run this on the node\'s own machine, or correct network.hosts or --bind. Behind NAT, use --bind 0.0.0.0 and --announce.'))
+  }
+  return found
+}
+
+/** What can be said before a node starts: whether it reaches the others, and whether its addresses are of any use to them. */
+export async function reachDiagnoses ({ name, nodes, join, listen, announce }: StartSettings): Promise<Diagnosis[]> {
+  const others = [...nodes.filter((node) => node.name !== name), ...join.map((multiaddr) => ({ name: undefined, multiaddr }))].filter(({ multiaddr }) => endpointOf(multiaddr).port > 0)
+  if (others.length === 0) return [reach.ok('alone', 'No other node is named, so there is none to reach.')]
+  const dialled = await Promise.all(others.slice(0, DIALS_MAX).map(async ({ name, multiaddr }) => {
+    const endpoint = endpointOf(multiaddr)
+    return { label: name === undefined ? endpointText(endpoint) : `${name} (${endpointText(endpoint)})`, result: await dial(endpoint) }
+  }))
+  const [open = [], refused = [], unnamed = [], silent = []] = ['open', 'refused', 'unnamed', 'silent'].map((wanted) => dialled.flatMap(({ label, result }) => result === wanted ? label : []))
+  const found: Diagnosis[] = []
+  if (open.length > 0) found.push(reach.ok('peers', `This machine reaches ${someOf(open)}.`))
+  // The nodes of a file start in any order, but a node without a file has to find a running one.
+  if (refused.length > 0 && nodes.length === 0 && open.length === 0) found.push(reach.warning('peers_down', `No node listens at ${someOf(refused)}.`, 'Start that node first, or correct --join: it needs the port for nodes, not the HTTP port.'))
+  else if (refused.length > 0) found.push(reach.skipped('peers_not_started', `Not started yet: ${someOf(refused)}.`))
+  if (unnamed.length > 0) found.push(reach.warning('peers_unnamed', `The host name is not known for ${someOf(unnamed)}.`, 'Correct the name, or add it to DNS.'))
+  if (silent.length > 0) found.push(reach.warning('peers_silent', `No answer comes from ${someOf(silent)}.`, 'Check that the machines are up, and that firewalls allow those ports.'))
+  const own = announce.length > 0 ? announce : listen
+  if (others.some(({ multiaddr }) => !isLoopbackMultiaddr(multiaddr)) && (listen.every(isLoopbackMultiaddr) || own.every(isLoopbackMultiaddr))) {
+    const at = endpointText(endpointOf((listen.every(isLoopbackMultiaddr) ? listen : own)[0] ?? ''))
+    found.push(reach.critical('loopback_only', `Nodes on other machines cannot connect to this one at ${at}.`, 'Use an address that they reach, with --bind, --listen or --announce.'))
+  } else {
+    found.push(reach.skipped('reached_by_others', 'Whether the others reach this node shows only while it runs.', 'Run this command again then.'))
+  }
+  return found
+}

@@ -1,0 +1,105 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { ServerEventParser, parseObject } from '../../client/index.js'
+import type { Activity, Json, Overview } from '../../overview/index.js'
+import { otherUrls } from '../ask-cluster.js'
+import { type NodeAnswer, NodeClient, type WithToken, isObject, refusalOf } from '../ask-node.js'
+import { isHealth, messageOf } from '../check.js'
+import { isPlan, isUnderWay } from '../plan.js'
+import type { Picture } from './frame.js'
+
+/** A node sends something every second. After this many ms without, it is frozen or cut off. */
+const SILENCE_MS_MAX = 4000
+const FIGURES_EVERY_MS = 1000
+/** The pause in ms before the next node is tried. */
+const RETRY_MS = 250
+
+const isOverview = (body: unknown): body is Json<Overview> => isObject(body) && isHealth(body['health']) && Array.isArray(body['members']) && Array.isArray(body['partitions'])
+const isActivity = (body: unknown): body is Json<Activity> =>
+  isObject(body) && isObject(body['total']) && ['nodes', 'hotKeys', 'slowKeys', 'hotPartitions', 'slowPartitions'].every((name) => Array.isArray(body[name]))
+
+const problemIn = ({ status, body }: NodeAnswer, node: NodeClient): Error =>
+  status === 404 && refusalOf(body) !== undefined ? new Error(`${node.url} runs an older version, which cannot show this`) : refusalOf(body) ?? node.unexpectedAnswer(status)
+
+/** Keeps a picture of the cluster up to date, through any member that answers. */
+export class Follower {
+  picture: Picture
+  readonly #firstUrl: string
+  readonly #presented: WithToken
+  #node: NodeClient
+  #changed: () => void = () => {}
+
+  constructor (url: string, presented: WithToken) {
+    this.#firstUrl = url
+    this.#presented = presented
+    this.#node = new NodeClient(url, 'top', [], presented)
+    this.picture = { url, overview: undefined, activity: 'not asked yet', plan: undefined, trouble: undefined }
+  }
+
+  /** Takes one picture. @throws {Error} if the node does not answer, or refuses */
+  async look (): Promise<void> {
+    const answer = await this.#node.ask('/v1/overview')
+    if (answer.status !== 200 || !isOverview(answer.body)) throw problemIn(answer, this.#node)
+    this.#update({ overview: answer.body })
+    await this.#readFigures()
+  }
+
+  /** Follows the cluster until the process ends. */
+  async follow (changed: () => void): Promise<never> {
+    this.#changed = changed
+    return await Promise.race([this.#followOverview(), this.#followFigures()])
+  }
+
+  #update (change: Partial<Picture>): void {
+    this.picture = { ...this.picture, ...change }
+    this.#changed()
+  }
+
+  async #followOverview (): Promise<never> {
+    for (;;) {
+      const { url } = this.#node
+      const reason = await this.#readEvents().then(() => 'it has ended the stream', messageOf)
+      this.#update({ trouble: `${url}: ${reason.replace(`${url}: `, '')}`, activity: 'no node answers' })
+      const urls = [...new Set([this.#firstUrl, ...otherUrls(this.picture.overview?.members ?? [], this.#firstUrl)])]
+      this.#node = new NodeClient(urls[(urls.indexOf(url) + 1) % urls.length] as string, 'top', [], this.#presented)
+      await sleep(RETRY_MS)
+    }
+  }
+
+  async #readEvents (): Promise<void> {
+    const node = this.#node
+    const abort = new AbortController()
+    const watchdog = setTimeout(() => { abort.abort() }, SILENCE_MS_MAX)
+    try {
+      const response = await node.open('/v1/overview', { accept: 'text/event-stream' }, abort.signal)
+      if (response.statusCode !== 200) throw problemIn(await node.read(response), node)
+      const parser = new ServerEventParser()
+      for await (const text of response.setEncoding('utf8')) {
+        watchdog.refresh()
+        const overview = parseObject(parser.push(text as string).findLast(({ name }) => name === 'message')?.data ?? '')
+        if (isOverview(overview)) this.#update({ url: node.url, overview, trouble: undefined })
+      }
+    } catch (error) {
+      throw abort.signal.aborted ? new Error(`silent for ${SILENCE_MS_MAX / 1000} s`) : error
+    } finally {
+      clearTimeout(watchdog)
+      abort.abort()
+    }
+  }
+
+  async #followFigures (): Promise<never> {
+    for (;;) {
+      await sleep(FIGURES_EVERY_MS)
+      if (this.picture.trouble === undefined) await this.#readFigures()
+    }
+  }
+
+  async #readFigures (): Promise<void> {
+    const node = this.#node
+    const state = this.picture.overview?.plan?.state
+    const [activity, plan] = await Promise.all([
+      node.ask('/v1/activity', 'GET', SILENCE_MS_MAX).then((answer) => isActivity(answer.body) ? answer.body : problemIn(answer, node).message, messageOf),
+      state === 'running' || state === 'cancelling' ? node.ask(`/v1/cluster/plan?timeout=${FIGURES_EVERY_MS}`, 'GET', SILENCE_MS_MAX).then(({ body }) => body, () => undefined) : undefined
+    ])
+    if (node === this.#node) this.#update({ activity, plan: isPlan(plan) && isUnderWay(plan) ? plan : undefined })
+  }
+}

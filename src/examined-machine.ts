@@ -1,0 +1,21 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Machine } from './cli/index.js'
+import { keyProofs } from './key-proof.js'
+import { containerMemoryBytes, descriptorsMax, nowMs, wallClock } from './runtime/index.js'
+import { examineDirectory } from './storage/index.js'
+import { IDENTITY_FILE, readIdentity } from './transport/index.js'
+import { VERSION } from './version.js'
+
+/** This machine, as `gokeydb doctor` looks at it. */
+export const thisMachine = (present: Machine['present']): Machine => ({
+  version: VERSION,
+  containerBytes: containerMemoryBytes(),
+  descriptorsMax: descriptorsMax(),
+  readFile: (path) => readFileSync(path, 'utf8'),
+  timeMs: () => nowMs() + wallClock.offsetMs(),
+  examine: (directory) => examineDirectory(directory, IDENTITY_FILE),
+  peerOf: (directory) => readIdentity(join(directory, IDENTITY_FILE)).then((identity) => identity?.peer, () => undefined),
+  present,
+  keyProofs
+})
