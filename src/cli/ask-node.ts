@@ -61,16 +61,19 @@ export class NodeClient {
     return this.ask(path, 'POST', TIMEOUT_MS, json)
   }
 
-  /** Not with `fetch`, which cannot present a certificate. */
-  async #send (path: string, method: string, signal: AbortSignal, json: object | undefined): Promise<NodeAnswer> {
+  /** Sends a request, and leaves the answer unread. Rejects with the system's error. Not with `fetch`, which cannot present a certificate. */
+  open (path: string, headers: Readonly<Record<string, string>>, signal: AbortSignal, method = 'GET', body?: string): Promise<IncomingMessage> {
     const { token, certificate } = this.#presented
-    const headers = { ...token === undefined ? {} : { authorization: `Bearer ${token()}` }, ...json === undefined ? {} : { 'content-type': 'application/json' } }
+    const all = { ...token === undefined ? {} : { authorization: `Bearer ${token()}` }, ...headers }
     const request = this.url.startsWith('https:') ? httpsRequest : httpRequest
+    return new Promise((resolve, reject) => {
+      request(`${this.url}${path}`, { method, headers: all, signal, agent: false, ...certificate }, resolve).on('error', reject).end(body)
+    })
+  }
+
+  async #send (path: string, method: string, signal: AbortSignal, json: object | undefined): Promise<NodeAnswer> {
     try {
-      const response = await new Promise<IncomingMessage>((resolve, reject) => {
-        request(`${this.url}${path}`, { method, headers, signal, agent: false, ...certificate }, resolve).on('error', reject).end(JSON.stringify(json))
-      })
-      return { status: response.statusCode ?? 0, body: parseObject(await text(response)) }
+      return await answerOf(await this.open(path, json === undefined ? {} : { 'content-type': 'application/json' }, signal, method, JSON.stringify(json)))
     } catch (error) {
       const tlsProblem = tlsProblemOf(this.url, error)
       if (tlsProblem !== undefined) throw new Error(tlsProblem, { cause: error })
@@ -97,6 +100,8 @@ export class NodeClient {
     return new Error(`${this.url} does not answer like a GoKeyDB node (HTTP ${status}); check the address`)
   }
 }
+
+export const answerOf = async (response: IncomingMessage): Promise<NodeAnswer> => ({ status: response.statusCode ?? 0, body: parseObject(await text(response)) })
 
 export const isLoopback = (url: string): boolean => URL.canParse(url) && isLoopbackHost(new URL(url).hostname.replace(/^\[|\]$/g, ''))
 

@@ -57,8 +57,8 @@ function * ownFindings ({ status, state, certificate }: Facts): Iterable<Finding
     const isNew = state !== undefined && status.reasons.every((reason) => reason.startsWith('copies:'))
     yield {
       code: 'not_ready', severity: isNew ? 'warning' : 'critical',
-      what: `${status.name} is not ready for requests.`,
-      next: sentence(status.reasons.map((reason) => reason.replace(/^\w+: /, '')).join('; ') || 'it belongs to no cluster yet')
+      what: `${status.name} is not ready: ${status.reasons.map((reason) => reason.replace(/^\w+: /, '')).join('; ') || 'it belongs to no cluster yet'}.`,
+      next: 'Until that is resolved, its /readyz tells load balancers to use other nodes.'
     }
   }
   if (certificate?.warning !== undefined) {

@@ -47,6 +47,7 @@ export async function examineDirectory (directory: string, keyFile: string): Pro
     const key = await stat(join(directory, keyFile)).catch(() => undefined)
     if (key !== undefined) await access(join(directory, keyFile), constants.R_OK)
     const room = await measureRoom(existing)
+    if (room.capacityBytes === 0) return { unusable: 'its file system does not store files' }
     const { reserveBytes } = defaultLevelDiskOptions(room.capacityBytes)
     return {
       ...room, exists, reserveBytes,

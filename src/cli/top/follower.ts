@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { ServerEventParser, parseObject } from '../../client/index.js'
 import type { Activity, Json, Overview } from '../../overview/index.js'
 import { otherUrls } from '../ask-cluster.js'
-import { type NodeAnswer, NodeClient, type WithToken, isObject, refusalOf } from '../ask-node.js'
+import { type NodeAnswer, NodeClient, type WithToken, answerOf, isObject, refusalOf } from '../ask-node.js'
 import { isHealth, messageOf } from '../check.js'
 import { isPlan, isUnderWay } from '../plan.js'
 import type { Picture } from './frame.js'
@@ -71,7 +71,7 @@ export class Follower {
     const watchdog = setTimeout(() => { abort.abort() }, SILENCE_MS_MAX)
     try {
       const response = await node.open('/v1/overview', { accept: 'text/event-stream' }, abort.signal)
-      if (response.statusCode !== 200) throw problemIn(await node.read(response), node)
+      if (response.statusCode !== 200) throw problemIn(await answerOf(response), node)
       const parser = new ServerEventParser()
       for await (const text of response.setEncoding('utf8')) {
         watchdog.refresh()
