@@ -163,8 +163,11 @@ function mistakenFlag (command: DataCommandName, given: GivenFlags, words: reado
 /** Reports each flag that belongs only to other commands. */
 function foreignFlags (command: CommandName, given: GivenFlags): ConfigProblem[] {
   return [...flagTable].filter(([name, { commands }]) => given.has(name) && !commands.includes(command)).map(([name, { commands }]) =>
-    problem(`--${name}`, `belongs to ${listText(commands.map((owner) => `"${owner}"`))}, not to "${command}"; ${adviceFor(command, name)}`))
+    problem(`--${name}`, `belongs to ${listText(ownersAmong(commands).map((owner) => `"${owner}"`))}, not to "${command}"; ${adviceFor(command, name)}`))
 }
+
+/** `doctor` only borrows the flags of `start`. */
+const ownersAmong = (commands: readonly CommandName[]): readonly CommandName[] => commands.includes('start') ? commands.filter((name) => name !== 'doctor') : commands
 
 const adviceFor = (command: CommandName, foreignFlag: string): string =>
   foreignFlag === 'port' && isDataCommand(command) ? 'name the node to ask with --url' : `usage: gokeydb ${commandInfo(command).usage}`

@@ -93,11 +93,12 @@ or bad usage). With --json it prints every finding, with what happens next. See 
   },
   doctor: {
     usage: 'doctor [HOST:PORT | flags]',
-    summary: 'looks at configuration, ports, disk, clock, network and versions, and says what to do',
+    summary: 'examines a node and its machine, and says what to do',
     details: `  gokeydb doctor -config=config.yaml -node=node1     with the flags that start a node: before it starts, or while it runs
   gokeydb doctor 10.0.0.1:8080                       a running node; on its machine, add --data to have its disk examined
 
-It changes nothing, and never opens the database. Exit codes: 0 ok, 1 warning, 2 critical, 3 bad usage.`
+It looks at configuration, ports, disk, clock, reachability and versions. It changes nothing, and never opens the database.
+Exit codes: 0 ok, 1 warning, 2 critical, 3 bad usage.`
   },
   top: {
     usage: 'top [HOST:PORT]',
