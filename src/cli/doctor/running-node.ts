@@ -45,13 +45,15 @@ const AREA_BY_CODE: Readonly<Record<string, Area>> = {
   mixed_versions: 'versions', level_held_back: 'versions', certificate: 'configuration', certificate_reload: 'configuration'
 }
 
+const isStatus = (body: unknown): body is Status => isObject(body) && typeof body['name'] === 'string' && Array.isArray(body['multiaddrs'])
+
 /** @throws {Error} if no node answers, or it refuses */
 export async function contact (node: NodeClient, machine: Machine): Promise<Contact> {
   const askedMs = machine.timeMs()
   const { status, body } = await node.ask('/status', 'GET', ASK_MS_MAX)
-  if (status !== 200 || !isObject(body) || typeof body['name'] !== 'string' || !Array.isArray(body['multiaddrs'])) throw refusalOf(body) ?? node.unexpectedAnswer(status)
-  const [found, nowMs] = [body as unknown as Status, machine.timeMs()]
-  return { node, status: found, clock: found.time && { aheadMs: (askedMs + nowMs) / 2 - found.time.estimateMs, errorMs: (nowMs - askedMs) / 2 } }
+  if (status !== 200 || !isStatus(body)) throw refusalOf(body) ?? node.unexpectedAnswer(status)
+  const nowMs = machine.timeMs()
+  return { node, status: body, clock: body.time && { aheadMs: (askedMs + nowMs) / 2 - body.time.estimateMs, errorMs: (nowMs - askedMs) / 2 } }
 }
 
 /** Asks a running node about itself and its cluster. */

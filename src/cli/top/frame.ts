@@ -43,7 +43,7 @@ export function frameOf (picture: Picture, { columns, rows }: Size): Line[] {
 }
 
 function cut (text: string, columns: number): string {
-  const characters = [...text]
+  const characters = Array.from(text)
   return characters.length <= columns ? text : `${characters.slice(0, Math.max(0, columns - 1)).join('')}…`
 }
 
