@@ -74,7 +74,7 @@ export const IMPURE_EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
  * when the clock is set, so no decision may depend on it, except whether a certificate is valid: that is written in dates.
  */
 export const WALL_CLOCK_FILES: ReadonlySet<string> = new Set([
-  'src/runtime/clock.ts', 'src/runtime/logger.ts', 'src/http/fast/answer-text.ts', 'src/cli/data/listings.ts', 'src/cli/token.ts',
+  'src/runtime/clock.ts', 'src/runtime/logger.ts', 'src/http/fast/answer-text.ts', 'src/cli/data/listings.ts', 'src/cli/token.ts', 'src/cli/doctor/clock.ts',
   'src/certificates/self-signed.ts', 'src/certificates/watcher.ts', 'src/certificates/x509.ts', 'src/sockets/certified-names.ts', 'src/backup/progress.ts'
 ])
 
