@@ -1,0 +1,99 @@
+import { chmodSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { type Machine, parseCommandLine, runDoctor } from '../../src/cli/index.js'
+import { thisMachine } from '../../src/examined-machine.js'
+import { expect, suite } from '../harness.js'
+import { freePorts, temporaryDirectory } from '../process/processes.js'
+import { answering } from './answering.js'
+
+const real = thisMachine(() => Promise.resolve({}))
+const DISK = { exists: false, holder: undefined, isLost: false, isKeyExposed: false, availableBytes: 5e10, capacityBytes: 1e11, reserveBytes: 1e9, fileSystem: undefined, syncMs: [1] }
+const withDisk = (change: object): Partial<Machine> => ({ examine: () => Promise.resolve({ ...DISK, ...change }) })
+
+/** The exit code and the codes of the problems, except for that of NTP, which depends on the machine. */
+async function problemsOf (flags: readonly string[], machine: Partial<Machine> = withDisk({})): Promise<string> {
+  const command = parseCommandLine(['doctor', '--json', ...flags], {})
+  if (command.kind !== 'doctor') throw new Error(JSON.stringify(command))
+  const { text, code } = await runDoctor(command, { ...real, descriptorsMax: 65_536, containerBytes: Infinity, ...machine })
+  const { checks, status } = JSON.parse(text) as { status: string, checks: Array<{ code: string, severity: string, next: string }> }
+  expect.is(status, ['ok', 'warning', 'critical'][code])
+  const problems = checks.filter(({ severity, code }) => ['warning', 'critical'].includes(severity) && code !== 'clock_unsynchronized')
+  expect.ok(problems.every(({ next }) => next !== ''), 'each problem says what to do')
+  return problems.map(({ severity, code }) => `${severity} ${code}`).join(', ')
+}
+
+const ANY_PORTS = ['--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0']
+
+suite('gokeydb doctor, before a node starts', ({ test }) => {
+  test('finds nothing if all is well', async () => { expect.is(await problemsOf(ANY_PORTS), '') })
+
+  test('reports every mistake of the configuration', async () => {
+    expect.is(await problemsOf(['--port', '99999', '--partitions', '3']), 'critical configuration_invalid, critical configuration_invalid')
+  })
+
+  test('warns of settings that are valid but unwise', async () => {
+    const found = await problemsOf(['--port', '0', '--listen', '/ip4/0.0.0.0/tcp/0', '--insecure'], { ...withDisk({}), descriptorsMax: 256 })
+    expect.is(found, 'warning insecure, warning no_secret, warning few_descriptors')
+  })
+
+  test('finds a port in use, and an address of another machine', () => answering(() => [200, {}], async (url) => {
+    expect.is(await problemsOf(['--port', new URL(url).port, '--listen', '/ip4/192.0.2.1/tcp/0']), 'warning no_secret, critical port_in_use, critical address_foreign')
+  }))
+
+  test('finds that the node to join does not listen', async () => {
+    expect.is(await problemsOf([...ANY_PORTS, '--join', `/ip4/127.0.0.1/tcp/${await freePorts(1)}`]), 'warning peers_down')
+  })
+
+  test('compares the clock with that of a running node of the file', () => answering(() => [200, {}], async (url) => {
+    const file = `cluster:\n  nodes: 1\n  master_slaves:\n    - master: a\n      slaves: [b]\nnetwork:\n  port: ${new URL(url).port}\n  p2p_port: ${await freePorts(2)}\n`
+    const at = (aheadMs: number): Promise<string> => problemsOf(['--config', 'f', '--node', 'b', ...ANY_PORTS], {
+      ...withDisk({}), timeMs: () => real.timeMs() + aheadMs, readFile: (path) => path === 'f' ? file : real.readFile(path)
+    })
+    expect.equal([await at(0), await at(-60_000)], ['', 'warning clock_skew'])
+  }))
+
+  for (const [change, expected] of [
+    [{ availableBytes: 9e8 }, 'critical no_room'], [{ availableBytes: 5e9 }, 'warning little_room'], [{ syncMs: [1, 40, 50] }, 'warning fsync_slow'], [{ syncMs: [1, 2, 500] }, ''],
+    [{ fileSystem: 'memory' }, 'warning disk_in_memory'], [{ fileSystem: 'network' }, 'warning disk_on_network'], [{ holder: 1 }, 'critical directory_in_use']
+  ] as const) {
+    test(`finds "${expected}" on a disk with ${JSON.stringify(change)}`, async () => { expect.is(await problemsOf(ANY_PORTS, withDisk(change)), expected) })
+  }
+
+  test('times a real disk, and neither creates nor leaves anything', async () => {
+    const parent = temporaryDirectory()
+    const facts = await real.examine(join(parent, 'a/b'))
+    expect.ok('syncMs' in facts && facts.syncMs.length > 0 && !facts.exists && !facts.isLost)
+    expect.equal(readdirSync(parent), [])
+  })
+
+  test('finds a lost database, a readable key, and a file in the directory\'s place', async () => {
+    const directory = join(temporaryDirectory(), 'node')
+    mkdirSync(directory)
+    writeFileSync(join(directory, 'identity.key'), 'x')
+    chmodSync(join(directory, 'identity.key'), 0o644)
+    expect.match(await problemsOf([...ANY_PORTS, '--data', directory], {}), /^critical data_lost, warning key_exposed/)
+    expect.not.ok(existsSync(join(directory, 'db')))
+    expect.is(await problemsOf([...ANY_PORTS, '--data', join(directory, 'identity.key')], {}), 'critical directory_unusable')
+  })
+})
+
+suite('gokeydb doctor, with an address', ({ test }) => {
+  test('is critical if no node answers, or it refuses', async () => {
+    expect.is(await problemsOf([String(await freePorts(1))]), 'critical no_answer')
+    await answering(() => [401, { error: { message: 'no' } }], async (url) => { expect.is(await problemsOf([url]), 'critical access_denied') })
+  })
+
+  test('finds blocked ports, a wrong clock, another version and a file that is not followed, and adds the node\'s findings', async () => {
+    const multiaddrs = [`/ip4/127.0.0.1/tcp/${await freePorts(1)}`]
+    const bodies: Readonly<Record<string, object>> = {
+      'GET /status': { name: 'a', version: '0.0.1', multiaddrs, time: { estimateMs: real.timeMs() - 600_000 } },
+      'GET /v1/health': { status: 'warning', summary: '', findings: [{ code: 'member_dead', severity: 'warning', what: 'c is dead.', next: 'Start it.' }] },
+      'GET /readyz?verbose': { checks: [{ name: 'configuration', detail: 'the file says 8' }] },
+      'GET /v1/members?verbose': { members: [{ name: 'a', self: true, health: 'alive', multiaddrs }, { name: 'b', health: 'alive', multiaddrs: [], answer: 'given', cannotReach: ['a'] }] }
+    }
+    await answering((request) => [200, bodies[request]], async (url) => {
+      const expected = ['file_not_followed', 'clock_skew', 'not_reached', 'announced_unreachable', 'version_differs', 'member_dead']
+      expect.is(await problemsOf([url]), expected.map((code) => `warning ${code}`).join(', '))
+    })
+  })
+})

@@ -1,0 +1,128 @@
+import { execFileSync, spawn } from 'node:child_process'
+import { readFileSync, readdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { SAMPLE } from '../../config/sample.js'
+import { expect, skipped, suite } from '../../harness.js'
+import { MAIN, NodeProcess, endWithTests, eventually, freePorts, setKey, temporaryDirectory } from '../../process/processes.js'
+import { hasTerminals } from '../../process/terminal.js'
+import { type Seen, StreamReader } from '../stream-reader.js'
+
+const LEAVE_SCREEN = '\u001b[?25h\u001b[?1049l'
+
+/** `gokeydb top` in a pseudo-terminal. */
+class Top {
+  screen = ''
+  readonly #directory = temporaryDirectory()
+  readonly #terminal
+
+  constructor (url: string) {
+    const line = `stty cols 120 rows 40; tty > tty; stty -g > before; sh -c 'echo $$ > pid; exec "${process.execPath}" "${MAIN}" top ${url}'; echo $? > code; stty -g > after`
+    this.#terminal = spawn('script', ['--quiet', '--command', line, '/dev/null'], { cwd: this.#directory, env: { PATH: process.env['PATH'] ?? '', SHELL: '/bin/sh' } })
+    endWithTests(this.#terminal)
+    this.#terminal.stdout.setEncoding('utf8').on('data', (text: string) => { this.screen += text })
+  }
+
+  file (name: string): string {
+    return readFileSync(join(this.#directory, name), 'utf8').trim()
+  }
+
+  press (key: string): void {
+    this.#terminal.stdin.write(key)
+  }
+
+  shows (part: string): Promise<void> {
+    return eventually(`top shows ${part}`, () => this.screen.includes(part))
+  }
+
+  async hasRestored (): Promise<void> {
+    await eventually('top has ended', () => this.file('after') !== '' && this.screen.endsWith(LEAVE_SCREEN))
+    expect.equal([this.file('code'), this.file('after')], ['0', this.file('before')])
+  }
+}
+
+suite('watching the sample cluster', ({ before, test, after }) => {
+  const directory = temporaryDirectory()
+  const config = join(directory, 'config.yaml')
+  let environment: Record<string, string> = {}
+  let nodes: NodeProcess[] = []
+  let urls: string[] = []
+  let readers: StreamReader[] = []
+  let top: Top | undefined
+  const urlOf = (number: number): string => urls[number - 1] as string
+  const mastersIn = ({ partitions }: Seen): string => partitions.map(({ master }) => master?.slice(-1) ?? '-').join('')
+
+  async function run (...args: string[]): Promise<{ readonly code: number | null, readonly out: string }> {
+    const command = new NodeProcess(args, environment)
+    return { code: (await command.exited).code, out: command.out + command.err }
+  }
+
+  before(async () => {
+    writeFileSync(config, SAMPLE)
+    const first = await freePorts(14)
+    environment = { GOKEYDB_STORAGE_PATH: join(directory, 'data'), GOKEYDB_NETWORK_PORT: String(first), GOKEYDB_NETWORK_P2P_PORT: String(first + 7) }
+    nodes = [1, 2, 3, 4, 5, 6].map((number) => new NodeProcess([`-config=${config}`, `-node=node${number}`], environment))
+    urls = (await Promise.all(nodes.map((node) => node.ready()))).map(({ http }) => http)
+    readers = [2, 5, 6].map((number) => new StreamReader(urlOf(number)))
+    for (const reader of readers) await reader.until('all is well', (seen) => seen.health.status === 'ok' && mastersIn(seen) === '1414')
+  })
+
+  after(async () => {
+    for (const reader of readers) reader.close()
+    await Promise.all(nodes.map((node) => node.kill()))
+  })
+
+  test('check says OK, and top prints one plain frame into a pipe', async () => {
+    await eventually('check says OK', async () => JSON.stringify(await run('check', urlOf(1))) === JSON.stringify({ code: 0, out: 'OK: All is well: 6 nodes, 4 partitions; any 1 node may fail.\n' }))
+    const { code, out } = await run('top', urlOf(1))
+    expect.ok(code === 0 && /^node6 +alive/m.test(out) && !out.includes('\u001b'), out)
+  })
+
+  test('doctor examines a running node through its flags, and leaves its directory and its lock alone', async () => {
+    const files = (): string[] => readdirSync(join(directory, 'data/node1')).sort()
+    const filesBefore = files()
+    const { out } = await run('doctor', `-config=${config}`, '-node=node1')
+    for (const part of ['node1 runs, and answers', 'An fsync takes', 'exchanges messages with']) expect.match(out, part)
+    expect.equal(files(), filesBefore)
+    expect.match((await run(`-config=${config}`, '-node=node1')).out, `process ${nodes[0]?.child.pid}`)
+    expect.is((await setKey(urlOf(1), 'key', 'value', '?timeout=30000')).status, 200)
+  })
+
+  test('top follows the size of its terminal', async () => {
+    if (!hasTerminals()) return skipped('script from util-linux is not installed')
+    top = new Top(urlOf(1))
+    await top.shows('\u001b[40;1H\u001b[2Kq quits')
+    execFileSync('stty', ['-F', top.file('tty'), 'rows', '30'])
+    await top.shows('\u001b[30;1H\u001b[2Kq quits')
+  })
+
+  test('a killed master and its successors are seen on all nodes, also on those without a replica', async () => {
+    const killedMs = performance.now()
+    await nodes[0]?.kill()
+    const isOver = (seen: Seen): boolean => /^([23][456]){2}$/.test(mastersIn(seen)) && seen.members[0]?.health !== 'alive' && seen.health.status === 'warning'
+    for (const reader of readers) await reader.until('the failover', isOver)
+    const times = readers.map(({ seen }) => Math.round((seen.find(isOver)?.atMs ?? NaN) - killedMs))
+    process.stdout.write(`\nthe failover was seen on node2, node5 and node6 after ${times.join(', ')} ms\n`)
+    expect.is((await run('check', urlOf(6))).code, 1)
+  })
+
+  test('top has gone on with another node, and restores the terminal after q and after a signal', async () => {
+    if (top === undefined) return skipped('script from util-linux is not installed')
+    await top.shows('as seen by node2')
+    top.press('q')
+    await top.hasRestored()
+    const second = new Top(urlOf(2))
+    await second.shows('WARNING: ')
+    process.kill(Number(second.file('pid')), 'SIGTERM')
+    await second.hasRestored()
+  })
+
+  test('check is critical without a quorum, and unknown at a frozen node', async () => {
+    await nodes[1]?.kill()
+    await readers[2]?.until('the quorum is lost', ({ health }) => health.findings[0]?.code === 'no_quorum')
+    const { code, out } = await run('check', urlOf(6))
+    expect.is(code, 2)
+    expect.match(out, /^CRITICAL: Partitions 0 and 2 have no quorum without node1 and node2[^\n]*\n$/)
+    nodes[5]?.signal('SIGSTOP')
+    expect.is((await run('check', urlOf(6), '--timeout', '300ms')).code, 3)
+  })
+})

@@ -1,0 +1,71 @@
+import { HeardMasters, type Overview, informants, overviewOf } from '../../src/overview/index.js'
+import type { MasterNews } from '../../src/ports/index.js'
+import type { World } from '../../sim/world/world.js'
+import { expect, suite } from '../harness.js'
+import { ask, ends, filled, grown } from '../node/scaling-world.js'
+import { factsOf } from './states.js'
+
+/** A node's overview, after one round of questions about masters, which must not wait for any failed member. */
+async function overviewAt (world: World, name: string, heard = new HeardMasters()): Promise<Overview> {
+  const { driver } = world.node(name)
+  const state = driver?.clusterState()
+  expect.ok(driver && state)
+  let news: readonly MasterNews[] | undefined
+  driver.surveyMasters(informants(heard.complete(state)), (given) => { news = given })
+  expect.ok(await world.until(() => news !== undefined, 100), 'the survey ends at once')
+  heard.hear(news ?? [], state)
+  return overviewOf(factsOf(heard.complete(driver.clusterState() ?? state), { status: driver.status() }))
+}
+
+const codesOf = ({ health }: Overview): string => [health.status, ...health.findings.map(({ code }) => code)].join(' ')
+const trueMasters = (world: World): Array<string | undefined> => {
+  const reports = world.running().map(({ name, driver }) => ({ name, partitions: driver?.partitions() ?? [] }))
+  return reports[0]?.partitions.map((_, at) => reports.find(({ partitions }) => partitions[at]?.role === 'master')?.name) ?? []
+}
+
+suite('the overview of simulated nodes', ({ test }) => {
+  test('is critical on the small side of a network cut, a warning on the large side, and ok after it', async () => {
+    const world = await grown('cut', 'abc', 4)
+    await world.run(5000)
+    expect.is(codesOf(await overviewAt(world, 'a')), 'ok')
+    world.partition(['a'], ['b', 'c'])
+    await world.run(20_000)
+    expect.match(codesOf(await overviewAt(world, 'a')), /^critical cut_off no_quorum/)
+    expect.is(codesOf(await overviewAt(world, 'b')), 'warning member_dead no_tolerance')
+    world.network.heal()
+    await world.run(30_000)
+    expect.is(codesOf(await overviewAt(world, 'a')), 'ok')
+  })
+
+  test('names a member whose clock is wrong, through another node', async () => {
+    const world = await grown('clock', 'abc', 2)
+    world.node('c').clock.jump(-60_500_000)
+    await world.run(30_000)
+    expect.match((await overviewAt(world, 'a')).health.summary, /^The clock is off on c \(60 s behind\)/)
+  })
+
+  test('shows moves, splits and a failover on a node to which masters do not report, without a false alarm', async () => {
+    const names = 'abcdefghijklmnopqrstuvwxyzABCDEFGH'
+    const world = await grown('large', names, 2)
+    await filled(world, 20)
+    await world.run(3000)
+    const [viewer, heard] = ['H', new HeardMasters()]
+    expect.is(world.node(viewer).driver?.clusterState()?.hearsMasters, false)
+    expect.is(await ask(world, 'a', 4), undefined)
+    const seen = new Set<string>()
+    for (let round = 0; round < 600 && !seen.has('done'); round++) {
+      const { partitions, plan, health } = await overviewAt(world, viewer, heard)
+      seen.add(health.status).add(`${partitions.length} partitions`).add(plan?.state ?? 'running')
+      if (partitions.some(({ arriving, slaves }) => arriving.length > 0 && !slaves.includes(arriving[0] ?? ''))) seen.add('arriving')
+      await world.run(20)
+    }
+    expect.equal([...seen].filter((each) => each !== '2 partitions').sort(), ['4 partitions', 'arriving', 'done', 'ok', 'running'])
+    await ends(world)
+    const victim = trueMasters(world).find((name) => name !== viewer) as string
+    world.crash(victim)
+    expect.ok(await world.until(() => !trueMasters(world).includes(undefined), 10_000))
+    await world.run(20)
+    await overviewAt(world, viewer, heard)
+    expect.equal((await overviewAt(world, viewer, heard)).partitions.map(({ master }) => master), trueMasters(world))
+  })
+})
