@@ -28,6 +28,7 @@ suite('the events that the page finds between two overviews', ({ test }) => {
     ['a merge', SPLIT, FOUR, ['Merged into partition 1: there are now 4']],
     ['the beginning of a move', FOUR, COPYING, ['Copying partition 0 to node4']],
     ['the end of a move', COPYING, MOVED, ['Copied partition 0 to node4', 'node3 gave up partition 0']],
+    ['no move in a partition that has not reported', FOUR, withPartitions(MOVED, () => ({ term: null })), []],
     ['a plan before its first step', FOUR, planned(SPLIT, 'running'), ['Scaling from 4 to 8 partitions has begun', 'Split partition 1: there are now 5']],
     ['a plan after its last step', planned(FOUR, 'running'), planned(SPLIT, 'done'), ['Split partition 1: there are now 5', 'Scaling from 4 to 8 partitions is done']],
     ['new members', FOUR, { ...FOUR, members: healthy(6, 4).members }, ['node5 and node6 have joined']],

@@ -92,6 +92,12 @@ browserSuite('the page under a path prefix, with made-up reports', ({ before, af
     await tab.page.getByRole('region', { name: 'Slowest partitions' }).getByRole('row', { name: '3 node4 1.5 s 31 ms' }).waitFor()
     await tab.page.getByRole('row', { name: 'node2 no answer' }).waitFor()
     await tab.checkLooks('odd-activity')
+    await tab.page.getByRole('button', { name: 'Pause the lists' }).click()
+    node.answers.set('/v1/activity', { ...ACTIVITY, total: { ...RATES, readsPerSecond: 54_321 }, slowKeys: [] })
+    await tab.page.getByText('54,321').waitFor()
+    expect.is(await tab.page.getByText('report:2026').count(), 1)
+    await tab.page.getByRole('button', { name: 'Resume the lists' }).click()
+    await tab.page.getByText('report:2026').waitFor({ state: 'detached' })
   })
 
   test('lets go of its stream while the tab is hidden, and then says that what it has missed happened earlier', async () => {

@@ -23,7 +23,7 @@ async function client (url: string): Promise<void> {
 
 try {
   const clients = Array.from({ length: CLIENT_COUNT }, (_, index) => client(cluster.urls[index % 2] as string))
-  const page = await browser.newPage({ viewport: { width: 1280, height: 880 }, colorScheme: 'light' })
+  const page = await browser.newPage({ viewport: { width: 1280, height: 890 }, colorScheme: 'light' })
   await page.goto(cluster.urls[0])
   await sleep(WARM_UP_MS / 2)
   await ask(cluster.urls[0], 'POST', '/v1/cluster/scale?partitions=16')

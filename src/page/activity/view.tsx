@@ -1,30 +1,50 @@
 import type { JSX } from 'preact'
+import { useState } from 'preact/hooks'
 import type { ActiveKey, Activity, Json, Latency } from '../../overview/index.js'
 import { hashFor, live, useStore } from '../api/index.js'
 import { fromJson, keyText } from '../keys/bytes.js'
-import { Badge, Card, counted, formatCount, formatMs, Problem, Table } from '../parts/index.js'
+import { Badge, Button, Card, counted, formatCount, formatMs, Problem, Table } from '../parts/index.js'
 import { Traffic } from './traffic.js'
 import { useActivity } from './use-activity.js'
 
 type Report = Json<Activity>
 
+const SHORT_LIST_COUNT = 8
+
 export function ActivityView (): JSX.Element {
   const activity = useActivity()
   const hasContact = useStore(live).error === undefined
-  const { data, error } = activity
+  /** The lists stand still on request, so that they can be read out, and a key can be clicked. */
+  const [paused, setPaused] = useState<Report>()
+  const [isLong, setIsLong] = useState(false)
+  const whole = paused ?? activity.data
+  const report = whole === undefined || isLong ? whole : shortened(whole)
   return (
     <>
-      {hasContact && <Problem error={error} />}
+      {hasContact && <Problem error={activity.error} />}
       <Traffic activity={activity} />
-      {data !== undefined && (
+      {report !== undefined && (
         <>
-          <div class='columns'><HotKeys report={data} /><SlowKeys report={data} /></div>
-          <div class='columns'><HotPartitions report={data} /><SlowPartitions report={data} /></div>
-          <ByNode report={data} />
+          <div class='row end'>
+            <Button onClick={() => { setIsLong(!isLong) }}>{isLong ? 'Shorter lists' : 'Longer lists'}</Button>
+            <Button onClick={() => { setPaused(paused === undefined ? whole : undefined) }}>{paused === undefined ? 'Pause the lists' : 'Resume the lists'}</Button>
+          </div>
+          <div class='columns activity-lists'>
+            <HotKeys report={report} />
+            <SlowKeys report={report} />
+            <HotPartitions report={report} />
+            <SlowPartitions report={report} />
+          </div>
+          <ByNode report={report} />
         </>
       )}
     </>
   )
+}
+
+function shortened (report: Report): Report {
+  const top = <Row,>(rows: readonly Row[]): Row[] => rows.slice(0, SHORT_LIST_COUNT)
+  return { ...report, hotKeys: top(report.hotKeys), slowKeys: top(report.slowKeys), hotPartitions: top(report.hotPartitions), slowPartitions: top(report.slowPartitions) }
 }
 
 const IDLE = 'No requests in this time.'

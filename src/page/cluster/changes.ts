@@ -80,6 +80,8 @@ interface Pair {
 
 const sizeOf = ({ buckets }: Partition): number => buckets.last - buckets.first + 1
 const holdersOf = ({ master, slaves }: Partition): readonly string[] => master === null ? slaves : [master, ...slaves]
+/** Until a new partition's master has reported, a node without a replica of it knows only where its replicas should be. */
+const isReported = (...partitions: Partition[]): boolean => partitions.every(({ term }) => term !== null)
 const without = (names: readonly string[], others: readonly string[]): string | undefined => listed(names.filter((name) => !others.includes(name))) || undefined
 
 function partitionChanges (before: Seen, after: Seen): Change[] {
@@ -105,9 +107,9 @@ function partitionChanges (before: Seen, after: Seen): Change[] {
     ...reshaped(pairs.filter(({ was, is }) => sizeOf(is) > sizeOf(was)), (group) => `Merged into ${partitionsText(group.map(({ is }) => is.partition), total)}: there ${total === 1 ? 'is' : 'are'} now ${total}`),
     ...tell('warning', ({ was, is }) => is.master === null ? was.master ?? undefined : undefined, (node, partitions) => `No master for ${partitions} (before: ${node})`),
     ...tell('info', ({ was, is }) => without(is.arriving, was.arriving), (node, partitions) => `Copying ${partitions} to ${node}`),
-    ...tell('info', ({ was, is }) => without(holdersOf(is), holdersOf(was)), (node, partitions) => `Copied ${partitions} to ${node}`),
+    ...tell('info', ({ was, is }) => isReported(was, is) ? without(holdersOf(is), holdersOf(was)) : undefined, (node, partitions) => `Copied ${partitions} to ${node}`),
     ...tell('ok', ({ was, is }) => is.master === was.master ? undefined : is.master ?? undefined, (node, partitions) => `${node} became master of ${partitions}`),
-    ...tell('info', ({ was, is }) => without(holdersOf(was), [...holdersOf(is), ...is.arriving]), (node, partitions) => `${node} gave up ${partitions}`)
+    ...tell('info', ({ was, is }) => isReported(was, is) ? without(holdersOf(was), [...holdersOf(is), ...is.arriving]) : undefined, (node, partitions) => `${node} gave up ${partitions}`)
   ]
 }
 

@@ -5,7 +5,7 @@ import { Badge, Button, Card, type Column, Table } from '../parts/index.js'
 import { COLOURED_COUNT_MAX, Ring } from './ring.js'
 
 const ROWS_PER_PAGE = 32
-const LEGEND = [['master', 'master'], ['slave', 'slave'], ['arriving', 'being copied'], ['down', 'unreachable'], ['masterless', 'no master'], ['changed', 'just changed']] as const
+const LEGEND = [['master', 'master'], ['slave', 'slave'], ['arriving', 'copying'], ['down', 'unreachable'], ['masterless', 'no master'], ['changed', 'changed']] as const
 
 const COLUMNS: ReadonlyArray<Column<Json<OverviewPartition>>> = [
   { title: 'Partition', cell: ({ partition }) => partition },
