@@ -7,7 +7,7 @@ const OUTPUT = fileURLToPath(new URL('../page/', import.meta.url))
 
 /** Bundles the web page from its sources into `dist/page`, where `src/http/page-routes.ts` finds it. */
 export async function bundlePage (): Promise<void> {
-  const common = { bundle: true, minify: true, target: ['chrome111', 'firefox115', 'safari16.4'], logLevel: 'warning' as const, absWorkingDir: SOURCES }
+  const common = { bundle: true, minify: true, target: ['chrome116', 'firefox124', 'safari17.4'], logLevel: 'warning' as const, absWorkingDir: SOURCES }
   // The shared styles come first, so that those of a view override them.
   const isShared = (path: string): number => Number(path.startsWith('parts'))
   const styles = readdirSync(SOURCES, { recursive: true, encoding: 'utf8' }).filter((path) => path.endsWith('.css')).sort().sort((a, b) => isShared(b) - isShared(a))

@@ -4,6 +4,7 @@ import { eventually, getKey, json, setKey } from '../process/processes.js'
 import { slowness } from '../slowness.js'
 import { Cluster } from '../store/cluster.js'
 import { browserSuite } from './browser.js'
+import { button, row } from './keys-helpers.js'
 
 const events = (page: Page, text: string | RegExp): Promise<void> => page.getByRole('region', { name: 'Recent events' }).getByText(text).first().waitFor()
 const allIsWell = (page: Page): Promise<void> => page.getByRole('heading', { name: 'All is well' }).waitFor()
@@ -61,6 +62,8 @@ browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
       return await hot.count() > 0 && /^[1-9]/.test(await writes.innerText())
     })
     await tab.checkLooks('activity')
+    await hot.click()
+    await tab.page.getByText('its value').waitFor()
   }, { limitMs: 300_000 })
 
   test('says so when its own node is frozen or gone, leads to the others, and goes on by itself', async () => {
@@ -85,15 +88,29 @@ browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
     expect.is(await page.getByRole('alert').count(), 0)
   }, { limitMs: 300_000 })
 
-  test('scales to 8 partitions, and shows the splits and the end', async () => {
+  test('sets a key, scales to 8 partitions, shows the splits and the end, and still finds the key', async () => {
     const tab = await open(url)
     const { page } = tab
     await allIsWell(page)
-    await fetch(`${url}/v1/cluster/scale?partitions=8`, { method: 'POST' })
+    await tab.show('Keys')
+    await button(tab, 'New key').click()
+    await page.getByLabel('Key', { exact: true }).fill('greeting')
+    await page.getByRole('textbox', { name: 'Value' }).fill('hello from the page')
+    await button(tab, 'Save').click()
+    await eventually('another node has the key', async () => (await getKey(cluster.urls[2]!, 'greeting')).body === 'hello from the page')
+    await tab.show('Administration')
+    await page.getByLabel('Partitions', { exact: true }).selectOption('8')
+    await button(tab, 'Dry run').click()
+    await button(tab, 'Scale to 8 partitions').click()
+    await tab.show('Cluster')
     await events(page, /^Split /)
     await events(page, 'Scaling from 4 to 8 partitions is done')
     expect.is(await page.getByRole('slider').getAttribute('aria-valuemax'), '7')
     expect.is((await json(url, '/v1/cluster/plan') as { state: string }).state, 'done')
     await tab.screenshot('scaled')
+    await tab.show('Keys')
+    await page.getByLabel('Find by prefix').fill('gree')
+    await row(tab, 'greeting').click()
+    await page.getByText('hello from the page').waitFor()
   }, { limitMs: 300_000 })
 })

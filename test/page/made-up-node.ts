@@ -20,7 +20,7 @@ export class MadeUpNode {
       const path = asking.url?.startsWith('/db/') === true ? asking.url.slice('/db'.length) : undefined
       if (path === undefined) {
         response.writeHead(404).end()
-      } else if (path === '/v1/overview') {
+      } else if (path === '/v1/overview' && asking.headers.accept === 'text/event-stream') {
         response.writeHead(200, { 'Content-Type': 'text/event-stream' }).write(this.#event)
         this.streams.add(response.on('close', () => this.streams.delete(response)))
       } else if (this.answers.has(path)) {
@@ -46,6 +46,7 @@ export class MadeUpNode {
 
   /** Sends an overview to all open pages, and to those that are opened later. */
   publish (overview: unknown): void {
+    this.answers.set('/v1/overview', overview)
     this.#write(this.#event = `data: ${JSON.stringify(overview)}\n\n`)
   }
 

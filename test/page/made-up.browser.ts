@@ -94,13 +94,13 @@ browserSuite('the page under a path prefix, with made-up reports', ({ before, af
     await tab.checkLooks('odd-activity')
     await tab.page.getByRole('button', { name: 'Pause the lists' }).click()
     node.answers.set('/v1/activity', { ...ACTIVITY, total: { ...RATES, readsPerSecond: 54_321 }, slowKeys: [] })
-    await tab.page.getByText('54,321').waitFor()
+    await tab.page.getByText('54,321', { exact: true }).waitFor()
     expect.is(await tab.page.getByText('report:2026').count(), 1)
     await tab.page.getByRole('button', { name: 'Resume the lists' }).click()
     await tab.page.getByText('report:2026').waitFor({ state: 'detached' })
   })
 
-  test('lets go of its stream while the tab is hidden, and then says that what it has missed happened earlier', async () => {
+  test('lets go of its stream while the tab is hidden, keeps the title true, and says that what it has missed happened earlier', async () => {
     node.publish(healthy(6, 4))
     const { page } = await open(node.url)
     await page.getByRole('heading', { name: 'All is well' }).waitFor()
@@ -110,8 +110,11 @@ browserSuite('the page under a path prefix, with made-up reports', ({ before, af
     }, value)
     await hide(true)
     await eventually('the stream is closed', () => node.streams.size === 0)
-    node.publish(afterFailover(healthy(6, 4), 'node2'))
+    node.publish({ ...afterFailover(healthy(6, 4), 'node2'), health: { status: 'warning', summary: '', findings: [] } })
+    await eventually('the title warns', async () => (await page.title()).startsWith('Warning'))
+    expect.is(node.streams.size, 0)
     await hide(false)
+    await eventually('the stream is open again', () => node.streams.size === 1)
     await page.getByRole('listitem').filter({ hasText: /^node3 became master of partition 1before \d/ }).waitFor()
   })
 

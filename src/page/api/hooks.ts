@@ -3,7 +3,7 @@ import { pause } from './pause.js'
 import { type ApiError, asApiError, requestJson } from './requests.js'
 import { Store, useStore } from './store.js'
 
-const isVisible = new Store(!document.hidden)
+export const isVisible = new Store(!document.hidden)
 document.addEventListener('visibilitychange', () => { isVisible.set(!document.hidden) })
 
 /**

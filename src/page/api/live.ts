@@ -1,9 +1,10 @@
+import { useEffect } from 'preact/hooks'
 import type { Json, Overview } from '../../overview/index.js'
 import { readEvents, type ServerEvent } from './events.js'
-import { useWhileVisible } from './hooks.js'
+import { isVisible, useWhileVisible } from './hooks.js'
 import { pause } from './pause.js'
-import { ApiError, asApiError, unreachable } from './requests.js'
-import { Store } from './store.js'
+import { ApiError, asApiError, requestJson, unreachable } from './requests.js'
+import { Store, useStore } from './store.js'
 
 /** What the page knows of the cluster. Views read it with `useStore(live)`; the shell keeps the one stream that feeds it. */
 export interface Live {
@@ -12,7 +13,7 @@ export interface Live {
   readonly error: ApiError | undefined
   /** With an `error`: when the node last sent anything, in ms since 1970. */
   readonly heardAtMs?: number
-  /** Whether the overview is the first of its stream, so that what has changed in it may have changed much earlier. */
+  /** Whether the overview follows a time without a stream, so that what has changed in it may have changed much earlier. */
   readonly isAfterGap?: boolean
 }
 
@@ -22,6 +23,9 @@ const RETRY_MS = 1000
 /** The node sends something every second or two. A frozen node, or one behind a cut, leaves the connection open, so only its silence tells. */
 const SILENCE_MS_MAX = 4000
 
+/** A hidden tab has no stream, but its title and icon should still tell the truth. */
+const GLANCE_EVERY_MS = 10_000
+
 let heardAtMs = 0
 
 export function useLiveOverview (secret: string | undefined): void {
@@ -29,11 +33,32 @@ export function useLiveOverview (secret: string | undefined): void {
     while (!signal.aborted) {
       const error = await follow(signal)
       if (signal.aborted) return
-      if (error.status === 401) return live.set({ overview: undefined, error })
-      live.set({ overview: live.value.overview, error, heardAtMs })
+      failed(error)
+      if (error.status === 401) return
       await pause(RETRY_MS, signal)
     }
   }, [secret])
+  const isShown = useStore(isVisible)
+  useEffect(() => {
+    const abort = new AbortController()
+    if (!isShown) void glance(abort.signal)
+    return () => { abort.abort() }
+  }, [isShown, secret])
+}
+
+function failed (error: ApiError): void {
+  live.set({ overview: error.status === 401 ? undefined : live.value.overview, error, heardAtMs })
+}
+
+async function glance (signal: AbortSignal): Promise<void> {
+  for (await pause(GLANCE_EVERY_MS, signal); !signal.aborted && live.value.error?.status !== 401; await pause(GLANCE_EVERY_MS, signal)) {
+    try {
+      live.set({ overview: await requestJson<Json<Overview>>('/v1/overview', { signal }), error: undefined, isAfterGap: true })
+      heardAtMs = Date.now()
+    } catch (thrown) {
+      if (!signal.aborted) failed(asApiError(thrown))
+    }
+  }
 }
 
 /** Feeds `live` from one stream. @returns why the stream has ended */

@@ -43,8 +43,6 @@ export async function request (path: string, { method = 'GET', query = {}, heade
   const parameters = Object.entries(query).flatMap(([name, value]) => value === undefined ? [] : `${name}=${encodeURIComponent(value)}`).join('&')
   const secret = token.value
   const abort = new AbortController()
-  if (signal?.aborted === true) abort.abort()
-  signal?.addEventListener('abort', () => { abort.abort() }, { once: true })
   const timer = setTimeout(() => { abort.abort() }, waitMs + HEAD_WITHIN_MS)
   let response: Response
   try {
@@ -52,7 +50,7 @@ export async function request (path: string, { method = 'GET', query = {}, heade
       method,
       headers: { ...secret !== undefined && { Authorization: `Bearer ${secret}` }, ...json !== undefined && { 'Content-Type': 'application/json' }, ...headers },
       body: json === undefined ? body ?? null : JSON.stringify(json),
-      signal: abort.signal,
+      signal: signal === undefined ? abort.signal : AbortSignal.any([signal, abort.signal]),
       cache: 'no-store' // otherwise the browser makes a request wait for another one to the same address
     })
   } catch {
