@@ -1,10 +1,8 @@
 import { expect } from '../harness.js'
 import { eventually, freePorts, NodeProcess, temporaryDirectory } from '../process/processes.js'
 import { browserSuite, type Tab } from './browser.js'
-import { button, dialogButton, expectRows, OtherClient, row, signIn, startGuardedNode } from './keys-helpers.js'
+import { button, dialogButton, expectFocus, expectRows, OtherClient, row, sees, signIn, startGuardedNode } from './keys-helpers.js'
 import { type LocalCluster, startLocal } from './local-cluster.js'
-
-const sees = ({ page }: Tab, text: string | RegExp): Promise<void> => page.getByRole('main').getByText(text).first().waitFor()
 
 const isLeaving = async (client: OtherClient, member: string): Promise<boolean | undefined> =>
   (await client.json<{ members: Array<{ name: string, leaving: boolean }> }>('GET', '/v1/cluster/map')).members.find(({ name }) => name === member)?.leaving
@@ -104,6 +102,7 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
     expect.is(await page.getByLabel('Secret').count(), 0)
     await dialogButton(tab, 'Revoke').click()
     await button(tab, 'Revoke shop').waitFor({ state: 'detached' })
+    await expectFocus(page.getByRole('heading', { name: 'Tokens' }))
     expect.match(await shop.json('GET', '/v1/rights').then(String, String), '401')
   })
 
@@ -121,8 +120,16 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
     await tab.checkLooks('admin')
     expect.is(await partitionCount(), 2)
     await button(tab, 'Scale to 8 partitions').click()
-    await sees(tab, 'The plan is done. The cluster has 8 partitions.')
+    await sees(tab, 'The plan is done.')
+    await sees(tab, 'The cluster has 8 partitions')
     expect.is(await partitionCount(), 8)
+    // Splits can be over before the page has heard of them. Merges take longer.
+    await tab.page.getByLabel('Partitions', { exact: true }).selectOption('1')
+    await button(tab, 'Dry run').click()
+    await Promise.all([tab.page.getByRole('progressbar').waitFor(), button(tab, 'Scale to 1 partition').click()])
+    await sees(tab, 'The plan is done.')
+    await expectFocus(tab.page.getByRole('heading', { name: 'Scale' }))
+    expect.is(await partitionCount(), 1)
   })
 
   test('the first invite warns, an invite lets a node join, and unused ones are cancelled', async () => {

@@ -73,6 +73,8 @@ export const button = ({ page }: Tab, name: string | RegExp): Locator => page.ge
 
 export const dialogButton = ({ page }: Tab, name: string | RegExp): Locator => page.getByRole('dialog').getByRole('button', { name, exact: true })
 
+export const sees = ({ page }: Tab, text: string | RegExp): Promise<void> => page.getByRole('main').getByText(text).first().waitFor()
+
 export const row = ({ page }: Tab, name: string): Locator => page.getByRole('treeitem').filter({ has: page.getByText(name, { exact: true }) })
 
 /** Waits until the tree has exactly these rows, with a space for each level. */

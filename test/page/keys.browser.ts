@@ -3,12 +3,11 @@ import type { Locator } from 'playwright-core'
 import { expect } from '../harness.js'
 import { eventually } from '../process/processes.js'
 import { browserSuite, type Tab } from './browser.js'
-import { button, dialogButton, expectFocus, expectRows, OtherClient, row } from './keys-helpers.js'
+import { button, dialogButton, expectFocus, expectRows, OtherClient, row, sees } from './keys-helpers.js'
 import { type LocalCluster, startLocal } from './local-cluster.js'
 
 const shownValue = ({ page }: Tab): Locator => page.getByRole('group', { name: 'Value', exact: true })
 const editor = ({ page }: Tab): Locator => page.getByRole('textbox', { name: 'Value' })
-const sees = ({ page }: Tab, text: string | RegExp): Promise<void> => page.getByRole('main').getByText(text).first().waitFor()
 const padded = (index: number): string => String(index).padStart(3, '0')
 
 async function save (tab: Tab): Promise<void> {

@@ -17,7 +17,7 @@ interface Made {
 
 const LIST_MS = 5000
 const COLUMNS: ReadonlyArray<Column<Invite>> = [
-  { title: 'Public key', cell: ({ key }) => <span class='mono' title={key}>…{key.slice(-12)}</span> },
+  { title: 'Public key', cell: ({ key }) => <span class='mono admin-key' title={key}>…{key.slice(-8)}</span> },
   { title: 'State', cell: ({ state }) => <Badge tone={state === 'unused' ? 'ok' : 'info'}>{state}</Badge> },
   { title: 'Expires', cell: ({ expiresAt }) => formatDate(expiresAt) }
 ]

@@ -11,7 +11,7 @@ const SHOWN_STEP_COUNT_MAX = 100
 const KINDS = ['split', 'move', 'merge'] as const
 
 const COLUMNS: ReadonlyArray<Column<PlanStep>> = [
-  { title: 'Step', cell: ({ kind, partition }) => `${kind} ${partition}` },
+  { title: 'Step', cell: ({ kind, partition }) => `${kind} partition ${partition}` },
   { title: 'Held by', cell: ({ from }) => from.join(', ') },
   { title: 'Then by', cell: ({ from, to }) => from.join() === to.join() ? 'the same' : to.join(', ') },
   { title: 'To copy', cell: ({ bytes }) => bytes === 0 ? '–' : formatBytes(bytes), isNumber: true }
@@ -37,7 +37,7 @@ function LastPlan (): JSX.Element | null {
   const { data: plan } = useJson<Json<PlanReport>>('/v1/cluster/plan', 2000)
   const text = plan?.state === 'done' ? 'The plan is done.' : plan?.state === 'cancelled' ? `The plan was cancelled: ${plan.reason}.` : undefined
   if (plan === undefined || text === undefined) return null
-  return <div role='status'><Notice tone={plan.state === 'done' ? 'ok' : 'warning'}><p>{text} The cluster has {counted(plan.partitions.now, 'partition')}.</p></Notice></div>
+  return <div role='status'><Notice tone={plan.state === 'done' ? 'ok' : 'warning'}><p>{text}</p></Notice></div>
 }
 
 function ScaleForm ({ now, onStarted }: { readonly now: number, readonly onStarted: () => void }): JSX.Element {
@@ -57,7 +57,7 @@ function ScaleForm ({ now, onStarted }: { readonly now: number, readonly onStart
   const proposed = tried?.partitions.to === partitions ? tried : undefined
   return (
     <>
-      <p class='muted'>The number of partitions is {formatCount(now)}. Keys can be read and written while it changes.</p>
+      <p class='muted'>The cluster has {counted(now, 'partition')}, and stays in service while that changes.</p>
       <form class='row admin-scale-form' onSubmit={dryRun}>
         <Field label='Partitions'>
           {(control) => (
@@ -80,7 +80,7 @@ function Summary ({ plan: { steps, bytes, left, waitingFor } }: { readonly plan:
   const kinds = KINDS.map((kind) => [left.filter((step) => step.kind === kind).length, kind] as const).flatMap(([count, kind]) => count === 0 ? [] : counted(count, kind))
   return (
     <Notice tone={waitingFor === '' ? 'info' : 'warning'}>
-      <p><b>{counted(steps.total, 'step')}</b> ({kinds.join(', ')}), with <b>{bytes.total === 0 ? 'nothing' : `about ${formatBytes(bytes.total)}`}</b> to copy. Nothing is changed yet.</p>
+      <p>It would take <b>{counted(steps.total, 'step')}</b> ({kinds.join(', ')}), and copy <b>{bytes.total === 0 ? 'no data' : `about ${formatBytes(bytes.total)}`}</b>.</p>
       {waitingFor !== '' && <p>The plan would have to wait: {waitingFor}.</p>}
     </Notice>
   )

@@ -30,9 +30,9 @@ export function Tokens ({ ownName }: { readonly ownName: string }): JSX.Element 
   const columns: Array<Column<Token>> = [
     { title: 'Name', cell: ({ name }) => <><b>{name}</b> {name === ownName && <Badge>yours</Badge>}</> },
     { title: 'Rights', cell: (token) => token.admin ? <Badge tone='warning'>administrator</Badge> : <><Patterns right='write' patterns={token.write} /><Patterns right='read' patterns={token.read} /></> },
-    { title: 'Databases', cell: ({ db }) => db.length === 0 ? 'all' : db.join(', ') },
-    { title: 'Created', cell: ({ createdAt }) => formatDate(createdAt) },
-    { title: 'Expires', cell: ({ expiresAt, expired }) => expired ? <Badge tone='critical'>expired</Badge> : expiresAt === null ? 'never' : formatDate(expiresAt) },
+    { title: 'Databases', cell: ({ db }) => <><span class='admin-label'>databases: </span>{db.length === 0 ? 'all' : db.join(', ')}</> },
+    { title: 'Created', cell: ({ createdAt }) => <><span class='admin-label'>created: </span>{formatDate(createdAt)}</> },
+    { title: 'Expires', cell: ({ expiresAt, expired }) => expired ? <Badge tone='critical'>expired</Badge> : <><span class='admin-label'>expires: </span>{expiresAt === null ? 'never' : formatDate(expiresAt)}</> },
     { title: 'Action', isNumber: true, cell: ({ name }) => <Button aria-label={`Revoke ${name}`} onClick={() => { setDoing({ kind: 'revoke', name }) }}>Revoke</Button> }
   ]
   return (
@@ -74,7 +74,7 @@ function NewToken ({ onMade, onClose }: { readonly onMade: (made: Made) => void,
       {!form.isAdmin && (
         <>
           <Field label='May write and read' hint='One in each line: a key, a prefix with * at its end, or * for all keys.'>
-            {(control) => <textarea {...control} {...typed('write')} class='admin-secret' rows={2} placeholder='session:*' required={form.read.trim() === ''} />}
+            {(control) => <textarea {...control} {...typed('write')} class='admin-secret' rows={3} placeholder='session:*' required={form.read.trim() === ''} />}
           </Field>
           <Field label='May only read'>{(control) => <textarea {...control} {...typed('read')} class='admin-secret' rows={2} />}</Field>
           <Field label='Databases' hint='Such as 0, 1. Leave it empty for all.'>{(control) => <input {...control} {...typed('databases')} />}</Field>

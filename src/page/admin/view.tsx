@@ -1,6 +1,6 @@
 import type { JSX } from 'preact'
 import { type Rights, useJson } from '../api/index.js'
-import { Card, Problem } from '../parts/index.js'
+import { Card, Problem, useKeptFocus } from '../parts/index.js'
 import { SignIn } from '../shell/sign-in.js'
 import { Invites } from './invites.js'
 import { Members } from './members.js'
@@ -18,11 +18,15 @@ export function AdminView (): JSX.Element {
       </Card>
     )
   }
+  return <Administration ownName={rights.name} />
+}
+
+function Administration ({ ownName }: { readonly ownName: string }): JSX.Element {
   return (
-    <>
-      <div class='columns'><Scale /><Members /></div>
-      <Tokens ownName={rights.name} />
+    <div ref={useKeptFocus()} class='stack'>
+      <div class='columns admin-columns'><Scale /><Members /></div>
+      <Tokens ownName={ownName} />
       <Invites />
-    </>
+    </div>
   )
 }

@@ -1,7 +1,7 @@
 import type { ComponentChildren, JSX, Ref, RefObject } from 'preact'
 import { useEffect, useId, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { type Rights, hashFor, useJson, useLocation } from '../api/index.js'
-import { Badge, Button, Card, Notice, Problem, type Tone, counted, formatBytes } from '../parts/index.js'
+import { Badge, Button, Card, Notice, Problem, type Tone, counted, formatBytes, useKeptFocus } from '../parts/index.js'
 import { type Bytes, NO_BYTES, keyText } from './bytes.js'
 import { Database } from './database.js'
 import { DeletePrefix } from './delete-prefix.js'
@@ -33,7 +33,13 @@ function Keys ({ rights }: { readonly rights: Rights }): JSX.Element {
   const [doing, setDoing] = useState<'new' | 'delete'>()
   useLayoutEffect(() => { setDoing(undefined) }, [db, key]) // also if the browser's history has changed them
   const readable = { prefix: may('read', 'prefix')(prefix) ? prefix : undefined, key: key !== undefined && may('read', 'key')(key) ? key : undefined }
-  const { listing, open, liveness, refresh } = useKeys({ database, separators, isPaused, ...readable })
+  const { listing, open, liveness, refresh: reread } = useKeys({ database, separators, isPaused, ...readable })
+  const mayCount = may('read', 'prefix')(NO_BYTES)
+  const { data: totals, reload: recount } = useJson<{ keys: number, bytes: number }>(mayCount ? `/v1/databases/${db}` : undefined, isPaused ? Infinity : TOTALS_MS)
+  const refresh = (): Promise<void> => { recount(); return reread() }
+  /** After a change of the open key. It does not wait for the tree, which may take a hundred scans. */
+  const refreshKey = async (): Promise<void> => { void refresh(); await open?.reread() }
+  // Where the user is in the tree. It is only a proposal for the forms, so a change draws nothing.
   const folder = useMemo(() => ({ prefix }), [db, prefix, separators])
   const { treeRef, headingRef, focus } = useFocus(key, doing === 'new')
 
@@ -48,17 +54,22 @@ function Keys ({ rights }: { readonly rights: Rights }): JSX.Element {
   const saved = (key: Bytes): void => {
     focus('heading')
     show({ key })
-    void listing?.tree.refresh().then(() => listing.tree.reveal(key))
+    void refresh().then(() => listing?.tree.reveal(key))
   }
+  const openKey = (key: Bytes, movesFocus: boolean): void => {
+    if (movesFocus) focus('heading')
+    go({ key })
+  }
+  const empty = prefix === '' ? 'This database has no keys.' : 'No key has this prefix.'
   const hasPanel = doing === 'new' || key !== undefined
   return (
-    <div class={`keys-view ${hasPanel ? 'keys-with-panel' : ''}`}>
+    <div ref={useKeptFocus()} class={`keys-view ${hasPanel ? 'keys-with-panel' : ''}`}>
       <Finder place={place} rights={rights} go={go} />
       <Card title={`Database ${db}`} class='keys-list' actions={listing && <LiveSwitch state={isPaused ? 'paused' : liveness} onSwitch={() => { setPaused(!isPaused) }} />}>
-        {may('read', 'prefix')(NO_BYTES) && <Totals db={db} />}
+        {mayCount && <small class='muted keys-totals'>{totals !== undefined && `${counted(totals.keys, 'key')}, ${formatBytes(totals.bytes)}`}</small>}
         {listing === undefined
           ? <Notice><p>Your token may not list {prefix === '' ? 'all keys' : 'the keys with this prefix'} in database {db}.</p></Notice>
-          : <Tree key={`${db} ${prefix}`} listing={listing} openKey={key} treeRef={treeRef} empty={prefix === '' ? 'This database has no keys.' : 'No key has this prefix.'} onFolder={(at) => { folder.prefix = at }} onOpenKey={(key, movesFocus) => { if (movesFocus) focus('heading'); go({ key }) }} />}
+          : <Tree key={`${db} ${prefix}`} listing={listing} openKey={key} treeRef={treeRef} empty={empty} onFolder={(at) => { folder.prefix = at }} onOpenKey={openKey} />}
         {scopesOf(rights, 'write').length > 0 && (
           <div class='row keys-between'>
             <Button onClick={() => { if (doing !== 'new' && mayLeave()) setDoing('new') }}>New key</Button>
@@ -68,10 +79,10 @@ function Keys ({ rights }: { readonly rights: Rights }): JSX.Element {
       </Card>
       <Panel headingRef={headingRef} title={doing === 'new' ? 'New key' : key && <bdi class='mono'>{keyText(key)}</bdi>} onClose={() => { if (mayLeave()) close() }}>
         {doing === 'new'
-          ? <NewKey database={database} prefix={folder.prefix} mayWrite={may('write', 'key')} onSaved={saved} onOpen={(key) => { focus('heading'); go({ key }) }} onCancel={close} />
+          ? <NewKey database={database} prefix={folder.prefix} mayWrite={may('write', 'key')} onSaved={saved} onOpen={(key) => { openKey(key, true) }} onCancel={close} />
           : open === undefined
             ? <Notice><p>Your token may not read this key.</p></Notice>
-            : <OpenKeyView key={`${db} ${key}`} database={database} open={open} mayWrite={may('write', 'key')(open.key)} refresh={refresh} onDeleted={close} onEdited={() => { focus('heading') }} />}
+            : <OpenKeyView key={`${db} ${key}`} database={database} open={open} mayWrite={may('write', 'key')(open.key)} refresh={refreshKey} onDeleted={close} onEdited={() => { focus('heading') }} />}
       </Panel>
       {doing === 'delete' && <DeletePrefix database={database} prefix={folder.prefix} mayWrite={may('write', 'prefix')} onChanged={() => { void refresh() }} onClose={() => { setDoing(undefined) }} />}
     </div>
@@ -111,9 +122,4 @@ function Panel ({ title, headingRef, onClose, children }: { title: ComponentChil
 function LiveSwitch ({ state, onSwitch }: { readonly state: keyof typeof LIVENESS, readonly onSwitch: () => void }): JSX.Element {
   const [tone, text] = LIVENESS[state]
   return <><Badge tone={tone}>{text}</Badge><Button kind='quiet' onClick={onSwitch}>{state === 'paused' ? 'Resume' : 'Pause'}</Button></>
-}
-
-function Totals ({ db }: { readonly db: number }): JSX.Element {
-  const { data } = useJson<{ keys: number, bytes: number }>(`/v1/databases/${db}`, TOTALS_MS)
-  return <small class='muted keys-totals'>{data !== undefined && `${counted(data.keys, 'key')}, ${formatBytes(data.bytes)}`}</small>
 }
