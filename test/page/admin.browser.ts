@@ -124,12 +124,12 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
     await sees(tab, 'The cluster has 8 partitions')
     expect.is(await partitionCount(), 8)
     // Splits can be over before the page has heard of them. Merges take longer.
-    await tab.page.getByLabel('Partitions', { exact: true }).selectOption('1')
+    await tab.page.getByLabel('Partitions', { exact: true }).selectOption('4')
     await button(tab, 'Dry run').click()
-    await Promise.all([tab.page.getByRole('progressbar').waitFor(), button(tab, 'Scale to 1 partition').click()])
+    await Promise.all([tab.page.getByRole('progressbar').waitFor(), button(tab, 'Scale to 4 partitions').click()])
     await sees(tab, 'The plan is done.')
     await expectFocus(tab.page.getByRole('heading', { name: 'Scale' }))
-    expect.is(await partitionCount(), 1)
+    expect.is(await partitionCount(), 4)
   })
 
   test('the first invite warns, an invite lets a node join, and unused ones are cancelled', async () => {
@@ -167,6 +167,29 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
     await dialogButton(tab, 'Leave').click()
     await eventually('its process has ended', () => nodes[1]?.exit?.code === 0)
   })
+
+  // No member is removed while a partition has no master, which leaves time for Stay.
+  test('a member that is leaving can stay after all', async () => {
+    const join = ['--join', (await nodes[0]!.listening()).multiaddr]
+    await startNode('second', join)
+    const third = await startNode('third', join)
+    await eventually('each node has the only copy of a partition', async () => {
+      const { partitions } = await admin.json<{ partitions: Array<{ master: string | null, slaves: string[], arriving: string[] }> }>('GET', '/v1/overview')
+      return partitions.every(({ master, slaves, arriving }) => master !== null && slaves.length + arriving.length === 0) && new Set(partitions.map(({ master }) => master)).size === 3
+    }, 120_000, 200)
+    await third.kill()
+    const tab = await openWith(adminToken, 'admin')
+    await sees(tab, /^dead$/)
+    await button(tab, 'Let second leave').click()
+    await dialogButton(tab, 'Leave').click()
+    await button(tab, 'Let second stay').waitFor()
+    await tab.checkLooks('admin-members')
+    await button(tab, 'Let second stay').click()
+    expect.is(await isLeaving(admin, 'second'), true)
+    await dialogButton(tab, 'Stay').click()
+    await button(tab, 'Let second leave').waitFor()
+    expect.is(await isLeaving(admin, 'second'), false)
+  }, { limitMs: 300_000 })
 })
 
 browserSuite('the administration of a local cluster, without a token', ({ before, after, test }, open) => {
@@ -174,8 +197,7 @@ browserSuite('the administration of a local cluster, without a token', ({ before
   before(async () => { cluster = await startLocal(3, 2) })
   after(() => cluster.stop())
 
-  // A lost member that the file names remains a member until it is replaced, so there is time to let it stay.
-  test('a refusal is shown, a dead member leaves after a warning, and can stay after all', async () => {
+  test('a refusal is shown, and a dead member is declared lost after a warning', async () => {
     const client = new OtherClient(cluster.urls[0])
     const tab = await open(`${cluster.urls[0]}/#/admin`)
     tab.allow(/status of 409/)
@@ -188,12 +210,8 @@ browserSuite('the administration of a local cluster, without a token', ({ before
     await button(tab, 'Let node3 leave').click()
     await sees(tab, 'it counts as lost for good')
     await dialogButton(tab, 'Leave').click()
-    await button(tab, 'Let node3 stay').waitFor()
-    await tab.checkLooks('admin-members')
-    await button(tab, 'Let node3 stay').click()
-    expect.is(await isLeaving(client, 'node3'), true)
-    await dialogButton(tab, 'Stay').click()
-    await button(tab, 'Let node3 leave').waitFor()
-    expect.is(await isLeaving(client, 'node3'), false)
+    await tab.page.getByText('node3 is declared lost.').waitFor()
+    const { members } = await client.json<{ members: Array<{ name: string, peer: string | null }> }>('GET', '/v1/cluster/map')
+    expect.ok(members.some(({ name, peer }) => name === 'node3' && peer === null), 'its place waits for a new node')
   })
 })

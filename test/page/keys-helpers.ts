@@ -57,11 +57,12 @@ export class OtherClient {
   }
 }
 
-/** A node with `require_token`, and an administrator's token for it. */
+/** A node with `require_token` whose cluster keeps one copy of each partition, and an administrator's token for it. */
 export async function startGuardedNode (): Promise<{ url: string, adminToken: string, node: NodeProcess }> {
   const directory = temporaryDirectory()
   const port = await freePorts(2)
-  const node = new NodeProcess(['--data', directory, '--partitions', '2', '--port', String(port), '--listen', `/ip4/127.0.0.1/tcp/${port + 1}`], { GOKEYDB_NETWORK_REQUIRE_TOKEN: 'true' })
+  const environment = { GOKEYDB_NETWORK_REQUIRE_TOKEN: 'true', GOKEYDB_CLUSTER_REPLICAS: '1' }
+  const node = new NodeProcess(['--data', directory, '--partitions', '2', '--port', String(port), '--listen', `/ip4/127.0.0.1/tcp/${port + 1}`], environment)
   await node.ready()
   const url = `http://127.0.0.1:${port}`
   const command = new NodeProcess(['token', 'create', 'ops', '--admin', '--data', directory, `127.0.0.1:${port}`])

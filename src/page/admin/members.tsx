@@ -17,9 +17,9 @@ export function Members (): JSX.Element {
   const { overview } = useStore(live)
   const [asked, setAsked] = useState<Member>()
   const end = (): void => { setAsked(undefined) }
-  const change = async (member: string, to: 'leave' | 'stay'): Promise<void> => {
+  const change = async ({ name: member, health }: Member, to: 'leave' | 'stay'): Promise<void> => {
     await requestJson(`/v1/cluster/${to}`, { method: 'POST', query: { member } })
-    announce(`${member} ${to}s.`)
+    announce(to === 'leave' && health !== 'alive' ? `${member} is declared lost.` : `${member} ${to}s.`)
   }
   const columns: Array<Column<Member>> = [
     { title: 'Node', cell: ({ name, self }) => <><b>{name}</b> {self && <small class='muted'>this one</small>}</> },
@@ -35,14 +35,15 @@ export function Members (): JSX.Element {
     <Card title='Members' class='admin-members'>
       <Table label='Members' columns={columns} rows={overview?.members ?? []} keyOf={({ name }) => name} empty='Reading…' />
       {asked?.leaving === false && (
-        <Confirm title={`Let ${asked.name} leave the cluster?`} action='Leave' onClose={end} onConfirm={() => change(asked.name, 'leave')}>
-          <p>{asked.replicas === 0 ? 'It has no replicas, and leaves at once.' : `It hands its ${counted(asked.replicas, 'replica')} over to other nodes, and then leaves. Until then you can let it stay.`} A node that has left stops for good.</p>
-          {asked.health !== 'alive' && <Notice tone='warning'><p>{asked.name} does not answer. If it leaves now, it counts as lost for good, and its replicas are rebuilt from the other copies.</p></Notice>}
+        <Confirm title={`Let ${asked.name} leave the cluster?`} action='Leave' onClose={end} onConfirm={() => change(asked, 'leave')}>
+          {asked.health === 'alive'
+            ? <p>{asked.replicas > 0 && `It hands its ${counted(asked.replicas, 'replica')} over to other nodes first. Until then you can let it stay. `}A node that has left stops for good.</p>
+            : <Notice tone='warning'><p>{asked.name} does not answer, so it counts as lost for good. Its replicas are rebuilt from the other copies; if the configuration file places them, on a new node of the same name.</p></Notice>}
           {asked.self && <Notice tone='warning'><p>This page comes from {asked.name}. Afterwards, open it at another node.</p></Notice>}
         </Confirm>
       )}
       {asked?.leaving === true && (
-        <Confirm title={`Let ${asked.name} stay?`} action='Stay' kind='primary' onClose={end} onConfirm={() => change(asked.name, 'stay')}>
+        <Confirm title={`Let ${asked.name} stay?`} action='Stay' kind='primary' onClose={end} onConfirm={() => change(asked, 'stay')}>
           <p>It remains a member, and can get replicas again.</p>
         </Confirm>
       )}
