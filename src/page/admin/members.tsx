@@ -22,7 +22,7 @@ export function Members (): JSX.Element {
     announce(to === 'leave' && health !== 'alive' ? `${member} is declared lost.` : `${member} ${to}s.`)
   }
   const columns: Array<Column<Member>> = [
-    { title: 'Node', cell: ({ name, self }) => <><b>{name}</b> {self && <small class='muted'>this one</small>}</> },
+    { title: 'Node', cell: ({ name, self }) => <><b>{name}</b> {self && <Badge>this one</Badge>}</> },
     { title: 'State', cell: (member) => <State member={member} /> },
     { title: 'Replicas', isNumber: true, cell: ({ replicas }) => replicas },
     {
