@@ -10,6 +10,7 @@ import { createHttpServer, httpOptionsDefault, middlewareOf } from './http/index
 import type { HttpOptions, HttpServer } from './http/index.js'
 import { newInvite, takeInvite } from './invites.js'
 import type { LabRelay } from './lab/index.js'
+import type { Surroundings } from './metrics/index.js'
 import { openDataDirectory } from './open-storage.js'
 import { EffectRunner, refuseCall, storeApiOf, memoryBudgetsOf, nodeTuningOf } from './ports/index.js'
 import { NodeDriver, Shutdown, SHUTDOWN_CHECK_MS } from './node/index.js'
@@ -87,8 +88,10 @@ async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 
   const signatures = createSignatures(identity.privateKey)
   const limits = new Limits({ quota: settings.quota, connectionsMax: connections.clients, requestsMax: tuning.requestsMax })
   const gate = new Gate(api, log, { trusts: trustedBy(settings), timeMs: oncePerMs(timeMs), verify: signatures.verify, limits })
-  const redis = new RedisServer({ ...api, timeMs }, redisOptionsOf(settings, connections.clients, budgets), log, gate)
-  const httpServer = createHttpServer(api, { ...httpOptionsOf(settings, connections.clients, budgets), timeMs, lab: settings.lab, tls: tlsGateOf(settings, log, undo), newInvite: () => newInvite({ api, signatures, secret: settings.secret }) }, log, middlewareOf(settings, log), redis, gate)
+  const tls = tlsGateOf(settings, log, undo)
+  const surroundings = (): Surroundings => driver === undefined ? {} : { disk: disk.measurement(), peers: transport.counters(), redis: redis.counts, certificate: tls?.report() }
+  const redis: RedisServer = new RedisServer({ ...api, timeMs, surroundings }, redisOptionsOf(settings, connections.clients, budgets), log, gate)
+  const httpServer = createHttpServer(api, { ...httpOptionsOf(settings, connections.clients, budgets), timeMs, lab: settings.lab, tls, surroundings, newInvite: () => newInvite({ api, signatures, secret: settings.secret }) }, log, middlewareOf(settings, log), redis, gate)
   const http = await listen(settings, httpServer, redis, undo)
   const transport = await createTransport({
     privateKey: identity.privateKey,
@@ -113,10 +116,7 @@ async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 
   driver = started
   for (const each of early) started.input(each)
   disk.reclaim(() => started.diskUses)
-  disk.reopenWhenFull((isAway) => {
-    if (isAway) log.warn('there was no disk space for a write: the database is being reopened')
-    scheduler.hold(isAway)
-  })
+  disk.reopenWhenFull(holdingTurns(scheduler, log))
   log.info('started', { name, peer: identity.peer, http, generation: boot.generation })
   let stopping: Promise<void> | undefined
   let isDraining = false
@@ -137,6 +137,12 @@ async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 
       return stopping
     }
   }
+}
+
+/** No turn may run while the database is closed. */
+const holdingTurns = (scheduler: ReturnType<typeof createScheduler>, log: Logger) => (isAway: boolean): void => {
+  if (isAway) log.warn('there was no disk space for a write: the database is being reopened')
+  scheduler.hold(isAway)
 }
 
 const trustedBy = ({ isInsecure, requiresToken }: StartSettings): NonNullable<GateOptions['trusts']> => isInsecure ? 'all' : requiresToken ? 'none' : 'local'
@@ -337,10 +343,11 @@ function lateKeys (driver: () => NodeDriver | undefined, refusal: Failed): Pick<
 }
 
 /** The part of `lateApi` that reports on the node and its cluster. */
-function lateReports (driver: () => NodeDriver | undefined): Pick<NodeApi, 'accessList' | 'status' | 'members' | 'partitions' | 'clusterState' | 'surveyMasters' | 'surveyMembers' | 'surveyPartitions' | 'activity' | 'readiness'> {
+function lateReports (driver: () => NodeDriver | undefined): Pick<NodeApi, 'accessList' | 'status' | 'measurements' | 'members' | 'partitions' | 'clusterState' | 'surveyMasters' | 'surveyMembers' | 'surveyPartitions' | 'activity' | 'readiness'> {
   return {
     accessList: () => driver()?.accessList(),
     status: () => driver()?.status(),
+    measurements: () => driver()?.measurements(),
     members: () => driver()?.members() ?? [],
     partitions: () => driver()?.partitions() ?? [],
     clusterState: () => driver()?.clusterState(),

@@ -50,6 +50,7 @@ export function guardedApi (api: NodeApi, principal: Principal): NodeApi {
     map: () => api.map(),
     watchMap: (options, answer) => api.watchMap(options, answer),
     status: () => api.status(),
+    measurements: () => api.measurements(),
     members: () => api.members(),
     partitions: () => api.partitions(),
     clusterState: () => api.clusterState(),

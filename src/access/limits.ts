@@ -1,10 +1,11 @@
 import type { KvErrorDetail } from '../base/index.js'
 import { TUNING } from '../ports/index.js'
+import type { QueueUse } from '../ports/index.js'
 import { addressBlockOf, FairQueue } from '../sockets/index.js'
 import { Budget, RESERVE_SHARE } from './budget.js'
 import type { Caller } from './caller.js'
 import { Client, nothingHeld, RESOURCES } from './client.js'
-import type { ClientQuota } from './client.js'
+import type { ClientQuota, Resource } from './client.js'
 import { ANONYMOUS } from './principal.js'
 import type { Principal } from './principal.js'
 import { TimeSlice } from './time-slice.js'
@@ -19,6 +20,17 @@ const SWEEP_COUNT_MIN = 1024
 export const NO_CONNECTIONS_LEFT: KvErrorDetail = { code: 'overloaded', reason: 'it has too many connections', retryAfterSeconds: 1 }
 
 const NO_TIME_LEFT: KvErrorDetail = { code: 'overloaded', reason: 'it gets more requests than it has time for', retryAfterSeconds: 1 }
+
+const SHOWN_AS: Readonly<Record<Resource, Pick<QueueUse, 'name' | 'unit'>>> = {
+  [RESOURCES.connections]: { name: 'client_connections', unit: 'items' },
+  [RESOURCES.requests]: { name: 'client_requests', unit: 'items' },
+  [RESOURCES.lastingRequests]: { name: 'http_streams', unit: 'items' },
+  [RESOURCES.bodyBytes]: { name: 'http_bodies', unit: 'bytes' },
+  [RESOURCES.answerBytes]: { name: 'http_answers', unit: 'bytes' },
+  [RESOURCES.redisConnections]: { name: 'redis_connections', unit: 'items' },
+  [RESOURCES.commandBytes]: { name: 'redis_commands', unit: 'bytes' },
+  [RESOURCES.replyBytes]: { name: 'redis_replies', unit: 'bytes' }
+}
 
 export interface LimitsOptions {
   readonly quota?: ClientQuota
@@ -42,14 +54,27 @@ export class Limits {
   readonly anonymous = new FairQueue<string, Slot>()
   /** Stands for all clients that have not been admitted. */
   readonly anonymousClient = new Client(ANONYMOUS.name)
+  readonly #budgets = new Map<Resource, Budget>()
   readonly #clients = new Map<string, Client>()
   #sweepCount = SWEEP_COUNT_MIN
 
   constructor ({ quota = {}, connectionsMax = Infinity, requestsMax = TUNING.requestsMax.default }: LimitsOptions = {}) {
     this.quota = quota
     this.hasRates = new Client('', quota).hasRates
-    this.connections = new Budget(RESOURCES.connections, connectionsMax + SPARE_CONNECTIONS)
-    this.requests = new Budget(RESOURCES.requests, Math.ceil(requestsMax / (1 + RESERVE_SHARE)))
+    this.connections = this.newBudget(RESOURCES.connections, connectionsMax + SPARE_CONNECTIONS)
+    this.requests = this.newBudget(RESOURCES.requests, Math.ceil(requestsMax / (1 + RESERVE_SHARE)))
+  }
+
+  /** A budget that `uses` lists. */
+  newBudget (resource: Resource, max: number): Budget {
+    const budget = new Budget(resource, max)
+    this.#budgets.set(resource, budget)
+    return budget
+  }
+
+  /** How full the budgets are, for monitoring. The reserve for small clients is beyond the limit. */
+  uses (): QueueUse[] {
+    return [...this.#budgets].map(([resource, { held, max }]) => ({ ...SHOWN_AS[resource], used: held, limit: max }))
   }
 
   /** How many clients have a record. */

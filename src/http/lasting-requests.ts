@@ -1,5 +1,5 @@
-import { Budget, RESOURCES } from '../access/index.js'
-import type { Client, Gate, Principal } from '../access/index.js'
+import { RESOURCES } from '../access/index.js'
+import type { Budget, Client, Gate, Principal } from '../access/index.js'
 import type { KvErrorDetail } from '../base/index.js'
 
 /** The share of all connections that lasting requests may have. The rest stays free for reads, writes and health checks. */
@@ -23,7 +23,7 @@ export class LastingRequests {
 
   constructor (connectionsMax: number, gate: Gate) {
     this.#gate = gate
-    this.#budget = new Budget(RESOURCES.lastingRequests, Math.ceil(connectionsMax * CONNECTIONS_SHARE_MAX))
+    this.#budget = gate.limits.newBudget(RESOURCES.lastingRequests, Math.ceil(connectionsMax * CONNECTIONS_SHARE_MAX))
   }
 
   /**

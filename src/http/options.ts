@@ -1,6 +1,7 @@
 import { assert } from '../base/index.js'
 import type { PeerId } from '../base/index.js'
 import type { LabRelay } from '../lab/index.js'
+import type { Surroundings } from '../metrics/index.js'
 import { TUNING } from '../ports/index.js'
 import type { TlsGate } from '../sockets/index.js'
 
@@ -72,6 +73,8 @@ export interface HttpOptions {
   readonly timeMs?: () => number
   /** Set if clients on other machines have to use TLS (`network.tls`). */
   readonly tls?: TlsGate | undefined
+  /** The figures of the disk, the transport and the Redis port, for `/metrics`. */
+  readonly surroundings?: () => Surroundings
   /** Makes the key of an invite. Without it, this server gives out no invites. */
   readonly newInvite?: () => NewInvite
   /** Set if this process has an ipc channel, at whose other end `gokeydb local` may be. */
@@ -100,7 +103,7 @@ export const httpOptionsDefault: HttpOptions = {
 }
 
 /** Asserts that the options fit together. The caller has checked the configuration, so a violation is a bug. */
-export function assertHttpOptions ({ timeMs: _clock, tls: _tls, newInvite: _newInvite, lab: _lab, ...options }: HttpOptions): void {
+export function assertHttpOptions ({ timeMs: _clock, tls: _tls, surroundings: _surroundings, newInvite: _newInvite, lab: _lab, ...options }: HttpOptions): void {
   for (const [name, value] of Object.entries(options)) {
     assert(Number.isSafeInteger(value) && value > 0, `http option ${name} must be a positive integer, got ${value}`)
   }

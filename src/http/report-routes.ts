@@ -34,8 +34,8 @@ const metricsHeaders = new CommonHeaders('Content-Type', METRICS_CONTENT_TYPE, '
 
 /** `GET /metrics`: for Prometheus. A node that is still starting answers too, with what it has. */
 export function metrics (exchange: Exchange): void {
-  const { counts, options } = exchange.shared
-  metricsText({ routes: counts.all(), requests: exchange.api.status()?.requests, certificate: options.tls?.report() }).then(
+  const { api, shared: { counts, options, gate } } = exchange
+  metricsText({ certificate: options.tls?.report(), ...options.surroundings?.(), status: api.status(), node: api.measurements(), budgets: gate.limits.uses(), routes: counts.all() }).then(
     exchange.awaitAnswer((text) => { exchange.succeed(Buffer.from(text), metricsHeaders) }),
     exchange.awaitAnswer((error: unknown) => { throw error })
   )

@@ -1,6 +1,6 @@
 import { type IncomingMessage, type Server, type ServerResponse, createServer } from 'node:http'
 import type { Socket } from 'node:net'
-import { ANONYMOUS, Budget, Gate, guardedApi, Limits, RESERVE_SHARE, RESOURCES, SPARE_CONNECTIONS } from '../access/index.js'
+import { ANONYMOUS, Gate, guardedApi, Limits, RESERVE_SHARE, RESOURCES, SPARE_CONNECTIONS } from '../access/index.js'
 import type { Logger } from '../base/index.js'
 import type { NodeApi } from '../ports/index.js'
 import { type Destination, type ListenAddress, type OtherProtocol, listen } from '../sockets/index.js'
@@ -54,9 +54,9 @@ export class HttpServer {
       gate,
       options,
       log,
-      bodies: new Budget(RESOURCES.bodyBytes, options.bodiesBytesMax),
+      bodies: gate.limits.newBudget(RESOURCES.bodyBytes, options.bodiesBytesMax),
       bodyQueue: options.queuedBodiesBytesMax === undefined ? undefined : new BodyQueue(options.queuedBodiesBytesMax),
-      answers: new Budget(RESOURCES.answerBytes, options.answersBytesMax),
+      answers: gate.limits.newBudget(RESOURCES.answerBytes, options.answersBytesMax),
       pages: new PageWriter(options.answersBytesMax / 4),
       connections: new Connections(gate.limits),
       lasting: new LastingRequests(options.connectionsMax, gate),

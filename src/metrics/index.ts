@@ -1,13 +1,16 @@
-/** `GET /metrics`: a node's figures in the text format of Prometheus (`DESIGN.md`). */
+/** A node's figures, for `GET /metrics` in the text format of Prometheus, and for Redis' `INFO` (`DESIGN.md`). */
 import type { Readings } from './readings.js'
+import { TOPICS } from './topics.js'
 
-export type { Readings, RouteCounts } from './readings.js'
+export { INFO_SECTIONS, type InfoSection } from './info.js'
+export type { Readings, RouteCounts, Surroundings } from './readings.js'
 
 /** Prometheus accepts this format, although it asks for OpenMetrics first. */
 export const METRICS_CONTENT_TYPE = 'text/plain; version=0.0.4; charset=utf-8'
 
 /** The body of `GET /metrics`. */
 export async function metricsText (readings: Readings): Promise<string> {
+  const families = Object.values(TOPICS).flatMap((familiesOf) => familiesOf(readings))
   const { registryOf } = await import('./registry.js') // a node that is never scraped does not load prom-client
-  return await registryOf(readings).metrics()
+  return await registryOf(families).metrics()
 }

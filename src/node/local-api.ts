@@ -1,11 +1,12 @@
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import { storeApiOf } from '../ports/index.js'
-import type { ActivityCallback, AdminRequest, AdmissionChange, AnswerCallback, ChangeCallback, ChangeMemberOptions, ClusterState, AccessList, MapCallback, MapReport, MasterNews, MemberReport, NearbyRequest, NearbyValue, NodeApi, NodeCounts, NodeInput, PartitionReport, PlanCallback, ReadinessReport, SettingsCallback, StatusReport, SurveyedMember, SurveyedPartition, TokenChange } from '../ports/index.js'
+import type { ActivityCallback, AdminRequest, AdmissionChange, AnswerCallback, ChangeCallback, ChangeMemberOptions, ClusterState, AccessList, MapCallback, MapReport, MasterNews, Measurements, MemberReport, NearbyRequest, NearbyValue, NodeApi, NodeCounts, NodeInput, PartitionReport, PlanCallback, ReadinessReport, SettingsCallback, StatusReport, SurveyedMember, SurveyedPartition, TokenChange } from '../ports/index.js'
 import type { NodeParts } from './assembly.js'
 import { changeAdmission } from './coordination/admission-changes.js'
 import type { SurveyAnswer, SurveySource } from './coordination/survey.js'
 import { changeTokens } from './coordination/token-changes.js'
 import { clusterState, masterNews } from './status/cluster-state.js'
+import { measurementsOf } from './status/measurements.js'
 import { readinessReport } from './status/readiness.js'
 import { memberReports, partitionReports } from './status/reports.js'
 import type { NodeView } from './status/reports.js'
@@ -159,6 +160,10 @@ export abstract class LocalApi implements NodeApi, SurveySource {
 
   status (): StatusReport {
     return statusReport(this.view())
+  }
+
+  measurements (): Measurements {
+    return measurementsOf(this.view(), this.parts)
   }
 
   map (): MapReport | undefined {

@@ -5,6 +5,7 @@ import type { DiskRoom } from '../../protocols/replication/messages.js'
 import type { ClusterState, MasterNews } from './cluster-state.js'
 import type { ActivityCallback } from './activity.js'
 import type { Counters } from './counters.js'
+import type { Measurements } from './measurements.js'
 import type { StoreApi } from './store-api.js'
 
 export type { PlanStage }
@@ -426,6 +427,8 @@ export interface NodeApi {
   watchMap (options: { readonly after: number, readonly timeoutMs: number }, answer: MapCallback): () => void
   /** The state of this node, or undefined while it is still starting. */
   status (): StatusReport | undefined
+  /** Further figures for monitoring, or undefined while the node is still starting. */
+  measurements (): Measurements | undefined
   /** The members as this node knows them, without asking other nodes. */
   members (): readonly MemberReport[]
   /** The partitions as this node knows them, without asking other nodes. */

@@ -1,5 +1,5 @@
-import { Budget, RESOURCES } from '../access/index.js'
-import type { Gate } from '../access/index.js'
+import { RESOURCES } from '../access/index.js'
+import type { Budget, Gate } from '../access/index.js'
 import type { Logger } from '../base/index.js'
 import { ComposingRoom } from './execution/composing-room.js'
 import { HotKeys } from './execution/hot-keys.js'
@@ -53,9 +53,9 @@ export class ServerState {
     this.hotKeys = new HotKeys(new PatientStore(node, options.timeoutMs), new ComposingRoom(COMPOSED_SHARE * options.commandsBytesMax))
     this.writes = new WriteBudget(options.timeoutMs)
     this.readAhead = { bytesMax: READ_AHEAD_SHARE * options.commandsBytesMax, heldBytes: 0 }
-    this.connections = new Budget(RESOURCES.redisConnections, options.connectionsMax)
-    this.commandBytes = new Budget(RESOURCES.commandBytes, options.commandsBytesMax)
-    this.replies = new Budget(RESOURCES.replyBytes, options.repliesBytesMax)
+    this.connections = gate.limits.newBudget(RESOURCES.redisConnections, options.connectionsMax)
+    this.commandBytes = gate.limits.newBudget(RESOURCES.commandBytes, options.commandsBytesMax)
+    this.replies = gate.limits.newBudget(RESOURCES.replyBytes, options.repliesBytesMax)
   }
 
   /** Only the name is kept: keys and values may be secrets, such as the ids of sessions. */

@@ -46,6 +46,11 @@ export class RedisServer implements OtherProtocol {
     return { commandCount: gate.limits.requests.held, commandBytes: commandBytes.held, replyBytes: replies.held }
   }
 
+  /** Since the start. */
+  get counts (): Pick<ServerState, 'commandCount' | 'connectionCount' | 'rejectedCount'> {
+    return this.#state
+  }
+
   claims (bytes: Buffer): boolean | undefined {
     return beginsRedis(bytes)
   }

@@ -88,6 +88,10 @@ export class FreeSpace {
     return new FreeSpace(path, reserve, await measureRoom(path))
   }
 
+  get capacityBytes (): number {
+    return this.#room.capacityBytes
+  }
+
   get #availableBytes (): number {
     return this.#room.availableBytes - (this.#spentBytes - this.#measuredAtBytes)
   }

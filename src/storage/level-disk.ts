@@ -1,6 +1,7 @@
 import { DiskError } from '../ports/index.js'
-import type { Disk, DiskEntry, DiskOperation, DiskRoom, DiskSnapshot, DiskUse, KeyRange, RangeRead, RangeResult } from '../ports/index.js'
+import type { Disk, DiskEntry, DiskMeasurement, DiskOperation, DiskRoom, DiskSnapshot, DiskUse, KeyRange, RangeRead, RangeResult } from '../ports/index.js'
 import { removePid } from './claim.js'
+import { BatchMeter } from './batch-meter.js'
 import { toDiskError } from './disk-errors.js'
 import { LAST_KEY } from './garbage.js'
 import { readChunks } from './level-entries.js'
@@ -33,6 +34,7 @@ export class LevelDisk implements Disk {
   readonly #database: Database
   readonly #target: LevelTarget
   readonly #queue: WriteQueue
+  readonly #meter = new BatchMeter()
   /** Ranges whose deletion has been requested but not completed. */
   readonly #clearing = new Set<KeyRange>()
   #reclaimer: Reclaimer | undefined
@@ -55,7 +57,7 @@ export class LevelDisk implements Disk {
   }
 
   write (operations: readonly DiskOperation[], done: Done): void {
-    this.#queue.write(operations, done)
+    this.#queue.write(operations, this.#meter.measured(operations, done))
   }
 
   /**
@@ -107,6 +109,11 @@ export class LevelDisk implements Disk {
 
   room (pendingBytes = 0): DiskRoom {
     return this.#opened.free.room(pendingBytes)
+  }
+
+  measurement (): DiskMeasurement {
+    const { durationMs, records, bytes } = this.#meter
+    return { durationMs, records, bytes, capacityBytes: this.#opened.free.capacityBytes, isBehind: this.isBehind }
   }
 
   /** Whether LevelDB's background work is so far behind that bulk writes should wait (`Backlog`). */

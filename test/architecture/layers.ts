@@ -38,10 +38,10 @@ export const RULES: Readonly<Record<string, RoomRules>> = {
   certificates: { rooms: ['base'], packages: ['node:', '@peculiar/asn1-schema', '@peculiar/asn1-x509'], pure: false },
   sockets: { ...adapter, rooms: [...adapter.rooms, 'certificates'] },
   access: { ...adapter, rooms: [...adapter.rooms, 'sockets'] },
-  metrics: { rooms: ['ports', 'certificates'], packages: ['prom-client'], pure: false },
+  metrics: { rooms: ['base', 'ports', 'certificates'], packages: ['node:perf_hooks', 'prom-client'], pure: false },
   overview: { rooms: ['base', 'ports'], packages: [], pure: true },
   http: { ...adapter, rooms: [...adapter.rooms, 'sockets', 'access', 'metrics', 'overview', 'lab'], packages: ['node:', '@remix-run/multipart-parser'] },
-  redis: { ...adapter, rooms: [...adapter.rooms, 'sockets', 'access', 'placement'] },
+  redis: { ...adapter, rooms: [...adapter.rooms, 'sockets', 'access', 'metrics', 'placement'] },
   config: { rooms: ['base', 'protocols', 'ports', 'certificates'], packages: ['node:', 'yaml', 'valibot', '@multiformats/multiaddr'], pure: false },
   // a client speaks only HTTP, and knows nothing of a node's inside
   client: { rooms: ['base'], packages: ['node:'], pure: false },

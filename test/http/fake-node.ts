@@ -219,6 +219,10 @@ export class FakeNode implements NodeApi {
     setImmediate(() => { answer([]) })
   }
 
+  measurements (): ReturnType<NodeApi['measurements']> {
+    return undefined
+  }
+
   activity (answer: ActivityCallback): void {
     const rates = { readsPerSecond: 2, writesPerSecond: 0, failuresPerSecond: 0, readMs: { p50: 0.1, p99: 1 }, writeMs: undefined }
     const keys = [Buffer.from('app:1'), Buffer.from('secret'), Buffer.of(0xff)].map((key) => ({ database: 0, key, partition: 0 }))

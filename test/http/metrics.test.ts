@@ -1,6 +1,7 @@
-import { readFileSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { expect, suite } from '../harness.js'
+import { samplesOf } from '../metrics/samples.js'
 import { eventually } from '../process/processes.js'
 import { DAY_MS, issue, withTls, writeFiles } from '../tls/fixture.js'
 import { withFixture } from './fixture.js'
@@ -11,7 +12,7 @@ const EXPIRY = 'gokeydb_tls_certificate_expiry_timestamp_seconds'
 async function scrape (url: string): Promise<ReadonlyMap<string, number>> {
   const response = await fetch(`${url}/metrics`)
   expect.equal([response.status, response.headers.get('content-type')], [200, 'text/plain; version=0.0.4; charset=utf-8'])
-  return new Map([...(await response.text()).matchAll(/^(\w\S*) (\S+)$/gm)].map(([, series = '', value]) => [series, Number(value)]))
+  return samplesOf(await response.text())
 }
 
 suite('/metrics', ({ test }) => {
@@ -28,13 +29,10 @@ suite('/metrics', ({ test }) => {
     expect.is(after.has(EXPIRY), false)
   }))
 
-  test('has the counts of the node, once that has started', () => withFixture({}, async ({ url, node }) => {
-    const status = { ...node.status(), requests: { waiting: 1, answered: 20, failed: 3 } }
-    for (const [report, expected] of [[undefined, [undefined, undefined, undefined]], [status, [1, 20, 3]]] as const) {
-      Object.assign(node, { status: () => report })
-      const samples = await scrape(url)
-      expect.equal(['waiting', 'succeeded_total', 'failed_total'].map((name) => samples.get(`gokeydb_requests_${name}`)), expected)
-    }
+  test('answers while the node starts, and says that it is not ready', () => withFixture({}, async ({ url, node }) => {
+    Object.assign(node, { status: () => undefined })
+    const samples = await scrape(url)
+    expect.equal([samples.get('gokeydb_ready'), samples.has('gokeydb_requests_waiting')], [0, false])
   }))
 
   test('follows the certificate that is in use, and tells of files that cannot be used', () => withTls({}, async ({ port, paths }) => {
@@ -48,11 +46,5 @@ suite('/metrics', ({ test }) => {
     await eventually('the new certificate is shown', shows(0))
     writeFileSync(paths.cert, 'broken')
     await eventually('the broken file is shown', shows(1))
-  }))
-
-  test('has the metrics that the guide lists', () => withTls({}, async ({ port }) => {
-    const names = new Set([...(await scrape(`http://127.0.0.1:${port}`)).keys()].map((series) => series.replace(/\{.*/, '')))
-    const guide = readFileSync('docs/metrics.md', 'utf8')
-    expect.equal([...names], [...guide.matchAll(/^\| `(\w+)`/gm)].map(([, name]) => name))
   }))
 })

@@ -88,6 +88,7 @@ export class GatedNode implements RedisNode {
   }
 
   readonly accessList: NodeApi['accessList'] = () => this.#driver.accessList()
+  readonly measurements: NodeApi['measurements'] = () => this.#driver.measurements()
   readonly status: NodeApi['status'] = () => this.#driver.status()
 
   readonly get: NodeApi['get'] = (key, options, answer) => {

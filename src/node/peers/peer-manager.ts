@@ -70,6 +70,7 @@ export interface PeerManagerParts {
  * reached.
  */
 export class PeerManager implements PeerHealth {
+  readonly eventCounts = { joined: 0, suspected: 0, recovered: 0, died: 0, left: 0, restarted: 0 }
   readonly #parts: PeerManagerParts
   readonly #options: NodeOptions
   readonly #membership: Membership
@@ -450,6 +451,7 @@ export class PeerManager implements PeerHealth {
     for (const { kind, record, previous } of asked.events) {
       if (kind === 'died') this.#hangUpAtMs.set(record.peer, this.#nowMs + DEAD_HANG_UP_PROBES * this.#options.tuning.probeIntervalMs)
       if (record.health === 'dead' || record.health === 'left') this.#unreached.forget(record.peer)
+      if (kind !== 'changed') this.eventCounts[kind]++
       if (kind !== 'changed') log.info(`a member ${kind}`, { name: record.name, peer: record.peer, generation: record.generation, incarnation: record.incarnation, was: previous?.health })
     }
     for (const record of asked.remember) {

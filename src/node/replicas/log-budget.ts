@@ -7,7 +7,7 @@ type LogTuning = Pick<NodeTuning, 'logRetainBytes' | 'logBytesMin' | 'logBytesMa
  * All logs together may exceed their space (`logRetainBytes`) by this fraction. The extra space only keeps entries for slaves (Raft followers) that
  * lag but still answer the master (Raft leader). Clients' writes are slowed down in the meantime.
  */
-const OVERDRAFT_SHARE = 0.5
+export const OVERDRAFT_SHARE = 0.5
 
 /** Divides a node's disk space for logs among its replicas. */
 export class LogBudget {

@@ -1,5 +1,5 @@
-import type { Logger, MemberId, Prng } from '../../base/index.js'
-import type { NodeLiveness, SendWindows } from '../../replication/index.js'
+import type { Logger, MemberId, PartitionId, Prng, Term } from '../../base/index.js'
+import type { GroupEffects, NodeLiveness, SendWindows } from '../../replication/index.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import type { LogBudget } from './log-budget.js'
 import type { ScheduledReplica } from './replica-schedule.js'
@@ -14,6 +14,8 @@ export interface ReplicaOwner {
    * `start` retries such recoveries.
    */
   startAgain (): void
+  /** How often replicas have become masters, and have ceased to be. */
+  readonly masterships: { won: number, lost: number }
 }
 
 /** The parts of the node that its replicas share. */
@@ -36,4 +38,11 @@ export interface GroupStart {
   readonly initialVoters: readonly MemberId[] | undefined
   /** If the group was created by splitting a partition: its first master, which leads without an election. */
   readonly initialLeader: MemberId | undefined
+}
+
+/** Counts and logs that a replica has become the master of its partition, or has ceased to be. */
+export function noteMastership ({ replicas: { masterships }, log }: ReplicaParts, replica: { readonly partition: PartitionId, readonly isMaster: boolean, readonly group: { readonly term: Term } }, effects: GroupEffects): void {
+  masterships.won += Number(effects.becameLeader)
+  masterships.lost += Number(effects.steppedDown)
+  log.debug(replica.isMaster ? 'this node is now the master of a partition' : 'this node is no longer the master of a partition', { partition: replica.partition, term: replica.group.term })
 }

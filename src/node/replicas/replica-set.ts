@@ -67,6 +67,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
   readonly #options: ReplicaSetOptions
   readonly queues: RequestQueues
   readonly windows = new SendWindows()
+  readonly masterships = { won: 0, lost: 0 }
   readonly #owners = new BucketOwners()
   readonly retired: RetiredReplicas
   readonly #splitAndMerge: SplitAndMerge

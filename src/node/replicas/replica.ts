@@ -12,7 +12,7 @@ import type { AppliedPosition, Machine } from '../state-machines/machine.js'
 import { UndecodableEntry } from '../state-machines/undecodable-entry.js'
 import { canBeRefilled, Refills, REREAD_EVERY_MS } from './refills.js'
 import type { ReplicaListener } from './replica-listener.js'
-import type { ReplicaParts } from './replica-parts.js'
+import { noteMastership, type ReplicaParts } from './replica-parts.js'
 import { ReplicaWarnings } from './replica-warnings.js'
 import { UnstoredState } from './unstored-state.js'
 
@@ -374,7 +374,7 @@ export class Replica {
 
   #settle (effects: GroupEffects): void {
     if (effects.steppedDown) this.#listener.mastershipLost()
-    if (effects.steppedDown || effects.becameLeader) this.#parts.log.debug(this.isMaster ? 'this node is now the master of a partition' : 'this node is no longer the master of a partition', { partition: this.partition, term: this.#group.term })
+    if (effects.steppedDown || effects.becameLeader) noteMastership(this.#parts, this, effects)
     this.#apply(effects.committed)
     for (const id of effects.readsReady) {
       if (this.serves) this.#listener.readReady(id)

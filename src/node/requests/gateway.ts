@@ -100,6 +100,10 @@ export class Gateway implements RequestOwner {
     return { waiting: this.#waiting, answered: this.#answered, failed: this.#failed }
   }
 
+  get unroutedBytes (): number {
+    return this.#unrouted.bytes
+  }
+
   /** How many requests are in progress, by stage. */
   get underWay (): Readonly<Record<string, number>> {
     return { requests: this.#waiting, requestsToRoute: this.#idle.length + this.#unrouted.count, requestsForwarded: this.#forwarded.size, writesNumbered: this.#writes.next - this.#writes.floor }

@@ -36,14 +36,14 @@ export interface ReceivedRequestsParts {
 /** Answers the requests that other nodes forward to the replicas on this node. */
 export class ReceivedRequests {
   readonly #parts: ReceivedRequestsParts
-  readonly #requestsMax: number
+  readonly requestsMax: number
   readonly #relayed: RelayedWrites
   #waiting = 0
 
   /** @param requestsMax how many forwarded requests may wait at once; further ones are refused */
   constructor (parts: ReceivedRequestsParts, requestsMax: number) {
     this.#parts = parts
-    this.#requestsMax = requestsMax
+    this.requestsMax = requestsMax
     this.#relayed = new RelayedWrites(parts.outbox, parts.gateway)
   }
 
@@ -75,7 +75,7 @@ export class ReceivedRequests {
       this.#waiting--
       this.#parts.outbox.kv(from, { kind: 'response', response: request.isTraced === true ? this.#traced(request, result, nowMs) : toResponse(id, result) })
     }
-    if (this.#waiting > this.#requestsMax) {
+    if (this.#waiting > this.requestsMax) {
       settle(failed('overloaded', `${this.#waiting} forwarded requests are waiting`))
       return
     }

@@ -12,7 +12,7 @@ export const WINDOW_MS = PERIOD_COUNT * PERIOD_MS
  * A period counts at most this many keys. When its table is full, the colder half is dropped, so a key stays if it is sampled twice among 256 others:
  * one with 1 % of the requests soon is. With the largest keys, all tables take 2 MiB.
  */
-export const COUNTED_KEYS_MAX = 512
+const COUNTED_KEYS_MAX = 512
 
 interface Slow { readonly ms: number, readonly atMs: number, readonly isWrite: boolean }
 interface Load { count: number, totalMs: number, maxMs: number }

@@ -41,6 +41,10 @@ export class UnroutedRequests<Request extends Unrouted> {
     this.#bytesMax = bytesMax
   }
 
+  get bytes (): number {
+    return this.#bytes
+  }
+
   get count (): number {
     return this.#requests.length
   }

@@ -141,7 +141,7 @@ export function partitionReports ({ cluster, peerManager, replicas, gateway, reb
   })
 }
 
-function roleOf (replica: Replica): PartitionReport['role'] {
+export function roleOf (replica: Replica): PartitionReport['role'] {
   if (replica.failure !== undefined || replica.group.isContradicted) return 'failed'
   if (!replica.serves) return 'installing'
   switch (replica.group.role) {

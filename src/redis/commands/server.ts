@@ -2,57 +2,16 @@
 import { VALUE_BYTES_MAX } from '../../ports/index.js'
 import { DATABASE_MAX } from '../../../protocols/kv/index.js'
 import { CommandError } from '../errors.js'
-import { MapReply, OK, TextReply } from '../resp/reply.js'
+import { MapReply, OK } from '../resp/reply.js'
 import type { Reply } from '../resp/reply.js'
-import { REDIS_VERSION, SLOW_COUNT_MAX, SLOW_MS } from '../server-state.js'
+import { SLOW_COUNT_MAX, SLOW_MS } from '../server-state.js'
 import type { ServerState } from '../server-state.js'
 import { integer, subcommands, word } from './arguments.js'
 import { exclusive, local } from './command.js'
-import type { Args, Command, Exclusive } from './command.js'
+import type { Args, Command } from './command.js'
 import { Glob } from './glob.js'
+import { info } from './info.js'
 import { admin, anyToken } from './needs.js'
-
-/** `INFO` leaves out the number of keys if counting takes longer than this many ms. Clients wait for it before their first command. */
-const COUNT_MS_MAX = 250
-
-type Section = Readonly<Record<string, string | number>>
-
-function sectionsOf (server: ServerState, keyspace: Section): Readonly<Record<string, Section>> {
-  const status = server.node.status()
-  const seconds = Math.floor((status?.uptimeMs ?? 0) / 1000)
-  const rss = process.memoryUsage.rss()
-  const { user, system } = process.cpuUsage()
-  return {
-    Server: {
-      redis_version: REDIS_VERSION, redis_mode: 'standalone', server_name: 'gokeydb', gokeydb_version: status?.version ?? '', gokeydb_node: status?.name ?? '',
-      process_id: process.pid, uptime_in_seconds: seconds, uptime_in_days: Math.floor(seconds / 86_400)
-    },
-    Clients: { connected_clients: server.sessions.size, maxclients: server.options.connectionsMax, blocked_clients: 0 },
-    Memory: { used_memory: rss, used_memory_human: `${(rss / 2 ** 20).toFixed(2)}M`, used_memory_rss: rss, maxmemory: 0, maxmemory_policy: 'noeviction' },
-    // ioredis waits while it reads this, and asks again.
-    Persistence: { ...status?.ready === true ? { loading: 0 } : { loading: 1, loading_eta_seconds: 1 }, aof_enabled: 1 },
-    Stats: { total_connections_received: server.connectionCount, total_commands_processed: server.commandCount, rejected_connections: server.rejectedCount, evicted_keys: 0 },
-    Replication: { role: 'master' },
-    CPU: { used_cpu_sys: (system / 1e6).toFixed(6), used_cpu_user: (user / 1e6).toFixed(6) },
-    Cluster: { cluster_enabled: 0 },
-    Keyspace: keyspace
-  }
-}
-
-/** The keyspace has only the connection's database, and only if the client may read all of it. */
-function info (args: Args, command: Exclusive): void {
-  const { server, session: { database, principal } } = command
-  const asked = args.map(word)
-  const isWanted = (section: string): boolean => asked.length === 0 || asked.some((name) => [section.toLowerCase(), 'default', 'all', 'everything'].includes(name))
-  const answer = (keyspace: Section): void => {
-    const sections = Object.entries(sectionsOf(server, keyspace)).filter(([name]) => isWanted(name))
-    command.done(new TextReply(sections.map(([name, fields]) => `# ${name}\r\n${Object.entries(fields).map((field) => `${field.join(':')}\r\n`).join('')}`).join('\r\n')))
-  }
-  if (!isWanted('keyspace') || principal.prefixProblem('read', database) !== undefined) return answer({})
-  server.node.store.count(database, { timeoutMs: COUNT_MS_MAX }, (found) => {
-    answer(found.kind === 'count' && found.keyCount > 0 ? { [`db${database}`]: `keys=${found.keyCount},expires=0,avg_ttl=0` } : {})
-  })
-}
 
 /** The settings of Redis that have a counterpart here. None can be changed. */
 function configGet (patterns: Args, { options }: ServerState): Reply {

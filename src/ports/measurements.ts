@@ -1,0 +1,68 @@
+import type { Histogram } from '../base/index.js'
+import type { Rates, RequestKind } from './activity.js'
+import type { MemberReport, PartitionReport } from './node-api.js'
+
+/** How much of a bounded resource is in use. */
+export interface QueueUse {
+  readonly name: string
+  readonly unit: 'items' | 'bytes'
+  readonly used: number
+  readonly limit: number
+}
+
+/** This node's replica of a partition. */
+export interface ReplicaMeasurement extends Pick<PartitionReport, 'partition' | 'role'> {
+  readonly term: number
+  readonly keyCount: number
+  readonly storedBytes: number
+  /** Entries that are committed, but not applied here. */
+  readonly unappliedEntries: number
+  /** Only on a master, otherwise 0: the committed entries that its slowest voting slave lacks. */
+  readonly lagEntries: number
+  /** Only on a master: its voting slaves that do not answer or lack what was committed a heartbeat ago, and the slaves that are being sent the state. */
+  readonly slavesBehind: number
+  readonly slavesFilling: number
+}
+
+/** What a node measures beyond its `StatusReport`, for monitoring. Counts are since its start, and histograms go on changing. */
+export interface Measurements {
+  /** `outcomes` is in the order of `REQUEST_OUTCOMES`. */
+  readonly requests: ReadonlyArray<{ readonly kind: RequestKind, readonly outcomes: readonly number[], readonly latencyMs: Histogram }>
+  readonly queues: readonly QueueUse[]
+  /** How often a replica here has become the master of its partition, and has ceased to be. The system partition is included. */
+  readonly masterships: { readonly won: number, readonly lost: number }
+  /** Whether the disk and the event loop keep up well enough for a master. */
+  readonly isFit: boolean
+  /** For how long the disk has been writing the present batch, in ms; 0 if there is none. */
+  readonly flushingMs: number
+  readonly isScaling: boolean
+  /** The rest takes some work, or visits every replica or member, so it is computed on demand. */
+  rates (): Rates
+  replicas (): readonly ReplicaMeasurement[]
+  gossip (): GossipMeasurement
+}
+
+export interface GossipMeasurement {
+  /** The members of the cluster map, including this node. */
+  readonly members: Readonly<Record<MemberReport['health'], number>>
+  /** Those that this node has failed to connect to for ten seconds, although they answer other members. */
+  readonly separated: number
+  readonly connectedPeers: number
+  readonly localHealth: number
+  /** The longest smoothed round trip to a member that is alive. */
+  readonly rttMsMax: number
+  /** How often this node has seen a member's state change, by the kind of change. */
+  readonly events: Readonly<Record<string, number>>
+}
+
+/** The batches that a disk has written since the start. */
+export interface DiskMeasurement {
+  /** From the request until the batch is synced. */
+  readonly durationMs: Histogram
+  readonly records: Histogram
+  readonly bytes: Histogram
+  /** Of the file system. */
+  readonly capacityBytes: number
+  /** Whether compaction is so far behind that bulk writes wait. */
+  readonly isBehind: boolean
+}
