@@ -2,7 +2,10 @@ import { Registry } from 'prom-client'
 import type { Metric } from 'prom-client'
 import type { Family, Labels } from './families.js'
 
-interface Line { readonly metricName: string, readonly labels: Labels, readonly value: number }
+interface Line { readonly metricName: string, readonly labels: Labels, readonly sharedLabels: Labels, readonly value: number }
+
+/** prom-client keeps the text of `sharedLabels` in a WeakMap. Without this object, it would make a new entry there for every line. */
+const NO_LABELS: Labels = {}
 
 /**
  * A registry for one scrape. prom-client's global one is never used, since a process may have several nodes, and metrics of its own.
@@ -21,17 +24,17 @@ export function registryOf (families: readonly Family[]): Registry {
 
 function linesOf (family: Family): Line[] {
   const { name } = family
-  if (family.type !== 'histogram') return family.samples.map(([labels, value]) => ({ metricName: name, labels, value }))
+  if (family.type !== 'histogram') return family.samples.map(([labels, value]) => ({ metricName: name, labels, sharedLabels: NO_LABELS, value }))
   const lines: Line[] = []
-  for (const [labels, { bounds, counts, sum }] of family.samples) {
+  for (const [sharedLabels, { bounds, counts, sum }] of family.samples) {
     let count = 0
     for (let place = 0; place < counts.length; place++) {
       count += counts[place] as number
       const bound = bounds[place]
       if (bound !== undefined && family.bounds?.includes(bound) === false) continue
-      lines.push({ metricName: `${name}_bucket`, labels: { le: bound === undefined ? '+Inf' : bound / family.divisor, ...labels }, value: count })
+      lines.push({ metricName: `${name}_bucket`, labels: { le: bound === undefined ? '+Inf' : bound / family.divisor }, sharedLabels, value: count })
     }
-    lines.push({ metricName: `${name}_sum`, labels, value: sum / family.divisor }, { metricName: `${name}_count`, labels, value: count })
+    lines.push({ metricName: `${name}_sum`, labels: NO_LABELS, sharedLabels, value: sum / family.divisor }, { metricName: `${name}_count`, labels: NO_LABELS, sharedLabels, value: count })
   }
   return lines
 }

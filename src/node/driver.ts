@@ -283,7 +283,7 @@ export class NodeDriver extends LocalApi implements Turn {
       rebalancer: this.parts.rebalancer,
       unstoredBytes: this.parts.overlay.sizeBytes,
       logBytes: this.parts.replicas.logBytes,
-      multiaddrs: this.#ports.transport.multiaddrs(),
+      multiaddrs: () => this.#ports.transport.multiaddrs(),
       stopping: this.isStopping || this.#isDraining,
       failed: this.#failed,
       startedMs: this.#startedMs,

@@ -1,6 +1,6 @@
 import type { Histogram } from '../base/index.js'
 import type { Rates, RequestKind } from './activity.js'
-import type { MemberReport, PartitionReport } from './node-api.js'
+import type { MemberState } from './cluster-state.js'
 
 /** How much of a bounded resource is in use. */
 export interface QueueUse {
@@ -10,8 +10,13 @@ export interface QueueUse {
   readonly limit: number
 }
 
+export type ReplicaRole = 'master' | 'slave' | 'candidate' | 'installing' | 'failed'
+
 /** This node's replica of a partition. */
-export interface ReplicaMeasurement extends Pick<PartitionReport, 'partition' | 'role'> {
+export interface ReplicaMeasurement {
+  /** The partition's position in the key space. */
+  readonly partition: number
+  readonly role: ReplicaRole
   readonly term: number
   readonly keyCount: number
   readonly storedBytes: number
@@ -44,7 +49,7 @@ export interface Measurements {
 
 export interface GossipMeasurement {
   /** The members of the cluster map, including this node. */
-  readonly members: Readonly<Record<MemberReport['health'], number>>
+  readonly members: Readonly<Record<MemberState['health'], number>>
   /** Those that this node has failed to connect to for ten seconds, although they answer other members. */
   readonly separated: number
   readonly connectedPeers: number

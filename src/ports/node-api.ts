@@ -5,7 +5,7 @@ import type { DiskRoom } from '../../protocols/replication/messages.js'
 import type { ClusterState, MasterNews } from './cluster-state.js'
 import type { ActivityCallback } from './activity.js'
 import type { Counters } from './counters.js'
-import type { Measurements } from './measurements.js'
+import type { Measurements, ReplicaRole } from './measurements.js'
 import type { StoreApi } from './store-api.js'
 
 export type { PlanStage }
@@ -155,7 +155,7 @@ export interface PartitionReport {
   /** The member that should be the master. */
   readonly preferred: string | undefined
   /** The role is `none` if this node has no replica of the partition. All fields below are then undefined. */
-  readonly role: 'master' | 'slave' | 'candidate' | 'installing' | 'failed' | 'none'
+  readonly role: ReplicaRole | 'none'
   readonly term: number | undefined
   readonly commitIndex: number | undefined
   readonly appliedIndex: number | undefined

@@ -1,7 +1,7 @@
 import { unreachable } from '../../base/index.js'
 import type { MemberId, Multiaddr } from '../../base/index.js'
 import { memberById, memberByPeer } from '../../cluster-map/index.js'
-import type { MemberReport, NodeCounts, NodeOptions, PartitionReport } from '../../ports/index.js'
+import type { MemberReport, NodeCounts, NodeOptions, PartitionReport, ReplicaRole } from '../../ports/index.js'
 import type { BootState } from '../persistence/boot.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { ClusterTime } from '../cluster/cluster-time.js'
@@ -27,7 +27,8 @@ export interface NodeView {
   readonly rebalancer: Rebalancer
   readonly unstoredBytes: number
   readonly logBytes: number
-  readonly multiaddrs: readonly Multiaddr[]
+  /** libp2p takes longer for this than most reports take altogether. */
+  multiaddrs (): readonly Multiaddr[]
   readonly stopping: boolean
   readonly failed: string | undefined
   readonly startedMs: number
@@ -141,7 +142,7 @@ export function partitionReports ({ cluster, peerManager, replicas, gateway, reb
   })
 }
 
-export function roleOf (replica: Replica): PartitionReport['role'] {
+export function roleOf (replica: Replica): ReplicaRole {
   if (replica.failure !== undefined || replica.group.isContradicted) return 'failed'
   if (!replica.serves) return 'installing'
   switch (replica.group.role) {

@@ -25,7 +25,7 @@ export function statusReport (view: NodeView): StatusReport {
     coordinator: coordinatorOf(view),
     generation: view.boot.generation,
     uptimeMs: Math.round(view.nowMs - view.startedMs),
-    multiaddrs: view.multiaddrs,
+    multiaddrs: view.multiaddrs(),
     http: options.http,
     admitted: cluster.selfMember !== undefined,
     needsInvites: isClosed(cluster.map),
