@@ -10,7 +10,7 @@ import { chooseMemory, formatProblem } from './config/index.js'
 import { openRelay } from './lab/index.js'
 import { DEPARTED_MS, liveBytesMaxOf, memoryBudgetsOf } from './ports/index.js'
 import type { MemoryGauge } from './ports/index.js'
-import { containerMemoryBytes, createLogger, guardMemory, stderrStream } from './runtime/index.js'
+import { containerMemoryBytes, createLogger, guardMemory, nowMs, stderrStream } from './runtime/index.js'
 import { leavingCheck } from './leaving-check.js'
 import { VERSION } from './version.js'
 
@@ -43,7 +43,7 @@ export async function run (main: string): Promise<void> {
       process.stdout.write(`gokeydb ${VERSION}\n`)
       return
     case 'local':
-      process.exit(await runLocal(command.options, main, containerMemoryBytes(), keyProofsOf))
+      process.exit(await runLocal(command.options, main, { containerBytes: containerMemoryBytes(), nowMs, keyProofs: keyProofsOf }))
       return
     case 'tls':
       process.exitCode = await runCommand(async () => {

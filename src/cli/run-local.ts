@@ -15,22 +15,27 @@ import { STOP_SIGNALS } from './stop-signals.js'
 import { Supervisor } from './supervisor.js'
 import type { Child, ChildEvents } from './supervisor.js'
 
-const clock: Clock = {
-  nowMs: () => performance.now(),
-  after: (delayMs, body) => {
-    const timer = setTimeout(body, delayMs)
-    return { cancel: () => { clearTimeout(timer) } }
-  }
+/** What `local` needs from the adapters. */
+export interface LocalHost {
+  /** The memory that the container allows for all nodes together, or Infinity. */
+  readonly containerBytes: number
+  /** Has to include the time for which the machine was suspended, or the lab would report keys as lost that have expired meanwhile. */
+  readonly nowMs: () => number
+  readonly keyProofs: KeyProofs
+}
+
+const after: Clock['after'] = (delayMs, body) => {
+  const timer = setTimeout(body, delayMs)
+  return { cancel: () => { clearTimeout(timer) } }
 }
 
 /**
  * `gokeydb local`: runs every node of a configuration file, each as a child process, until Ctrl-C, SIGTERM or SIGHUP.
  *
  * @param main the program that runs one node
- * @param containerBytes the memory that the container allows for all nodes together, or Infinity
  * @returns the exit code: 0 after a requested stop, 1 if all nodes died, or 2 if the configuration is invalid and nothing was started
  */
-export async function runLocal (options: Options, main: string, containerBytes: number, keyProofs: KeyProofs): Promise<number> {
+export async function runLocal (options: Options, main: string, { containerBytes, nowMs, keyProofs }: LocalHost): Promise<number> {
   const say = (line: string): void => { process.stdout.write(`${line}\n`) }
   const warn = (line: string): void => { process.stderr.write(`${line}\n`) }
   const resolved = resolveLocal(options, (path) => readFileSync(path, 'utf8'), containerBytes)
@@ -40,13 +45,14 @@ export async function runLocal (options: Options, main: string, containerBytes: 
   }
   if (resolved.warning !== undefined) warn(resolved.warning)
   const supervisor: Supervisor = new Supervisor(resolved.nodes, {
-    ...clock,
+    nowMs,
+    after,
     spawn: (node, events) => spawnNode(main, node, events, lab),
     openLog: ({ name, dataDirectory }) => new RotatingLogFile(dataDirectory, (reason) => { warn(`${name}'s log is no longer written: ${reason}`) }),
     say,
     warn
   })
-  const lab = localLab({ ...resolved, supervisor }, { ...clock, say }, keyProofs)
+  const lab = localLab({ ...resolved, supervisor }, { nowMs, after, say }, keyProofs)
   const stop = (signal: NodeJS.Signals): void => {
     lab.stop()
     // A second stop signal kills the nodes. Closing a terminal can send SIGHUP twice, so a SIGHUP during the shutdown is ignored.

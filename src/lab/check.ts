@@ -140,7 +140,11 @@ export class Check {
       const due = this.#takeDue()
       const judgedCount = due.length === 0 ? 0 : await this.#readAgain(due)
       const isDrained = this.#writingCount === 0 && this.#unaudited.size === 0
-      if (this.#state === 'finishing' && (isDrained || this.#world.nowMs() >= this.#finishByMs)) return this.abort()
+      if (this.#state === 'finishing' && (isDrained || this.#world.nowMs() >= this.#finishByMs)) {
+        // Faults leave keys behind: a deletion has failed, or a write with an unknown outcome came after its key was read.
+        await this.#world.client.deletePrefix(this.#nextSoundNode(), this.#prefix)
+        return this.abort()
+      }
       if (judgedCount < AUDIT_KEYS_MAX / 2) await this.#sleep(this.#state === 'running' ? AUDIT_EVERY_MS : RETRY_AFTER_MS)
     }
   }
@@ -187,11 +191,12 @@ export class Check {
     return this.#world.nowMs() - sentAtMs > JUDGED_MS_MAX
   }
 
-  /** The nodes that a load balancer would use: those without a fault, or all if there is none. */
+  /** The nodes that have had no fault for a while, or else the best that there are. One that is just back may need seconds to find the others. */
   #soundNodes (): string[] {
     const nodes = this.#world.nodes()
-    const sound = nodes.filter(({ state }) => state === 'running')
-    return (sound.length > 0 ? sound : nodes).map(({ name }) => name)
+    const running = nodes.filter(({ state }) => state === 'running')
+    const settled = running.filter(({ name }) => this.#world.nowMs() - (this.#troubledAtMs.get(name) ?? -Infinity) >= SETTLE_MS)
+    return ([settled, running].find(({ length }) => length > 0) ?? nodes).map(({ name }) => name)
   }
 
   #nextSoundNode (): string {

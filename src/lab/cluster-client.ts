@@ -19,6 +19,7 @@ export interface ClusterClient {
   /** At most 128 keys. */
   getMany (node: string, keys: readonly string[]): Promise<readonly Found[]>
   deleteMany (node: string, keys: readonly string[]): Promise<void>
+  deletePrefix (node: string, prefix: string): Promise<void>
   close (): void
 }
 
@@ -44,14 +45,14 @@ export class HttpClusterClient implements ClusterClient {
   }
 
   async set (node: string, { key, value, ttlMs }: Parameters<ClusterClient['set']>[1]): Promise<WriteOutcome> {
-    const reply = await this.#ask(node, `/set?ttl=${ttlMs / 1000}&`, { key, value })
+    const reply = await this.#ask(node, 'POST', `/set?ttl=${ttlMs / 1000}&`, { key, value })
     if (typeof reply === 'string') return reply === 'unsent' ? 'refused' : 'unknown'
     if (reply.status === 200) return 'acknowledged'
     return errorIn(parseObject(reply.body))?.outcome === 'unchanged' ? 'refused' : 'unknown'
   }
 
   async get (node: string, key: string): Promise<Found> {
-    const reply = await this.#ask(node, `/v1/kv?key=${encodeURIComponent(key)}&`)
+    const reply = await this.#ask(node, 'GET', `/v1/kv?key=${encodeURIComponent(key)}&`)
     if (typeof reply === 'string') return undefined
     if (reply.status === 200) return { value: reply.body }
     return errorIn(parseObject(reply.body))?.code === 'key_missing' ? { value: undefined } : undefined
@@ -71,6 +72,10 @@ export class HttpClusterClient implements ClusterClient {
     await this.#batch(node, 'delete', keys)
   }
 
+  async deletePrefix (node: string, prefix: string): Promise<void> {
+    await this.#ask(node, 'DELETE', `/v1/kv?prefix=${encodeURIComponent(prefix)}&`)
+  }
+
   close (): void {
     this.#isClosed = true
     this.#agent.destroy()
@@ -78,18 +83,18 @@ export class HttpClusterClient implements ClusterClient {
   }
 
   #batch (node: string, op: 'get' | 'delete', keys: readonly string[]): Promise<Reply> {
-    return this.#ask(node, '/v1/batch?', { atomic: false, operations: keys.map((key) => ({ op, key })) })
+    return this.#ask(node, 'POST', '/v1/batch?', { atomic: false, operations: keys.map((key) => ({ op, key })) })
   }
 
   /** @param path ends with `?` or `&` */
-  async #ask (node: string, path: string, json?: object): Promise<Reply> {
+  async #ask (node: string, method: 'GET' | 'POST' | 'DELETE', path: string, json?: object): Promise<Reply> {
     const door = await this.#doorOf(node)
     if (door === undefined || this.#isClosed) return 'unsent'
     const isTls = door.url.startsWith('https:')
     return await new Promise((resolve) => {
       let isConnected = false
       const sent = (isTls ? tlsRequest : request)(`${door.url}${path}timeout=${DEADLINE_MS}`, {
-        method: json === undefined ? 'GET' : 'POST',
+        method,
         headers: { authorization: `Bearer ${door.token}`, ...json === undefined ? {} : { 'content-type': 'application/json' } },
         agent: isTls ? this.#tlsAgent : this.#agent,
         signal: AbortSignal.timeout(SILENCE_MS)

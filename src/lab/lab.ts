@@ -206,14 +206,14 @@ export class Lab {
     return undefined
   }
 
-  /** A pause counts for the fault that began or ended last before it, among those that last or have just ended. */
+  /** A pause counts for the fault that began or ended last before it, among those that last, or that the check has seen and have just ended. */
   #notePause (sinceMs: number): void {
     const beganMs = sinceMs - this.#startMs
     let cause: Entry | undefined
     let causeMs = -Infinity
     for (const fault of this.#faults) {
       const endedAtMs = fault.endedAtMs ?? Infinity
-      if (fault.atMs > Math.min(beganMs + IN_FLIGHT_MS, this.#nowMs()) || endedAtMs + SETTLE_MS < beganMs) continue
+      if (fault.atMs > Math.min(beganMs + IN_FLIGHT_MS, this.#nowMs()) || endedAtMs + (fault.pauseMs === null ? 0 : SETTLE_MS) < beganMs) continue
       const changedMs = endedAtMs <= beganMs ? endedAtMs : fault.atMs
       if (changedMs >= causeMs) [cause, causeMs] = [fault, changedMs]
     }

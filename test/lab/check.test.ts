@@ -54,6 +54,7 @@ suite('the check of the lab', ({ test }) => {
     const stage = new Stage()
     stage.cluster.keys.set('mine', 'untouched')
     await stage.clock.advance(4 * SETTLE_MS)
+    stage.cluster.keys.set('lab:{1}', 'its deletion has failed')
     expect.ok(stage.cluster.keys.size < 250, 'old keys are deleted while it runs')
     const { acknowledged, foundAgain, reads, unverified, violations } = await stage.finish()
     expect.equal([acknowledged, foundAgain, reads, unverified, violations], [801, 801, 800, 0, NONE])
@@ -112,6 +113,17 @@ suite('the check of the lab', ({ test }) => {
     await stage.clock.advance(1000)
     expect.ok(stage.longestMs > 3700 && stage.longestMs <= 4100, String(stage.longestMs))
     expect.equal((await stage.finish()).violations, NONE)
+  })
+
+  test('does not count it as a pause that a node needs time after its repair', async () => {
+    const stage = new Stage()
+    const { write } = stage.cluster
+    stage.states['b'] = 'killed'
+    await stage.clock.advance(1000)
+    stage.states['b'] = 'running'
+    stage.cluster.write = (node, key, value) => node === 'b' ? 'unknown' : write(node, key, value)
+    await stage.clock.advance(SETTLE_MS / 2)
+    expect.equal([stage.longestMs, stage.check.report().unknown > 0], [0, true])
   })
 
   test('does not call a write lost that it cannot read, or whose key may have expired', async () => {

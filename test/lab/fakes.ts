@@ -60,6 +60,10 @@ export class FakeCluster implements ClusterClient {
     return Promise.resolve()
   }
 
+  deletePrefix (node: string, prefix: string): Promise<void> {
+    return this.deleteMany(node, [...this.keys.keys()].filter((key) => key.startsWith(prefix)))
+  }
+
   close (): void {
     this.isClosed = true
   }

@@ -192,7 +192,10 @@ suite('the lab', ({ test }) => {
   test('counts a pause for the fault that caused it, and stops a check that is not watched', async () => {
     const stage = new Stage('a', 'b', 'c')
     const { write } = stage.cluster
+    stage.fault('cut', 'a', 10)
+    await stage.clock.advance(20)
     stage.call({ do: 'start-check' })
+    await stage.clock.advance(200)
     stage.fault('cut', 'b')
     await stage.clock.advance(1000)
     stage.fault('cut', 'c', 2000)
@@ -200,8 +203,8 @@ suite('the lab', ({ test }) => {
     await stage.clock.advance(2000)
     stage.cluster.write = write
     await stage.clock.advance(UNWATCHED_MS_MAX - 3000)
-    const { faults: [first, second], check } = stage.report()
-    expect.equal([first?.pauseMs, Math.abs((second?.pauseMs ?? 0) - 2000) <= 100, check?.state], [0, true, 'running'])
+    const { faults: [earlier, first, second], check } = stage.report()
+    expect.equal([earlier?.pauseMs, first?.pauseMs, Math.abs((second?.pauseMs ?? 0) - 2000) <= 100, check?.state], [null, 0, true, 'running'])
     await stage.clock.advance(UNWATCHED_MS_MAX + 2000)
     expect.equal([stage.report().check?.state, stage.cluster.keys.size], ['stopped', 0])
   })

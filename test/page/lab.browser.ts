@@ -69,7 +69,7 @@ browserSuite('the fault lab', ({ before, after, test }, open) => {
     const [download] = await Promise.all([page.waitForEvent('download'), button(page, 'Download the scenario').click()])
     const directory = temporaryDirectory()
     await download.saveAs(join(directory, download.suggestedFilename()))
-    const simulator = new NodeProcess((await page.locator('.lab-command code').innerText()).split(' ').slice(2), {}, directory)
+    const simulator = new NodeProcess((await page.locator('.lab-command').innerText()).split(' ').slice(2), {}, directory)
     expect.is((await simulator.exited).code, 0, simulator.out + simulator.err)
     await button(page, 'Clear').click()
     await page.getByText('Start the check, and then kill').waitFor()

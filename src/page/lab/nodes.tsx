@@ -1,16 +1,16 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import type { FaultKind, LabReport } from '../../lab/index.js'
-import { live, useStore } from '../api/index.js'
+import { type ApiError, live, useStore } from '../api/index.js'
 import { colourOf } from '../cluster/colours.js'
-import { Badge, Button, Card } from '../parts/index.js'
+import { Badge, Button, Card, counted, Problem } from '../parts/index.js'
 import type { LabProps } from './use-lab.js'
 import { FAULTS, STATES } from './words.js'
 
 const KINDS = Object.keys(FAULTS) as FaultKind[]
 const SECONDS = [3, 10, 30]
 
-export function Nodes (props: LabProps): JSX.Element {
+export function Nodes ({ error, ...props }: LabProps & { readonly error: ApiError | undefined }): JSX.Element {
   const { report: { node, nodes, faults, ownFaultSeconds }, isAway, send } = props
   const [seconds, setSeconds] = useState<number>()
   const actions = (
@@ -28,6 +28,7 @@ export function Nodes (props: LabProps): JSX.Element {
   return (
     <Card title='Nodes' actions={actions}>
       <ul class='lab-nodes'>{nodes.map((each) => <Node key={each.name} {...props} {...each} seconds={seconds} />)}</ul>
+      <Problem error={error} />
       <small class='muted'>
         A node that is cut off loses all traffic with the others, while clients still reach it. This page talks only to {node}, so a kill or a freeze of {node} ends
         by itself after {ownFaultSeconds} seconds.
@@ -42,7 +43,7 @@ function Node ({ report, isAway, send, name, state, seconds }: LabProps & LabRep
   const dueAtMs = report.faults.find(({ node, endedAtMs }) => node === name && endedAtMs === null)?.dueAtMs ?? null
   const notes = [
     ...dueAtMs === null || isAway ? [] : [`${Math.max(1, Math.ceil((dueAtMs - report.nowMs) / 1000))} s more`],
-    ...state === 'running' && masters > 0 ? [`master of ${masters}`] : [],
+    ...state === 'running' && masters > 0 ? [`master of ${counted(masters, 'partition')}`] : [],
     ...name === report.node ? ['serves this page'] : []
   ]
   const buttonFor = (kind: FaultKind): JSX.Element => {

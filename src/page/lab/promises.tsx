@@ -38,7 +38,7 @@ export function Promises ({ report: { check }, isAway, send }: LabProps): JSX.El
         <Notice tone='critical'>
           <div>
             <p><strong>A promise was broken</strong>, unless another client has changed the keys of the check.</p>
-            <ul class='lab-examples'>{check.examples.map((example) => <li><code>{example}</code></li>)}</ul>
+            <ul class='lab-examples'>{check.examples.map((example) => <li>{example}</li>)}</ul>
           </div>
         </Notice>
       )}
@@ -54,12 +54,15 @@ export function Promises ({ report: { check }, isAway, send }: LabProps): JSX.El
 /** A promise counts as holding only once it has been put to the test. */
 function PromiseItem ({ row: { kind, title, evidence, what }, check }: { readonly row: PromiseRow, readonly check: CheckReport | null }): JSX.Element {
   const [brokenCount, testedCount] = [check?.violations[kind] ?? 0, check?.[evidence] ?? 0]
-  const [tone, word] = brokenCount > 0 ? ['critical', `broken ${counted(brokenCount, 'time')}`] as const : testedCount > 0 ? ['ok', 'holds'] as const : ['info', 'not tested'] as const
+  const tone = brokenCount > 0 ? 'critical' : testedCount > 0 ? 'ok' : 'info'
+  const word = { critical: `broken ${counted(brokenCount, 'time')}`, ok: 'holds', info: 'not tested yet' }[tone]
+  const isDeferred = kind === 'phantom' && check?.state === 'running' && check.refused > 0
   return (
     <li>
       <StatusIcon tone={tone} />
-      <span>{title}</span>
-      {testedCount > 0 && <small class='muted'>{formatCount(testedCount)} {what}</small>}
+      <div>
+        {title} <small class='muted'>{testedCount > 0 ? `${formatCount(testedCount)} ${what}` : isDeferred ? 'read back after the repair' : ''}</small>
+      </div>
       <Badge tone={tone}>{word}</Badge>
     </li>
   )

@@ -3,6 +3,7 @@ import type { Fault } from '../../lab/index.js'
 import { request, useAction } from '../api/index.js'
 import { colourOf } from '../cluster/colours.js'
 import { announce, Button, Card, type Column, formatMs, Problem, Table } from '../parts/index.js'
+import { Command } from './command.js'
 import type { LabProps } from './use-lab.js'
 import { FAULTS, STATES } from './words.js'
 
@@ -24,7 +25,7 @@ export function Timeline ({ report: { faults, nowMs, scenarioProblem }, isAway, 
     { title: 'At', isNumber: true, cell: ({ atMs }) => minutesOf(atMs - firstMs) },
     { title: 'Course', cell: (fault) => <div class='lab-bar'><i style={{ color: colourOf(fault.node), left: percentOf(fault.atMs - firstMs), width: percentOf(endOf(fault) - fault.atMs) }} /></div> },
     { title: 'Lasted', isNumber: true, cell: ({ atMs, endedAtMs }) => endedAtMs === null ? 'goes on' : formatMs(endedAtMs - atMs) },
-    { title: 'Longest pause', isNumber: true, cell: ({ pauseMs }) => pauseMs === null ? <span class='muted'>no check</span> : formatMs(pauseMs) }
+    { title: 'Longest pause', isNumber: true, cell: ({ pauseMs }) => pauseMs === null ? <span class='muted'>not measured</span> : formatMs(pauseMs) }
   ]
   const actions = (
     <>
@@ -38,9 +39,9 @@ export function Timeline ({ report: { faults, nowMs, scenarioProblem }, isAway, 
       <Problem error={saving.error} />
       {faults.length > 0 && (
         <>
-          <small class='muted'>A pause is how long a write through the other nodes took, with its retries.</small>
+          <small class='muted'>A pause is how long a write of the check took through the other nodes, with its retries.</small>
           {scenarioProblem === null
-            ? <p class='lab-command'>The simulator repeats these faults, and checks much more: <code>npx gokeydb sim --scenario {FILE_NAME} --seeds 10</code></p>
+            ? <p>The simulator repeats these faults, and checks much more: <Command text={`npx gokeydb sim --scenario ${FILE_NAME} --seeds 10`} /></p>
             : <p class='muted'>There is no scenario: {scenarioProblem}.</p>}
         </>
       )}

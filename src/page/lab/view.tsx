@@ -6,6 +6,7 @@ import { byName, colourOf } from '../cluster/colours.js'
 import { Ring } from '../cluster/ring.js'
 import { Verdict } from '../cluster/verdict.js'
 import { Button, Card, Problem } from '../parts/index.js'
+import { Command } from './command.js'
 import { Nodes } from './nodes.js'
 import { Promises } from './promises.js'
 import { Timeline } from './timeline.js'
@@ -22,17 +23,16 @@ export function LabView (): JSX.Element {
   return (
     <>
       <div class='lab-columns'>
-        <Nodes {...props} />
+        <Nodes {...props} error={sendError ?? (pollError?.code === 'unreachable' ? undefined : pollError)} />
         <Cluster report={status} isDown={isDown} />
         <Promises {...props} />
       </div>
-      <Problem error={sendError ?? (pollError?.code === 'unreachable' ? undefined : pollError)} />
       <Timeline {...props} />
     </>
   )
 }
 
-/** The verdict is below the ring, so that the ring does not jump when findings come and go. */
+/** The verdict is below the ring, so that the ring does not jump when findings come and go. Their advice is left out: it is meant for real failures. */
 function Cluster ({ report: { node }, isDown }: { readonly report: LabReport, readonly isDown: boolean }): JSX.Element {
   const { overview, error } = useStore(live)
   const isStale = isDown || error !== undefined
@@ -41,7 +41,7 @@ function Cluster ({ report: { node }, isDown }: { readonly report: LabReport, re
       {overview !== undefined && overview.partitions.length > 0 && <div class={isStale ? 'cluster-stale' : undefined}><Ring overview={overview} chosenNode={undefined} /></div>}
       {isDown
         ? <p class='lab-away'>{node} serves this page, which stands still until the lab brings {node} back in a few seconds. A running check goes on meanwhile.</p>
-        : overview !== undefined && <Verdict health={overview.health} isStale={isStale} />}
+        : overview !== undefined && <Verdict health={{ ...overview.health, findings: overview.health.findings.map((finding) => ({ ...finding, next: '' })) }} isStale={isStale} />}
     </Card>
   )
 }
@@ -52,7 +52,7 @@ function NoLab ({ needsAdmin }: { readonly needsAdmin: boolean }): JSX.Element {
       <p>In the fault lab you kill, freeze and cut off nodes, and watch that no write is lost and no read is stale.</p>
       {needsAdmin
         ? <div class='row'><Button kind='primary' onClick={() => { isSigningIn.set(true) }}>Use another token</Button></div>
-        : <p class='lab-command'>It exists only on a cluster that runs on one machine, for trying things out: <code>npx gokeydb local --config config.yaml</code></p>}
+        : <p>It exists only on a cluster that runs on one machine, for trying things out: <Command text='npx gokeydb local --config config.yaml' /></p>}
     </Card>
   )
 }
