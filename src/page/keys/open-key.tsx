@@ -1,7 +1,7 @@
 import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { useClusterTime, useStore } from '../api/index.js'
-import { Badge, Button, Confirm, DurationField, FormDialog, Problem, announce, formatBytes, formatDate, formatDuration, parseDuration } from '../parts/index.js'
+import { announce, Badge, Button, Confirm, download, DurationField, formatBytes, formatDate, formatDuration, FormDialog, parseDuration, Problem } from '../parts/index.js'
 import { type Bytes, keyText, toArray } from './bytes.js'
 import type { Database, Stored } from './database.js'
 import { EditKey, unlessConflict } from './edit-key.js'
@@ -38,7 +38,7 @@ export function OpenKeyView ({ database, open, mayWrite, refresh, onDeleted, onE
     change((revision) => database.setExpiry(open.key, revision, seconds), `${name} ${seconds === undefined ? 'does not expire' : `expires in ${formatDuration(1000 * seconds)}`}.`)
   const actions = (began: Stored) => (format: Format): JSX.Element => (
     <div class='row keys-actions'>
-      <Button kind='quiet' onClick={() => { download(open.key, began.value) }}>Download</Button>
+      <Button kind='quiet' onClick={() => { downloadValue(open.key, began.value) }}>Download</Button>
       {mayWrite && <Button onClick={() => { setDoing({ kind: 'expiry', began, format }) }}>Expiry</Button>}
       {mayWrite && <Button onClick={() => { setDoing({ kind: 'delete', began, format }) }}>Delete</Button>}
       {mayWrite && <Button kind='primary' onClick={() => { setDoing({ kind: 'edit', began, format }) }}>Edit</Button>}
@@ -91,8 +91,6 @@ function ExpiryDialog ({ anyway, onSet, onClose }: { anyway: string, onSet: (sec
   )
 }
 
-function download (key: Bytes, value: Bytes): void {
-  const href = URL.createObjectURL(new Blob([toArray(value)], { type: 'application/octet-stream' }))
-  Object.assign(document.createElement('a'), { href, download: key.replace(/[^\w.-]+/g, '_').slice(-100).replace(/^\.+/, '_') }).click()
-  setTimeout(() => { URL.revokeObjectURL(href) }, 60_000) // no event tells when the browser has read it
+function downloadValue (key: Bytes, value: Bytes): void {
+  download(key.replace(/[^\w.-]+/g, '_').slice(-100).replace(/^\.+/, '_'), new Blob([toArray(value)], { type: 'application/octet-stream' }))
 }

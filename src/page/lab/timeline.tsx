@@ -2,7 +2,7 @@ import type { JSX } from 'preact'
 import type { Fault } from '../../lab/index.js'
 import { request, useAction } from '../api/index.js'
 import { colourOf } from '../cluster/colours.js'
-import { announce, Button, Card, type Column, formatMs, Problem, Table } from '../parts/index.js'
+import { announce, Button, Card, type Column, download, formatMs, Problem, Table } from '../parts/index.js'
 import { Command } from './command.js'
 import type { LabProps } from './use-lab.js'
 import { FAULTS, STATES } from './words.js'
@@ -49,12 +49,7 @@ export function Timeline ({ report: { faults, nowMs, scenarioProblem }, isAway, 
   )
 }
 
-/** A plain link would not send the token. */
 async function saveScenario (): Promise<void> {
-  const link = document.createElement('a')
-  link.href = URL.createObjectURL(await (await request('/v1/lab/scenario')).blob())
-  link.download = FILE_NAME
-  link.click()
-  URL.revokeObjectURL(link.href)
+  download(FILE_NAME, await (await request('/v1/lab/scenario')).blob())
   announce(`The scenario is downloaded as ${FILE_NAME}.`)
 }
