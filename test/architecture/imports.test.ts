@@ -77,6 +77,7 @@ const PLANTED: ReadonlyArray<{ name: string, path: string, source: string, rule:
   { name: 'a door passed by', path: 'src/node/index.ts', source: "import { z } from '../kv/state.js'", rule: 'door' },
   { name: 'a protocol\'s door passed by', path: 'src/kv/state.ts', source: "import { code } from '../../protocols/kv/codec.js'", rule: 'door' },
   { name: 'the ports\' inside taken by an adapter', path: 'src/storage/index.ts', source: "import type { Disk } from '../ports/disk.js'", rule: 'door' },
+  { name: 'the inside of a node in the page, after JSX', path: 'src/page/view.tsx', source: "export const v = <p></p>; import '../kv/index.js'", rule: 'layer' },
   { name: 'a package in a core', path: 'src/kv/state.ts', source: "import { Level } from 'level'", rule: 'package' },
   { name: 'libp2p in the storage', path: 'src/storage/index.ts', source: "import { createLibp2p } from 'libp2p'", rule: 'package' },
   { name: 'a package in the program', path: 'src/main.ts', source: "import { Level } from 'level'", rule: 'package' },

@@ -63,12 +63,13 @@ browserSuite('the page under a path prefix, with made-up reports', ({ before, af
   })
 
   test('tells each partition of the ring to the keyboard, to the pointer, and as a table', async () => {
-    const findings = [{ code: 'no_master', severity: 'critical', what: 'Partitions 1 and 7 have no master.', next: 'Their other replicas elect one within seconds.' }]
+    const findings = [{ code: 'no_master', severity: 'critical', what: 'Partitions 1 and 7 have no master.', next: 'Their other replicas elect one within seconds. If not: "gokeydb doctor".' }]
     node.publish({ ...during(withMember(healthy(6, 8), 'node3', { http: 'javascript:alert(1)' }), 'node2'), health: { status: 'critical', summary: '', findings } })
     const tab = await open(node.url)
     const { page } = tab
     const ring = page.getByRole('slider')
     await page.getByText('Their other replicas elect one within seconds.').waitFor()
+    expect.is(await page.getByRole('region', { name: 'Health' }).locator('code').innerText(), 'gokeydb doctor')
     await tab.checkLooks('election')
     expect.match(await page.title(), /^Critical/)
     expect.is(await page.locator('a[href^=javascript]').count(), 0)
