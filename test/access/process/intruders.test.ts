@@ -8,7 +8,7 @@ import { converse } from '../../redis/fixture.js'
 import { RespClient } from '../../redis/resp-client.js'
 
 const PLANTED = 'planted-value-7f3a'
-const OPEN_PATHS = ['/', '/livez', '/readyz', '/openapi.json']
+const OPEN_PATHS = ['/', '/page.js', '/page.css', '/livez', '/readyz', '/openapi.json']
 
 interface Cluster {
   readonly nodes: readonly NodeProcess[]
@@ -84,7 +84,7 @@ const ARGUMENTS: Readonly<Record<string, string>> = { memory: 'usage x', evalsha
 const commandLine = (name: string, arity: number): string => `${name} ${ARGUMENTS[name] ?? ['x', '1', '1'].slice(0, Math.abs(arity) - 1).join(' ')}`.trim()
 
 suite('intruders on a real cluster', ({ test }) => {
-  test('without a valid token, every route but the health checks answers 401', async () => {
+  test('without a valid token, every route but the health checks and the page answers 401', async () => {
     const { urls, tokens } = await cluster()
     const { paths } = JSON.parse((await send(urls[1], 'GET /openapi.json')).text) as { paths: Record<string, object> }
     const requests = Object.entries(paths).filter(([path]) => !OPEN_PATHS.includes(path)).flatMap(([path, methods]) => Object.keys(methods).map((method) => `${method.toUpperCase()} ${path.replace(/\{.*/, '0')}?key=x`))
