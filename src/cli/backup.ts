@@ -1,14 +1,14 @@
 /** `gokeydb backup`, `restore` and `verify`: their arguments, progress and output. The work is done in `src/backup`. */
 import { BackupError, backUp, Files, restore, timeText, verify } from '../backup/index.js'
 import type { Backup, Observer } from '../backup/index.js'
-import { Nodes, TIMEOUT_MS_MAX } from '../client/index.js'
+import { ClientError, Nodes, TIMEOUT_MS_MAX } from '../client/index.js'
 import type { WithToken } from './ask-node.js'
 import { commandInfo } from './commands.js'
 import type { Arguments } from './data/arguments.js'
 import { harmlessText } from './data/escapes.js'
 import { EXIT } from './data/exit-codes.js'
 import { localUrls } from './data/local-urls.js'
-import { TIMEOUT_MS_MIN, urlsOf } from './data/read-command.js'
+import { TIMEOUT_MS_MIN, urlsOf, VARIABLES } from './data/read-command.js'
 import { Streams } from './data/streams.js'
 import type { Stdio } from './data/streams.js'
 import { BACKUP_TIMEOUT_MS_DEFAULT } from './flags.js'
@@ -51,7 +51,7 @@ class Progress implements Observer {
 
   constructor (stderr: Stdio['stderr']) {
     this.#terminal = new Terminal(stderr)
-    this.#shownAtMs = this.#terminal.nowMs()
+    this.#shownAtMs = this.#terminal.redraw === undefined ? this.#terminal.nowMs() : -Infinity
   }
 
   progress (step: string, done: number, total: number, unit: 'keys' | 'bytes'): void {
@@ -107,7 +107,8 @@ export async function runBackupCommand (command: BackupCommand, stdio: Stdio, { 
     return EXIT.done
   } catch (error) {
     progress.clear()
-    for (const line of (error instanceof Error ? error.message : String(error)).split('\n')) streams.tell(line)
+    const advice = error instanceof ClientError && error.code === 'unreachable' ? `; give the HTTP address of a running node with --url or ${VARIABLES.urls}` : ''
+    for (const line of `${error instanceof Error ? error.message : String(error)}${advice}`.split('\n')) streams.tell(line)
     return error instanceof BackupError && error.hasChangedCluster ? EXIT.unknown : EXIT.failed
   } finally {
     nodes?.close()

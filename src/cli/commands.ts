@@ -152,7 +152,8 @@ It needs an administrator's rights. An older FILE is replaced only once the new 
     summary: 'writes a backup into a cluster of any size',
     completes: 'file',
     details: `Name the full backup, then the incremental ones in their order; or only the last one, if the others are beside it.
-All files are checked before anything is changed. Stop the clients first. Revisions and tokens are not restored: see docs/backup.md.
+All files are checked before anything is changed. Stop the clients first.
+Revisions and tokens are not restored: see docs/backup.md.
 
 Exit codes: 0 done, 1 failed and nothing changed, 2 bad usage, 5 stopped halfway: repeat it with --replace.`
   },

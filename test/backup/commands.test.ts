@@ -1,5 +1,7 @@
 /** `gokeydb backup`, `restore` and `verify` against whole nodes in this process. `npm run test:backup` has the cases in which nodes are killed. */
 import { copyFileSync, existsSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs'
+import { createServer, request as forward } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { Readable, Writable } from 'node:stream'
 import { backUp, restore } from '../../src/backup/index.js'
@@ -34,12 +36,12 @@ async function contents ({ client }: Side): Promise<string> {
   return lines.sort().join('\n')
 }
 
-async function run (argv: readonly string[], side?: Side, { stdin = Buffer.alloc(0), token }: { stdin?: Buffer, token?: string } = {}): Promise<{ code: number, out: Buffer, text: string }> {
+async function run (argv: readonly string[], side?: Side, { stdin = Buffer.alloc(0), token, isTTY = false }: { stdin?: Buffer, token?: string, isTTY?: boolean } = {}): Promise<{ code: number, out: Buffer, text: string }> {
   const command = parseCommandLine([...argv, ...side === undefined ? [] : [`--url=${side.url}`]], {})
   if (command.kind !== 'backup') return { code: 2, out: Buffer.alloc(0), text: JSON.stringify(command) }
   const [out, err]: [Buffer[], Buffer[]] = [[], []]
   const sink = (chunks: Buffer[]): Writable => new Writable({ write (chunk: Buffer, _encoding, done) { done(void chunks.push(chunk)) } })
-  const code = await runBackupCommand(command, { stdin: Readable.from([stdin]), stdout: sink(out), stderr: sink(err) }, { token: token === undefined ? undefined : () => token })
+  const code = await runBackupCommand(command, { stdin: Readable.from([stdin]), stdout: sink(out), stderr: Object.assign(sink(err), { isTTY }) }, { token: token === undefined ? undefined : () => token })
   return { code, out: Buffer.concat(out), text: Buffer.concat(argv[0] === 'backup' && argv[1] === '-' ? err : [...out, ...err]).toString() }
 }
 
@@ -90,7 +92,7 @@ suite('backups of a node', ({ test, before, after }) => {
     expect.is(statSync(at('full')).mode & 0o777, 0o600)
     expect.not.ok(existsSync(at('full.partial')))
     await ends(0, /full is intact: 2265 keys \(full\), 2 partitions/, ['verify', at('full')])
-    await ends(0, /^restored 2265 keys/, ['restore', at('full')], target)
+    await ends(0, /^restored 2265 keys.*\n[█░]{24} \d+ %, checking/, ['restore', at('full')], target, { isTTY: true })
     expect.ok(await contents(target) === original)
   })
 
@@ -190,6 +192,25 @@ suite('backups of a node', ({ test, before, after }) => {
       if (isLoaded && request.path.endsWith('bucket=0')) await target.client.clear(7, Buffer.alloc(0))
       return await send()
     })), 'the key "n1000" of database 7 was restored, but is missing or different now')
+  })
+
+  test('are restored although the cluster is overloaded, and answers are lost', async () => {
+    let count = 0
+    const proxy = createServer((request, response) => {
+      const fault = ++count % 8
+      if (fault === 0) return void response.writeHead(429).end(JSON.stringify({ error: { code: 'overloaded', message: 'busy', outcome: 'unchanged' } }))
+      request.pipe(forward(`${target.url}${request.url}`, { method: request.method, headers: { 'content-type': 'application/json' } }, (answer) => {
+        if (fault === 4) response.destroy()
+        answer.pipe(response.writeHead(answer.statusCode ?? 0, answer.headers))
+      }))
+    })
+    await new Promise<void>((resolve) => { proxy.listen(0, '127.0.0.1', resolve) })
+    try {
+      await ends(0, 'restored 2265 keys', ['restore', at('full'), '--replace'], { ...target, url: `127.0.0.1:${(proxy.address() as AddressInfo).port}` })
+    } finally {
+      proxy.close().closeAllConnections()
+    }
+    expect.ok(await contents(target) === original)
   })
 
   test('do not bring back a key whose time is over', async () => {

@@ -333,6 +333,17 @@ export function conformsToDisk (name: string, open: () => Promise<DiskUnderTest>
       expect.equal([...new Set((await reading).map(({ entries }) => pairs(entries).join()))], ['a=1'])
     })
 
+    test('range reads of a snapshot see its moment as often as they are made, and fail as closed once it is', async () => {
+      await write(disk, put('a', '1'))
+      const snapshot = disk.snapshot()
+      const read = (): Promise<readonly RangeResult[] | DiskError> => new Promise((resolve) => { disk.readRanges([part('a', 'z')], resolve, snapshot) })
+      const told = (found: readonly RangeResult[] | DiskError): string => found instanceof DiskError ? found.code : found.map(({ entries }) => pairs(entries).join()).join()
+      await write(disk, put('a', '2'), put('b', '2'))
+      expect.equal([told(await read()), told(await read())], ['a=1', 'a=1'])
+      snapshot.close()
+      expect.is(told(await read()), 'closed')
+    })
+
     test('range reads that would take too much memory together are left out', async () => {
       await write(disk, put('a', Buffer.alloc(RANGE_READS_BYTES_MAX / 8)))
       const keys = keysOf(await readRanges(disk, ...Array.from({ length: 100 }, () => part('a', 'z'))))

@@ -1,0 +1,79 @@
+/** How long a node holds the snapshot of a backup. What a snapshot contains is checked by the simulator (`store-backups.yaml`). */
+import { describeKvError, toBucket } from '../../src/base/index.js'
+import { dataKey } from '../../src/disk-format/index.js'
+import { HELD_IDLE_MS_MAX } from '../../src/node/store/held-snapshots.js'
+import { bucketOf } from '../../src/placement/index.js'
+import type { SnapshotAnswer, SnapshotRequest } from '../../src/ports/index.js'
+import { decodeSavedKeys } from '../../protocols/kv/index.js'
+import type { World } from '../../sim/world/world.js'
+import { expect, suite } from '../harness.js'
+import { grown } from './scaling-world.js'
+import { called, transact } from './store-world.js'
+
+const KEY = Buffer.from('key')
+const ask = (world: World, at: string, request: SnapshotRequest): Promise<SnapshotAnswer> =>
+  called(world, at, (store, answer) => { store.snapshot(request, { timeoutMs: 5000 }, answer) })
+
+/** The snapshot's id, or why there is none. */
+async function hold (world: World, at = 'b'): Promise<string> {
+  const answer = await ask(world, at, { step: 'hold', bucket: toBucket(0) })
+  return answer.kind === 'held' ? answer.id : JSON.stringify(answer)
+}
+
+/** The values of the first page, or why there is none. */
+async function read (world: World, id: string, cursor?: Uint8Array): Promise<string> {
+  const answer = await ask(world, 'c', { step: 'read', id, cursor })
+  if (answer.kind !== 'page') return answer.kind === 'failed' ? describeKvError(answer.detail) : answer.kind
+  return decodeSavedKeys(answer.keys).map(({ value = [] }) => Buffer.from(value).toString()).join()
+}
+
+async function worldWithKey (): Promise<World> {
+  const world = await grown('held snapshots', 'abc', 1)
+  await transact(world, 'a', [{ op: 'set', key: KEY, value: Buffer.from('old') }])
+  await world.run(10_000) // until it is stored
+  return world
+}
+
+suite('the snapshot of a backup', ({ test }) => {
+  test('lasts while it is read, and no longer; a node holds only a few', async () => {
+    const world = await worldWithKey()
+    const ids: string[] = []
+    for (let count = 0; count < 16; count++) ids.push(await hold(world))
+    const [used = '', released = '', unread = ''] = ids
+    expect.match(await hold(world), 'overloaded')
+    await transact(world, 'a', [{ op: 'set', key: KEY, value: Buffer.from('new') }])
+    await ask(world, 'a', { step: 'release', id: released })
+    expect.match(await read(world, released), 'cannot be read any more')
+    for (let count = 0; count < 2; count++) {
+      expect.is(await read(world, used), 'old')
+      await world.run(HELD_IDLE_MS_MAX - 1000)
+    }
+    expect.match(await read(world, unread), 'cannot be read any more')
+    await world.run(2000)
+    expect.match(await read(world, used), 'cannot be read any more')
+    expect.is(await read(world, await hold(world)), 'new')
+  })
+
+  test('is given up if its disk fills, and refuses foreign ids and cursors', async () => {
+    const world = await worldWithKey()
+    const id = await hold(world)
+    expect.match(await read(world, `x${id}`), 'another cluster')
+    expect.match(await read(world, 'nonsense'), 'id: is not that of a snapshot')
+    expect.match(await read(world, id, Buffer.alloc(8, 0xff)), 'the cursor is not one of this snapshot')
+    expect.match(await read(world, id, Buffer.alloc(2000)), 'cursor: is not that of a page')
+    world.node('b').disk.availableBytes /= 4
+    await world.run(2000)
+    expect.match(await read(world, id), 'is getting full')
+  })
+
+  test('never passes over a record that is damaged or has vanished from the disk', async () => {
+    const world = await worldWithKey()
+    const stored = dataKey(bucketOf(KEY), KEY)
+    expect.ok(world.node('b').disk.corrupt(stored))
+    expect.match(await read(world, await hold(world)), /cannot be read any more.*checksum/)
+    expect.is(await read(world, await hold(world)), 'old', 'the next one is of an intact copy')
+    world.node('c').disk.write([{ kind: 'delete', key: stored }], () => {})
+    await world.run(1000)
+    expect.match(await read(world, await hold(world, 'c')), 'has 0 of the 1 keys of bucket')
+  })
+})
