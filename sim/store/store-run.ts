@@ -98,7 +98,7 @@ export class StoreRun {
     if (this.#has('transactions', 'expiry')) runTransactions(stage)
     if (this.#has('transactions', 'clears')) runClears(stage)
     if (this.#has('scans')) runScans(stage, this.#scans)
-    if (this.#has('backups')) this.#snapshots = runBackups(stage, this.#broken)
+    if (this.#has('backups')) this.#snapshots = runBackups(stage, (text) => { this.#reportAny('backup', text) })
     if (this.#has('watches')) this.#watchers = runWatches(stage, this.#broken)
     if (this.#has('counters')) this.#counters = runCounters(stage)
     if (this.#has('locks')) this.#locks = runLocks(stage)

@@ -58,7 +58,7 @@ async function restoresTo (wanted: string, ...names: string[]): Promise<void> {
 }
 
 const failure = (work: Promise<unknown>): Promise<string> => work.then(() => 'it succeeded', (error: unknown) => (error as Error).message)
-const backUpWith = (meddler: Meddler, to: Parameters<typeof backUp>[2]['to'], bases: string[] = [], notes: string[] = []): Promise<unknown> =>
+const backUpWith = (meddler: Meddler, to: Parameters<typeof backUp>[2]['to'], bases: string[] = [], notes: string[] = []): ReturnType<typeof backUp> =>
   meddled([source.url], meddler, (cluster, files, observer) => backUp(cluster, files, { to, bases, resume: false }, observer), notes)
 const restoreWith = (meddler: Meddler): Promise<unknown> =>
   meddled([target.url], meddler, (cluster, files, observer) => restore(cluster, files, { paths: [at('full')], replace: true }, observer))
@@ -144,7 +144,7 @@ suite('backups of a node', ({ test, before, after }) => {
   test('begin a partition again if its snapshot is lost or a page is changed, also on stdout and on top of a base', async () => {
     const [chunks, notes]: [Buffer[], string[]] = [[], []]
     let laterCount = 0
-    await backUpWith(async (request, send) => {
+    const retried = await backUpWith(async (request, send) => {
       const isLast = isPage(request) && (await send()).headers['x-cursor'] === 'end' && isLaterPage(request)
       const fault = isLast ? ++laterCount : 0
       if (fault === 1) await fetch(`${source.url}${request.path.split('&')[0]}`, { method: 'DELETE' })
@@ -152,6 +152,7 @@ suite('backups of a node', ({ test, before, after }) => {
       return fault === 2 ? { ...answer, body: Buffer.concat([answer.body, Buffer.of(0)]) } : answer
     }, async (bytes) => { chunks.push(bytes) }, [at('full')], notes)
     expect.match(notes.join('\n'), /read again: the snapshot cannot be read any more.*\n.*read again: a page was changed/)
+    expect.is(retried.recordCount, (await backUpWith((_request, send) => send(), async () => {}, [at('full')])).recordCount)
     writeFileSync(at('retried'), Buffer.concat(chunks))
     await restoresTo(await contents(source), 'retried')
   })
