@@ -36,6 +36,8 @@ export const PAGE_ENTRY_COUNT = 100
 export const OPEN_FOLDER_COUNT_MAX = 20
 /** A scan of database 0 costs a seek in each bucket whatever its limit, so it pays to read through small folders rather than to skip each. */
 const SCAN_LIMIT = 500
+/** After a scan that lay wholly within one folder, the next folder is probably large too. Such a scan takes less than half the time. */
+const SKIPPING_SCAN_LIMIT = 20
 /** Scans in one call of `dropEmptyFolders`. */
 const PROBE_COUNT_MAX = 4
 
@@ -206,10 +208,15 @@ export class KeyTree {
     folder.reading.abort()
     const { signal } = folder.reading = new AbortController()
     let from: Bytes | undefined = folder.start
+    let limit = SCAN_LIMIT
     try {
       while (from !== undefined && folder.indexOf(from) < PAGE_ENTRY_COUNT && !signal.aborted) {
         const start: Bytes = from
-        await this.#scanAndUse({ prefix: folder.prefix, from, limit: SCAN_LIMIT }, signal, ({ keys, hasMore }) => { from = this.#merge(folder, start, keys, hasMore) })
+        await this.#scanAndUse({ prefix: folder.prefix, from, limit }, signal, ({ keys, hasMore }) => {
+          const found = keys.map((listed) => this.#entryOf(folder, listed)).filter((entry, index, all) => entry.key !== all[index - 1]?.key)
+          limit = found.length === 1 ? SKIPPING_SCAN_LIMIT : SCAN_LIMIT
+          from = this.#merge(folder, start, found, hasMore)
+        })
       }
       if (!signal.aborted) folder.error = undefined
     } catch (error) {
@@ -232,8 +239,7 @@ export class KeyTree {
   }
 
   /** Replaces the entries that a scan covers. Returns where the next scan begins, or undefined if none is needed. */
-  #merge (folder: Folder, from: Bytes, keys: readonly ListedKey[], hasMore: boolean): Bytes | undefined {
-    const found = keys.map((listed) => this.#entryOf(folder, listed)).filter((entry, index, all) => entry.key !== all[index - 1]?.key)
+  #merge (folder: Folder, from: Bytes, found: readonly Entry[], hasMore: boolean): Bytes | undefined {
     const last = found.at(-1)
     const end = !hasMore || last === undefined ? undefined : last.isFolder ? afterPrefix(last.key) : after(last.key)
     // Entries beyond `next` would leave a gap. `next` can have moved back since the scan began, if new keys have filled the page.
