@@ -371,6 +371,6 @@ function lateReports (driver: () => NodeDriver | undefined): Pick<NodeApi, 'acce
       if (found === undefined) answer(undefined)
       else found.activity(answer)
     },
-    readiness: () => driver()?.readiness() ?? { ready: false, checks: [{ name: 'running', ok: false, detail: 'it is still starting' }] }
+    readiness: () => driver()?.readiness() ?? { ready: false, checks: [{ name: 'running', ok: false, detail: 'it is still starting' }], behindCount: 0 }
   }
 }

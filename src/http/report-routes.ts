@@ -1,7 +1,7 @@
 import { ANONYMOUS } from '../access/index.js'
 import type { KvErrorDetail } from '../base/index.js'
 import { METRICS_CONTENT_TYPE, metricsText } from '../metrics/index.js'
-import type { MemberReport } from '../ports/index.js'
+import type { MemberReport, ReadinessReport } from '../ports/index.js'
 import type { Exchange } from './exchange.js'
 import { errorObject } from './error-status.js'
 import { CommonHeaders } from './reply.js'
@@ -42,6 +42,7 @@ export function metrics (exchange: Exchange): void {
 }
 
 const isVerbose = (query: string): boolean => /(?:^|&)verbose(?:=|&|$)/.test(query)
+const asksCaughtUp = (query: string): boolean => /(?:^|&)caught-up(?:=|&|$)/.test(query)
 
 /**
  * `GET /v1/members`: the membership as this node sees it. With `?verbose`, the node also asks the members about themselves, which takes a second if
@@ -67,9 +68,12 @@ export function livez (exchange: Exchange): void {
 /**
  * `GET /readyz`: 200 if this node can serve requests, otherwise 503 with the reasons. `?verbose` lists all checks. Outsiders learn only which checks
  * fail, because the details have names and addresses of members, and paths on the disk.
+ *
+ * With `?caught-up`, the node's replicas must also have caught up since its start. A rolling restart waits for that before it stops the next node.
  */
 export function readyz (exchange: Exchange, query: string): void {
-  const { ready, checks: all } = exchange.api.readiness()
+  const report = exchange.api.readiness()
+  const { ready, checks: all } = asksCaughtUp(query) ? withCaughtUp(report) : report
   const checks = exchange.principal === ANONYMOUS ? all.map(({ name, ok }) => ({ name, ok, detail: 'the details need a token' })) : all
   const verbose = isVerbose(query)
   if (ready) {
@@ -79,4 +83,10 @@ export function readyz (exchange: Exchange, query: string): void {
   const reason = checks.filter((check) => !check.ok).map((check) => `${check.name}: ${check.detail}`).join('; ')
   const detail: KvErrorDetail = { code: 'not_ready', reason: reason === '' ? 'it says so without a reason' : reason }
   exchange.fail(detail, { text: toJson(verbose ? { error: errorObject(detail), checks } : { error: errorObject(detail) }) })
+}
+
+function withCaughtUp ({ ready, checks, behindCount }: ReadinessReport): Omit<ReadinessReport, 'behindCount'> {
+  const ok = behindCount === 0
+  const detail = ok ? 'no replica here is behind' : `${behindCount} of the replicas that belong here ${behindCount === 1 ? 'has' : 'have'} not caught up with a master since this node started`
+  return { ready: ready && ok, checks: [...checks, { name: 'caught-up', ok, detail }] }
 }

@@ -198,6 +198,11 @@ export interface SurveyedPartition extends PartitionReport {
 export interface ReadinessReport {
   readonly ready: boolean
   readonly checks: ReadonlyArray<{ readonly name: string, readonly ok: boolean, readonly detail: string }>
+  /**
+   * How many of the replicas that the map places on this node have not caught up with their masters since the process started. The cluster map counts
+   * as one. Until this is 0, stopping another node may pause or refuse writes. Requests do not wait for it, so it has no part in `ready`.
+   */
+  readonly behindCount: number
 }
 
 /** One step of a plan, which changes the number of partitions. */

@@ -122,7 +122,7 @@ suite('errors', ({ test, before, after, beforeEach }) => {
     const checks = async (): Promise<number[]> => [await check('OPTIONS /'), await check('OPTIONS *'), await check('GET /')]
     expect.equal(await checks(), [204, 204, 200])
     const { readiness_ } = fixture.node
-    fixture.node.readiness_ = { ready: false, checks: [] }
+    fixture.node.readiness_ = { ready: false, checks: [], behindCount: 0 }
     expect.equal(await checks(), [503, 503, 503])
     fixture.node.readiness_ = readiness_
   })

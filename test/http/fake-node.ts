@@ -34,7 +34,7 @@ export class FakeNode implements NodeApi {
   /** How many more calls of `status` leave `failureTolerance` undefined, as a real node does until it knows the value. */
   looksUntilKnown = 0
   state: ClusterState | undefined
-  readiness_: ReadinessReport = { ready: true, checks: [{ name: 'admitted', ok: true, detail: 'member 1' }] }
+  readiness_: ReadinessReport = { ready: true, checks: [{ name: 'admitted', ok: true, detail: 'member 1' }], behindCount: 0 }
   readonly #values = new Map<string, { value: Buffer, revision: number }>()
   #revision = 0
 

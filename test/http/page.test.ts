@@ -53,7 +53,7 @@ suite('the files of the page', ({ before, after, test }) => {
   })
 
   test('are there for a browser while the node is not ready, and health checks still get 503', async () => {
-    node.readiness = () => ({ ready: false, checks: [] })
+    node.readiness = () => ({ ready: false, checks: [], behindCount: 0 })
     expect.is((await get('/', BROWSER)).status, 200)
     for (const headers of [{}, { Accept: '*/*' }, { Accept: 'text/html, image/gif, image/jpeg, *; q=.2, */*; q=.2' }]) {
       const answer = await get('/', headers)

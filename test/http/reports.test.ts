@@ -58,22 +58,33 @@ suite('reports', ({ test, before, after }) => {
   })
 
   test('a running process reports that it is alive, ready or not', async () => {
-    fixture.node.readiness_ = { ready: false, checks: [] }
+    fixture.node.readiness_ = { ready: false, checks: [], behindCount: 0 }
     expect.equal(await read('/livez'), { live: true })
     expect.is((await fetch(`${fixture.url}/readyz`)).status, 503)
   })
 
   test('a ready node is 200, and verbose shows every check', async () => {
     const checks = [{ name: 'admitted', ok: true, detail: 'member 1' }, { name: 'partition 3', ok: false, detail: 'no master' }]
-    fixture.node.readiness_ = { ready: true, checks }
+    fixture.node.readiness_ = { ready: true, checks, behindCount: 0 }
     expect.equal(await read('/readyz'), { ready: true })
     for (const query of ['verbose', 'verbose=1', 'x=1&verbose']) expect.equal(await read(`/readyz?${query}`), { ready: true, checks })
     expect.equal(await read('/readyz?verbosely'), { ready: true })
   })
 
+  test('only with ?caught-up, replicas that are behind make it 503', async () => {
+    const statuses = (): Promise<number[]> => Promise.all(['', '?caught-up', '?verbose&caught-up=1'].map(async (query) => (await fetch(`${fixture.url}/readyz${query}`)).status))
+    fixture.node.readiness_ = { ready: true, checks: [], behindCount: 2 }
+    expect.equal(await statuses(), [200, 503, 503])
+    expect.match(errorOf(await (await fetch(`${fixture.url}/readyz?caught-up`)).text()).message, 'caught-up: 2 of the replicas')
+    fixture.node.readiness_ = { ready: true, checks: [], behindCount: 0 }
+    expect.equal(await statuses(), [200, 200, 200])
+    fixture.node.readiness_ = { ready: false, checks: [], behindCount: 0 }
+    expect.equal(await statuses(), [503, 503, 503])
+  })
+
   test('a node that is not ready is 503 with the reasons', async () => {
     const checks = [{ name: 'admitted', ok: false, detail: 'no coordinator yet' }, { name: 'storage', ok: true, detail: '' }, { name: 'map', ok: false, detail: 'unknown' }]
-    fixture.node.readiness_ = { ready: false, checks }
+    fixture.node.readiness_ = { ready: false, checks, behindCount: 0 }
     const response = await fetch(`${fixture.url}/readyz`)
     expect.is(response.status, 503)
     expect.is(response.headers.get('retry-after'), '1')

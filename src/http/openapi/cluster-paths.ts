@@ -21,7 +21,7 @@ function change (operationId: string, summary: string, schema: Schema, ...parame
 const readyz: Operation = {
   operationId: 'readyz',
   summary: 'Whether this node is ready for requests',
-  parameters: [verbose('List all checks.')],
+  parameters: [verbose('List all checks.'), { ...verbose('Also require that its replicas have caught up since its start, as a rolling restart should.'), name: 'caught-up' }],
   responses: {
     200: jsonAnswer('It is.', object({ ready: flag(), 'checks?': ref('ReadinessChecks') })),
     503: jsonAnswer('It is not.', object({ error: ref('ErrorDetail'), 'checks?': ref('ReadinessChecks') }))

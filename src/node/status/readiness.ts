@@ -1,4 +1,5 @@
-import { partitionAt, runningPlan } from '../../cluster-map/index.js'
+import { SYSTEM_PARTITION } from '../../base/index.js'
+import { partitionAt, rolesOf, runningPlan } from '../../cluster-map/index.js'
 import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
 import type { ReadinessReport } from '../../ports/index.js'
 import { START_AS_NEW_NODE } from '../../ports/index.js'
@@ -66,7 +67,18 @@ export function readinessReport (view: NodeView): ReadinessReport {
     }
   ]
   const checks = [...decisive, ...informative]
-  return { ready: checks.every((check) => check.ok), checks }
+  return { ready: checks.every((check) => check.ok), checks, behindCount: behindCount(view) }
+}
+
+/** A replica has caught up once it has applied all that was committed at some time in the life of this process, and votes if it is meant to. */
+function behindCount ({ cluster: { map, selfMember }, replicas }: NodeView): number {
+  if (map === undefined || selfMember === undefined) return 0
+  return [{ id: SYSTEM_PARTITION, replicas: map.systemVoters }, ...map.partitions].filter(({ id, replicas: desired }) => {
+    if (!desired.includes(selfMember)) return false
+    const replica = replicas.get(id)
+    if (replica === undefined || !replica.serves || replica.group.asOfMs === -Infinity) return true
+    return rolesOf(desired).voters.includes(selfMember) && !(replica.group.isVoter && replica.group.mayVote)
+  }).length
 }
 
 /**
