@@ -1,4 +1,4 @@
-import { chmodSync, cpSync, readdirSync, realpathSync, symlinkSync } from 'node:fs'
+import { chmodSync, copyFileSync, cpSync, readdirSync, realpathSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Step } from '../process/followed-page.js'
 import { temporaryDirectory } from '../process/processes.js'
@@ -7,6 +7,7 @@ import type { Environment } from './shell.js'
 import { stepsOf } from './three.js'
 
 const [pack, install] = stepsOf('three-machines', 'Install') as [Step, Step]
+const unpack = stepsOf('run-it-for-good', 'The files')
 const NOT_COPIED: readonly string[] = ['.git', 'node_modules', 'data']
 export const QUIET_NPM = { NO_COLOR: '1', npm_config_fund: 'false', npm_config_audit: 'false', npm_config_update_notifier: 'false' }
 
@@ -47,6 +48,12 @@ let installing: Promise<Installed> | undefined
 
 /** Packs and installs as the page "Three machines" says, once for all recipes. Only this step needs the npm registry. */
 export const installed = (): Promise<Installed> => installing ??= packAndInstall()
+
+/** Gives a shell the archive of version 0.1.0, and the directory `deploy` from it. */
+export async function unpackDeployFiles (shell: Shell): Promise<void> {
+  copyFileSync(join((await installed()).archives, 'gokeydb-0.1.0.tgz'), join(shell.directory, 'gokeydb-0.1.0.tgz'))
+  await shell.follow(...unpack)
+}
 
 async function packAndInstall (): Promise<Installed> {
   const shell = copyOfCheckout()

@@ -1,17 +1,15 @@
-import { copyFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { readFileSync } from 'node:fs'
 import { expect } from '../harness.js'
 import type { Step } from '../process/followed-page.js'
 import { eventually, temporaryDirectory } from '../process/processes.js'
-import { installed } from './archive.js'
+import { installed, unpackDeployFiles } from './archive.js'
 import type { Installed } from './archive.js'
 import { firstFailure } from './recipe.js'
 import type { Recipe } from './recipe.js'
 import { configuredThree, isWhole, start, stepsOf, whileWriting } from './three.js'
 
-const [build] = stepsOf('in-a-container', 'Build the image') as [Step]
-const [copyFiles, runContainer, isRunning, makeToken] = stepsOf('in-a-container', 'Start') as [Step, Step, Step, Step]
-const [remove, isBack] = stepsOf('in-a-container', 'Restart or upgrade') as [Step, Step]
+const [build, copyFiles, runContainer, isRunning, makeToken, remove, isBack] = stepsOf('run-it-for-good', 'In a container') as [Step, Step, Step, Step, Step, Step, Step]
+const BASE_IMAGE = /^FROM (\S+)/m.exec(readFileSync('docs/deploy/Containerfile', 'utf8'))?.[1] ?? ''
 
 /** Shell commands that give a simulated machine its own system directories, and make `docker` run Podman, set up to need no cgroups or systemd. */
 const ownPodman = (scratch: string): string => `
@@ -36,7 +34,7 @@ docker () { podman "$@"; }
 sudo () { "$@"; }
 `
 
-/** Shell commands that make a stand-in for the base image, with what the Dockerfile expects of it: Node.js, npm, a shell, and the user "node". */
+/** Shell commands that make a stand-in for the base image, with what the Containerfile expects of it: Node.js, npm, a shell, and the user "node". */
 const baseImage = (scratch: string, image: string, { cache, offline }: Installed): string => `
 root=${scratch}/root; mkdir -p $root/{bin,etc,root,usr/bin,usr/local/bin,usr/local/lib/node_modules}; mkdir -m 1777 $root/tmp
 cp -L /bin/{sh,mkdir,chown} $root/bin; cp -L /usr/bin/env $root/usr/bin; cp "${process.execPath}" $root/usr/local/bin/node
@@ -56,9 +54,9 @@ export const CONTAINER_RECIPE: Recipe = {
     const installation = await installed()
     const [alpha, ...others] = await configuredThree(site)
     const scratch = temporaryDirectory()
-    copyFileSync(join(installation.archives, 'gokeydb-0.1.0.tgz'), join(alpha.directory, 'gokeydb-0.1.0.tgz'))
+    await unpackDeployFiles(alpha)
     // With `set -e`, a mount that fails ends the shell before any later command can change the real machine.
-    await alpha.paste(`set -e\n${ownPodman(scratch)}\n${baseImage(scratch, /^FROM (\S+)/m.exec(build.commands)?.[1] ?? '', installation)}\nset +e`)
+    await alpha.paste(`set -e\n${ownPodman(scratch)}\n${baseImage(scratch, BASE_IMAGE, installation)}\nset +e`)
     await alpha.follow(build, copyFiles, runContainer)
     for (const machine of others) await machine.follow(start)
     await others[0].follow(isWhole)

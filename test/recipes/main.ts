@@ -6,6 +6,7 @@ import { spawn } from 'node:child_process'
 import { each, endWithTests, temporaryDirectory } from '../process/processes.js'
 import { CLUSTER_RECIPES } from './cluster-recipes.js'
 import { CONTAINER_RECIPE } from './container.js'
+import { KUBERNETES_RECIPE } from './kubernetes.js'
 import { PACKAGE_RECIPES } from './package-recipes.js'
 import { firstFailure } from './recipe.js'
 import type { Recipe } from './recipe.js'
@@ -26,7 +27,7 @@ const NOTHING_UNREAD: Recipe = {
     return unread.length === 0 ? Promise.resolve(`${pages.size} pages`) : Promise.reject(new Error(`no test runs\n${unread.join('')}`))
   }
 }
-const RECIPES = [...PACKAGE_RECIPES, TOUR_RECIPE, ...SECURITY_RECIPES, ...CLUSTER_RECIPES, SERVICE_RECIPE, CONTAINER_RECIPE, NOTHING_UNREAD]
+const RECIPES = [...PACKAGE_RECIPES, TOUR_RECIPE, ...SECURITY_RECIPES, ...CLUSTER_RECIPES, SERVICE_RECIPE, CONTAINER_RECIPE, KUBERNETES_RECIPE, NOTHING_UNREAD]
 
 const totals = { passed: 0, failed: 0 }
 

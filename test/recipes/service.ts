@@ -3,15 +3,13 @@ import { expect } from '../harness.js'
 import type { Step } from '../process/followed-page.js'
 import { run } from '../process/namespaces.js'
 import { eventually, temporaryDirectory } from '../process/processes.js'
-import { installed } from './archive.js'
+import { installed, unpackDeployFiles } from './archive.js'
 import { firstFailure } from './recipe.js'
 import type { Recipe } from './recipe.js'
 import type { Machine, Site } from './site.js'
 import { admit, configuredThree, isWhole, start, stepsOf, whileWriting } from './three.js'
 
-const setUp = stepsOf('as-a-service', 'Set it up')
-const [isReady] = stepsOf('as-a-service', 'Check') as [Step]
-const restart = stepsOf('as-a-service', 'Restart')
+const [setUp, isReady, restart] = stepsOf('run-it-for-good', 'As a service') as [Step, Step, Step]
 
 const SYSTEMD = '/lib/systemd/systemd'
 
@@ -59,13 +57,13 @@ function removeGroup (group: string): void {
 }
 
 async function followAsService (site: Site, alpha: Machine, others: readonly Machine[]): Promise<string> {
-  await alpha.follow(...setUp)
+  await alpha.follow(setUp)
   expect.is((await alpha.paste('sudo systemctl is-enabled gokeydb')).trim(), 'enabled')
   for (const machine of others) await machine.follow(start)
   await alpha.follow(isWhole, ...admit)
   await eventually('the log says "ready"', () => alpha.follow(isReady).then(() => true), 60_000, 500)
   return await whileWriting(site, alpha, async () => {
-    await alpha.follow(...restart)
+    await alpha.follow(restart)
     const log = await alpha.paste('sudo journalctl -o cat')
     expect.match(log, /"stopping".*SIGTERM[^]*"stopped"/)
     expect.not.match(log, /gokeydb\.service:\d+:|Failed with result/, 'systemd understands every line of the unit, and the node stops without an error')
@@ -80,6 +78,7 @@ export const SERVICE_RECIPE: Recipe = {
   follow: async (site) => {
     const { prefix } = await installed()
     const [alpha, ...others] = await configuredThree(site)
+    await unpackDeployFiles(alpha)
     const scratch = temporaryDirectory()
     const group = `gokeydb-test-${randomUUID()}`
     try {

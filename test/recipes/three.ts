@@ -62,9 +62,9 @@ let clientCount = 0
  * @param issuer the client presents what this machine's shell has in `TOKEN`, if anything
  * @throws {Error} if a write has failed or is lost
  */
-export async function whileWriting (site: Site, issuer: Machine, work: () => Promise<void>): Promise<string> {
+export async function whileWriting (site: Site, issuer: Machine, work: () => Promise<void>, hosts = ['10.0.0.1', '10.0.0.2', '10.0.0.3']): Promise<string> {
   const client = await site.machine('client', 100 + clientCount++, { GOKEYDB_TOKEN: (await issuer.paste('echo "$TOKEN"')).trim() })
-  await client.paste(`"${process.execPath}" "${CLIENT}" 10.0.0.1 10.0.0.2 10.0.0.3 > client.log 2>&1 &\nuntil grep -qs writing client.log; do sleep 0.2; done`)
+  await client.paste(`"${process.execPath}" "${CLIENT}" ${hosts.join(' ')} > client.log 2>&1 &\nuntil grep -qs writing client.log; do sleep 0.2; done`)
   await work()
   const report = (await client.paste('kill $!; wait $!; tail -n 1 client.log')).trim()
   if (!report.includes(' 0 failed, 0 lost')) throw new Error(`the client reports: ${report}`)
