@@ -82,6 +82,21 @@ network: {port: 0, bind_ip: 127.0.0.1, hosts: {${hosts.join(', ')}}}
   expect.is(warnings.length, 0, warnings.join('\n'))
 }
 
+/** `npx` passes no signal on through the shell that it starts, so the node is stopped by the pid in its data directory. */
+async function checkNpx (stranger: Stranger): Promise<void> {
+  const node = stranger.start('npx', 'gokeydb', '--port', '0', '--listen', '/ip4/127.0.0.1/tcp/0', '--drain=0')
+  try {
+    const url = await readyUrl(node)
+    const page = await fetch(url, { headers: { accept: 'text/html' } })
+    expect.match(await page.text(), 'page.js')
+    for (const file of ['page.js', 'page.css']) expect.is((await fetch(`${url}/${file}`)).status, 200)
+    expect.match(await (await fetch(`${url}/metrics`)).text(), 'gokeydb_http_requests_total')
+  } finally {
+    process.kill(Number(readFileSync(join(stranger.directory, 'data/node.pid'), 'utf8')))
+  }
+  await outputOf(node)
+}
+
 async function checkSimulator (stranger: Stranger): Promise<void> {
   const words = ['sim', '--seed', '1', '--time', '2s']
   const hashIn = (out: string): string | undefined => /^trace hash (\w+)$/m.exec(out)?.[1]
@@ -106,6 +121,7 @@ export const CHECKS: Readonly<Record<string, (stranger: Stranger) => void | Prom
   'the native addon is there for all platforms': checkAddons,
   'gokeydb --version': checkCommand,
   'three nodes serve a set, a get and the page, and stop without a warning': checkCluster,
+  'npx gokeydb starts a node, with its page and its metrics': checkNpx,
   'gokeydb sim runs a seed exactly as the checkout does': checkSimulator,
   'all exports load, and an embedded node starts and stops': checkExports
 }
