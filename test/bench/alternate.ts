@@ -4,6 +4,7 @@
  */
 import type { ChildProcess } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { json } from '../process/processes.js'
 import type { Contender, Load } from './contender.js'
 import { ratioOfSums } from './statistics.js'
 import type { Estimate } from './statistics.js'
@@ -14,6 +15,8 @@ export interface Alternation {
   /** Both times are for the two loads together. */
   readonly seconds: number
   readonly warmUpSeconds: number
+  /** Called before each slice, for loads that differ in what happens beside them. Its time counts for neither. */
+  readonly prepare?: (isFirst: boolean) => Promise<void>
 }
 
 export interface Side {
@@ -87,7 +90,7 @@ class Generator {
 
 /** @param countAnswered how many requests of both loads the cluster has answered with success so far */
 export async function alternate (load: Load, contenders: readonly [Contender, Contender], effort: Alternation, countAnswered: () => Promise<number>): Promise<Comparison> {
-  const { seconds, sliceMs, warmUpSeconds } = effort
+  const { seconds, sliceMs, warmUpSeconds, prepare } = effort
   const lifeSeconds = warmUpSeconds + seconds + SPARE_SECONDS
   const [first, second] = contenders.map((contender) => new Generator(contender, load, lifeSeconds)) as [Generator, Generator]
   const read = async (): Promise<Slice> => ({ requests: await countAnswered(), seconds: performance.now() / 1000, serversSeconds: usageOf(contenders[0].pids).cpuSeconds })
@@ -97,6 +100,7 @@ export async function alternate (load: Load, contenders: readonly [Contender, Co
     while (before.seconds < endSeconds) {
       // In a random order, or periodic work of the nodes could keep falling on the same side.
       for (const generator of Math.random() < 0.5 ? [first, second] : [second, first]) {
+        if (prepare !== undefined) before = await prepare(generator === first).then(read)
         await generator.runFor(sliceMs)
         const after = await read()
         generator.slices.push({ seconds: after.seconds - before.seconds, requests: after.requests - before.requests, serversSeconds: after.serversSeconds - before.serversSeconds })
@@ -120,3 +124,14 @@ export async function alternate (load: Load, contenders: readonly [Contender, Co
     ratioOfSums(first.slices.map((slice) => [slice[amount], slice[per]]), second.slices.map((slice) => [slice[amount], slice[per]]))
   return { sides, rate: ratio('requests', 'seconds'), serversCpu: ratio('serversSeconds', 'requests'), pairCount: first.slices.length, failures: await end() }
 }
+
+/** How many requests for a route a node has answered with success so far. */
+export async function answeredAt (base: string, route: string): Promise<number> {
+  const { routes } = await json(base, '/status') as { routes: Record<string, { '2xx': number } | undefined> }
+  return routes[route]?.['2xx'] ?? 0
+}
+
+export const verdictOf = ({ value, error }: Estimate, owed: number): string =>
+  value - error >= owed ? 'reached' : value + error < owed ? 'NOT REACHED' : 'UNDECIDED, the target is within the error; more --seconds make that smaller'
+
+export const percent = ({ value, error }: Estimate): string => `${(100 * value).toFixed(1)} ± ${(100 * error).toFixed(1)} %`

@@ -12,6 +12,7 @@ import { measureRedis } from './redis/measure-redis.js'
 import { reportScaling } from './scale.js'
 import { measureThroughput } from './throughput.js'
 import { measureTls, measureToken } from './security.js'
+import { measureWatching } from './watching.js'
 
 const USAGE = `npm run bench -- [WORKLOAD…] [options]    a cluster under load; without a workload: set and get
   workloads: set, get (linearizable), get-local, mixed (all of YCSB's shapes but E), mixed-a, -b, -c, -d, -f
@@ -29,6 +30,9 @@ npm run bench -- tls    sets and gets over HTTPS beside plain HTTP, on one clust
 npm run bench -- token  the same with a token and without
   --seconds 70  --slice-ms 100  --warm-up 10  --connections 64  --partitions 4  --via master|other
   --reconnect  --rounds 5  --seconds 5        new connections for each round, handshakes included; also the way without wrk
+npm run bench -- watching    sets while the page is open and Prometheus scrapes every second, beside sets without
+  --seconds 200  --slice-ms 1000  --warm-up 10  --connections 64  --partitions 4
+  --browser here|elsewhere                    Chromium shares this machine's cores, or only its requests are made
 npm run bench -- overload [http] [redis]    ten times the load that three nodes can carry, open-loop, and the time after
   --times 10  --seconds 10  --cpu-percent 0 (of a core for each node; 0: all)  --connections 512  --workload set|get  --via master|other  --main FILE
 npm run bench -- against [CHECKOUT] [--clusters 12] [--seconds 10]    plain sets and gets beside another built checkout; default: the last build without transactions
@@ -52,6 +56,7 @@ const commands: Readonly<Record<string, () => Promise<boolean | void>>> = {
   redis: () => measureRedis(options, say),
   tls: () => measureTls(options, say),
   token: () => measureToken(options, say),
+  watching: () => measureWatching(options, say),
   overload: () => measureOverload(options, say),
   against: () => measureAgainst(options, say),
   memory: () => measureMemory(options, say),

@@ -1,7 +1,7 @@
 /** What TLS and tokens cost: sets and gets with and without, at the same port of the same cluster. */
 import { writeSelfSigned } from '../../src/cli/index.js'
-import { ask, json, temporaryDirectory } from '../process/processes.js'
-import { alternate } from './alternate.js'
+import { ask, temporaryDirectory } from '../process/processes.js'
+import { alternate, answeredAt, percent, verdictOf } from './alternate.js'
 import type { Side } from './alternate.js'
 import { compare } from './compare.js'
 import { httpContender } from './contender.js'
@@ -73,21 +73,13 @@ async function measureCost (options: Options, say: Say, protection: Protection):
   return results.every(({ verdict }) => verdict === 'reached')
 }
 
-const verdictOf = ({ value, error }: Estimate, owed: number): string =>
-  value - error >= owed ? 'reached' : value + error < owed ? 'NOT REACHED' : 'UNDECIDED, the target is within the error; more --seconds make that smaller'
-
-const percent = ({ value, error }: Estimate): string => `${(100 * value).toFixed(1)} ± ${(100 * error).toFixed(1)} %`
-
 /** The cost of a request on a connection that stays open. */
 function inSlices (options: Options): Method {
   const effort = { seconds: options.number('--seconds', 70, { min: 10 }), sliceMs: options.number('--slice-ms', 100, { max: 250 }), warmUpSeconds: options.number('--warm-up', 10) }
   return {
     description: `they stay open; slices of ${effort.sliceMs} ms for ${effort.seconds} s after ${effort.warmUpSeconds} s of warm-up, means with 95 % confidence`,
     async measure (load, contenders, base) {
-      const details = await alternate(load, contenders, effort, async () => {
-        const { routes } = await json(base, '/status') as { routes: Record<string, { '2xx': number } | undefined> }
-        return routes[`/${load.workload}`]?.['2xx'] ?? 0
-      })
+      const details = await alternate(load, contenders, effort, () => answeredAt(base, `/${load.workload}`))
       const { sides, rate, serversCpu, pairCount, failures } = details
       const both = (figure: keyof Side, digits: number): string => sides.map((side) => side[figure].toFixed(digits)).join(' against ')
       const cpu = `CPU for a request: the nodes ${both('serversUs', 1)} µs, ${percent(serversCpu)}; wrk ${both('generatorUs', 1)} µs`

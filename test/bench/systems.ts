@@ -6,6 +6,8 @@ import { residentMib } from './usage.js'
 
 /** GoKeyDB as one of the measured systems. */
 export interface GoKeyDb extends System {
+  /** The HTTP addresses of all nodes. */
+  readonly urls: readonly string[]
   /** The resident memory of the largest node process, in MiB. */
   memoryMib (): number
   /** The warnings and errors that the nodes have logged. */
@@ -48,6 +50,7 @@ export async function startGoKeyDb (directory: string, { nodes: nodeCount, parti
   return {
     name: 'gokeydb',
     pids,
+    urls,
     set: { base, method: 'POST', path: '/set', body: 'key={key}&value={value}' },
     get: { base, method: 'GET', path: '/get?key={key}', body: undefined },
     getLocal: { base, method: 'GET', path: '/get?key={key}&consistency=local', body: undefined },
