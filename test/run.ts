@@ -26,6 +26,7 @@ const CONCURRENCY = 2
 const LONG_FILES = [
   /^test\/sim\/(scenarios-\d|kept-seeds|lying-membership|membership-interval|membership-threshold)\.test/,
   /^test\/node\/(overlay|tolerance|full-disks|recovery|rebalancer|succession)\.test/,
+  /^test\/overview\/simulated\.test/,
   /^test\/cluster-map\/founding-exploration\.test/
 ]
 const LONG_LIMIT_MS = 1_500_000

@@ -3,18 +3,22 @@ import { Elections, type Facts, HeardMasters, type Overview, informants, isPlanA
 import type { ClusterState, NodeApi } from '../ports/index.js'
 import { toJson } from './to-json.js'
 
-/** The node's state is read this often, in ms. Reading takes longer with many partitions, and should stay below 1 % of the time. */
+/** The node's state is read this often, in ms. All three intervals grow with the size of the cluster, so that their cost does not. */
 const POLL_MS = 100
-const POLL_MS_PER_PARTITION = 0.2
-/** The judgement is renewed about this often, in ms, for what is not part of the state: readiness, certificates, the age of elections. */
+const POLL_MS_PER_PARTITION = 0.1
+/** The judgement is renewed this often, in ms, for what is not part of the state: readiness, certificates, the age of elections. */
 const JUDGE_EVERY_MS = 1000
-/** The members are asked about themselves this often, in ms. A survey costs one message from each, so large clusters are asked less often. */
+const JUDGE_MS_PER_PARTITION = 3
+/** The members are asked about themselves this often, in ms. */
 const SURVEY_EVERY_MS = 2000
 const SURVEY_MS_PER_MEMBER = 200
+const SURVEY_MS_PER_PARTITION = 10
 /** Other members are asked this often, in ms, while they may know of masters that this node does not. */
 const MASTERS_EVERY_MS = 1000
 /** In the first seconds of a failover, the state is read and the others are asked this often, in ms. */
 const FAILOVER_EVERY_MS = 50
+/** While an election is under way, it is checked this often, in ms, whether it is overdue. */
+const ELECTION_CHECK_MS = 250
 /** The coordinator is asked about a running plan this often, in ms, and has as long to answer. */
 const PLAN_EVERY_MS = 1000
 
@@ -25,7 +29,7 @@ export interface Edition {
 }
 
 /**
- * Called after each judgement, about once a second. The edition is the same object until something changes, and undefined while the node starts.
+ * Called after each judgement, at least every few seconds. The edition is the same object until something changes, and undefined while the node starts.
  * @param isSettled whether the members have had their time to answer, and no election is under way whose outcome decides the judgement
  */
 export type OverviewReader = (edition: Edition | undefined, isSettled: boolean) => void
@@ -93,7 +97,10 @@ class Observer {
   #isFailover = false
   #surveyed: Facts['surveyed'] = []
   #planWaitsFor = ''
-  #stateJson = ''
+  #state: ClusterState | undefined
+  #newsJson = ''
+  #isElecting = false
+  /** The facts other than the state from which the edition was made. Empty if the state or the news have changed since. */
   #factsJson = ''
   #edition: Edition | undefined
   #judgeAtMs = 0
@@ -126,13 +133,12 @@ class Observer {
     const beganMs = performance.now()
     try {
       const state = this.#api.clusterState()
-      const stateJson = JSON.stringify(state) ?? ''
-      if (stateJson !== this.#stateJson || beganMs >= this.#judgeAtMs) {
-        this.#stateJson = stateJson
-        this.#judgeAtMs = beganMs + JUDGE_EVERY_MS
-        this.#judge(state && this.#heard.complete(state), beganMs)
+      const partitionCount = state?.partitions.length ?? 0
+      if (state !== this.#state || beganMs >= this.#judgeAtMs) {
+        this.#judge(state, beganMs)
+        this.#judgeAtMs = beganMs + (this.#isElecting ? ELECTION_CHECK_MS : Math.max(JUDGE_EVERY_MS, JUDGE_MS_PER_PARTITION * partitionCount))
       }
-      this.#pollIn(this.#isFailover ? FAILOVER_EVERY_MS : POLL_MS + POLL_MS_PER_PARTITION * (state?.partitions.length ?? 0))
+      this.#pollIn(this.#isFailover ? FAILOVER_EVERY_MS : POLL_MS + POLL_MS_PER_PARTITION * partitionCount)
       this.#ask(state)
     } catch (error) {
       // A fault in a report must not stop a node that serves its keys.
@@ -143,7 +149,7 @@ class Observer {
   }
 
   #ask (state: ClusterState | undefined): void {
-    this.#survey.askIfOlder(Math.max(SURVEY_EVERY_MS, SURVEY_MS_PER_MEMBER * (state?.members.length ?? 0)), (done) => {
+    this.#survey.askIfOlder(Math.max(SURVEY_EVERY_MS, SURVEY_MS_PER_MEMBER * (state?.members.length ?? 0), SURVEY_MS_PER_PARTITION * (state?.partitions.length ?? 0)), (done) => {
       this.#api.surveyMembers((members) => {
         this.#surveyed = members.map(({ name, answer, version, ready, room, cannotReach }) => ({ name, answer, version, ready, room, cannotReach }))
         this.#answered(done)
@@ -152,7 +158,11 @@ class Observer {
     if (state !== undefined && this.#informants.length > 0) {
       this.#masters.askIfOlder(this.#isFailover ? FAILOVER_EVERY_MS / 2 : MASTERS_EVERY_MS, (done) => {
         this.#api.surveyMasters(this.#informants, (news) => {
-          this.#heard.hear(news, state)
+          const newsJson = JSON.stringify(news)
+          if (newsJson === this.#newsJson) return done()
+          this.#newsJson = newsJson
+          this.#heard.hear(news, this.#state ?? state)
+          this.#factsJson = ''
           this.#answered(done)
         })
       })
@@ -176,10 +186,14 @@ class Observer {
     this.#pollIn(0)
   }
 
-  #judge (state: ClusterState | undefined, nowMs: number): void {
+  #judge (known: ClusterState | undefined, nowMs: number): void {
+    if (known !== this.#state) this.#factsJson = ''
+    this.#state = known
+    const state = known && this.#heard.complete(known)
     const status = this.#api.status()
     if (status === undefined) return this.#publish(undefined, true)
     const { overdue, isUnderWay } = this.#elections.update(state, nowMs)
+    this.#isElecting = isUnderWay
     // The splits of a plan cause elections too, but may go on for minutes and are not worth the haste.
     this.#isFailover = isUnderWay && state?.members.some(({ running }) => !running) === true
     this.#informants = state === undefined ? [] : informants(state)
@@ -188,7 +202,7 @@ class Observer {
       status: { name, version, clusterName, ready, reasons, failureTolerance, level },
       state, overdue, surveyed: this.#surveyed, planWaitsFor: this.#planWaitsFor, certificate: this.#certificate()
     }
-    const factsJson = JSON.stringify([facts, [...overdue]])
+    const factsJson = JSON.stringify({ ...facts, state: undefined, overdue: [...overdue] })
     if (factsJson !== this.#factsJson) {
       const overview = overviewOf(facts)
       const json = toJson(overview)

@@ -5,7 +5,7 @@ import type { NodeParts } from './assembly.js'
 import { changeAdmission } from './coordination/admission-changes.js'
 import type { SurveyAnswer, SurveySource } from './coordination/survey.js'
 import { changeTokens } from './coordination/token-changes.js'
-import { clusterState, masterNews } from './status/cluster-state.js'
+import { ClusterStates, masterNews } from './status/cluster-state.js'
 import { measurementsOf } from './status/measurements.js'
 import { readinessReport } from './status/readiness.js'
 import { memberReports, partitionReports } from './status/reports.js'
@@ -20,6 +20,7 @@ import { surveyAnswer, surveyedMembers, surveyedPartitions } from './status/surv
  */
 export abstract class LocalApi implements NodeApi, SurveySource {
   protected abstract readonly parts: NodeParts
+  readonly #clusterStates = new ClusterStates()
   readonly store = storeApiOf((call) => { this.input({ kind: 'store', call }) })
 
   /** Queues an input and schedules a turn of the main loop. */
@@ -179,7 +180,7 @@ export abstract class LocalApi implements NodeApi, SurveySource {
   }
 
   clusterState (): ClusterState | undefined {
-    return clusterState(this.view())
+    return this.#clusterStates.of(this.view())
   }
 
   readiness (): ReadinessReport {

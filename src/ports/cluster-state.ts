@@ -8,7 +8,7 @@ export interface MemberState {
   readonly self: boolean
   readonly leaving: boolean
   readonly revoked: boolean
-  /** Whether its process certainly runs. After a kill this is false at once, seconds before `health` changes. */
+  /** Whether its process seems to run. After a kill this is false at once, seconds before `health` changes. */
   readonly running: boolean
   /** Its process runs, but a write to its disk does not end. */
   readonly diskHangs: boolean
@@ -51,7 +51,7 @@ export interface MasterNews {
   readonly arriving: readonly string[] | undefined
 }
 
-/** What a node knows about its cluster without asking. It has no counters, so two states are equal for as long as nothing happens. */
+/** What a node knows about its cluster without asking. It has no counters, so it stays the same while nothing happens. */
 export interface ClusterState {
   readonly epoch: number
   /** By name. */

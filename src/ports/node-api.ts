@@ -438,7 +438,7 @@ export interface NodeApi {
   members (): readonly MemberReport[]
   /** The partitions as this node knows them, without asking other nodes. */
   partitions (): readonly PartitionReport[]
-  /** Members, masters and replicas in one report that is cheap enough to be read several times a second. Undefined if the node has no map. */
+  /** Members, masters and replicas in one report. It is the same object until something changes, and cheap then. Undefined without a map. */
   clusterState (): ClusterState | undefined
   /** Asks the members about themselves. `answer` is called within a second, with what is known by then. */
   surveyMembers (answer: (members: readonly SurveyedMember[]) => void): void

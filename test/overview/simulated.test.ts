@@ -39,13 +39,13 @@ suite('the overview of simulated nodes', ({ test }) => {
 
   test('names a member whose clock is wrong, through another node', async () => {
     const world = await grown('clock', 'abc', 2)
-    world.node('c').clock.jump(-60_500_000)
+    world.node('c').clock.wallErrorMs = -60_500
     await world.run(30_000)
     expect.match((await overviewAt(world, 'a')).health.summary, /^The clock is off on c \(60 s behind\)/)
   })
 
   test('shows moves, splits and a failover on a node to which masters do not report, without a false alarm', async () => {
-    const names = 'abcdefghijklmnopqrstuvwxyzABCDEFGH'
+    const names = 'abcdefghijklmnopqrstuvwyzABCDEFGJH' // without x and I: in the simulator they have the peer id of l
     const world = await grown('large', names, 2)
     await filled(world, 20)
     await world.run(3000)
@@ -55,7 +55,7 @@ suite('the overview of simulated nodes', ({ test }) => {
     const seen = new Set<string>()
     for (let round = 0; round < 600 && !seen.has('done'); round++) {
       const { partitions, plan, health } = await overviewAt(world, viewer, heard)
-      seen.add(health.status).add(`${partitions.length} partitions`).add(plan?.state ?? 'running')
+      seen.add(health.status === 'ok' ? 'ok' : health.summary).add(`${partitions.length} partitions`).add(plan?.state ?? 'running')
       if (partitions.some(({ arriving, slaves }) => arriving.length > 0 && !slaves.includes(arriving[0] ?? ''))) seen.add('arriving')
       await world.run(20)
     }

@@ -162,7 +162,7 @@ export class Surveys {
     if (this.#running.size === 0) return
     for (const [subject, survey] of this.#running) {
       // News of masters is wanted most when a member has just failed, so it does not wait for that member.
-      if (subject === 'masters') this.#giveUpOnFailed(survey.findings.silent, nowMs)
+      if (subject === 'masters') this.#giveUpOnFailed(survey.findings.silent)
       if (nowMs >= survey.deadlineMs || survey.findings.silent.size === 0) this.#end(subject, survey)
       else if (nowMs >= survey.askAtMs) {
         survey.askAtMs = Math.min(nowMs + ASK_EVERY_MS, survey.deadlineMs)
@@ -171,9 +171,9 @@ export class Surveys {
     }
   }
 
-  #giveUpOnFailed (silent: Set<MemberId>, nowMs: number): void {
+  #giveUpOnFailed (silent: Set<MemberId>): void {
     const { health } = this.#parts
-    for (const member of silent) if (!health.isRunning(member) || health.isSilent(member, nowMs)) silent.delete(member)
+    for (const member of silent) if (!health.isPresent(member) || health.isSuspect(member)) silent.delete(member)
   }
 
   #askSilent (subject: SurveySubject, { id, findings }: Survey): void {

@@ -96,6 +96,8 @@ export class PeerManager implements PeerHealth {
    * them.
    */
   readonly #reachedByOthers = new Set<PeerId>()
+  /** The peers to which a connection has ended at some time. */
+  readonly #disconnectedOnce = new Set<PeerId>()
   readonly #unreached: UnreachedMembers
   #checkAtMs: number
   /** Members that were declared dead, and the time at which to close the connection to each. */
@@ -157,7 +159,7 @@ export class PeerManager implements PeerHealth {
   get perPeer (): Readonly<Record<string, number>> {
     return {
       connectionsWatched: this.#idle.count, connectionsToDead: this.#hangUpAtMs.size, silences: this.#silences.count, reachedByOthers: this.#reachedByOthers.size,
-      unreachedMembers: this.#unreached.count, ...this.#membership.perPeer
+      disconnectedOnce: this.#disconnectedOnce.size, unreachedMembers: this.#unreached.count, ...this.#membership.perPeer
     }
   }
 
@@ -185,6 +187,12 @@ export class PeerManager implements PeerHealth {
     const peer = cluster.peerOf(member)
     if (peer === undefined || peer === this.#options.peer) return peer !== undefined
     return this.#membership.get(peer)?.record.health === 'alive' && (this.usesOverlay || cluster.isAccepted(peer) || this.#reachedByOthers.has(peer))
+  }
+
+  /** Like `isRunning`, but also true for a live member that this node has yet to connect to. A new node needs a round of probes to reach them all. */
+  seemsRunning (member: MemberId): boolean {
+    const peer = this.#parts.cluster.peerOf(member)
+    return this.isRunning(member) || (peer !== undefined && this.#membership.get(peer)?.record.health === 'alive' && !this.#disconnectedOnce.has(peer))
   }
 
   /** Whether this node is connected to a member; undefined in a large cluster, where connections are only opened on demand. */
@@ -246,6 +254,7 @@ export class PeerManager implements PeerHealth {
   accepted (peer: PeerId, hello: Hello, nowMs: number): void {
     this.#idle.connected(peer)
     this.#unreached.forget(peer)
+    this.#disconnectedOnce.delete(peer)
     this.#parts.effects.ask({ kind: 'set-addresses', peer, multiaddrs: hello.multiaddrs })
     this.#membership.connectionOpened(peer, nowMs)
     this.#storeOwnAddresses()
@@ -307,6 +316,7 @@ export class PeerManager implements PeerHealth {
     this.#idle.disconnected(peer)
     this.#silences.disconnected(peer)
     this.#reachedByOthers.delete(peer)
+    this.#disconnectedOnce.add(peer)
     this.#membership.connectionClosed(peer, nowMs)
     if (!this.#membership.knows(peer)) this.#forget(peer)
   }

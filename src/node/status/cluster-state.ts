@@ -9,21 +9,59 @@ import type { NodeView } from './reports.js'
 
 const NONE: readonly never[] = []
 
-/** What this node knows about its cluster without asking. Undefined if it has no map. */
-export function clusterState (view: NodeView): ClusterState | undefined {
-  const { cluster: { map }, options, rebalancer } = view
-  if (map === undefined) return undefined
-  const groupOf = groupStates(view, map)
-  return {
-    epoch: map.epoch,
-    members: memberStates(view, map),
-    partitions: map.partitions.map(({ id, range, replicas }) => ({ id, buckets: range, ...groupOf(id, replicas) })),
-    system: groupOf(SYSTEM_PARTITION, map.systemVoters),
-    hearsMasters: rebalancer.reports.isListener,
-    replaceAfterMs: options.tuning.replaceAfterMs,
-    plan: map.plan && { state: map.plan.state, from: map.plan.from.partitionCount, to: map.plan.to.partitionCount }
+/** Makes a node's `ClusterState`, and returns the same object for as long as nothing that it was made from has changed. */
+export class ClusterStates {
+  #state: ClusterState | undefined
+  readonly #inputs: unknown[] = []
+
+  /** Undefined if the node has no map. */
+  of (view: NodeView): ClusterState | undefined {
+    const { cluster: { map }, options, rebalancer } = view
+    if (map === undefined) return undefined
+    const members = memberStates(view, map)
+    const mayLead = possibleMasters(view, map)
+    if (!this.#hasChanged(view, map, JSON.stringify([members, mayLead]))) return this.#state
+    const groupOf = groupStates(view, map, new Set(mayLead))
+    this.#state = {
+      epoch: map.epoch,
+      members,
+      partitions: map.partitions.map(({ id, range, replicas }) => ({ id, buckets: range, ...groupOf(id, replicas) })),
+      system: groupOf(SYSTEM_PARTITION, map.systemVoters),
+      hearsMasters: rebalancer.reports.isListener,
+      replaceAfterMs: options.tuning.replaceAfterMs,
+      plan: map.plan && { state: map.plan.state, from: map.plan.from.partitionCount, to: map.plan.to.partitionCount }
+    }
+    return this.#state
+  }
+
+  /** Compares all that `groupStates` reads with what it was the last time, without allocating anything for a partition. */
+  #hasChanged ({ replicas, rebalancer: { reports } }: NodeView, map: ClusterMap, members: string): boolean {
+    const inputs = this.#inputs
+    let count = 0
+    let hasChanged = false
+    const note = (input: unknown): void => {
+      hasChanged ||= inputs[count] !== input
+      inputs[count++] = input
+    }
+    note(map)
+    note(members)
+    note(reports.of(SYSTEM_PARTITION))
+    for (const { id } of map.partitions) note(reports.of(id))
+    note(replicas.all.length)
+    for (const { master, failure, group } of replicas.all) {
+      note(master)
+      note(failure)
+      note(group.term)
+      note(group.configuration)
+    }
+    inputs.length = count
+    return hasChanged
   }
 }
+
+/** A suspected member that is still connected may well be a master, and large clusters have no connections to judge by. */
+const possibleMasters = ({ peerManager }: NodeView, { members }: ClusterMap): MemberId[] =>
+  members.map(({ id }) => id).filter((id) => peerManager.seemsRunning(id) || (peerManager.isPresent(id) && peerManager.isConnected(id) !== false))
 
 function memberStates ({ options, cluster, peerManager, rebalancer, time, nowMs }: NodeView, map: ClusterMap): MemberState[] {
   const records = new Map(peerManager.members().map(({ record }) => [record.peer, record]))
@@ -37,7 +75,7 @@ function memberStates ({ options, cluster, peerManager, rebalancer, time, nowMs 
       name, self, leaving, revoked,
       health: revoked ? 'dead' : record?.health ?? 'unknown',
       http: record?.http ?? '',
-      running: peerManager.isRunning(id),
+      running: !revoked && peerManager.seemsRunning(id),
       diskHangs: self ? rebalancer.health.isOwnDiskHanging : rebalancer.health.isHanging(id),
       goneSeconds: goneSinceMs === undefined || goneSinceMs === -Infinity ? undefined : Math.max(0, Math.floor((nowMs - goneSinceMs) / 1000)),
       clockAheadSeconds: aheadMs === undefined ? undefined : Math.trunc(aheadMs / 1000) + 0 // no -0
@@ -46,11 +84,9 @@ function memberStates ({ options, cluster, peerManager, rebalancer, time, nowMs 
 }
 
 /** Returns a function that describes a group: by this node's replica if that is up to date, and otherwise by the last report of the group's master. */
-function groupStates ({ cluster: { selfMember }, peerManager, rebalancer, replicas }: NodeView, map: ClusterMap): (partition: PartitionId, desired: readonly MemberId[]) => GroupState {
+function groupStates ({ cluster: { selfMember }, rebalancer, replicas }: NodeView, map: ClusterMap, mayLead: ReadonlySet<MemberId>): (partition: PartitionId, desired: readonly MemberId[]) => GroupState {
   const nameOf = (member: MemberId): string => memberById(map, member)?.name ?? `member ${member}`
   const namesOf = (members: readonly MemberId[]): readonly string[] => members.length === 0 ? NONE : members.map(nameOf)
-  // A suspected member that is still connected may well be a master, and large clusters have no connections to judge by.
-  const mayLead = new Set(map.members.flatMap(({ id }) => peerManager.isRunning(id) || (peerManager.isPresent(id) && peerManager.isConnected(id) !== false) ? [id] : []))
   return (partition, desired) => {
     const report = rebalancer.reports.of(partition)
     const replica = replicas.get(partition)
