@@ -31,6 +31,7 @@ suite('gokeydb check', ({ test }) => {
 
   test('gives up on an answer that never ends', async () => {
     const server = createServer((socket) => { socket.on('error', () => {}).resume().write('HTTP/1.1 200 OK\r\nContent-Length: 99\r\n\r\n{') })
+    server.unref()
     await new Promise<void>((resolve) => { server.listen(0, '127.0.0.1', resolve) })
     expect.is((await check(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, false, 200)).code, 3)
     server.close()

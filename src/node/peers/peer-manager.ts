@@ -1,15 +1,16 @@
 import { isPeerId, toPeerId, withoutPeer, withPeer } from '../../base/index.js'
 import type { Generation, Logger, MemberId, Multiaddr, PeerId, Prng, Signatures } from '../../base/index.js'
 import { encodeKnownPeer, peerKey } from '../../disk-format/index.js'
-import { defaultMembershipOptions, Membership, noMembershipEffects } from '../../membership/index.js'
-import type { MembershipOptions, MemberView } from '../../membership/index.js'
+import { Membership, noMembershipEffects } from '../../membership/index.js'
+import type { MemberView } from '../../membership/index.js'
 import type { MemberRecord, MembershipMessage } from '../../../protocols/membership/index.js'
-import type { Effects, NodeOptions, NodeTuning, TransportReader, Turn } from '../../ports/index.js'
+import type { Effects, NodeOptions, TransportReader, Turn } from '../../ports/index.js'
 import type { BootState } from '../persistence/boot.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { ClusterTime } from '../cluster/cluster-time.js'
 import type { Hello } from '../connections/handshakes.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
+import { membershipOptionsOf } from './membership-options.js'
 import { IDLE_CHECK_EVERY_MS, IdleConnections } from './idle-connections.js'
 import { Bootstrap, isAliveOrSuspect } from './bootstrap.js'
 import type { Outbox } from '../connections/outbox.js'
@@ -17,11 +18,6 @@ import type { PeerHealth } from '../presence/peer-health.js'
 import { Silences } from './silences.js'
 import { UnreachedMembers } from './unreached-members.js'
 
-/**
- * A probe may be delayed by up to this share of the probe interval, so that it can be sent when the node wakes up for something else. An idle node
- * sends heartbeats at intervals shorter than this maximum delay, so it never has to wake up just to probe.
- */
-const PROBE_DELAY_SHARE_MAX = 0.45
 /** The delay of the first DHT search if no peer has connected, in ms. Configured and remembered addresses are tried first, since that is faster. */
 const DISCOVER_SOON_MS = 1000
 /**
@@ -96,8 +92,7 @@ export class PeerManager implements PeerHealth {
    * them.
    */
   readonly #reachedByOthers = new Set<PeerId>()
-  /** The peers to which a connection has ended at some time. */
-  readonly #disconnectedOnce = new Set<PeerId>()
+  readonly #disconnectedOnce = new Set<PeerId>() // the peers to which a connection has ended at some time
   readonly #unreached: UnreachedMembers
   #checkAtMs: number
   /** Members that were declared dead, and the time at which to close the connection to each. */
@@ -502,9 +497,4 @@ export class PeerManager implements PeerHealth {
       }
     }
   }
-}
-
-/** The options of membership: those that can be configured, and the defaults for the rest. */
-export function membershipOptionsOf ({ probeIntervalMs, probeTimeoutMs, syncIntervalMs, reconnectIntervalMs, deadRememberedMs, meshMembersMax }: NodeTuning): MembershipOptions {
-  return { ...defaultMembershipOptions, probeIntervalMs, probeDelayMsMax: Math.floor(PROBE_DELAY_SHARE_MAX * probeIntervalMs), probeTimeoutMs, syncIntervalMs, reconnectIntervalMs, deadRememberedMs, leftRememberedMs: deadRememberedMs, meshMembersMax }
 }

@@ -1,0 +1,14 @@
+import { defaultMembershipOptions } from '../../membership/index.js'
+import type { MembershipOptions } from '../../membership/index.js'
+import type { NodeTuning } from '../../ports/index.js'
+
+/**
+ * A probe may be delayed by up to this share of the probe interval, so that it can be sent when the node wakes up for something else. An idle node
+ * sends heartbeats at intervals shorter than this maximum delay, so it never has to wake up just to probe.
+ */
+const PROBE_DELAY_SHARE_MAX = 0.45
+
+/** The options of membership: those that can be configured, and the defaults for the rest. */
+export function membershipOptionsOf ({ probeIntervalMs, probeTimeoutMs, syncIntervalMs, reconnectIntervalMs, deadRememberedMs, meshMembersMax }: NodeTuning): MembershipOptions {
+  return { ...defaultMembershipOptions, probeIntervalMs, probeDelayMsMax: Math.floor(PROBE_DELAY_SHARE_MAX * probeIntervalMs), probeTimeoutMs, syncIntervalMs, reconnectIntervalMs, deadRememberedMs, leftRememberedMs: deadRememberedMs, meshMembersMax }
+}
