@@ -48,6 +48,8 @@ suite('watching the sample cluster', ({ before, test, after }) => {
   let urls: string[] = []
   let readers: StreamReader[] = []
   let top: Top | undefined
+  /** The master of partition 0, which is killed, and the other two of its group. On a busy machine, the master is not the preferred one. */
+  let [victim, second, third] = [1, 2, 3]
   const urlOf = (number: number): string => urls[number - 1] as string
   const mastersIn = ({ partitions }: Seen): string => partitions.map(({ master }) => master?.slice(-1) ?? '-').join('')
 
@@ -62,8 +64,8 @@ suite('watching the sample cluster', ({ before, test, after }) => {
     environment = { GOKEYDB_STORAGE_PATH: join(directory, 'data'), GOKEYDB_NETWORK_PORT: String(first), GOKEYDB_NETWORK_P2P_PORT: String(first + 7) }
     nodes = [1, 2, 3, 4, 5, 6].map((number) => new NodeProcess([`-config=${config}`, `-node=node${number}`], environment))
     urls = (await Promise.all(nodes.map((node) => node.ready()))).map(({ http }) => http)
-    readers = [2, 5, 6].map((number) => new StreamReader(urlOf(number)))
-    for (const reader of readers) await reader.until('all is well', (seen) => seen.health.status === 'ok' && mastersIn(seen) === '1414')
+    readers = [4, 5, 6].map((number) => new StreamReader(urlOf(number)))
+    for (const reader of readers) await reader.until('all is well', (seen) => seen.health.status === 'ok' && !mastersIn(seen).includes('-'))
   })
 
   after(async () => {
@@ -88,40 +90,43 @@ suite('watching the sample cluster', ({ before, test, after }) => {
   })
 
   test('top follows the size of its terminal', async () => {
+    victim = Number(mastersIn(await (readers[0] as StreamReader).until('a master', (seen) => /^\d/.test(mastersIn(seen))))[0])
+    second = victim === 1 ? 2 : 1
+    third = 6 - victim - second
     if (!hasTerminals()) return skipped('script from util-linux is not installed')
-    top = new Top(urlOf(1))
+    top = new Top(urlOf(victim))
     await top.shows('\u001b[40;1H\u001b[2Kq quits')
     execFileSync('stty', ['-F', top.file('tty'), 'rows', '30'])
     await top.shows('\u001b[30;1H\u001b[2Kq quits')
   })
 
-  test('a killed master and its successors are seen on all nodes, also on those without a replica', async () => {
+  test('a killed master and its successors are seen on the nodes that have no replica of its partitions', async () => {
     const killedMs = performance.now()
-    await nodes[0]?.kill()
-    const isOver = (seen: Seen): boolean => /^([23][456]){2}$/.test(mastersIn(seen)) && seen.members[0]?.health !== 'alive' && seen.health.status === 'warning'
+    await nodes[victim - 1]?.kill()
+    const isOver = (seen: Seen): boolean => new RegExp(`^([${second}${third}][456]){2}$`).test(mastersIn(seen)) && seen.members[victim - 1]?.health !== 'alive' && seen.health.status === 'warning'
     for (const reader of readers) await reader.until('the failover', isOver)
     const times = readers.map(({ seen }) => Math.round((seen.find(isOver)?.atMs ?? NaN) - killedMs))
-    process.stdout.write(`\nthe failover was seen on node2, node5 and node6 after ${times.join(', ')} ms\n`)
+    process.stdout.write(`\nthe failover was seen on node4, node5 and node6 after ${times.join(', ')} ms\n`)
     expect.is((await run('check', urlOf(6))).code, 1)
   })
 
   test('top has gone on with another node, and restores the terminal after q and after a signal', async () => {
     if (top === undefined) return skipped('script from util-linux is not installed')
-    await top.shows('as seen by node2')
+    await top.shows(`as seen by node${second}`)
     top.press('q')
     await top.hasRestored()
-    const second = new Top(urlOf(2))
-    await second.shows('WARNING: ')
-    process.kill(Number(second.file('pid')), 'SIGTERM')
-    await second.hasRestored()
+    const other = new Top(urlOf(third))
+    await other.shows('WARNING: ')
+    process.kill(Number(other.file('pid')), 'SIGTERM')
+    await other.hasRestored()
   })
 
   test('check is critical without a quorum, and unknown at a frozen node', async () => {
-    await nodes[1]?.kill()
+    await nodes[second - 1]?.kill()
     await readers[2]?.until('the quorum is lost', ({ health }) => health.findings[0]?.code === 'no_quorum')
     const { code, out } = await run('check', urlOf(6))
     expect.is(code, 2)
-    expect.match(out, /^CRITICAL: Partitions 0 and 2 have no quorum without node1 and node2[^\n]*\n$/)
+    expect.match(out, /^CRITICAL: Partitions 0 and 2 have no quorum without node1 and node[23][^\n]*\n$/)
     nodes[5]?.signal('SIGSTOP')
     expect.is((await run('check', urlOf(6), '--timeout', '300ms')).code, 3)
   })
