@@ -15,7 +15,7 @@ import { startGoKeyDb } from './systems.js'
 
 const OWED = 0.97
 /** As often as the page asks. */
-const ACTIVITY_EVERY_MS = 1000
+const ACTIVITY_EVERY_MS = 2000
 
 interface Watcher {
   setWatching (isWatching: boolean): void | Promise<void>
