@@ -48,8 +48,8 @@ suite('.ci/run', ({ test }) => {
     expect.match(lines.slice(lines.indexOf('== summary')).join('\n'), /npm test: exit code 1 .*\n +FAIL one\n[^]*the package: exit code 2 .*\n.*\n +no archive\n/)
   })
 
-  test('installs, tests, lints, runs a soak beside fresh seeds, the long tests and the test of the package, tests network faults and Redis clients, and tests again with Node.js 24', () => {
+  test('installs, tests, lints, runs a soak beside fresh seeds, the long tests and the test of the package, tests network faults, Redis clients, the page, Prometheus and backups, and tests again with Node.js 24', () => {
     const { lines } = runCi(TESTS_PASS, 'echo "1 passed, 0 failed"')
-    expect.equal(lines.filter((line) => /^np[mx] /.test(line)), ['npm ci', 'npm test', 'npm run lint', 'npm run soak -- --minutes 10', 'npm run --ignore-scripts sim -- --fresh ', 'npm run --ignore-scripts sim -- --scalin', 'npm run --ignore-scripts sim -- --losses', 'npm run --ignore-scripts sim -- --edits ', 'npm run --ignore-scripts sim -- --store ', 'npm run test:long --ignore-scripts', 'npm run test:package', 'npm run test:network', 'npm run test:redis', 'npx -y -p node@24 node dist/test/run.js '])
+    expect.equal(lines.filter((line) => /^np[mx] /.test(line)), ['npm ci', 'npm test', 'npm run lint', 'npm run soak -- --minutes 10', 'npm run --ignore-scripts sim -- --fresh ', 'npm run --ignore-scripts sim -- --scalin', 'npm run --ignore-scripts sim -- --losses', 'npm run --ignore-scripts sim -- --edits ', 'npm run --ignore-scripts sim -- --store ', 'npm run test:long --ignore-scripts', 'npm run test:package', 'npm run test:network', 'npm run test:redis', 'npm run test:page', 'npm run test:monitoring', 'npm run test:backup -- --keys 20000', 'npx -y -p node@24 node dist/test/run.js '])
   })
 })
