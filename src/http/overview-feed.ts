@@ -188,6 +188,8 @@ class Observer {
 
   #judge (known: ClusterState | undefined, nowMs: number): void {
     if (known !== this.#state) this.#factsJson = ''
+    // News of a partition that the earlier state lacked was dropped, so it has to be heard again.
+    if (known?.epoch !== this.#state?.epoch) this.#newsJson = ''
     this.#state = known
     const state = known && this.#heard.complete(known)
     const status = this.#api.status()

@@ -7,7 +7,7 @@ export interface Facts {
   readonly state: ClusterState | undefined
   /** What the members last said about themselves. Empty until they have been asked. */
   readonly surveyed: ReadonlyArray<Pick<SurveyedMember, 'name' | 'answer' | 'version' | 'ready' | 'room' | 'cannotReach'>>
-  /** The ids of the partitions that have had no master for longer than an election takes. */
+  /** The ids of the partitions that have had no master, or a quorum in doubt, for longer than an election takes. */
   readonly overdue: ReadonlySet<number>
   /** Why the running plan makes no progress. Empty if it does. */
   readonly planWaitsFor: string

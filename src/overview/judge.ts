@@ -1,4 +1,5 @@
 import type { ClusterState } from '../ports/index.js'
+import { withoutFreshDoubts } from './elections.js'
 import type { Facts } from './facts.js'
 import { agreementFindings, conditionFindings, presenceFindings } from './member-findings.js'
 import type { Finding, Health, Overview, OverviewMember, OverviewPartition } from './overview.js'
@@ -11,7 +12,8 @@ const SUMMARY_FINDINGS_MAX = 2
 
 /** The cluster at a glance, with the judgement whether all is well. */
 export function overviewOf (facts: Facts): Overview {
-  const { status, state } = facts
+  const { status } = facts
+  const state = facts.state && withoutFreshDoubts(facts.state, facts.overdue)
   const own = { node: status.name, version: status.version, clusterName: status.clusterName }
   if (state === undefined) {
     return { ...own, epoch: 0, failureTolerance: undefined, health: verdict([...ownFindings(facts)], ''), members: [], partitions: [], plan: undefined }

@@ -44,7 +44,7 @@ export function * availabilityFindings ({ overdue, status }: Facts, state: Clust
       next: `Bring ${listed(missing)} back; the cluster cannot repair this by itself. Only if the disks are lost for good: ${RECOVER}`
     }
   }
-  const stuck = affected(state, ({ id }) => overdue.has(id))
+  const stuck = affected(state, (partition) => overdue.has(partition.id) && votes.spare(partition) >= 0)
   if (stuck !== undefined) {
     yield {
       code: 'no_master', severity: 'critical',

@@ -18,6 +18,14 @@ export class Votes {
     return group.voters.length - this.missing(group).length - quorumOf(group)
   }
 
+  /**
+   * Whether a group lacks a quorum only by its master's report on members that work. That report may be a second old: in a rolling restart, it still
+   * names the last node when the next one stops.
+   */
+  isQuorumInDoubt (group: GroupState): boolean {
+    return group.unavailable.length > 0 && this.spare(group) < 0 && this.spare({ ...group, unavailable: [] }) >= 0
+  }
+
   /** Like `spare`, but for new values, which a full disk does not take. */
   spareForWrites (group: GroupState): number {
     return this.spare(group.full.length === 0 ? group : { ...group, unavailable: [...group.unavailable, ...group.full] })

@@ -7,7 +7,7 @@ import { VirtualTransport } from '../../sim/network/virtual-transport.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
 import { joinedAfterLoss, leave } from './recovery-life.js'
-import { mapOn } from './scaling-world.js'
+import { grown, mapOn } from './scaling-world.js'
 
 const { rememberedMax } = membershipOptionsOf(defaultTuning)
 const TOO_MANY = 100
@@ -47,6 +47,17 @@ suite('peers that membership forgets', ({ test, after }) => {
     expect.is(counts.perPeer.knownDisks, rememberedMax)
     expect.is(known.size, rememberedMax)
     expect.is(peers.filter((peer) => node.disk.get(peerKey(peer)) !== undefined).length, rememberedMax)
+  })
+})
+
+suite('a peer that was connected and never became a member', ({ test }) => {
+  test('leaves nothing behind', async () => {
+    const world = await grown('passer-by', 'a', 1)
+    const counts = (): unknown => world.node('a').driver?.counts().perPeer
+    const before = counts()
+    for (const peer of peers.slice(0, 3)) world.node('a').driver?.input({ kind: 'peer-disconnected', peer, reason: 'closed' })
+    await world.run(100)
+    expect.equal(counts(), before)
   })
 })
 

@@ -6,6 +6,7 @@ import { factsOf, wellState, withMembers, withPartition } from './states.js'
 const DEAD = { health: 'dead', running: false, goneSeconds: 60 } as const
 /** The partitions are on n0 to n5, and the map on n0 to n2. So n6 has no copy, and n5 only one. */
 const seven = wellState(7, 4)
+const doubtful = withPartition(withMembers(seven, 'n2', DEAD), 0, { unavailable: ['n1'] })
 const { status } = factsOf(seven)
 const told = (name: string, said: Partial<Facts['surveyed'][number]> = {}): Facts['surveyed'][number] =>
   ({ name, answer: 'given', version: '1.0.0', ready: true, room: 'ample', cannotReach: [], ...said })
@@ -30,6 +31,8 @@ const CASES: ReadonlyArray<readonly [when: string, facts: Facts, verdict: string
   ['disks fill up', surveyed(told('n1', { room: 'short' }), told('n2', { room: 'none' })), 'warning disk_full disk_short'],
   ['most disks of a partition are full', factsOf(withPartition(seven, 0, { full: ['n0', 'n1'] })), 'critical writes_refused'],
   ['a copy does not answer its master', factsOf(withPartition(seven, 0, { unavailable: ['n1'] })), 'warning no_tolerance copies_unavailable'],
+  ['a member stops while another is still reported as unavailable', factsOf(doubtful), 'warning member_dead no_tolerance'],
+  ['that report stands', factsOf(doubtful, { overdue: new Set([0]) }), 'critical no_quorum member_dead no_tolerance copies_unavailable'],
   ['members are unready or silent', surveyed(told('n1', { ready: false }), told('n2', { answer: 'silent' })), 'warning member_not_ready member_silent'],
   ['a survey is older than a death', factsOf(withMembers(seven, 'n6', DEAD), { surveyed: [told('n6', { answer: 'silent', room: 'none' })] }), 'warning member_dead'],
   ['two members cannot connect', surveyed(told('n1', { cannotReach: ['n2'] }), told('n2', { cannotReach: ['n1'] })), 'warning members_separated'],
@@ -88,6 +91,8 @@ suite('elections', ({ test }) => {
     expect.equal(at(electing, ELECTION_MS_MAX), [new Set([2]), false])
     expect.equal(at(seven, ELECTION_MS_MAX + 1), [new Set(), false])
     expect.equal(at(electing, ELECTION_MS_MAX + 2), [new Set(), true])
+    expect.equal(at(doubtful, 2 * ELECTION_MS_MAX), [new Set(), true])
+    expect.equal(at(doubtful, 3 * ELECTION_MS_MAX), [new Set([0]), false])
   })
 })
 

@@ -1,5 +1,6 @@
 import { type IncomingMessage, get } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { ClusterState } from '../../src/ports/index.js'
 import { expect, suite } from '../harness.js'
 import { withFixture } from '../http/fixture.js'
 import { startRealNode } from '../http/real-node.js'
@@ -40,6 +41,20 @@ suite('/v1/overview and /v1/health', ({ test }) => {
     let looks = 0
     node.clusterState = () => withPartition(wellState(3, 1), 0, { master: ++looks < 5 ? undefined : 'n1' })
     expect.match((await ask(url, 'GET', '/v1/overview')).body, '"master":"n1"')
+  }))
+
+  test('learn a new partition\'s master from news that first came before the partition', () => withFixture({}, async ({ node, url }) => {
+    const seenFromAfar = (count: number): ClusterState => {
+      const state = wellState(3, count)
+      return { ...state, epoch: count, hearsMasters: false, partitions: state.partitions.map((partition) => ({ ...partition, master: undefined, term: undefined })) }
+    }
+    node.state = seenFromAfar(1)
+    const split = seenFromAfar(2)
+    node.surveyMasters = (_members, answer) => {
+      node.state = split
+      setImmediate(() => { answer([0, 1].map((id) => ({ id, master: 'n1', term: 1, arriving: [] }))) })
+    }
+    expect.match((await ask(url, 'GET', '/v1/health')).body, 'All is well: 3 nodes, 2 partitions')
   }))
 
   test('skip editions for a reader that does not read, and then send it the newest', () => withFixture({}, async ({ node, url }) => {

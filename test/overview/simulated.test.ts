@@ -1,4 +1,6 @@
-import { HeardMasters, type Overview, informants, overviewOf } from '../../src/overview/index.js'
+import { SYSTEM_PARTITION } from '../../src/base/index.js'
+import { PlacementReports } from '../../src/node/rebalancing/placement-reports.js'
+import { Elections, HeardMasters, type Overview, informants, overviewOf } from '../../src/overview/index.js'
 import type { MasterNews } from '../../src/ports/index.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
@@ -23,7 +25,58 @@ const trueMasters = (world: World): Array<string | undefined> => {
   return reports[0]?.partitions.map((_, at) => reports.find(({ partitions }) => partitions[at]?.role === 'master')?.name) ?? []
 }
 
+/** Splits the one partition of four nodes, which gives d its first replica. @returns the nodes that have listed that replica before d had it */
+async function tooEarlyInSplit (): Promise<string[]> {
+  const world = await grown('split', 'abcd', 1)
+  const early = new Set<string>()
+  const lists = (name: string): boolean => world.node(name).driver?.clusterState()?.partitions.some(({ holders }) => holders.includes('d')) === true
+  world.node('a').driver?.scale(2, { timeoutMs: 10_000 }, () => {})
+  expect.ok(await world.until(() => {
+    if (world.node('d').driver?.partitions().some(({ role }) => role === 'slave') === true) return true
+    for (const name of [...'abcd'].filter(lists)) early.add(name)
+    return false
+  }, 20_000))
+  expect.ok(await world.until(() => [...'abcd'].every(lists), 5000))
+  return [...early]
+}
+
 suite('the overview of simulated nodes', ({ test }) => {
+  test('lists no replica before it has arrived', async () => {
+    expect.equal(await tooEarlyInSplit(), [])
+  })
+
+  test('lists no replica before it has arrived, also without a report on the new partition', async () => {
+    const { of } = PlacementReports.prototype
+    PlacementReports.prototype.of = function (partition) { return partition === 0 || partition === SYSTEM_PARTITION ? of.call(this, partition) : undefined }
+    try {
+      expect.equal(await tooEarlyInSplit(), [])
+    } finally {
+      PlacementReports.prototype.of = of
+    }
+  })
+
+  test('is never critical in a rolling restart that waits for each node to catch up', async () => {
+    const world = await grown('rolling', 'abcd', 4)
+    const elections = new Elections()
+    const seen = new Set<string>()
+    const watchUntil = async (isOver: () => boolean): Promise<void> => {
+      for (let round = 0; round < 1000 && !isOver(); round++) {
+        const state = world.node('d').driver?.clusterState()
+        for (const { code } of overviewOf(factsOf(state, { overdue: elections.update(state, world.nowMs).overdue })).health.findings) seen.add(code)
+        await world.run(20)
+      }
+      expect.ok(isOver())
+    }
+    for (const name of 'abc') {
+      const startMs = world.nowMs + 9000
+      world.stop(name)
+      await watchUntil(() => world.nowMs >= startMs)
+      world.start(name)
+      await watchUntil(() => world.node(name).driver?.readiness().ready === true && world.node(name).driver?.readiness().behindCount === 0)
+    }
+    expect.equal(['copies_unavailable', 'no_quorum', 'no_master'].filter((code) => seen.has(code)), ['copies_unavailable'])
+  })
+
   test('is critical on the small side of a network cut, a warning on the large side, and ok after it', async () => {
     const world = await grown('cut', 'abc', 4)
     await world.run(5000)

@@ -205,9 +205,9 @@ browserSuite('the administration of a local cluster, without a token', ({ before
     await dialogButton(tab, 'Leave').click()
     await sees(tab, 'first take it out of master_slaves')
     await dialogButton(tab, 'Go back').click()
-    await client.json('POST', '/v1/lab/faults?kind=kill&node=node3')
-    await sees(tab, /^dead$/)
     await button(tab, 'Let node3 leave').click()
+    await client.json('POST', '/v1/lab/faults?kind=kill&node=node3') // while the dialog is open
+    await sees(tab, /^dead$/)
     await sees(tab, 'it counts as lost for good')
     await dialogButton(tab, 'Leave').click()
     await tab.page.getByText('node3 is declared lost.').waitFor()

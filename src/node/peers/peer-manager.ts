@@ -421,7 +421,7 @@ export class PeerManager implements PeerHealth {
     this.#hangUpAtMs.delete(peer)
     this.#silences.forget(peer)
     this.#unreached.forget(peer)
-    this.#reachedByOthers.delete(peer)
+    for (const peers of [this.#reachedByOthers, this.#disconnectedOnce]) peers.delete(peer)
     this.#parts.effects.ask({ kind: 'set-addresses', peer, multiaddrs: [] })
     this.#parts.cluster.forget(peer)
   }

@@ -1,7 +1,7 @@
-import { SYSTEM_PARTITION } from '../../base/index.js'
+import { BUCKET_COUNT, SYSTEM_PARTITION } from '../../base/index.js'
 import type { MemberId, PartitionId } from '../../base/index.js'
 import { memberById, rolesOf } from '../../cluster-map/index.js'
-import type { ClusterMap } from '../../../protocols/cluster/index.js'
+import type { ClusterMap, GroupPlacement, MapPartition } from '../../../protocols/cluster/index.js'
 import type { ClusterState, GroupState, MasterNews, MemberState } from '../../ports/index.js'
 import type { Findings } from '../coordination/survey.js'
 import { hasData } from '../rebalancing/master-reports.js'
@@ -25,8 +25,12 @@ export class ClusterStates {
     this.#state = {
       epoch: map.epoch,
       members,
-      partitions: map.partitions.map(({ id, range, replicas }) => ({ id, buckets: range, ...groupOf(id, replicas) })),
-      system: groupOf(SYSTEM_PARTITION, map.systemVoters),
+      partitions: map.partitions.map((partition) => {
+        const { id, range, replicas } = partition
+        // A plan may want a new partition elsewhere before its first report has come.
+        return { id, buckets: range, ...groupOf(id, replicas, rebalancer.reports.isListener && isSplitOff(map, partition) ? partition.initialVoters : replicas) }
+      }),
+      system: groupOf(SYSTEM_PARTITION, map.systemVoters, map.systemVoters),
       hearsMasters: rebalancer.reports.isListener,
       replaceAfterMs: options.tuning.replaceAfterMs,
       plan: map.plan && { state: map.plan.state, from: map.plan.from.partitionCount, to: map.plan.to.partitionCount }
@@ -83,19 +87,32 @@ function memberStates ({ options, cluster, peerManager, rebalancer, time, nowMs 
   }).sort((a, b) => a.name < b.name ? -1 : 1)
 }
 
+/** Whether the running plan has made this partition. */
+const isSplitOff = ({ plan }: ClusterMap, { range }: MapPartition): boolean => plan?.state === 'running' && range.first % (BUCKET_COUNT / plan.from.partitionCount) !== 0
+
+/**
+ * Whether a learner has all data. One that is to vote is promoted as soon as it has, so it counts only from then on. Its master's word would not do:
+ * the report that is sent when a learner is added does not yet list it as incomplete.
+ */
+export const isFilledLearner = (member: MemberId, desired: readonly MemberId[], report: GroupPlacement | undefined): boolean =>
+  report === undefined ? rolesOf(desired).learners.includes(member) : hasData(report, member) && !rolesOf(desired).voters.includes(member)
+
+/** @param presumed the members that are taken to hold the replicas if neither a replica nor a report tells */
+type GroupStates = (partition: PartitionId, desired: readonly MemberId[], presumed: readonly MemberId[]) => GroupState
+
 /** Returns a function that describes a group: by this node's replica if that is up to date, and otherwise by the last report of the group's master. */
-function groupStates ({ cluster: { selfMember }, rebalancer, replicas }: NodeView, map: ClusterMap, mayLead: ReadonlySet<MemberId>): (partition: PartitionId, desired: readonly MemberId[]) => GroupState {
+function groupStates ({ cluster: { selfMember }, rebalancer, replicas }: NodeView, map: ClusterMap, mayLead: ReadonlySet<MemberId>): GroupStates {
   const nameOf = (member: MemberId): string => memberById(map, member)?.name ?? `member ${member}`
   const namesOf = (members: readonly MemberId[]): readonly string[] => members.length === 0 ? NONE : members.map(nameOf)
-  return (partition, desired) => {
+  return (partition, desired, presumed) => {
     const report = rebalancer.reports.of(partition)
     const replica = replicas.get(partition)
     const own = replica !== undefined && replica.failure === undefined && replica.group.isMember && replica.group.term >= (report?.term ?? 0) ? replica : undefined
     // A replica that does not hear from a master with which the others get along is the only one in trouble.
     const isLedElsewhere = own?.master === undefined && selfMember !== undefined && report?.unavailable?.includes(selfMember) === true
     const master = own === undefined || isLedElsewhere ? report?.master : own.master
-    const { voters, learners } = own?.group.configuration ?? report ?? rolesOf(desired)
-    const holders = [...voters, ...learners.filter((member) => report === undefined || hasData(report, member))]
+    const { voters, learners } = own?.group.configuration ?? report ?? rolesOf(presumed)
+    const holders = [...voters, ...learners.filter((member) => isFilledLearner(member, desired, report))]
     return {
       master: master !== undefined && mayLead.has(master) ? nameOf(master) : undefined,
       term: own?.group.term ?? report?.term,

@@ -5,7 +5,7 @@ import type { MapPartition, MasteredPartition, NodeCondition, ReportedMaster } f
 import type { MasterState, SurveyedMember, SurveyedPartition } from '../../ports/index.js'
 import { betterClaim } from '../coordination/survey.js'
 import type { Findings, MasterClaim, SurveyAnswer } from '../coordination/survey.js'
-import { hasData } from '../rebalancing/master-reports.js'
+import { isFilledLearner } from './cluster-state.js'
 import { readinessReport } from './readiness.js'
 import { memberReports, partitionReports } from './reports.js'
 import type { NodeView } from './reports.js'
@@ -22,7 +22,7 @@ export function surveyAnswer (view: NodeView, wantsReported: boolean): SurveyAns
     }
     const report = wantsReported ? view.rebalancer.reports.of(partition) : undefined
     if (report === undefined) continue
-    const arriving = desired.filter((member) => !hasData(report, member))
+    const arriving = desired.filter((member) => !report.voters.includes(member) && !isFilledLearner(member, desired, report))
     reported.push({ partition, term: report.term, master: report.master, ...arriving.length === 0 ? {} : { arriving } })
   }
   return { condition: ownCondition(view), mastered, reported }

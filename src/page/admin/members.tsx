@@ -15,7 +15,9 @@ function State ({ member: { health, leaving, revoked } }: { readonly member: Mem
 /** Lets a member leave, or stay after all. */
 export function Members (): JSX.Element {
   const { overview } = useStore(live)
-  const [asked, setAsked] = useState<Member>()
+  const [chosen, setAsked] = useState<Member>()
+  // What Leave does depends on the member's health when it is confirmed. Only the question, leave or stay, remains as it was asked.
+  const asked = chosen && { ...chosen, ...overview?.members.find(({ name }) => name === chosen.name), leaving: chosen.leaving }
   const end = (): void => { setAsked(undefined) }
   const change = async ({ name: member, health }: Member, to: 'leave' | 'stay'): Promise<void> => {
     await requestJson(`/v1/cluster/${to}`, { method: 'POST', query: { member } })
