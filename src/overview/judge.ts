@@ -4,6 +4,7 @@ import type { Facts } from './facts.js'
 import { agreementFindings, conditionFindings, presenceFindings } from './member-findings.js'
 import type { Finding, Health, Overview, OverviewMember, OverviewPartition } from './overview.js'
 import { availabilityFindings, safetyFindings } from './partition-findings.js'
+import { withoutSeparatedMasters } from './separations.js'
 import { Votes, healthOf } from './votes.js'
 import { counted, sentence } from './words.js'
 
@@ -11,7 +12,8 @@ import { counted, sentence } from './words.js'
 const SUMMARY_FINDINGS_MAX = 2
 
 /** The cluster at a glance, with the judgement whether all is well. */
-export function overviewOf (facts: Facts): Overview {
+export function overviewOf (gathered: Facts): Overview {
+  const facts = withoutSeparatedMasters(gathered)
   const { status } = facts
   const state = facts.state && withoutFreshDoubts(facts.state, facts.overdue)
   const own = { node: status.name, version: status.version, clusterName: status.clusterName }

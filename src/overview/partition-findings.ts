@@ -1,6 +1,7 @@
 import type { ClusterState, PartitionState } from '../ports/index.js'
 import type { Facts } from './facts.js'
 import type { Finding } from './overview.js'
+import { outOfReach } from './separations.js'
 import { type Votes, isWorking } from './votes.js'
 import { agreeing, listed, partitionsText, sentence } from './words.js'
 
@@ -26,7 +27,8 @@ function affected ({ partitions: all }: ClusterState, isAffected: (partition: Pa
 const namesIn = <Group>(groups: readonly Group[], pick: (group: Group) => readonly string[]): string[] => [...new Set(groups.flatMap(pick))].sort()
 
 /** Findings about partitions whose keys cannot be used at the moment. */
-export function * availabilityFindings ({ overdue, status }: Facts, state: ClusterState, votes: Votes): Iterable<Finding> {
+export function * availabilityFindings (facts: Facts, state: ClusterState, votes: Votes): Iterable<Finding> {
+  const { overdue, status } = facts
   const lost = affected(state, (partition) => votes.spare(partition) < 0)
   const reached = state.members.filter(({ running }) => running).length
   if ((lost !== undefined || votes.spare(state.system) < 0) && 2 * reached <= state.members.length) {
@@ -42,6 +44,14 @@ export function * availabilityFindings ({ overdue, status }: Facts, state: Clust
       code: 'no_quorum', severity: 'critical',
       what: sentence(`${lost.subject('has', 'have')} no quorum without ${listed(missing)}, so ${agreeing(lost.partitions, 'its', 'their')} keys cannot be read or written`),
       next: `Bring ${listed(missing)} back; the cluster cannot repair this by itself. Only if the disks are lost for good: ${RECOVER}`
+    }
+  }
+  const far = affected(state, outOfReach(facts, state, votes))
+  if (far !== undefined) {
+    yield {
+      code: 'out_of_reach', severity: 'critical',
+      what: `${status.name} cannot connect to any copy of ${far.text}, so those keys cannot be used through it.`,
+      next: `Use another node. Check the firewalls between ${status.name} and the others, and the addresses that they announce.`
     }
   }
   const stuck = affected(state, (partition) => overdue.has(partition.id) && votes.spare(partition) >= 0)

@@ -42,7 +42,7 @@ interface Member {
 /** Findings of `/v1/health` that belong to an area of their own. */
 const AREA_BY_CODE: Readonly<Record<string, Area>> = {
   disk_full: 'disk', disk_short: 'disk', disk_hangs: 'disk', writes_refused: 'disk', clock_skew: 'clock', members_separated: 'reachability', cut_off: 'reachability',
-  mixed_versions: 'versions', level_held_back: 'versions', certificate: 'configuration', certificate_reload: 'configuration'
+  out_of_reach: 'reachability', mixed_versions: 'versions', level_held_back: 'versions', certificate: 'configuration', certificate_reload: 'configuration'
 }
 
 const isStatus = (body: unknown): body is Status => isObject(body) && typeof body['name'] === 'string' && Array.isArray(body['multiaddrs'])
