@@ -48,6 +48,8 @@ export async function readRanges (database: Database, reads: readonly RangeRead[
  */
 async function readRange (database: Database, read: RangeRead, snapshot: Snapshot): Promise<RangeResult & { readonly sizeBytes: number }> {
   const { from, to, reverse, countMax, bytesMax } = read
+  snapshot.ref() // throws if it is closed; `iterator` does not check that, and would read the freed native snapshot
+  snapshot.unref()
   const iterator = database.iterator({ gte: from, lt: to, reverse, limit: countMax, highWaterMarkBytes: bytesMax, fillCache: false, snapshot })
   askBeyondLimit(iterator as unknown as NativeIterator)
   const entries: DiskEntry[] = []
