@@ -2,10 +2,9 @@ import { randomUUID } from 'node:crypto'
 import type { FileHandle } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { BUCKET_COUNT } from '../base/index.js'
-import type { SavedKey } from '../../protocols/kv/index.js'
 import { checkFile, keysOf, openChain } from './chain.js'
 import type { Chain } from './chain.js'
-import { RESTORE_MARK, survey, walk } from './cluster.js'
+import { isMark, RESTORE_MARK, survey, unfinishedRestoreOf, walk } from './cluster.js'
 import type { Cluster } from './cluster.js'
 import { BackupError, messageOf } from './errors.js'
 import { isAt, publish, targetOf, withSpaceAdvice } from './files.js'
@@ -52,8 +51,6 @@ interface Written {
 }
 
 const NOTHING: Written = { sections: [], first: 0 }
-const MARK_KEY = Buffer.from(RESTORE_MARK.key)
-const isMark = ({ database, key }: SavedKey): boolean => database === RESTORE_MARK.database && MARK_KEY.equals(key)
 
 const halfRestored = (): BackupError => new BackupError(
   `the cluster has only a part of its keys, because a restore is running or was interrupted; finish it, or accept the keys as they are: gokeydb del ${RESTORE_MARK.key} --db ${RESTORE_MARK.database}`)
@@ -67,11 +64,11 @@ export async function backUp (cluster: Cluster, files: Files, { to, bases, resum
   if (base !== undefined && base.header.clusterId !== clusterId) {
     throw new BackupError(`${base.name} is a backup of the cluster ${base.header.clusterId}, and this is ${clusterId}; take a full backup, without --base`)
   }
-  const header: Header = { id: randomUUID(), clusterId, timeMs, ...base && { base: { checksum: base.checksum, file: basename(base.name) } } }
+  const header: Header = { id: randomUUID(), clusterId, timeMs, ...base && { base: { checksum: base.checksum, file: basename(base.path ?? base.name) } } }
   const job = { cluster, observer, chain, header, keyCount }
   if (typeof to === 'string') return await toFile(job, files, to, resume)
   try {
-    return await write(job, new BackupWriter(await files.temporary(), { sink: to }), NOTHING)
+    return await write(job, new BackupWriter(await files.temporary(), to), NOTHING)
   } catch (cause) {
     throw new BackupError(`${withSpaceAdvice(cause)}\nWhat was written to stdout is not a complete backup.`, { cause })
   }
@@ -79,12 +76,16 @@ export async function backUp (cluster: Cluster, files: Files, { to, bases, resum
 
 async function toFile (job: Job, files: Files, path: string, resume: boolean): Promise<BackupResult> {
   const target = await targetOf(path)
-  for (const { file, name } of job.chain) if (await isAt(file, target.path)) throw new BackupError(`the backup would replace its own base ${name}; give it another name`)
-  const file = await files.partial(target, resume)
-  const kept = resume ? await findKept(job, file, target.partialPath) : undefined
+  for (const { file, name } of job.chain) {
+    if (await isAt(file, target.path) || await isAt(file, target.partialPath)) throw new BackupError(`the backup would replace its own base ${name}; give it another name`)
+  }
+  const old = resume ? await files.interrupted(target) : undefined
+  const kept = old && await findKept(job, old, target.partialPath)
+  const file = await files.partial(target)
   try {
-    const writer = new BackupWriter(file, { from: kept?.mark })
-    await writer.rollBack()
+    const writer = new BackupWriter(file)
+    if (old !== undefined && kept !== undefined) await writer.copy(old, kept.mark)
+    await old?.close() // frees its space
     const result = await write(job, writer, kept ?? NOTHING)
     await checkFile({ name: target.partialPath, file, path: undefined }, job.observer)
     await publish(file, target)
@@ -122,6 +123,8 @@ async function write ({ cluster, observer, chain, header, keyCount }: Job, write
     first: before.first,
     saved: () => keysOf(chain),
     visit: async ({ partition, first, last, index, revision, timeMs }, { live, saved }) => {
+      // A restore that began after the survey has emptied this partition. Its section must not be written, or a resume would keep it.
+      if (await unfinishedRestoreOf(cluster) !== undefined) throw halfRestored()
       const [tally, doneCount] = [new Tally(), sum('keys')]
       const counted = tapped(live, (batch) => {
         if (batch.some(isMark)) throw halfRestored()

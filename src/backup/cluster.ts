@@ -15,6 +15,8 @@ import type { Observer } from './progress.js'
 
 /** The key that a cluster has from the first change of a restore until its end. */
 export const RESTORE_MARK = { database: 65_535, key: 'gokeydb:restore' } as const
+const MARK_KEY = Buffer.from(RESTORE_MARK.key)
+export const isMark = ({ database, key }: SavedKey): boolean => database === RESTORE_MARK.database && MARK_KEY.equals(key)
 
 /** A page that does not come within this many ms is not waited for: a new snapshot at another replica is quicker. */
 const PAGE_TIMEOUT_MS = 15_000
@@ -97,9 +99,14 @@ export async function survey (cluster: Cluster): Promise<Survey> {
     for (const database of snapshot.databases) databases.add(database)
     first = snapshot.last + 1
   }
+  return { clusterId: clusterId as string, timeMs, keyCount, databases, unfinishedRestore: await unfinishedRestoreOf(cluster) }
+}
+
+/** The text of `RESTORE_MARK`. Undefined unless a restore is running or was interrupted. */
+export async function unfinishedRestoreOf (cluster: Cluster): Promise<string | undefined> {
   const { database, key } = RESTORE_MARK
   const mark = await cluster.ask({ method: 'GET', path: `/v1/kv?db=${database}&key=${key}`, effect: 'read', answerCodes: ['key_missing'] })
-  return { clusterId: clusterId as string, timeMs, keyCount, databases, unfinishedRestore: mark.status === 404 ? undefined : mark.body.toString() }
+  return mark.status === 404 ? undefined : mark.body.toString()
 }
 
 /** Reads a cluster, partition by partition, beside the keys of a backup. */

@@ -1,9 +1,9 @@
 /** Opens, spools and replaces files. Backups have all data in the clear, so every file here is readable by its owner only. */
 import { randomUUID } from 'node:crypto'
-import { open, realpath, rename, stat, unlink } from 'node:fs/promises'
+import { open, readlink, realpath, rename, stat, unlink } from 'node:fs/promises'
 import type { FileHandle } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { BackupError, messageOf } from './errors.js'
 
 const OWNER_ONLY = 0o600
@@ -17,7 +17,7 @@ const unlessMissing = (error: unknown): undefined => {
 export interface OpenFile {
   readonly name: string
   readonly file: FileHandle
-  /** Undefined if the bytes came from a pipe. */
+  /** Without symbolic links, since one like `latest` names another file tomorrow. Undefined if the bytes came from a pipe. */
   readonly path: string | undefined
 }
 
@@ -43,7 +43,7 @@ export class Files {
     const name = path === '-' ? 'stdin' : path
     try {
       const file = path === '-' ? undefined : await this.#opened(path, 'r')
-      if (file !== undefined && (await file.stat()).isFile()) return { name, file, path }
+      if (file !== undefined && (await file.stat()).isFile()) return { name, file, path: await realpath(path).catch(unlessMissing) }
       const copy = await this.temporary()
       const pipe = file?.createReadStream({ autoClose: false }) ?? this.#stdin
       for await (const chunk of pipe ?? []) await copy.appendFile(chunk as Buffer)
@@ -53,10 +53,13 @@ export class Files {
     }
   }
 
-  /** Opens the file in which a backup grows until it is complete. Unless it is to be kept, a new one is made, so that two runs never share one. */
-  async partial ({ partialPath }: Target, isKept: boolean): Promise<FileHandle> {
-    const kept = isKept ? await this.#opened(partialPath, 'r+').catch(unlessMissing) : undefined
-    if (kept !== undefined) return kept
+  /** Opens what an earlier run has left, only for reading: that run may still be alive, and about to publish it. Undefined if there is nothing. */
+  async interrupted ({ partialPath }: Target): Promise<FileHandle | undefined> {
+    return (await stat(partialPath).catch(unlessMissing))?.isFile() === true ? await this.#opened(partialPath, 'r').catch(unlessMissing) : undefined
+  }
+
+  /** Makes the file in which a backup grows until it is complete. It is always a new one, so that two runs never write to the same. */
+  async partial ({ partialPath }: Target): Promise<FileHandle> {
     await unlink(partialPath).catch(unlessMissing)
     return await this.#opened(partialPath, 'wx+')
   }
@@ -84,7 +87,10 @@ export interface Target {
 /** Where a backup named `given` is written. A symbolic link is followed. @throws {BackupError} if something other than a file is there */
 export async function targetOf (given: string): Promise<Target> {
   if ((await stat(given).catch(unlessMissing))?.isFile() === false) throw new BackupError(`${given} is not a file; name a file, or write to stdout with "-"`)
-  const path = await realpath(given).catch(unlessMissing) ?? given
+  const real = await realpath(given).catch(unlessMissing)
+  const dangling = real === undefined ? await readlink(given).catch(unlessMissing) : undefined
+  if (dangling !== undefined) return await targetOf(resolve(await realpath(dirname(given)), dangling))
+  const path = real ?? given
   return { path, partialPath: `${path}.partial` }
 }
 
@@ -96,8 +102,14 @@ export async function isAt (file: FileHandle, path: string): Promise<boolean> {
 /** Gives the complete backup its name, durably. Until then, an older file of that name is untouched. */
 export async function publish (file: FileHandle, { path, partialPath }: Target): Promise<void> {
   await file.sync()
-  if (!await isAt(file, partialPath)) throw new BackupError(`${partialPath} was removed or replaced, perhaps by another backup to the same file`)
-  await rename(partialPath, path)
+  const replaced = new BackupError(`${partialPath} was removed or replaced, perhaps by another backup to the same file`)
+  if (!await isAt(file, partialPath)) throw replaced
+  // Another run may put its empty file there right now. So the file is checked again under a name that no other run uses.
+  const ownPath = join(dirname(path), `gokeydb-${randomUUID()}.partial`)
+  await rename(partialPath, ownPath)
+  const isOwn = await isAt(file, ownPath)
+  await rename(ownPath, isOwn ? path : partialPath)
+  if (!isOwn) throw replaced
   if (process.platform === 'win32') return // it cannot open a directory
   const directory = await open(dirname(path), 'r')
   try {

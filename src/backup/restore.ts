@@ -1,9 +1,10 @@
 import { isUtf8 } from 'node:buffer'
+import { ClientError } from '../client/index.js'
 import { TRANSACTION_OPERATION_COUNT_MAX } from '../../protocols/kv/index.js'
 import type { SavedKey } from '../../protocols/kv/index.js'
 import { keysOf, openChain } from './chain.js'
 import type { Backup, Chain } from './chain.js'
-import { RESTORE_MARK, survey, walk } from './cluster.js'
+import { isMark, RESTORE_MARK, survey, walk } from './cluster.js'
 import type { Cluster, Survey } from './cluster.js'
 import { BackupError, messageOf } from './errors.js'
 import type { Files } from './files.js'
@@ -42,13 +43,19 @@ export async function restore (cluster: Cluster, files: Files, { paths, replace 
     const what = found.unfinishedRestore === undefined ? `the cluster has ${found.keyCount} key${found.keyCount === 1 ? '' : 's'} already` : `${found.unfinishedRestore} has not ended`
     throw new BackupError(`${what}; nothing was changed. With --replace, all keys of all databases are deleted first`)
   }
+  const text = `the restore of ${(chain.at(-1) as Backup).name} that began at ${timeText(found.timeMs)}`
+  const setMark = (): Promise<void> => transact(cluster, RESTORE_MARK.database, [{ op: 'set', key: RESTORE_MARK.key, value: text }])
+  let isMarked = false
   try {
-    await clear(cluster, found, `the restore of ${(chain.at(-1) as Backup).name} that began at ${timeText(found.timeMs)}`)
+    await setMark()
+    isMarked = true
+    await clear(cluster, found, setMark)
     const counts = await load(cluster, chain, found.timeMs, observer)
     await compare(cluster, chain, found.clusterId, observer)
     await transact(cluster, RESTORE_MARK.database, [{ op: 'delete', key: RESTORE_MARK.key }])
     return { chain, ...counts }
   } catch (cause) {
+    if (!isMarked && cause instanceof ClientError && cause.outcome === 'unchanged') throw new BackupError(`${cause.message}\nNothing was changed.`, { cause })
     throw new BackupError(`${messageOf(cause)}\nThe restore is not complete, and the cluster may have only a part of the keys. Repeat it with --replace.`, { cause, hasChangedCluster: true })
   }
 }
@@ -60,11 +67,9 @@ async function transact (cluster: Cluster, db: number, operations: readonly obje
 const post = (cluster: Cluster, body: string): Promise<unknown> =>
   cluster.ask({ method: 'POST', path: '/v1/batch', headers: { 'content-type': 'application/json' }, body, effect: 'repeatable' })
 
-/** Sets the mark, and deletes all other keys. The mark's database comes last, so the mark is only missing while the cluster has no key at all. */
-async function clear (cluster: Cluster, { databases }: Survey, text: string): Promise<void> {
-  const setMark = (): Promise<void> => transact(cluster, RESTORE_MARK.database, [{ op: 'set', key: RESTORE_MARK.key, value: text }])
+/** Deletes all keys but the mark. Its database comes last, so it is only missing while the cluster has no key at all. */
+async function clear (cluster: Cluster, { databases }: Survey, setMark: () => Promise<void>): Promise<void> {
   const clearOne = (database: number): Promise<unknown> => cluster.ask({ method: 'DELETE', path: `/v1/kv?db=${database}&all=true`, effect: 'repeatable' })
-  await setMark()
   const running = new Running()
   for (const database of databases) if (database !== RESTORE_MARK.database) await running.add(0, () => clearOne(database))
   await running.end()
@@ -101,9 +106,13 @@ async function load (cluster: Cluster, chain: Chain, timeMs: number, observer: O
   return { keyCount, endedCount }
 }
 
+const keyName = ({ key, database }: SavedKey): string =>
+  `${isUtf8(key) ? JSON.stringify(Buffer.from(key).toString()) : `0x${Buffer.from(key).toString('hex')}`} of database ${database}`
+
 /** Reads everything back. That finds what no answer shows: a clear that a frozen node delivered late, a second restore, clients that still write. */
 async function compare (cluster: Cluster, chain: Chain, clusterId: string, observer: Observer): Promise<void> {
   let [doneCount, count] = [0, 0]
+  let foreign: string | undefined
   await walk(cluster, {
     clusterId,
     first: 0,
@@ -114,14 +123,15 @@ async function compare (cluster: Cluster, chain: Chain, clusterId: string, obser
       // A partition whose logged time is ahead of the clocks shifts expiries, so only their presence is compared.
       const isRestored = (wanted: SavedKey, found: SavedKey | undefined): boolean =>
         hasEnded(wanted, timeMs) || (found !== undefined && hasSameValue(wanted, found) && (wanted.expiresAtMs === undefined) === (found.expiresAtMs === undefined))
-      for await (const [wrong] of join(counted, live, (wanted, found) => wanted === undefined || isRestored(wanted, found) ? undefined : wanted)) {
-        const { key, database } = wrong as SavedKey
-        const name = isUtf8(key) ? JSON.stringify(Buffer.from(key).toString()) : `0x${Buffer.from(key).toString('hex')}`
-        throw new BackupError(`the key ${name} of database ${database} was restored, but is missing or different now; stop the clients that write`)
-      }
+      const wrongs = join(counted, live, (wanted, found) => {
+        if (wanted === undefined && found !== undefined && !isMark(found)) foreign ??= keyName(found)
+        return wanted === undefined || isRestored(wanted, found) ? undefined : wanted
+      })
+      for await (const [wrong] of wrongs) throw new BackupError(`the key ${keyName(wrong as SavedKey)} was restored, but is missing or different now; stop the clients that write`)
     },
     leave: async (outcome) => { if (outcome === 'read') doneCount = count }
   }, observer)
+  if (foreign !== undefined) observer.note(`the cluster also has keys that are not in the backup, such as ${foreign}: a client or another restore has written meanwhile`)
 }
 
 /** Requests that run together. After the first failure no further one begins. */

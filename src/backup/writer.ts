@@ -13,6 +13,16 @@ const COPY_BYTES = 256 * 1024
 
 export type Sink = (bytes: Buffer) => Promise<void>
 
+/** Passes on the first bytes of a file. */
+async function pour (file: FileHandle, sizeBytes: number, sink: Sink): Promise<void> {
+  for (let at = 0; at < sizeBytes;) {
+    const { buffer, bytesRead } = await file.read({ buffer: Buffer.allocUnsafe(Math.min(COPY_BYTES, sizeBytes - at)), position: at })
+    if (bytesRead === 0) throw new Error('a file has become shorter while it was copied')
+    await sink(buffer.subarray(0, bytesRead))
+    at += bytesRead
+  }
+}
+
 /**
  * Writes a backup into a file. What was written since the last `commit` can be taken back, for a partition whose snapshot is lost. With a `sink`, the
  * file only holds those bytes, and `commit` passes them on. So a slow sink never keeps a snapshot open.
@@ -23,11 +33,10 @@ export class BackupWriter {
   #committed: Mark
   #mark: Mark
 
-  /** @param from where an earlier run has stopped. Call `rollBack` first, to cut off what follows */
-  constructor (file: FileHandle, { sink, from = { ...START, sizeBytes: 0 } }: { readonly sink?: Sink, readonly from?: Mark | undefined } = {}) {
+  constructor (file: FileHandle, sink?: Sink) {
     this.#file = file
     this.#sink = sink
-    this.#committed = this.#mark = from
+    this.#committed = this.#mark = { ...START, sizeBytes: 0 }
   }
 
   get sizeBytes (): number {
@@ -37,6 +46,12 @@ export class BackupWriter {
   async header (header: Header): Promise<void> {
     await this.#write(PREAMBLE, START.checksum)
     await this.#json(BLOCK_TYPE.header, header)
+    await this.commit()
+  }
+
+  /** Instead of `header`: begins with a copy of another file, up to `end`. */
+  async copy (from: FileHandle, end: Mark): Promise<void> {
+    await pour(from, end.sizeBytes, (bytes) => this.#write(bytes, end.checksum))
     await this.commit()
   }
 
@@ -59,13 +74,7 @@ export class BackupWriter {
   }
 
   async commit (): Promise<void> {
-    const sizeBytes = this.#mark.sizeBytes - this.#committed.sizeBytes
-    for (let at = 0; this.#sink !== undefined && at < sizeBytes;) {
-      const { buffer, bytesRead } = await this.#file.read({ buffer: Buffer.allocUnsafe(Math.min(COPY_BYTES, sizeBytes - at)), position: at })
-      if (bytesRead === 0) throw new Error('the temporary file has become shorter')
-      await this.#sink(buffer.subarray(0, bytesRead))
-      at += bytesRead
-    }
+    if (this.#sink !== undefined) await pour(this.#file, this.#mark.sizeBytes - this.#committed.sizeBytes, this.#sink)
     this.#committed = this.#mark
   }
 

@@ -1,5 +1,5 @@
 /** `gokeydb backup`, `restore` and `verify` against whole nodes in this process. `npm run test:backup` has the cases in which nodes are killed. */
-import { copyFileSync, existsSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs'
+import { copyFileSync, existsSync, readFileSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { createServer, request as forward } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
@@ -60,8 +60,8 @@ async function restoresTo (wanted: string, ...names: string[]): Promise<void> {
 const failure = (work: Promise<unknown>): Promise<string> => work.then(() => 'it succeeded', (error: unknown) => (error as Error).message)
 const backUpWith = (meddler: Meddler, to: Parameters<typeof backUp>[2]['to'], bases: string[] = [], notes: string[] = []): ReturnType<typeof backUp> =>
   meddled([source.url], meddler, (cluster, files, observer) => backUp(cluster, files, { to, bases, resume: false }, observer), notes)
-const restoreWith = (meddler: Meddler): Promise<unknown> =>
-  meddled([target.url], meddler, (cluster, files, observer) => restore(cluster, files, { paths: [at('full')], replace: true }, observer))
+const restoreWith = (meddler: Meddler, notes: string[] = []): Promise<unknown> =>
+  meddled([target.url], meddler, (cluster, files, observer) => restore(cluster, files, { paths: [at('full')], replace: true }, observer), notes)
 
 suite('backups of a node', ({ test, before, after }) => {
   let original = ''
@@ -174,12 +174,59 @@ suite('backups of a node', ({ test, before, after }) => {
     await restoresTo(await contents(source), 'nightly')
   })
 
+  test('that overlap never write to one file, also with --resume', async () => {
+    const resumed = (meddler: Meddler): Promise<unknown> =>
+      meddled([source.url], meddler, (cluster, files, observer) => backUp(cluster, files, { to: at('overlap'), bases: [], resume: true }, observer))
+    let published: Buffer | undefined
+    expect.match(await failure(resumed(async (request, send) => {
+      if (isPage(request) && published === undefined) {
+        await resumed((_request, sendLater) => sendLater())
+        published = readFileSync(at('overlap'))
+      }
+      return await send()
+    })), 'was removed or replaced')
+    expect.ok(published?.equals(readFileSync(at('overlap'))))
+  })
+
+  test('follow symbolic links as FILE and as base, but never write through one at FILE.partial', async () => {
+    writeFileSync(at('victim'), 'precious')
+    symlinkSync('victim', at('monday.partial'))
+    symlinkSync('monday', at('latest'))
+    await ends(0, 'saved', ['backup', at('latest'), '--resume'], source)
+    expect.is(readFileSync(at('victim'), 'utf8'), 'precious')
+    await ends(0, 'saved', ['backup', at('tuesday'), '--base', at('latest')], source)
+    rmSync(at('latest'))
+    symlinkSync('tuesday', at('latest'))
+    await ends(0, /0 changes since monday.*\n.*monday is intact/, ['verify', at('latest')])
+    renameSync(at('monday'), at('monday.partial'))
+    await ends(1, 'would replace its own base', ['backup', at('monday'), '--base', at('monday.partial')], source)
+  })
+
+  test('keep no partition for a resume that a restore has emptied meanwhile', async () => {
+    const wanted = await contents(source)
+    expect.ok((await fetch(`${source.url}/v1/cluster/scale`, { method: 'POST', body: new URLSearchParams({ partitions: '2' }) })).ok)
+    await eventually('the partition is split', async () => (await json(source.url, '/v1/cluster/plan') as { state: string }).state === 'done')
+    let holdCount = 0
+    expect.match(await failure(backUpWith(async (request, send) => {
+      if (request.path.endsWith('bucket=0') && ++holdCount === 2) {
+        await batch(source.client, 65_535, [set('gokeydb:restore')])
+        await source.client.clear(0, Buffer.alloc(0))
+      }
+      return await send()
+    }, at('crossed'))), 'a restore is running')
+    await ends(0, 'restored', ['restore', at('nightly'), '--replace'], source)
+    await ends(0, 'saved', ['backup', at('crossed'), '--resume'], source)
+    await restoresTo(wanted, 'crossed')
+  })
+
   test('whose restore was interrupted leave a mark, which stops backups until the restore is repeated', async () => {
+    const refusedAt = (part: string): Promise<string> => failure(restoreWith(async (request, send) => {
+      if (`${request.path}${request.body}`.includes(part)) throw new ClientError('full', { code: 'disk_full', outcome: 'unchanged' })
+      return await send()
+    }))
+    expect.is(await refusedAt('/v1/batch'), 'full\nNothing was changed.')
     for (const stopAt of ['db=1&all', '"db":7']) {
-      expect.match(await failure(restoreWith(async (request, send) => {
-        if (`${request.path}${request.body}`.includes(stopAt)) throw new ClientError('full', { code: 'disk_full', outcome: 'unchanged' })
-        return await send()
-      })), /^full\n.*Repeat it with --replace/)
+      expect.match(await refusedAt(stopAt), /^full\n.*Repeat it with --replace/)
       await ends(1, /the restore of .*full that began at .* has not ended/, ['restore', at('full')], target)
       await ends(1, 'a restore is running or was interrupted', ['backup', at('half')], target)
     }
@@ -193,6 +240,17 @@ suite('backups of a node', ({ test, before, after }) => {
       if (isLoaded && request.path.endsWith('bucket=0')) await target.client.clear(7, Buffer.alloc(0))
       return await send()
     })), 'the key "n1000" of database 7 was restored, but is missing or different now')
+  })
+
+  test('report keys that were written beside a restore', async () => {
+    const [quiet, notes]: [string[], string[]] = [[], []]
+    await restoreWith((_request, send) => send(), quiet)
+    await restoreWith(async (request, send) => {
+      if (request.body?.includes('"db":1025') === true) await batch(target.client, 9, [set('stray')])
+      return await send()
+    }, notes)
+    expect.equal(quiet, [])
+    expect.match(notes.join(), 'not in the backup, such as "stray" of database 9')
   })
 
   test('are restored although the cluster is overloaded, and answers are lost', async () => {
