@@ -1,4 +1,4 @@
-import type { ClusterState, MemberState } from '../ports/index.js'
+import type { ClusterState, GroupState, MemberState } from '../ports/index.js'
 import type { Facts } from './facts.js'
 import type { Finding } from './overview.js'
 import { type Votes, healthOf, isWorking } from './votes.js'
@@ -16,11 +16,16 @@ const warning = (code: string, what: string, next: string): Finding => ({ code, 
 /** Findings about members that do not run, or are on their way out. */
 export function * presenceFindings (state: ClusterState, votes: Votes): Iterable<Finding> {
   const staying = state.members.filter(({ leaving, revoked }) => !leaving && !revoked)
-  const [dead = [], stopped = [], unknown = [], suspect = []] = (['dead', 'left', 'unknown', 'suspect'] as const).map((health) => staying.filter((member) => healthOf(member) === health))
+  const joined = staying.filter(({ hasJoined }) => hasJoined)
+  const [dead = [], stopped = [], unknown = [], suspect = []] = (['dead', 'left', 'unknown', 'suspect'] as const).map((health) => joined.filter((member) => healthOf(member) === health))
   if (dead.length > 0) yield warning('member_dead', `${are(dead)} dead.`, replacement(dead, state, votes))
   if (stopped.length > 0) yield warning('member_stopped', `${have(stopped)} been stopped.`, replacement(stopped, state, votes))
   if (unknown.length > 0) {
     yield warning('member_unknown', `${have(unknown)} not been heard from since this node started.`, `Start ${them(unknown)}, or find out with "gokeydb doctor" what is in the way.`)
+  }
+  const awaited = staying.filter(({ hasJoined }) => !hasJoined)
+  if (awaited.length > 0) {
+    yield warning('member_not_joined', `${have(awaited)} not joined yet.`, `Start ${them(awaited)} with the cluster's configuration file. A node that takes the place of a lost one needs an empty data directory.`)
   }
   if (suspect.length > 0) {
     yield warning('member_suspect', `${namesOf(suspect)} ${agreeing(suspect, 'does', 'do')} not answer.`, 'A member that stays silent for some more seconds is declared dead.')
@@ -33,12 +38,21 @@ export function * presenceFindings (state: ClusterState, votes: Votes): Iterable
 
 /** What becomes of the copies of members that are gone. */
 function replacement (gone: readonly MemberState[], state: ClusterState, votes: Votes): string {
-  const start = `Start ${them(gone)} again, or if the disk is lost: "gokeydb leave -node=${gone.length === 1 ? gone[0]?.name : 'NAME'}".`
-  const groups = [state.system, ...state.partitions].filter(({ holders }) => gone.some(({ name }) => holders.includes(name)))
+  const isHeld = ({ holders }: GroupState): boolean => gone.some(({ name }) => holders.includes(name))
+  const groups = [state.system, ...state.partitions].filter(isHeld)
+  const stuck = votes.spare(state.system) < 0 ? groups : groups.filter((group) => votes.spare(group) < 0)
+  const leave = `"gokeydb leave HOST:PORT -node=${gone.length === 1 ? gone[0]?.name : 'NAME'}"`
+  const again = `Start ${them(gone)} again`
+  // Without a quorum it takes `recover`, which the findings about quorums advise.
+  const start = stuck.length > 0 || votes.spare(state.system) < 0 ? `${again}.` : `${again}, or if the disk is lost: ${leave}.`
   if (groups.length === 0) return `No copies depend on ${them(gone)}. ${start}`
-  const working = state.members.filter((member) => isWorking(member) && !member.leaving)
   const their = agreeing(gone, 'Its', 'Their')
-  if (votes.spare(state.system) < 0 || groups.every((group) => votes.spare(group) < 0)) return `${their} copies cannot be replaced without a quorum. ${start}`
+  if (state.isPlacedByFile && state.partitions.some(isHeld)) {
+    const ifLost = stuck.length > 0 ? '' : `, or if the disk is lost: ${leave}, and start a new node with that name`
+    return `${their} copies are not moved to other nodes, because master_slaves places them. ${again}${ifLost}.`
+  }
+  if (stuck.length > 0) return `${stuck.length === groups.length ? their : `Some of ${their.toLowerCase()}`} copies cannot be replaced without a quorum. ${start}`
+  const working = state.members.filter((member) => isWorking(member) && !member.leaving)
   if (groups.every(({ holders }) => working.every(({ name }) => holders.includes(name)))) return `There is no other node to take over ${their.toLowerCase()} copies. ${start}`
   const leftSeconds = state.replaceAfterMs / 1000 - Math.max(...gone.map(({ goneSeconds }) => goneSeconds ?? 0))
   if (leftSeconds <= 0) return `${their} copies are being replaced on other nodes. ${start}`

@@ -8,6 +8,8 @@ export interface MemberState {
   readonly self: boolean
   readonly leaving: boolean
   readonly revoked: boolean
+  /** False while the configuration file names it, but no node has taken the name: at first, and after the last one was declared lost. */
+  readonly hasJoined: boolean
   /** Whether its process seems to run. After a kill this is false at once, seconds before `health` changes. */
   readonly running: boolean
   /** Its process runs, but a write to its disk does not end. */
@@ -64,5 +66,7 @@ export interface ClusterState {
   readonly hearsMasters: boolean
   /** `tuning.replace_after_ms` of this node. */
   readonly replaceAfterMs: number
+  /** Whether `master_slaves` places the copies of the partitions. They are then not moved away from a member that is gone. */
+  readonly isPlacedByFile: boolean
   readonly plan: { readonly state: PlanState, readonly from: number, readonly to: number } | undefined
 }

@@ -21,6 +21,7 @@ const CASES: ReadonlyArray<readonly [when: string, facts: Facts, verdict: string
   ['a master was just killed', factsOf(withPartition(withMembers(seven, 'n3', { running: false }), 3, { master: undefined })), 'warning election member_suspect no_tolerance'],
   ['a member without copies is dead', factsOf(withMembers(seven, 'n6', DEAD)), 'warning member_dead'],
   ['a member was stopped', factsOf(withMembers(seven, 'n5', { ...DEAD, health: 'left' })), 'warning member_stopped no_tolerance'],
+  ['no node has a name of the file', factsOf(withMembers(seven, 'n6', { health: 'unknown', running: false, hasJoined: false })), 'warning member_not_joined'],
   ['a member never came', factsOf(withMembers(seven, 'n6', { health: 'unknown', running: false })), 'warning member_unknown'],
   ['two copies of a partition are lost', factsOf(withMembers(seven, 'n4 n5', DEAD)), 'critical no_quorum member_dead no_tolerance'],
   ['this node is in a minority', factsOf(withMembers(wellState(3, 4), 'n1 n2', DEAD)), 'critical cut_off no_quorum member_dead no_coordinator'],
@@ -69,6 +70,13 @@ suite('the judgement', ({ test }) => {
     expect.match(nextOf(factsOf(withMembers(seven, 'n6', DEAD)), 'member_dead'), 'No copies depend on it')
     expect.match(nextOf(factsOf(withMembers(wellState(3, 4), 'n2', DEAD)), 'member_dead'), 'There is no other node')
     expect.match(nextOf(factsOf(withMembers(seven, 'n1 n2', DEAD)), 'member_dead'), 'cannot be replaced without a quorum')
+  })
+
+  test('promises no replacement of copies that the file places, or that have no quorum, and advises leave only with a quorum', () => {
+    const placed = { ...seven, isPlacedByFile: true }
+    expect.match(nextOf(factsOf(withMembers(placed, 'n5', { ...DEAD, goneSeconds: 301 })), 'member_dead'), /^Its copies are not moved .*-node=n5", and start a new node/)
+    expect.match(nextOf(factsOf(withMembers(placed, 'n4 n5', DEAD)), 'member_dead'), /^Their copies are not moved .* Start them again\.$/)
+    expect.is(nextOf(factsOf(withMembers(seven, 'n4 n5', DEAD)), 'member_dead'), 'Some of their copies cannot be replaced without a quorum. Start them again.')
   })
 
   test('names no master and no tolerance in a minority, whatever was last heard', () => {

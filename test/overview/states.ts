@@ -8,8 +8,8 @@ export function wellState (memberCount: number, partitionCount: number): Cluster
   const names = Array.from({ length: memberCount }, (_, at) => `n${at}`)
   const from = (first: number): string[] => Array.from({ length: memberCount < 3 ? 1 : 3 }, (_, at) => names[(first + at) % memberCount] as string)
   return {
-    epoch: 7, hearsMasters: true, replaceAfterMs: 300_000, plan: undefined, system: group(from(0)),
-    members: names.map((name) => ({ name, health: 'alive', http: '', self: name === 'n0', leaving: false, revoked: false, running: true, diskHangs: false, goneSeconds: undefined, clockAheadSeconds: 0 })),
+    epoch: 7, hearsMasters: true, replaceAfterMs: 300_000, isPlacedByFile: false, plan: undefined, system: group(from(0)),
+    members: names.map((name) => ({ name, health: 'alive', http: '', self: name === 'n0', leaving: false, revoked: false, hasJoined: true, running: true, diskHangs: false, goneSeconds: undefined, clockAheadSeconds: 0 })),
     partitions: Array.from({ length: partitionCount }, (_, id) => ({ id, buckets: { first: id, last: id }, ...group(from(id)) }))
   }
 }

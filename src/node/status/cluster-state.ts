@@ -2,6 +2,7 @@ import { BUCKET_COUNT, SYSTEM_PARTITION } from '../../base/index.js'
 import type { MemberId, PartitionId } from '../../base/index.js'
 import { memberById, rolesOf } from '../../cluster-map/index.js'
 import type { ClusterMap, GroupPlacement, MapPartition } from '../../../protocols/cluster/index.js'
+import { PLACED_BY_FILE } from '../../../protocols/cluster/index.js'
 import type { ClusterState, GroupState, MasterNews, MemberState } from '../../ports/index.js'
 import type { Findings } from '../coordination/survey.js'
 import { hasData } from '../rebalancing/master-reports.js'
@@ -33,6 +34,7 @@ export class ClusterStates {
       system: groupOf(SYSTEM_PARTITION, map.systemVoters, map.systemVoters),
       hearsMasters: rebalancer.reports.isListener,
       replaceAfterMs: options.tuning.replaceAfterMs,
+      isPlacedByFile: map.replicaCount === PLACED_BY_FILE,
       plan: map.plan && { state: map.plan.state, from: map.plan.from.partitionCount, to: map.plan.to.partitionCount }
     }
     return this.#state
@@ -79,6 +81,7 @@ function memberStates ({ options, cluster, peerManager, rebalancer, time, nowMs 
       name, self, leaving, revoked,
       health: revoked ? 'dead' : record?.health ?? 'unknown',
       http: record?.http ?? '',
+      hasJoined: peer !== undefined,
       running: !revoked && peerManager.seemsRunning(id),
       diskHangs: self ? rebalancer.health.isOwnDiskHanging : rebalancer.health.isHanging(id),
       goneSeconds: goneSinceMs === undefined || goneSinceMs === -Infinity ? undefined : Math.max(0, Math.floor((nowMs - goneSinceMs) / 1000)),
