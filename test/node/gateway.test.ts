@@ -45,7 +45,7 @@ class Asked {
       outbox: this.#outbox, transport,
       cluster: { map: MAP, epoch: toEpoch(1), peerOf: (member) => member === masterId ? MASTER : OTHER },
       replicas: { queueAt: () => queue },
-      locations: { peersOf: () => [OTHER], absentNamesOf: () => ['other'] }
+      locations: { peersOf: () => [OTHER], positionOf: (partition) => partition, absentNamesOf: () => ['other'] }
     }, { self: SELF, generation: toGeneration(generation), requestsMax: 10, unroutedBytesMax: Infinity }, 0)
   }
 

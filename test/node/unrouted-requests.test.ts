@@ -33,7 +33,7 @@ class Halved {
       outbox: new Outbox(transport, { ask () {} }), transport,
       cluster: { map: MAP, epoch: toEpoch(1), peerOf: () => OTHER },
       replicas: { queueAt: () => { this.lookups++; return undefined } },
-      locations: { peersOf: (partition) => partition === LOST && !this.isFound ? [] : [OTHER], absentNamesOf: () => [] }
+      locations: { peersOf: (partition) => partition === LOST && !this.isFound ? [] : [OTHER], positionOf: (partition) => partition, absentNamesOf: () => [] }
     }, { self: SELF, generation: toGeneration(1), requestsMax, unroutedBytesMax: defaultTuning.unroutedBytesMax }, 0)
   }
 

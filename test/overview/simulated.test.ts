@@ -1,6 +1,7 @@
 import { SYSTEM_PARTITION } from '../../src/base/index.js'
 import { PlacementReports } from '../../src/node/rebalancing/placement-reports.js'
 import { Elections, HeardMasters, type Overview, informants, overviewOf } from '../../src/overview/index.js'
+import { bucketOf } from '../../src/placement/index.js'
 import type { MasterNews } from '../../src/ports/index.js'
 import type { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
@@ -88,6 +89,21 @@ suite('the overview of simulated nodes', ({ test }) => {
     world.network.heal()
     await world.run(30_000)
     expect.is(codesOf(await overviewAt(world, 'a')), 'ok')
+  })
+
+  test('numbers the partitions as errors do, also after a split', async () => {
+    const world = await grown('numbers', 'abc', 2)
+    expect.is(await ask(world, 'a', 4), undefined)
+    await ends(world)
+    world.partition(['a'], ['b', 'c'])
+    await world.run(4000)
+    const { partitions } = await overviewAt(world, 'a')
+    const renumbered = partitions.find(({ id, partition }) => id !== partition)
+    expect.ok(renumbered)
+    const isInside = (bucket: number): boolean => bucket >= renumbered.buckets.first && bucket <= renumbered.buckets.last
+    const key = Array.from({ length: 100 }, (_, at) => `key ${at}`).find((each) => isInside(bucketOf(Buffer.from(each)))) as string
+    const answer = await world.get('a', key, { timeoutMs: 500 })
+    expect.is(answer.kind === 'failed' && answer.detail.code === 'no_quorum' && answer.detail.partition, renumbered.partition)
   })
 
   test('names a member whose clock is wrong, through another node', async () => {

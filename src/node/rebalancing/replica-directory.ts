@@ -34,6 +34,11 @@ export class ReplicaDirectory implements ReplicaLocations {
     return map === undefined ? [] : absentNames(map, this.#desired(partition), (member) => this.#peers.isPresent(member))
   }
 
+  positionOf (partition: PartitionId): number {
+    const { map } = this.#cluster
+    return (map && partitionById(map, partition)?.position) ?? partition
+  }
+
   #desired (partition: PartitionId): readonly MemberId[] {
     const { map } = this.#cluster
     return map === undefined ? [] : partitionById(map, partition)?.replicas ?? []

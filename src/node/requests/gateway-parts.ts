@@ -10,6 +10,8 @@ export interface ReplicaLocations {
   peersOf (partition: PartitionId): readonly PeerId[]
   /** Names of the members that have a replica of the partition, and that cannot be reached. */
   absentNamesOf (partition: PartitionId): readonly string[]
+  /** The number by which users know a partition. After a split or a merge, it differs from the id. */
+  positionOf (partition: PartitionId): number
 }
 
 /** The parts of the node that are needed to route requests. */

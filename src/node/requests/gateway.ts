@@ -476,7 +476,7 @@ export class Gateway implements RequestOwner {
 
   #withoutQuorum (partition: PartitionId, reason: string): KvErrorDetail {
     const absent = this.#parts.locations.absentNamesOf(partition)
-    return { code: 'no_quorum', partition, reason: absent.length === 0 ? reason : `${reason}, and ${absent.join(', ')} cannot be reached` }
+    return { code: 'no_quorum', partition: this.#parts.locations.positionOf(partition), reason: absent.length === 0 ? reason : `${reason}, and ${absent.join(', ')} cannot be reached` }
   }
 
   #finish (request: ClientRequest, answer: GatewayAnswer): void {

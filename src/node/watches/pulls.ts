@@ -214,9 +214,9 @@ export class Pulls {
 
   #fail (pull: Pull): void {
     const { cluster: { map }, locations } = this.#parts
-    const partition = map && partitionAt(map, pull.wanted.bucket).id
-    const absent = partition === undefined ? [] : locations.absentNamesOf(partition)
+    const partition = map && partitionAt(map, pull.wanted.bucket)
+    const absent = partition === undefined ? [] : locations.absentNamesOf(partition.id)
     const reason = `no replica with a master was found for ${GIVE_UP_MS / 1000} s${absent.length === 0 ? '' : `, and ${absent.join(', ')} cannot be reached`}`
-    this.#finish(pull, { kind: 'failed', detail: { code: 'no_quorum', partition: partition ?? 0, reason } })
+    this.#finish(pull, { kind: 'failed', detail: { code: 'no_quorum', partition: partition?.position ?? 0, reason } })
   }
 }
