@@ -24,6 +24,7 @@ suite('the events that the page finds between two overviews', ({ test }) => {
     ['the loss of a master', FOUR, during(FOUR, 'node2'), ['node2 does not answer', 'No master for partition 1 (before: node2)']],
     ['the end of an election', during(FOUR, 'node2'), after(FOUR, 'node2'), ['node2 is declared dead', 'node3 became master of partition 1']],
     ['a return', after(FOUR, 'node2'), FOUR, ['node2 is back', 'node2 became master of partition 1']],
+    ['no new trouble while a dead member connects again', after(FOUR, 'node2'), withMember(after(FOUR, 'node2'), 'node2', { health: 'suspect' }), []],
     ['a split, and no failover in the renumbered partitions', FOUR, SPLIT, ['Split partition 1: there are now 5']],
     ['a merge', SPLIT, FOUR, ['Merged into partition 1: there are now 4']],
     ['the beginning of a move', FOUR, COPYING, ['Copying partition 0 to node4']],

@@ -88,6 +88,33 @@ browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
     expect.is(await page.getByRole('alert').count(), 0)
   }, { limitMs: 300_000 })
 
+  // Partitions merge only while all their replicas follow, so the plan stands still for as long as node3 is dead.
+  test('shows what a plan waits for, and cancels it by keyboard', async () => {
+    const tab = await open(`${url}/#/admin`)
+    const { page } = tab
+    await cluster.kill(2)
+    await page.getByRole('row', { name: 'node3 dead' }).waitFor()
+    await page.getByLabel('Partitions', { exact: true }).selectOption('2')
+    await button(tab, 'Dry run').click()
+    await button(tab, 'Scale to 2 partitions').click()
+    await tab.show('Cluster')
+    await page.getByRole('region', { name: 'Health' }).getByText('Its copies are not moved to other nodes').waitFor()
+    const plan = page.getByRole('region', { name: 'Scaling from 4 to 2 partitions' })
+    await plan.getByText(/Waiting: node3 cannot be reached.* cancelled in \d+ min/).waitFor()
+    await plan.getByText(/^0 of \d steps/).waitFor()
+    await plan.getByRole('row', { name: 'Merge partition 0' }).waitFor()
+    await tab.screenshot('plan-waiting')
+    await button(tab, 'Cancel the plan').press('Enter')
+    await button(tab, 'Cancel and revert').press('Enter')
+    await events(page, /partitions (is being reverted|was cancelled)/)
+    await cluster.revive(2)
+    await events(page, 'Scaling from 4 to 2 partitions was cancelled')
+    await allIsWell(page)
+    await page.locator('.card h2:focus').waitFor()
+    expect.is(await page.getByRole('slider').getAttribute('aria-valuemax'), '3')
+    expect.is((await json(url, '/v1/cluster/plan') as { state: string }).state, 'cancelled')
+  }, { limitMs: 300_000 })
+
   test('sets a key, scales to 8 partitions, shows the splits and the end, and still finds the key', async () => {
     const tab = await open(url)
     const { page } = tab

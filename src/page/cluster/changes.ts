@@ -56,6 +56,8 @@ function newsOf (before: Member | undefined, after: Member | undefined): News | 
   if (after === undefined) return 'removed'
   if (after.revoked) return before?.revoked === true ? undefined : 'revoked'
   if (after.health === 'unknown') return undefined
+  // The word that a member has started again can come before its connection.
+  if (after.health === 'suspect' && (before?.health === 'dead' || before?.health === 'left')) return undefined
   if (after.health === 'alive' && (before === undefined || before.health === 'unknown')) return 'joined'
   if (after.health !== before?.health) return after.health
   return after.leaving === before.leaving ? undefined : after.leaving ? 'leaving' : 'staying'

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks'
 import type { Json, Overview } from '../../overview/index.js'
 import type { PlanReport, PlanStep } from '../../ports/index.js'
 import { request, useJson } from '../api/index.js'
-import { announce, Badge, Button, Card, type Column, Confirm, counted, formatBytes, formatMs, Notice, Problem, Table } from '../parts/index.js'
+import { announce, Badge, Button, Card, type Column, Confirm, counted, formatBytes, formatDuration, Notice, Problem, Table } from '../parts/index.js'
 
 const POLL_MS = 500
 const STEP_COUNT_MAX = 3
@@ -53,7 +53,7 @@ function Progress ({ plan: { steps, bytes, stages, left, waitingFor, reason } }:
         <p class='row'>{stages.map(({ kind, state }) => <Badge tone={STAGE_TONES[state]}>{STAGES[kind]}: {state}</Badge>)}</p>
       </div>
       {reason !== '' && <p class='muted'>Cancelled: {reason}.</p>}
-      {waitingFor !== '' && <Notice tone='warning'>Waiting: {waitingFor}.{deadlineMs !== undefined && ` The plan is cancelled in ${formatMs(deadlineMs)} unless it can go on.`}</Notice>}
+      {waitingFor !== '' && <Notice tone='warning'>Waiting: {waitingFor}.{deadlineMs !== undefined && ` The plan is cancelled in ${formatDuration(deadlineMs)} unless it can go on.`}</Notice>}
       {next.length > 0 && <Table<PlanStep & { at: number }> label='Next steps of the plan' columns={COLUMNS} rows={next} keyOf={({ at }) => at} />}
       {left.length > STEP_COUNT_MAX && <Button kind='quiet' onClick={() => { setIsWhole(!isWhole) }}>{isWhole ? 'Show only the next steps' : `Show all ${counted(left.length, 'remaining step')}`}</Button>}
     </>

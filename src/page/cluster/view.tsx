@@ -1,8 +1,9 @@
-import type { JSX } from 'preact'
+import type { ComponentChildren, JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { Traffic } from '../activity/traffic.js'
 import { useActivity } from '../activity/use-activity.js'
 import { live, useStore } from '../api/index.js'
+import { useKeptFocus } from '../parts/index.js'
 import { isUnderWay } from './changes.js'
 import { byName, colourOf } from './colours.js'
 import { Nodes } from './nodes.js'
@@ -27,16 +28,21 @@ export function ClusterView (): JSX.Element | null {
           <CurrentTraffic />
           <div class='cluster-columns'>
             <Partitions overview={overview} chosenNode={chosenNode} />
-            <div class='stack'>
+            <Cards>
               {overview.plan !== null && isUnderWay(overview.plan) && !isStale && <RunningPlan plan={overview.plan} />}
               <Nodes members={overview.members} chosenNode={chosenNode} onChoose={setWantedNode} />
               <RecentChanges />
-            </div>
+            </Cards>
           </div>
         </div>
       )}
     </>
   )
+}
+
+/** The plan's card and its button go away while they may have the focus. */
+function Cards ({ children }: { readonly children: ComponentChildren }): JSX.Element {
+  return <div ref={useKeptFocus()} class='stack'>{children}</div>
 }
 
 /** A component of its own, so that new rates do not render the rest again. */
