@@ -15,7 +15,7 @@ const RECHECK_MS = 250
 /** Milliseconds between two log lines about refused clients. */
 const REFUSAL_LOG_INTERVAL_MS = 10_000
 
-const HOW = 'make one on a member\'s machine with "gokeydb token create NAME --write \'*\'", and send it as "Authorization: Bearer TOKEN", with AUTH, or in GOKEYDB_TOKEN'
+const HOW = 'make one on a member\'s machine with "gokeydb token create NAME --write \'*\'" (to monitor: --read none; to back up or administer: --admin), and send it as "Authorization: Bearer TOKEN", with AUTH, or in GOKEYDB_TOKEN'
 const unauthorized = (reason: string): KvErrorDetail => ({ code: 'unauthorized', reason })
 const REMOTE_NEEDS_TOKEN = unauthorized(`clients on other machines or behind a proxy need a token; ${HOW}`)
 const ALL_NEED_TOKEN = unauthorized(`this node asks every client for a token; ${HOW}; in place of a token, the command line takes a member's data directory with --data DIR`)

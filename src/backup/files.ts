@@ -61,7 +61,9 @@ export class Files {
   /** Makes the file in which a backup grows until it is complete. It is always a new one, so that two runs never write to the same. */
   async partial ({ partialPath }: Target): Promise<FileHandle> {
     await unlink(partialPath).catch(unlessMissing)
-    return await this.#opened(partialPath, 'wx+')
+    return await this.#opened(partialPath, 'wx+').catch((cause: unknown) => {
+      throw new BackupError(`the backup cannot be written in ${dirname(partialPath)}: ${isMissing(cause) ? 'there is no such directory' : messageOf(cause)}`, { cause })
+    })
   }
 
   async #opened (path: string, flags: string): Promise<FileHandle> {

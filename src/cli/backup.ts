@@ -18,6 +18,8 @@ import { barText, countText, sizeText } from './text.js'
 /** How often the progress is shown, in ms: redrawn at a terminal, and as a line of its own in a log. */
 const REDRAW_EVERY_MS = 100
 const LINE_EVERY_MS = 10_000
+/** A URL, or HOST:PORT as `check` and `members` take it. A time of day in a file's name has too few digits. */
+const ADDRESS = /^https?:\/\/|^([\w.-]+|\[[\da-f:]+]):\d{4,5}$/i
 
 export interface BackupCommand {
   readonly kind: 'backup'
@@ -39,6 +41,9 @@ export function readBackupCommand (action: BackupCommand['action'], args: Argume
   if (files.length === 0 || files.includes('')) args.refuse(action, `needs the name of a file, or - for ${action === 'backup' ? 'stdout' : 'stdin'}; ${usage}`)
   if (action === 'backup') for (const word of files.slice(1)) args.refuse(word, `is one argument too many; name the node to ask with --url; ${usage}`)
   else if (files.filter((file) => file === '-').length > 1) args.refuse('-', 'stdin can be read only once')
+  // Taken as a file, it would get the keys of whichever cluster is at the default address.
+  const address = action === 'backup' ? files.slice(0, 1).find((file) => ADDRESS.test(file)) : undefined
+  if (address !== undefined) args.refuse(address, `looks like a node's address, which goes after --url; for a file with this name, write ./${address}; ${usage}`)
   if (action === 'backup' && files[0] === '-' && args.has('resume')) args.refuse('--resume', 'needs a file: what went to stdout cannot be continued')
   const timeoutMs = args.ms('timeout', TIMEOUT_MS_MIN, TIMEOUT_MS_MAX) ?? BACKUP_TIMEOUT_MS_DEFAULT
   return { kind: 'backup', action, files, bases, resume: args.has('resume'), replace: args.has('replace'), urls: action === 'verify' ? [] : urlsOf(args), timeoutMs }

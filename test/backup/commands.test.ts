@@ -293,6 +293,6 @@ suite('backups of a node', ({ test, before, after }) => {
     for (const method of ['GET', 'DELETE']) expect.is((await fetch(`${source.url}/v1/snapshots?id=a.1.1`, { method, headers: { authorization: `Bearer ${token}` } })).status, 403)
     await ends(1, 'is not a file', ['backup', directory], source)
     await ends(1, 'cannot be read: ENOENT', ['verify', at('nothing')])
-    for (const argv of [['backup'], ['backup', 'a', 'b'], ['backup', '-', '--resume'], ['restore', '-', '-'], ['verify', 'a', '--replace']]) expect.is((await run(argv)).code, 2, argv.join(' '))
+    for (const argv of [['backup'], ['backup', 'a', 'b'], ['backup', '10.0.0.1:8080'], ['backup', '-', '--resume'], ['restore', '-', '-'], ['verify', 'a', '--replace']]) expect.is((await run(argv)).code, 2, argv.join(' '))
   })
 })

@@ -83,6 +83,17 @@ suite('gokeydb doctor, with an address', ({ test }) => {
     await answering(() => [401, { error: { message: 'no' } }], async (url) => { expect.is(await problemsOf([url]), 'critical access_denied') })
   })
 
+  test('does not call a node that waits to join the only member', async () => {
+    const bodies: Readonly<Record<string, object>> = {
+      'GET /status': { name: 'a', multiaddrs: [] },
+      'GET /v1/members?verbose': { members: [{ name: 'a', self: true, memberId: null, health: 'alive', multiaddrs: [] }] }
+    }
+    await answering((request) => [200, bodies[request] ?? {}], async (url) => {
+      const { text } = await runDoctor({ kind: 'doctor', patient: { address: url, directory: undefined }, json: false }, real)
+      expect.match(text, /skipped +reachability +a is not a member of a cluster yet/)
+    })
+  })
+
   test('finds blocked ports, a wrong clock, another version and a file that is not followed, and adds the node\'s findings', async () => {
     const multiaddrs = [`/ip4/127.0.0.1/tcp/${await freePorts(1)}`]
     const bodies: Readonly<Record<string, object>> = {

@@ -1,5 +1,5 @@
 import { type Server, connect, createServer } from 'node:net'
-import { isLoopbackMultiaddr } from '../../config/index.js'
+import { dialableIp, isLoopbackMultiaddr } from '../../config/index.js'
 import type { StartSettings } from '../resolve-start.js'
 import { listText } from '../text.js'
 import { type Diagnosis, diagnosesOf } from './diagnosis.js'
@@ -58,12 +58,13 @@ export async function portDiagnoses ({ httpHost, httpPort, redisPort, listen }: 
     ...redisPort === undefined ? [] : [{ purpose: 'Redis clients', flag: '--redis-port', host: httpHost, port: redisPort }],
     ...listen.map((multiaddr) => ({ purpose: 'other nodes', flag: '--listen', ...endpointOf(multiaddr) }))
   ]
+  const ifNode = `If that is the node to examine, run "gokeydb doctor ${endpointText({ host: dialableIp(httpHost), port: httpPort })}".`
   const found: Diagnosis[] = []
   for (const { purpose, flag, host, port } of wanted) {
     const code = await tryListening({ host, port })
     const at = `${endpointText({ host, port })}, for ${purpose},`
     if (code === undefined) found.push(ports.ok('port', `${at} is free.`))
-    else if (code === 'EADDRINUSE') found.push(ports.critical('port_in_use', `${at} is used by another process.`, `Stop that process ("ss -ltnp" names it), or choose another port with ${flag}.`))
+    else if (code === 'EADDRINUSE') found.push(ports.critical('port_in_use', `${at} is used by another process.`, `${ifNode} If not, stop that process ("ss -ltnp" names it), or choose another port with ${flag}.`))
     else if (code === 'EACCES') found.push(ports.critical('port_forbidden', `${at} is not allowed to this user.`, `Choose a port above 1023 with ${flag}.`))
     else found.push(ports.critical('address_foreign', `${at} is not an address of this machine (${code}).`, 'Run this on the node\'s own machine, or correct network.hosts or --bind. Behind NAT, use --bind 0.0.0.0 and --announce.'))
   }
@@ -91,7 +92,7 @@ export async function reachDiagnoses ({ name, nodes, join, listen, announce }: S
     const at = endpointText(endpointOf((listen.every(isLoopbackMultiaddr) ? listen : own)[0] ?? ''))
     found.push(reach.critical('loopback_only', `Nodes on other machines cannot connect to this one at ${at}.`, 'Use an address that they reach, with --bind, --listen or --announce.'))
   } else {
-    found.push(reach.skipped('reached_by_others', 'Whether the others reach this node shows only while it runs.', 'Run this command again then.'))
+    found.push(reach.skipped('reached_by_others', 'Whether the others reach this node, and accept it with its secret, shows only while it runs.', 'Run this command again then.'))
   }
   return found
 }

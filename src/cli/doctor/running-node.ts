@@ -96,7 +96,8 @@ function notesIn (body: unknown): Diagnosis[] {
 }
 
 async function reachDiagnoses ({ node, status: { name, multiaddrs } }: Contact, members: readonly Member[]): Promise<Diagnosis[]> {
-  const { ok, warning } = diagnosesOf('reachability')
+  const { ok, skipped, warning } = diagnosesOf('reachability')
+  if (members.some(({ self, memberId }) => self && memberId === null)) return [skipped('not_joined', `${name} is not a member of a cluster yet.`)]
   const others = members.filter(({ self, memberId }) => !self && memberId !== null)
   if (others.length === 0) return [ok('alone', `${name} is the only member.`)]
   const blocked = others.filter(({ cannotReach }) => cannotReach?.includes(name) === true).map((member) => member.name)

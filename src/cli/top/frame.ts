@@ -103,7 +103,7 @@ function wrapped (text: string, columns: number): string[] {
   return lines
 }
 
-const rateText = (perSecond: number | undefined): string => perSecond === undefined ? '-' : perSecond >= 10 || perSecond === 0 ? perSecond.toFixed(0) : perSecond.toFixed(1)
+const rateText = (perSecond: number | undefined): string => perSecond === undefined ? '-' : perSecond >= 10 || perSecond === 0 ? perSecond.toFixed(0) : perSecond.toFixed(perSecond < 0.1 ? 2 : 1)
 const msText = (ms: number): string => ms.toFixed(ms >= 100 ? 0 : ms >= 1 ? 1 : 2)
 const latencyText = (latency: Json<Rates>['readMs'] | undefined): string => latency === null || latency === undefined ? '-' : `${msText(latency.p50)}/${msText(latency.p99)}`
 
