@@ -43,7 +43,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $value }} members of the cluster are dead or stopped.'
-          action: Run `gokeydb check` to see which. Start them again, or remove with `gokeydb leave` those that will not return.
+          action: Run `gokeydb check` to see which. Start them again, or remove with `gokeydb leave` those that will not return. With master_slaves, a new node must then take the name.
 
       # With fewer than three members, no node may ever fail.
       - alert: GoKeyDBNoFailureTolerance
@@ -163,8 +163,9 @@ groups:
           summary: '{{ $labels.queue }} on {{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit. Beyond it, clients wait or are refused.'
           action: Look up the queue in the section "Queues" of docs/metrics.md, which says what fills each one and what helps.
 
+      # Not process_resident_memory_bytes: it includes the database's mapped files, which the kernel takes back as needed.
       - alert: GoKeyDBMemoryNearLimit
-        expr: process_resident_memory_bytes / gokeydb_memory_limit_bytes > 0.95
+        expr: gokeydb_memory_anonymous_bytes / gokeydb_memory_limit_bytes > 0.9
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -2,6 +2,7 @@
 import { performance } from 'node:perf_hooks'
 import { REQUEST_OUTCOMES } from '../ports/index.js'
 import type { QueueUse, ReplicaMeasurement } from '../ports/index.js'
+import { anonymousMemoryBytes } from './anonymous-memory.js'
 import { eventLoopDelayMs } from './event-loop.js'
 import { by, counter, durations, gauge, histogram, standard } from './families.js'
 import type { Family, Sample } from './families.js'
@@ -134,6 +135,7 @@ function runtime ({ status }: Readings): Family[] {
     durations('event_loop_delay_seconds', 'By how much a timer is late that is set ten times a second, since the first scrape.', [[{}, eventLoopDelayMs()]]),
     counter('event_loop_busy_seconds_total', 'Time in which the event loop was not waiting. A rate near 1 means that the node is at its limit.', performance.eventLoopUtilization().active / 1000),
     gauge('memory_limit_bytes', 'The limit of the container or of --memory. Absent if there is none.', status?.limits.memoryBytes),
+    gauge('memory_anonymous_bytes', 'Resident memory without mapped files, which has to stay below the limit. Only on Linux.', anonymousMemoryBytes()),
     standard('counter', 'process_cpu_seconds_total', 'Processor time of all threads, in user and system mode.', (user + system) / 1e6),
     standard('gauge', 'process_resident_memory_bytes', 'Resident memory.', rss),
     standard('gauge', 'nodejs_heap_size_used_bytes', 'Objects in the JavaScript heap, including garbage.', heapUsed),

@@ -38,7 +38,7 @@ export const RULES: Readonly<Record<string, RoomRules>> = {
   certificates: { rooms: ['base'], packages: ['node:', '@peculiar/asn1-schema', '@peculiar/asn1-x509'], pure: false },
   sockets: { ...adapter, rooms: [...adapter.rooms, 'certificates'] },
   access: { ...adapter, rooms: [...adapter.rooms, 'sockets'] },
-  metrics: { rooms: ['base', 'ports', 'certificates'], packages: ['node:perf_hooks', 'prom-client'], pure: false },
+  metrics: { rooms: ['base', 'ports', 'certificates'], packages: ['node:fs', 'node:perf_hooks', 'prom-client'], pure: false },
   overview: { rooms: ['base', 'ports'], packages: [], pure: true },
   http: { ...adapter, rooms: [...adapter.rooms, 'sockets', 'access', 'metrics', 'overview', 'lab'], packages: ['node:', '@remix-run/multipart-parser'] },
   redis: { ...adapter, rooms: [...adapter.rooms, 'sockets', 'access', 'metrics', 'placement'] },

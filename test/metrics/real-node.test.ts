@@ -63,6 +63,12 @@ suite('the metrics of a real node', ({ test, before, after }) => {
     expect.equal([growth('gokeydb_keys{role="master"}'), growth('gokeydb_redis_commands_total'), second.get('gokeydb_queue_length{queue="redis_connections"}')], [2, 4, 1])
   })
 
+  test('tell the memory that counts against the limit from mapped files, such as Node.js itself', async () => {
+    const samples = samplesOf(await scrape())
+    const share = (samples.get('gokeydb_memory_anonymous_bytes') ?? NaN) / (samples.get('process_resident_memory_bytes') ?? NaN)
+    expect.ok(share > 0.1 && share < 1, String(share))
+  })
+
   test('show a stall of the event loop', async () => {
     const stalls = async (): Promise<number> => {
       const samples = samplesOf(await scrape())

@@ -49,7 +49,7 @@ export const ALERT_CASES: Readonly<Record<string, AlertCase>> = {
   GoKeyDBEventLoopDelayed: slow('gokeydb_event_loop_delay_seconds', 200, 20),
   GoKeyDBNodeUnfit: on('gokeydb_fit', 0, 1),
   GoKeyDBQueueNearlyFull: on('gokeydb_queue_bytes{queue="http_bodies"}', 90, 70, { 'gokeydb_queue_limit_bytes{queue="http_bodies"}': steady(100) }),
-  GoKeyDBMemoryNearLimit: on('process_resident_memory_bytes', 99, 80, { gokeydb_memory_limit_bytes: steady(100) }),
+  GoKeyDBMemoryNearLimit: on('gokeydb_memory_anonymous_bytes', 99, 80, { gokeydb_memory_limit_bytes: steady(100) }),
   GoKeyDBCertificateExpiring: on('gokeydb_tls_certificate_expiry_timestamp_seconds', 13 * DAY_SECONDS, 15 * DAY_SECONDS),
   GoKeyDBCertificateNotReloaded: on('gokeydb_tls_reload_failed', 1, 0)
 }
