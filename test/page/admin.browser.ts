@@ -123,10 +123,11 @@ browserSuite('the page of a node that requires tokens', ({ before, after, test }
     await sees(tab, 'The plan is done.')
     await sees(tab, 'The cluster has 8 partitions')
     expect.is(await partitionCount(), 8)
-    // Splits can be over before the page has heard of them. Merges take longer.
+    // A plan can be over before the page has heard of it. So its progress is looked at in `cluster.browser.ts`, where a dead node holds it up.
     await tab.page.getByLabel('Partitions', { exact: true }).selectOption('4')
     await button(tab, 'Dry run').click()
-    await Promise.all([tab.page.getByRole('progressbar').waitFor(), button(tab, 'Scale to 4 partitions').click()])
+    await button(tab, 'Scale to 4 partitions').click()
+    await sees(tab, 'The cluster has 4 partitions')
     await sees(tab, 'The plan is done.')
     await expectFocus(tab.page.getByRole('heading', { name: 'Scale' }))
     expect.is(await partitionCount(), 4)

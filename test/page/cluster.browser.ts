@@ -97,6 +97,7 @@ browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
     await page.getByLabel('Partitions', { exact: true }).selectOption('2')
     await button(tab, 'Dry run').click()
     await button(tab, 'Scale to 2 partitions').click()
+    await page.getByRole('progressbar', { name: 'Progress of the plan' }).waitFor()
     await tab.show('Cluster')
     await page.getByRole('region', { name: 'Health' }).getByText('Its copies are not moved to other nodes').waitFor()
     const plan = page.getByRole('region', { name: 'Scaling from 4 to 2 partitions' })
