@@ -1,6 +1,7 @@
 import type { ClassicLevel, Snapshot } from 'classic-level'
 import type { DiskEntry, KeyRange } from '../ports/index.js'
 import { toDiskError } from './disk-errors.js'
+import { reportClosedIterator } from './iterator-memory.js'
 
 export type Database = ClassicLevel<Uint8Array, Uint8Array>
 
@@ -26,16 +27,19 @@ export async function * readChunks (
     const iterator = database.iterator({
       gte: range.from, lt: range.to, fillCache: false, highWaterMarkBytes: chunkBytes, snapshot
     })
+    let lastChunk: ReadonlyArray<readonly [Uint8Array, Uint8Array]> = []
     try {
       for (let next = iterator.nextv(CHUNK_ENTRIES_MAX); ;) {
         const entries = await next
         if (entries.length === 0) return
+        lastChunk = entries
         next = iterator.nextv(CHUNK_ENTRIES_MAX) // read while the caller works with the current entries
         next.catch(() => {}) // the error is thrown where `next` is awaited; if the caller stops before that, it does not matter
         yield entries.map(([key, value]) => ({ key, value }))
       }
     } finally {
       await iterator.close()
+      reportClosedIterator(lastChunk.length, lastChunk.reduce((sum, [key, value]) => sum + key.length + value.length, 0))
     }
   } catch (thrown) {
     throw toDiskError(thrown, 'read_failed', 'a range could not be read')
@@ -49,7 +53,9 @@ export async function * readChunks (
 export async function nextKeys (database: Database, range: KeyRange, after: Uint8Array | undefined): Promise<readonly Uint8Array[]> {
   try {
     const from = after === undefined ? { gte: range.from } : { gt: after }
-    return await database.keys({ ...from, lt: range.to, limit: CLEAR_KEYS_MAX, fillCache: false, highWaterMarkBytes: CLEAR_CHUNK_BYTES }).all()
+    const keys = await database.keys({ ...from, lt: range.to, limit: CLEAR_KEYS_MAX, fillCache: false, highWaterMarkBytes: CLEAR_CHUNK_BYTES }).all()
+    reportClosedIterator(keys.length, keys.reduce((sum, key) => sum + key.length, 0))
+    return keys
   } catch (thrown) {
     throw toDiskError(thrown, 'read_failed', 'a range to be cleared could not be read')
   }

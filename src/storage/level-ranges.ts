@@ -2,6 +2,7 @@ import type { Snapshot } from 'classic-level'
 import { RANGE_READS_BYTES_MAX } from '../ports/index.js'
 import type { DiskEntry, DiskError, RangeRead, RangeResult } from '../ports/index.js'
 import { toDiskError } from './disk-errors.js'
+import { reportClosedIterator } from './iterator-memory.js'
 import { CHUNK_ENTRIES_MAX } from './level-entries.js'
 import type { Database } from './level-entries.js'
 
@@ -69,6 +70,7 @@ async function readRange (database: Database, read: RangeRead, snapshot: Snapsho
     }
   } finally {
     await iterator.close()
+    reportClosedIterator(entries.length, sizeBytes)
   }
 }
 
