@@ -8,7 +8,12 @@ interface ButtonProps extends Omit<ButtonHTMLAttributes, 'class'> {
 }
 
 export function Button ({ kind = 'plain', isBusy = false, onClick, ...rest }: ButtonProps): JSX.Element {
-  return <button type='button' class={`button ${kind}`} aria-disabled={isBusy} onClick={isBusy ? (event) => { event.preventDefault() } : onClick} {...rest} />
+  const click: ButtonProps['onClick'] = (event) => {
+    // The second half of a double click must not answer a question that the first half has brought up, such as "Delete anyway".
+    if (isBusy || (event.detail > 1 && (kind === 'danger' || kind === 'primary'))) event.preventDefault()
+    else onClick?.(event)
+  }
+  return <button type='button' class={`button ${kind}`} aria-disabled={isBusy} onClick={click} {...rest} />
 }
 
 interface FieldProps {
