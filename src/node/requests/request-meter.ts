@@ -9,8 +9,8 @@ import { RecentKeys } from './recent-keys.js'
 
 /** Rates cover the current second and this many before it. */
 const RATE_SECONDS = 3
-/** About this many keys are sampled in a second, or all if there are fewer. A sample costs a microsecond. */
-const SAMPLES_PER_SECOND = 1000
+/** About this many keys are sampled in a second, or all if there are fewer. In a busy node, whose caches hold other things, a sample costs some µs. */
+const SAMPLES_PER_SECOND = 250
 
 /** A client's request, as the node has received it. */
 export type Asked = Extract<NodeInput, { readonly kind: 'get' | 'get-nearby' | 'write' }> | Extract<StoreCall, { readonly answer: unknown }>
