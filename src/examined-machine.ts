@@ -4,7 +4,7 @@ import type { Machine } from './cli/index.js'
 import { keyProofs } from './key-proof.js'
 import { containerMemoryBytes, descriptorsMax, nowMs, wallClock } from './runtime/index.js'
 import { examineDirectory } from './storage/index.js'
-import { IDENTITY_FILE, readIdentity } from './transport/index.js'
+import { IDENTITY_FILE, readIdentity, tryHandshakes } from './transport/index.js'
 import { VERSION } from './version.js'
 
 /** This machine, as `gokeydb doctor` looks at it. */
@@ -16,6 +16,7 @@ export const thisMachine = (present: Machine['present']): Machine => ({
   timeMs: () => nowMs() + wallClock.offsetMs(),
   examine: (directory) => examineDirectory(directory, IDENTITY_FILE),
   peerOf: (directory) => readIdentity(join(directory, IDENTITY_FILE)).then((identity) => identity?.peer, () => undefined),
+  tryHandshakes,
   present,
   keyProofs
 })

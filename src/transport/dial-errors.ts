@@ -44,13 +44,17 @@ function reasonOf (error: unknown, message: string, timeoutMs: number): string {
   const name = error instanceof Error ? error.name : ''
   if (/dial self/i.test(message)) return SELF
   if (isWrongSecret(error)) return WRONG_SECRET
-  if (message.includes('does not match expected remote identity key')) return 'another node answers at this address'
+  if (isWrongIdentity(error)) return 'another node answers at this address'
   if (name === 'TimeoutError' || name === 'AbortError' || /timeout|aborted/i.test(message)) return `no answer within ${timeoutMs} ms`
   if (name === 'EncryptionFailedError') {
     return `the other side closed the connection during the handshake (${message}); it may have too many connections, or not be a GoKeyDB node`
   }
   return message
 }
+
+/** Whether a dial failed because the other side, which has the same secret, has another peer id than was expected. */
+export const isWrongIdentity = (error: unknown): boolean =>
+  error instanceof AggregateError ? error.errors.some(isWrongIdentity) : messageOf(error).includes('does not match expected remote identity key')
 
 /** Whether a dial or a handshake failed because the other side has another secret. */
 export const isWrongSecret = (error: unknown): boolean =>

@@ -4,6 +4,7 @@ import { type Machine, parseCommandLine, runDoctor } from '../../src/cli/index.j
 import { thisMachine } from '../../src/examined-machine.js'
 import { expect, suite } from '../harness.js'
 import { freePorts, temporaryDirectory } from '../process/processes.js'
+import { addressOf, startTestNode, stopTestNodes } from '../transport/transport-helpers.js'
 import { answering } from './answering.js'
 
 const real = thisMachine(() => Promise.resolve({}))
@@ -11,8 +12,8 @@ const DISK = { exists: false, holder: undefined, isLost: false, isKeyExposed: fa
 const withDisk = (change: object): Partial<Machine> => ({ examine: () => Promise.resolve({ ...DISK, ...change }) })
 
 /** The exit code and the codes of the problems, except for that of NTP, which depends on the machine. */
-async function problemsOf (flags: readonly string[], machine: Partial<Machine> = withDisk({})): Promise<string> {
-  const command = parseCommandLine(['doctor', '--json', ...flags], {})
+async function problemsOf (flags: readonly string[], machine: Partial<Machine> = withDisk({}), environment = {}): Promise<string> {
+  const command = parseCommandLine(['doctor', '--json', ...flags], environment)
   if (command.kind !== 'doctor') throw new Error(JSON.stringify(command))
   const { text, code } = await runDoctor(command, { ...real, descriptorsMax: 65_536, containerBytes: Infinity, ...machine })
   const { checks, status } = JSON.parse(text) as { status: string, checks: Array<{ code: string, severity: string, next: string }> }
@@ -41,8 +42,27 @@ suite('gokeydb doctor, before a node starts', ({ test }) => {
   }))
 
   test('finds that the node to join does not listen', async () => {
-    expect.is(await problemsOf([...ANY_PORTS, '--join', `/ip4/127.0.0.1/tcp/${await freePorts(1)}`]), 'warning peers_down')
+    for (const host of ['/ip4/127.0.0.1', '/dns4/localhost']) expect.is(await problemsOf([...ANY_PORTS, '--join', `${host}/tcp/${await freePorts(1)}`]), 'warning peers_down')
   })
+
+  test('finds that the node to join has another secret, without connecting to it', async () => {
+    const [guarded, open] = await Promise.all([startTestNode({ secret: 'right' }), startTestNode()])
+    const joining = (nodes: ReadonlyArray<typeof open>, environment: object): Promise<string> =>
+      problemsOf([...ANY_PORTS, ...nodes.flatMap((node) => ['--join', addressOf(node)])], withDisk({}), environment)
+    try {
+      expect.is(await joining([guarded], { GOKEYDB_CLUSTER_SECRET: 'right' }), '')
+      expect.is(await joining([guarded], { GOKEYDB_CLUSTER_SECRET: 'wrong' }), 'critical secret_refused')
+      expect.is(await joining([guarded], { GOKEYDB_CLUSTER_SECRET: 'next', GOKEYDB_CLUSTER_FALLBACK_SECRET: 'right' }), 'warning secret_changing')
+      expect.is(await joining([guarded, open], {}), 'warning secret_refused')
+      expect.equal([guarded.inputs, open.inputs], [[], []])
+    } finally {
+      await stopTestNodes()
+    }
+  })
+
+  test('finds that --join names an HTTP port', () => answering(() => [200, {}], async (url) => {
+    expect.is(await problemsOf([...ANY_PORTS, '--join', `/ip4/127.0.0.1/tcp/${new URL(url).port}`]), 'warning peers_no_handshake')
+  }))
 
   test('compares the clock with that of a running node of the file', () => answering(() => [200, {}], async (url) => {
     const file = `cluster:\n  nodes: 1\n  master_slaves:\n    - master: a\n      slaves: [b]\nnetwork:\n  port: ${new URL(url).port}\n  p2p_port: ${await freePorts(2)}\n`

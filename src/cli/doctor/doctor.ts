@@ -53,7 +53,7 @@ async function byOptions (options: Options, machine: Machine): Promise<Diagnosis
   // A node in a container has written a process id that means nothing here, so any node that has been started is looked for at its port.
   const reached = facts !== undefined && 'exists' in facts && facts.exists ? await contactOwn(settings, machine).catch((error: unknown) => new Error('no contact', { cause: error })) : undefined
   if (reached !== undefined && !(reached instanceof Error) && await isOwn(reached, settings, machine)) return [...own, ...await runningDiagnoses(reached, machine)]
-  const [ports, reach, clock] = await Promise.all([portDiagnoses(settings), reachDiagnoses(settings), clockDiagnosis(otherNodes(options, settings, machine), machine)])
+  const [ports, reach, clock] = await Promise.all([portDiagnoses(settings), reachDiagnoses(settings, machine), clockDiagnosis(otherNodes(options, settings, machine), machine)])
   if (holder === undefined) return [...own, ...ports, ...reach, clock]
   const { critical, warning } = diagnosesOf('disk')
   const isListening = ports.some(({ code }) => code === 'port_in_use') && reached instanceof Error

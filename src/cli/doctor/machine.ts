@@ -1,5 +1,5 @@
 import type { WithToken } from '../ask-node.js'
-import type { ReadFile } from '../resolve-start.js'
+import type { ReadFile, StartSettings } from '../resolve-start.js'
 
 /** What `examineDirectory` of the storage room finds. It documents the fields. */
 export type DirectoryFacts = { readonly unusable: string } | {
@@ -27,6 +27,8 @@ export interface Machine {
   examine (directory: string): Promise<DirectoryFacts>
   /** The peer id of the key in a data directory, if it has one that can be read. */
   peerOf (directory: string): Promise<string | undefined>
+  /** Whether the node at each address has the secret, or the fallback. It gets no connection by this. */
+  tryHandshakes (multiaddrs: readonly string[], secrets: Pick<StartSettings, 'secret' | 'fallback'>): Promise<Array<'accepted' | 'wrong_secret' | 'unanswered'>>
   /** Reads the command's token and client certificate. @param withKey whether `--data` names a key, rather than a node's future directory */
   present (withKey: boolean): Promise<WithToken>
   /** Makes proofs of the key in a data directory. Rejects if it has none. */

@@ -3,6 +3,7 @@ import { dialableIp, isLoopbackMultiaddr } from '../../config/index.js'
 import type { StartSettings } from '../resolve-start.js'
 import { listText } from '../text.js'
 import { type Diagnosis, diagnosesOf } from './diagnosis.js'
+import type { Machine } from './machine.js'
 
 const ports = diagnosesOf('ports')
 const reach = diagnosesOf('reachability')
@@ -71,28 +72,46 @@ export async function portDiagnoses ({ httpHost, httpPort, redisPort, listen }: 
   return found
 }
 
-/** What can be said before a node starts: whether it reaches the others, and whether its addresses are of any use to them. */
-export async function reachDiagnoses ({ name, nodes, join, listen, announce }: StartSettings): Promise<Diagnosis[]> {
+/** What can be said before a node starts: whether it reaches the others and has their secret, and whether its addresses are of any use to them. */
+export async function reachDiagnoses (settings: StartSettings, machine: Machine): Promise<Diagnosis[]> {
+  const { name, nodes, join, listen, announce } = settings
   const others = [...nodes.filter((node) => node.name !== name), ...join.map((multiaddr) => ({ name: undefined, multiaddr }))].filter(({ multiaddr }) => endpointOf(multiaddr).port > 0)
   if (others.length === 0) return [reach.ok('alone', 'No other node is named, so there is none to reach.')]
   const dialled = await Promise.all(others.slice(0, DIALS_MAX).map(async ({ name, multiaddr }) => {
     const endpoint = endpointOf(multiaddr)
-    return { label: name === undefined ? endpointText(endpoint) : `${name} (${endpointText(endpoint)})`, result: await dial(endpoint) }
+    return { multiaddr, label: name === undefined ? endpointText(endpoint) : `${name} (${endpointText(endpoint)})`, result: await dial(endpoint) }
   }))
   const [open = [], refused = [], unnamed = [], silent = []] = ['open', 'refused', 'unnamed', 'silent'].map((wanted) => dialled.flatMap(({ label, result }) => result === wanted ? label : []))
-  const found: Diagnosis[] = []
-  if (open.length > 0) found.push(reach.ok('peers', `This machine reaches ${someOf(open)}.`))
+  const found = await handshakeDiagnoses(dialled.filter(({ result }) => result === 'open'), settings, machine)
   // The nodes of a file start in any order, but a node without a file has to find a running one.
   if (refused.length > 0 && nodes.length === 0 && open.length === 0) found.push(reach.warning('peers_down', `No node listens at ${someOf(refused)}.`, 'Start that node first, or correct --join: it needs the port for nodes, not the HTTP port.'))
   else if (refused.length > 0) found.push(reach.skipped('peers_not_started', `Not started yet: ${someOf(refused)}.`))
   if (unnamed.length > 0) found.push(reach.warning('peers_unnamed', `The host name is not known for ${someOf(unnamed)}.`, 'Correct the name, or add it to DNS.'))
   if (silent.length > 0) found.push(reach.warning('peers_silent', `No answer comes from ${someOf(silent)}.`, 'Check that the machines are up, and that firewalls allow those ports.'))
   const own = announce.length > 0 ? announce : listen
-  if (others.some(({ multiaddr }) => !isLoopbackMultiaddr(multiaddr)) && (listen.every(isLoopbackMultiaddr) || own.every(isLoopbackMultiaddr))) {
+  const isSpread = others.some(({ multiaddr }) => !isLoopbackMultiaddr(multiaddr) && endpointOf(multiaddr).host !== 'localhost')
+  if (isSpread && (listen.every(isLoopbackMultiaddr) || own.every(isLoopbackMultiaddr))) {
     const at = endpointText(endpointOf((listen.every(isLoopbackMultiaddr) ? listen : own)[0] ?? ''))
     found.push(reach.critical('loopback_only', `Nodes on other machines cannot connect to this one at ${at}.`, 'Use an address that they reach, with --bind, --listen or --announce.'))
   } else {
-    found.push(reach.skipped('reached_by_others', 'Whether the others reach this node, and accept it with its secret, shows only while it runs.', 'Run this command again then.'))
+    found.push(reach.skipped('reached_by_others', 'Whether the others reach this node shows only while it runs.', 'Run this command again then.'))
+  }
+  return found
+}
+
+/** An open port may still belong to another program, or to a node with another secret. */
+async function handshakeDiagnoses (open: ReadonlyArray<{ readonly multiaddr: string, readonly label: string }>, settings: StartSettings, machine: Machine): Promise<Diagnosis[]> {
+  if (open.length === 0) return []
+  const outcomes = await machine.tryHandshakes(open.map(({ multiaddr }) => multiaddr), settings)
+  const [accepting = [], refusing = [], others = []] = ['accepted', 'wrong_secret', 'unanswered'].map((wanted) => open.flatMap(({ label }, at) => outcomes[at] === wanted ? label : []))
+  const found: Diagnosis[] = []
+  if (accepting.length > 0) found.push(reach.ok('peers', `This machine can connect to ${someOf(accepting)}${settings.secret === undefined ? '' : ', with this node\'s secret'}.`))
+  if (refusing.length > 0) {
+    const what = settings.secret === undefined ? `This node has no secret, but one is needed for ${someOf(refusing)}.` : `This node's secret is refused by ${someOf(refusing)}.`
+    found.push((accepting.length > 0 ? reach.warning : reach.critical)('secret_refused', what, 'Give all nodes the same secret. To change it without a stop, follow docs/the-secret.md.'))
+  }
+  if (others.length > 0) {
+    found.push(reach.warning('peers_no_handshake', `The port is open, but no node answers at ${someOf(others)}.`, 'It must be the port for nodes, not the HTTP port. If it is, that node may be frozen or overloaded.'))
   }
   return found
 }
