@@ -15,6 +15,8 @@ const SPLIT: Seen = {
 }
 const COPYING = withPartitions(FOUR, ({ partition }) => partition === 0 && { arriving: ['node4'] })
 const MOVED = withPartitions(FOUR, ({ partition }) => partition === 0 && { slaves: ['node2', 'node4'] })
+const HANDING_OVER = withMember(during(FOUR, 'node2'), 'node2', { health: 'alive' })
+const STUCK: Seen = { ...HANDING_OVER, health: { status: 'critical', summary: '', findings: [] } }
 const planned = (overview: Seen, state: 'running' | 'done'): Seen => ({ ...overview, plan: { state, from: 4, to: 8 } })
 
 suite('the events that the page finds between two overviews', ({ test }) => {
@@ -22,6 +24,12 @@ suite('the events that the page finds between two overviews', ({ test }) => {
     ['nothing', FOUR, { ...FOUR, epoch: 2 }, []],
     ['a node that learns of its cluster', { ...FOUR, members: [], partitions: [] }, FOUR, []],
     ['the loss of a master', FOUR, during(FOUR, 'node2'), ['node2 does not answer', 'No master for partition 1 (before: node2)']],
+    ['no loss in a hand-over', FOUR, HANDING_OVER, []],
+    ['the end of a hand-over', HANDING_OVER, withMember(after(FOUR, 'node2'), 'node2', { health: 'alive' }), ['node3 became master of partition 1']],
+    ['a hand-over that does not end', HANDING_OVER, STUCK, ['No master for partition 1']],
+    ['a master whose failure shows after the election has begun', HANDING_OVER, during(FOUR, 'node2'), ['node2 does not answer', 'No master for partition 1']],
+    ['a running master that loses its quorum', FOUR, STUCK, ['No master for partition 1 (before: node2)']],
+    ['a loss only once', during(FOUR, 'node2'), { ...during(FOUR, 'node2'), health: STUCK.health }, []],
     ['the end of an election', during(FOUR, 'node2'), after(FOUR, 'node2'), ['node2 is declared dead', 'node3 became master of partition 1']],
     ['a return', after(FOUR, 'node2'), FOUR, ['node2 is back', 'node2 became master of partition 1']],
     ['no new trouble while a dead member connects again', after(FOUR, 'node2'), withMember(after(FOUR, 'node2'), 'node2', { health: 'suspect' }), []],

@@ -86,6 +86,10 @@ const holdersOf = ({ master, slaves }: Partition): readonly string[] => master =
 const isReported = (...partitions: Partition[]): boolean => partitions.every(({ term }) => term !== null)
 const without = (names: readonly string[], others: readonly string[]): string | undefined => listed(names.filter((name) => !others.includes(name))) || undefined
 
+/** A hand-over also leaves a partition without a master for a moment. That is a fault only if one of these members has failed, or if keys cannot be used. */
+const isFault = ({ health, members }: Seen, names: readonly string[]): boolean =>
+  health.status === 'critical' || members.some((member) => member.health !== 'alive' && names.includes(member.name))
+
 function partitionChanges (before: Seen, after: Seen): Change[] {
   // Both lists are in the order of their buckets. Positions and ids are no help, because a split renumbers the one and adds to the other.
   let at = 0
@@ -107,7 +111,8 @@ function partitionChanges (before: Seen, after: Seen): Change[] {
       return `Split ${partitionsText(parents, before.partitions.length)}: there are now ${total}`
     }),
     ...reshaped(pairs.filter(({ was, is }) => sizeOf(is) > sizeOf(was)), (group) => `Merged into ${partitionsText(group.map(({ is }) => is.partition), total)}: there ${total === 1 ? 'is' : 'are'} now ${total}`),
-    ...tell('warning', ({ was, is }) => is.master === null ? was.master ?? undefined : undefined, (node, partitions) => `No master for ${partitions} (before: ${node})`),
+    ...tell('warning', ({ was, is }) => is.master === null && was.master !== null && isFault(after, [was.master]) ? was.master : undefined, (node, partitions) => `No master for ${partitions} (before: ${node})`),
+    ...tell('warning', ({ was, is }) => is.master === null && was.master === null && !isFault(before, was.slaves) && isFault(after, is.slaves) ? '' : undefined, (_node, partitions) => `No master for ${partitions}`),
     ...tell('info', ({ was, is }) => without(is.arriving, was.arriving), (node, partitions) => `Copying ${partitions} to ${node}`),
     ...tell('info', ({ was, is }) => isReported(was, is) ? without(holdersOf(is), holdersOf(was)) : undefined, (node, partitions) => `Copied ${partitions} to ${node}`),
     ...tell('ok', ({ was, is }) => is.master === was.master ? undefined : is.master ?? undefined, (node, partitions) => `${node} became master of ${partitions}`),
