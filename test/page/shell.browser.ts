@@ -1,5 +1,7 @@
 import { expect } from '../harness.js'
+import { eventually } from '../process/processes.js'
 import { browserSuite } from './browser.js'
+import { expectFocus } from './keys-helpers.js'
 import { type LocalCluster, startLocal } from './local-cluster.js'
 
 browserSuite('the shell of the page', ({ before, after, test }, open) => {
@@ -39,6 +41,7 @@ browserSuite('the shell of the page', ({ before, after, test }, open) => {
     const { page } = tab
     tab.allow(/status of 401/)
     const signIn = async (text: string): Promise<void> => {
+      await expectFocus(page.getByLabel('Token'))
       await page.getByLabel('Token').fill(text)
       await page.keyboard.press('Enter')
     }
@@ -47,6 +50,7 @@ browserSuite('the shell of the page', ({ before, after, test }, open) => {
     await tab.checkLooks('sign-in')
     await signIn(` ${token} `)
     await page.getByRole('heading', { name: 'All is well' }).waitFor()
+    await expectFocus(page.getByRole('heading', { level: 1 }))
     await page.reload()
     await page.getByRole('heading', { name: 'All is well' }).waitFor()
     expect.not.match(await page.evaluate(() => JSON.stringify([localStorage, document.cookie, location.href])), token)
@@ -75,7 +79,7 @@ browserSuite('the shell of the page', ({ before, after, test }, open) => {
       new Promise((resolve) => { resolve(document.body.innerHTML = '<b>') }), fetch(`http://localhost:${location.port}/livez`, { mode: 'no-cors' })
     ]).then((all) => all.map(({ status }) => status)))
     expect.equal(outcomes, ['rejected', 'rejected'])
-    expect.match(tab.problems.join('\n'), /TrustedHTML[^]*Content Security Policy/)
+    await eventually('the console has both', () => [/TrustedHTML/, /Content Security Policy/].every((pattern) => pattern.test(tab.problems.join())))
     tab.allow(/TrustedHTML|Content Security Policy/)
   })
 })

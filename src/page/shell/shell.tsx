@@ -17,12 +17,14 @@ export function Shell (): JSX.Element {
   const secret = useStore(token)
   const refused = useStore(refusal)
   const heading = useRef<HTMLHeadingElement>(null)
-  const shown = useRef(view)
+  const key = `${view.name} ${secret}`
+  const shown = useRef(key)
   useLiveOverview(secret)
   useEffect(() => {
-    if (shown.current !== view) heading.current?.focus() // a screen reader learns in this way that the view has changed
-    shown.current = view
-  }, [view])
+    // A screen reader learns in this way that the view has changed. The sign-in form keeps the focus for as long as it is shown.
+    if (shown.current !== key && refused === undefined) heading.current?.focus()
+    shown.current = key
+  }, [key])
   const closeSignIn = (): void => { isSigningIn.set(false) }
   return (
     <>
@@ -41,7 +43,7 @@ export function Shell (): JSX.Element {
         <h1 ref={heading} tabIndex={-1} class='unseen'>{view.title}</h1>
         <ContactNotice />
         {refused === undefined
-          ? <Guarded key={`${view.name} ${secret}`} view={view} />
+          ? <Guarded key={key} view={view} />
           : <Card title='Sign in' class='sign-in'>{secret !== undefined && <Notice tone='warning'><p class='sentence'>{refused}</p></Notice>}<SignIn /></Card>}
       </main>
       {useStore(isSigningIn) && <Dialog title='Use another token' onClose={closeSignIn}><SignIn onCancel={closeSignIn} /></Dialog>}

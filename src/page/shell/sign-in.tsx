@@ -1,5 +1,5 @@
 import type { JSX } from 'preact'
-import { useState } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
 import { request, useAction } from '../api/index.js'
 import { changeToken } from '../api/session.js'
 import { Button, Field, Notice, Problem } from '../parts/index.js'
@@ -8,6 +8,8 @@ import { Button, Field, Notice, Problem } from '../parts/index.js'
 export function SignIn ({ onCancel }: { readonly onCancel?: () => void }): JSX.Element {
   const [text, setText] = useState('')
   const { isBusy, error, run } = useAction()
+  const field = useRef<HTMLInputElement>(null)
+  useEffect(() => { field.current?.focus() }, []) // browsers follow `autofocus` only once in a page's life
   const submit = (event: Event): void => {
     event.preventDefault()
     run(async () => {
@@ -20,7 +22,7 @@ export function SignIn ({ onCancel }: { readonly onCancel?: () => void }): JSX.E
   return (
     <form class='stack' onSubmit={submit}>
       <Field label='Token' hint='It is kept in this tab until you close it or sign out.'>
-        {(control) => <input {...control} type='password' required autocomplete='off' value={text} onInput={(event) => { setText(event.currentTarget.value) }} />}
+        {(control) => <input {...control} ref={field} type='password' required autocomplete='off' value={text} onInput={(event) => { setText(event.currentTarget.value) }} />}
       </Field>
       <p class='muted'>To make one that may do everything, run this on the machine of a node: <code>gokeydb token create NAME --admin</code></p>
       {!isSecureContext && <Notice tone='warning'>This connection has no TLS, so others on the network can read the token.</Notice>}
