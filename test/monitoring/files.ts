@@ -19,5 +19,5 @@ export const readRules = (): Rule[] => (parse(readFileSync(ALERTS_PATH, 'utf8'))
 export function readQueries (): Array<{ readonly title: string, readonly query: string }> {
   const { panels } = JSON.parse(readFileSync(DASHBOARD_PATH, 'utf8')) as { panels: Array<{ title: string, targets?: Array<{ expr: string }> }> }
   return panels.flatMap(({ title, targets = [] }) =>
-    targets.map(({ expr }) => ({ title, query: expr.replaceAll('$job', 'gokeydb').replaceAll('$instance', '.*').replaceAll('$__rate_interval', '30s') })))
+    targets.map(({ expr }) => ({ title, query: expr.replaceAll('$job', 'gokeydb').replaceAll('$instance', '.*').replaceAll('$__rate_interval', '5m') })))
 }

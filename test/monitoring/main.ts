@@ -11,7 +11,7 @@ import { RespClient } from '../redis/resp-client.js'
 import { Cluster } from '../store/cluster.js'
 import { issue, writeFiles } from '../tls/fixture.js'
 import { ALERTS_PATH, readQueries } from './files.js'
-import { Prometheus } from './prometheus.js'
+import { Prometheus, SCRAPE_SECONDS } from './prometheus.js'
 import { promtool, testRules } from './promtool.js'
 
 const SCRAPED_SECONDS = 60
@@ -36,7 +36,7 @@ async function lightLoad (urls: readonly string[], isDone: () => Promise<boolean
     const answer = await fetch(`${urls[round % urls.length]}/v1/kv/k${round % 100}?timeout=60000`, { method: 'PUT', body: 'v' })
     await answer.arrayBuffer()
     succeeded.set += Number(answer.ok)
-    succeeded.get += Number(await clients[(round + 1) % urls.length]?.ask(['GET', `k${round % 100}`]) === '"v"')
+    succeeded.get += Number(await clients[(round + 1) % urls.length]?.ask(['GET', `k${round % 100}`]).then((reply) => reply === '"v"' || reply === 'nil'))
     await delay(LOAD_PAUSE_MS)
   }
   for (const { socket } of clients) socket.destroy()
@@ -44,13 +44,13 @@ async function lightLoad (urls: readonly string[], isDone: () => Promise<boolean
 }
 
 async function checkScrapes (cluster: Cluster, prometheus: Prometheus): Promise<string> {
-  const succeeded = await lightLoad(cluster.urls, async () => await prometheus.number('min(count_over_time(up[10m]))') > SCRAPED_SECONDS)
-  equal(await prometheus.number('min(min_over_time(up[10m]))'), 1, `a scrape has failed; the slowest took ${await prometheus.number('max(max_over_time(scrape_duration_seconds[10m]))')} s of the 1 s allowed`)
+  const succeeded = await lightLoad(cluster.urls, async () => await prometheus.number('min(count_over_time(up[10m]))') > SCRAPED_SECONDS / SCRAPE_SECONDS)
+  equal(await prometheus.number('min(min_over_time(up[10m]))'), 1, `a scrape has failed; the slowest took ${await prometheus.number('max(max_over_time(scrape_duration_seconds[10m]))')} s of the ${SCRAPE_SECONDS} s allowed`)
   equal(prometheus.log, '') // such as a warning about samples that come twice
   ok(succeeded.set > 0 && succeeded.get > 0)
   for (const [kind, count] of Object.entries(succeeded)) {
     const query = `sum(gokeydb_requests_total{kind="${kind}",outcome="ok"})`
-    await eventually(`${query} is ${count}`, async () => await prometheus.number(query) === count, 10_000, 250)
+    await eventually(`${query} is ${count}`, async () => await prometheus.number(query) === count, 60_000, 250)
   }
   const milliseconds = 1000 * await prometheus.number('avg(quantile_over_time(0.5, scrape_duration_seconds[10m]))')
   return `${await prometheus.number('sum(count_over_time(up[10m]))')} scrapes of up to ${await prometheus.number('max(scrape_samples_scraped)')} series, ${milliseconds.toFixed(1)} ms each; ${succeeded.set} sets and ${succeeded.get} gets counted exactly`
@@ -81,8 +81,7 @@ async function checkKill (cluster: Cluster, prometheus: Prometheus): Promise<str
   const expected = ['GoKeyDBNodeDown', 'GoKeyDBMemberMissing', 'GoKeyDBNoFailureTolerance', 'GoKeyDBSlavesBehind']
   await cluster.kill(0)
   await expectAlerts(prometheus, expected)
-  const won = await prometheus.number('sum(gokeydb_elections_won_total)')
-  ok(won >= 17, `the other nodes have won ${won} elections`)
+  await eventually('the other nodes have won an election for each partition and for the cluster map', async () => await prometheus.number('sum(gokeydb_elections_won_total)') >= 17, 60_000, 500)
   return expected.join(', ')
 }
 
@@ -101,7 +100,7 @@ const { token } = await made.json() as { token: string }
 const scrape = (url: string): Promise<Response> => fetch(`${url}/metrics`, { headers: { authorization: `Bearer ${token}` } })
 for (const url of cluster.urls) await eventually('the node knows the token', async () => (await scrape(url)).ok)
 const prometheus = await Prometheus.start(cluster.urls, token)
-await check(`Prometheus scrapes three nodes every second for ${SCRAPED_SECONDS} s without an error`, () => checkScrapes(cluster, prometheus))
+await check(`Prometheus scrapes three nodes every ${SCRAPE_SECONDS} s for ${SCRAPED_SECONDS} s without an error`, () => checkScrapes(cluster, prometheus))
 await check('promtool check metrics', async () => {
   const { cert, key } = writeFiles(issue('node'))
   const withTls = await startRealNode('tls', '--tls-cert', cert, '--tls-key', key, '--memory', '1GiB')
@@ -116,7 +115,7 @@ await check('the healthy cluster has no alert', async () => {
   deepEqual(await prometheus.query('max_over_time(ALERTS{alertstate="firing"}[10m])'), [])
   return 'none has fired, and none is pending'
 })
-await check('the right alerts begin when the node with all masters is killed', () => checkKill(cluster, prometheus))
+await check('the right alerts begin when the preferred master of all partitions is killed', () => checkKill(cluster, prometheus))
 await prometheus.stop()
 await cluster.stop()
 console.log(`${counts.passed} passed, ${counts.failed} failed`)

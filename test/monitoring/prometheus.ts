@@ -11,7 +11,10 @@ export interface Result {
   readonly value: number
 }
 
-/** A real Prometheus that scrapes, and evaluates our alert rules, every second. */
+/** Also the most that a scrape may take. With one second, any stall of a busy machine would fail it. */
+export const SCRAPE_SECONDS = 4
+
+/** A real Prometheus that scrapes the nodes, and evaluates our alert rules every second. */
 export class Prometheus {
   log = ''
   readonly #url: string
@@ -29,7 +32,7 @@ export class Prometheus {
   static async start (urls: readonly string[], token: string): Promise<Prometheus> {
     const directory = temporaryDirectory()
     const job = { job_name: 'gokeydb', authorization: { credentials: token }, static_configs: [{ targets: urls.map((url) => new URL(url).host) }] }
-    writeFileSync(join(directory, 'prometheus.yml'), JSON.stringify({ global: { scrape_interval: '1s', evaluation_interval: '1s' }, rule_files: [ALERTS_PATH], scrape_configs: [job] }))
+    writeFileSync(join(directory, 'prometheus.yml'), JSON.stringify({ global: { scrape_interval: `${SCRAPE_SECONDS}s`, evaluation_interval: '1s' }, rule_files: [ALERTS_PATH], scrape_configs: [job] }))
     const prometheus = new Prometheus(await freePorts(1), directory)
     await eventually('Prometheus scrapes every node', async () => (await prometheus.query('up').catch(() => [])).length === urls.length, 60_000, 500)
     return prometheus

@@ -43,6 +43,23 @@ export class Tab {
     await this.page.getByRole('navigation', { name: 'Views' }).getByRole('link', { name: title }).click()
   }
 
+  /**
+   * Begins to watch for a text that may be shown only for a moment.
+   * @returns a function that waits for the first frame with the text, and gives its time in ms since 1970
+   */
+  async watchFor (text: RegExp, selector = 'body'): Promise<() => Promise<number>> {
+    const watch = await this.page.evaluateHandle(([text, selector]) => ({
+      atMs: new Promise<number>((resolve) => {
+        new MutationObserver((_, observer) => {
+          if (!text.test(document.querySelector(selector)?.textContent ?? '')) return
+          observer.disconnect()
+          requestAnimationFrame(() => { resolve(Date.now()) })
+        }).observe(document.body, { subtree: true, childList: true, characterData: true })
+      })
+    }), [text, selector] as const)
+    return () => watch.evaluate(({ atMs }) => atMs)
+  }
+
   async setLook (look: Look): Promise<void> {
     await this.page.emulateMedia({ colorScheme: LOOKS[look].colorScheme })
     await this.page.setViewportSize(LOOKS[look].size)

@@ -1,55 +1,51 @@
 import type { Page } from 'playwright-core'
 import { expect } from '../harness.js'
-import { eventually, getKey, json, setKey } from '../process/processes.js'
+import { ask, eventually, getKey, json, setKey } from '../process/processes.js'
 import { slowness } from '../slowness.js'
 import { Cluster } from '../store/cluster.js'
-import { browserSuite } from './browser.js'
+import { browserSuite, type Tab } from './browser.js'
 import { button, row } from './keys-helpers.js'
 
 const events = (page: Page, text: string | RegExp): Promise<void> => page.getByRole('region', { name: 'Recent events' }).getByText(text).first().waitFor()
 const allIsWell = (page: Page): Promise<void> => page.getByRole('heading', { name: 'All is well' }).waitFor()
 
-/** Begins to watch for a text. @returns a function that waits for the first frame with the text, and gives its time in ms since 1970 */
-async function watchFor (page: Page, text: string): Promise<() => Promise<number>> {
-  const watch = await page.evaluateHandle((text) => ({
-    atMs: new Promise<number>((resolve) => {
-      new MutationObserver((_, observer) => {
-        if (!new RegExp(text).test(document.body.textContent)) return
-        observer.disconnect()
-        requestAnimationFrame(() => { resolve(Date.now()) })
-      }).observe(document.body, { subtree: true, childList: true, characterData: true })
-    })
-  }), text)
-  return () => watch.evaluate(({ atMs }) => atMs)
-}
-
 browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
   let cluster: Cluster
   let url: string
-  // node2 is the master of all partitions, and the page comes from node1.
+  // node2 is the preferred master of all partitions, and the page comes from node1.
   before(async () => {
     cluster = await Cluster.start(3, 4, 1)
     url = cluster.urls[0]!
   })
   after(() => cluster.stop())
 
+  /** Opens the page of another node than a master. On a busy machine, that master is not the preferred one, and may hand over at any time. */
+  async function openBesideMaster (): Promise<{ tab: Tab, master: number, name: string }> {
+    for (;;) {
+      const master = await cluster.masterOf(0)
+      const name = `node${master + 1}`
+      const tab = await open(cluster.urlsFrom(master)[1]!)
+      await allIsWell(tab.page)
+      if (await tab.page.getByRole('row', { name: new RegExp(`^${name} alive [1-4] 4`) }).isVisible()) return { tab, master, name }
+      await tab.page.close()
+    }
+  }
+
   test('shows the death of a master within a second, then its successor, and its return', async () => {
-    const tab = await open(url)
+    const { tab, master, name } = await openBesideMaster()
     const { page } = tab
-    await allIsWell(page)
-    await page.getByRole('row', { name: 'node2 alive 4 4' }).waitFor()
-    const [noticed, replaced] = [await watchFor(page, 'node2 (does not answer|is declared dead)'), await watchFor(page, 'node[13] became master')]
+    const [noticed, replaced] = [await tab.watchFor(new RegExp(`${name} (does not answer|is declared dead)`)), await tab.watchFor(new RegExp(`node[^${master + 1}] became master`))]
     const killedAtMs = Date.now()
-    await cluster.kill(1)
+    await cluster.kill(master)
     const [noticedMs, replacedMs] = [await noticed() - killedAtMs, await replaced() - killedAtMs]
     console.log(`\nkill -9 of the master: on the page after ${noticedMs} ms, a new master after ${replacedMs} ms`)
     expect.ok(noticedMs < 1000 * slowness(), `${noticedMs} ms`)
-    await page.locator('.cluster-ring .down[data-node=node2]').waitFor()
-    await page.locator('.cluster-ring :is(.master[data-node=node2], .masterless)').first().waitFor({ state: 'detached' })
-    await page.getByRole('region', { name: 'Health' }).getByText('node2').first().waitFor()
+    await page.locator(`.cluster-ring .down[data-node=${name}]`).waitFor()
+    await page.locator(`.cluster-ring :is(.master[data-node=${name}], .masterless)`).first().waitFor({ state: 'detached' })
+    await page.getByRole('region', { name: 'Health' }).getByText(name).first().waitFor()
     await tab.checkLooks('failover')
-    await cluster.revive(1)
-    await events(page, 'node2 is back')
+    await cluster.revive(master)
+    await events(page, `${name} is back`)
     await allIsWell(page)
   }, { limitMs: 300_000 })
 
@@ -90,9 +86,11 @@ browserSuite('the page of a real cluster', ({ before, after, test }, open) => {
 
   // Partitions merge only while all their replicas follow, so the plan stands still for as long as node3 is dead.
   test('shows what a plan waits for, and cancels it by keyboard', async () => {
+    await cluster.kill(2)
+    // node3 may have been the coordinator, and a request of the page that fails meanwhile would be an error in the console.
+    await eventually('there is a coordinator', async () => (await ask(url, 'GET', '/v1/cluster/plan')).status === 200)
     const tab = await open(`${url}/#/admin`)
     const { page } = tab
-    await cluster.kill(2)
     await page.getByRole('row', { name: 'node3 dead' }).waitFor()
     await page.getByLabel('Partitions', { exact: true }).selectOption('2')
     await button(tab, 'Dry run').click()

@@ -290,6 +290,8 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
 
   test('a flood of changes ends the watch, and the tree stays current and bounded', async () => {
     const tab = await openKeys('db=11')
+    // While the page's clock stands still, the changes come within one second on any machine, and the time without a watch does not end.
+    await tab.page.evaluate('{ const nowMs = performance.now(); performance.now = () => nowMs }')
     await eventually('the page has noticed the flood', async () => {
       await other.setMany(11, 10_000, (index) => `k${String(index).padStart(5, '0')}`)
       return await tab.page.getByText('Busy: read every few seconds').isVisible()
@@ -297,6 +299,7 @@ browserSuite('the keys on the page', ({ before, after, test }, open) => {
     await other.set(11, 'a', 'v')
     await row(tab, 'a').waitFor()
     expect.is(await tab.page.getByRole('treeitem').count(), 101)
+    await tab.page.evaluate('delete performance.now')
     await sees(tab, /^Live$/)
   })
 })

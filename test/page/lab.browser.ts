@@ -39,8 +39,9 @@ browserSuite('the fault lab', ({ before, after, test }, open) => {
     await page.getByRole('heading', { name: 'All is well' }).waitFor()
 
     await page.getByLabel('A fault lasts').selectOption('3')
+    const frozen = await tab.watchFor(/frozen/, '.lab-nodes [data-node=node1]')
     await button(page, 'Freeze node1').click()
-    await shows(page, 'node1', 'frozen')
+    await frozen()
     await shows(page, 'node1', 'running')
     await page.getByLabel('A fault lasts').selectOption('')
 
@@ -77,10 +78,11 @@ browserSuite('the fault lab', ({ before, after, test }, open) => {
 
   test('comes back by itself when the node that serves it is frozen or killed', async () => {
     const tab = await open(labUrl())
-    tab.allow(/net::ERR_(CONNECTION_(REFUSED|RESET)|INCOMPLETE_CHUNKED_ENCODING|EMPTY_RESPONSE)/)
+    tab.allow(/net::ERR_(CONNECTION_(REFUSED|RESET)|INCOMPLETE_CHUNKED_ENCODING|EMPTY_RESPONSE)|status of 503/) // a node listens before it has started
     for (const [fault, state] of [['Freeze', 'frozen'], ['Kill', 'killed']] as const) {
+      const away = await tab.watchFor(/until the lab brings node2 back/)
       await button(tab.page, `${fault} node2`).click()
-      await tab.page.getByText('until the lab brings node2 back').waitFor()
+      await away()
       await tab.screenshot(`lab-own-${state}`)
       await shows(tab.page, 'node2', 'running')
     }

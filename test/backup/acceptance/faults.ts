@@ -1,5 +1,7 @@
 /** Backups and restores on three real nodes. Faults are tied to the command's requests, so they always fall in the middle of a partition. */
 import { open } from 'node:fs/promises'
+import { createServer, request as forward } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { backUp, restore } from '../../../src/backup/index.js'
 import { BackupReader } from '../../../src/backup/reader.js'
@@ -17,6 +19,8 @@ const KEY_COUNT = 40_000
 /** More than fit into two pages. */
 const ACCOUNT_COUNT = 5000
 const BALANCE = 100
+/** Of about 1,000 that restore `KEY_COUNT` keys. */
+const PASSED_BATCH_COUNT = 50
 const accountOf = (index: number): string => `{bank}${String(index % ACCOUNT_COUNT).padStart(4, '0')}`
 
 /** For each of the four partitions after the split, eight keys that are spread over its buckets, in their order. */
@@ -97,6 +101,25 @@ export function backUpThroughFaults (): Promise<string> {
   })
 }
 
+/** A proxy holds up the restore's later batches, so that it cannot end before it is killed. */
+async function killARestore (path: string, url: string): Promise<void> {
+  let batchCount = 0
+  const proxy = createServer((request, response) => {
+    if (request.url?.startsWith('/v1/batch') === true && ++batchCount > PASSED_BATCH_COUNT) return
+    request.pipe(forward(`${url}${request.url}`, { method: request.method, headers: request.headers }, (answer) => {
+      answer.pipe(response.writeHead(answer.statusCode ?? 0, answer.headers))
+    }).on('error', () => response.destroy()))
+  })
+  await new Promise<void>((resolve) => { proxy.listen(0, '127.0.0.1', resolve) })
+  const doomed = new NodeProcess(['restore', path, '--replace', `--url=127.0.0.1:${(proxy.address() as AddressInfo).port}`])
+  try {
+    await eventually('the restore is held up', () => batchCount > PASSED_BATCH_COUNT)
+  } finally {
+    await doomed.kill()
+    proxy.close().closeAllConnections()
+  }
+}
+
 export function restoreThroughFaults (): Promise<string> {
   return withCluster(2, async (cluster) => {
     const client = cluster.client(2)
@@ -108,9 +131,7 @@ export function restoreThroughFaults (): Promise<string> {
     }
     await fill(client, KEY_COUNT)
     expect.is((await run('backup', path)).exit?.code, 0)
-    const doomed = new NodeProcess(['restore', path, '--replace', ...urlFlags(cluster.urls)])
-    await eventually('the restore has begun', async () => await client.get(65_535, 'gokeydb:restore') !== undefined, 60_000, 1)
-    await doomed.kill()
+    await killARestore(path, cluster.urls[0] as string)
     expect.match((await run('backup', path)).err, 'a restore is running or was interrupted')
     expect.match((await run('restore', path)).err, 'has not ended')
     const master = await cluster.masterOf(0)
