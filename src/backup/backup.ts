@@ -123,7 +123,7 @@ async function write ({ cluster, observer, chain, header, keyCount }: Job, write
     first: before.first,
     saved: () => keysOf(chain),
     visit: async ({ partition, first, last, index, revision, timeMs }, { live, saved }) => {
-      // A restore that began after the survey has emptied this partition. Its section must not be written, or a resume would keep it.
+      // A restore that began after the survey may have changed this partition. Its section must not be written, or a resume would keep it.
       if (await unfinishedRestoreOf(cluster) !== undefined) throw halfRestored()
       const [tally, doneCount] = [new Tally(), sum('keys')]
       const counted = tapped(live, (batch) => {

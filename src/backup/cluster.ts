@@ -32,7 +32,6 @@ export interface Snapshot extends SectionBegin {
   readonly id: string
   readonly clusterId: string
   readonly keys: number
-  readonly databases: readonly number[]
 }
 
 async function hold (cluster: Cluster, first: number, clusterId: string | undefined): Promise<Snapshot> {
@@ -43,7 +42,7 @@ async function hold (cluster: Cluster, first: number, clusterId: string | undefi
   const answer = parseObject(body.toString())
   const numbers = ['partition', 'first', 'last', 'index', 'revision', 'timeMs', 'keys']
   const snapshot = shaped<Snapshot>({ ...answer, ...shaped<object>(answer?.['buckets'], []) }, numbers, ['id', 'clusterId'])
-  if (snapshot?.first !== first || snapshot.last < first || !Array.isArray(snapshot.databases)) throw new BackupError('the answer is not that of a GoKeyDB node; check the address')
+  if (snapshot?.first !== first || snapshot.last < first) throw new BackupError('the answer is not that of a GoKeyDB node; check the address')
   if (clusterId !== undefined && snapshot.clusterId !== clusterId) throw new BackupError(`the addresses lead to two clusters, ${clusterId} and ${snapshot.clusterId}; name the nodes of one`)
   return snapshot
 }
@@ -82,13 +81,11 @@ export interface Survey {
   readonly timeMs: number
   /** Keys that have just ended may still be counted. */
   readonly keyCount: number
-  readonly databases: ReadonlySet<number>
   /** The text of `RESTORE_MARK`, if a restore is running or was interrupted. */
   readonly unfinishedRestore: string | undefined
 }
 
 export async function survey (cluster: Cluster): Promise<Survey> {
-  const databases = new Set<number>()
   let [clusterId, timeMs, keyCount]: [string | undefined, number, number] = [undefined, Infinity, 0]
   for (let first = 0; first < BUCKET_COUNT;) {
     const snapshot: Snapshot = await hold(cluster, first, clusterId)
@@ -96,10 +93,9 @@ export async function survey (cluster: Cluster): Promise<Survey> {
     clusterId = snapshot.clusterId
     timeMs = Math.min(timeMs, snapshot.timeMs)
     keyCount += snapshot.keys
-    for (const database of snapshot.databases) databases.add(database)
     first = snapshot.last + 1
   }
-  return { clusterId: clusterId as string, timeMs, keyCount, databases, unfinishedRestore: await unfinishedRestoreOf(cluster) }
+  return { clusterId: clusterId as string, timeMs, keyCount, unfinishedRestore: await unfinishedRestoreOf(cluster) }
 }
 
 /** The text of `RESTORE_MARK`. Undefined unless a restore is running or was interrupted. */

@@ -24,7 +24,7 @@ const RUNNING_BYTES_MAX = 2 * 1024 * 1024
 export interface RestoreRequest {
   /** A full backup, then incremental ones. `-` is stdin. */
   readonly paths: readonly string[]
-  /** Whether all keys that the cluster has are deleted first. Otherwise it must have none. */
+  /** Whether all keys that the cluster has are overwritten or deleted. Otherwise it must have none. */
   readonly replace: boolean
 }
 
@@ -41,22 +41,21 @@ export async function restore (cluster: Cluster, files: Files, { paths, replace 
   const found = await survey(cluster)
   if (found.keyCount > 0 && !replace) {
     const what = found.unfinishedRestore === undefined ? `the cluster has ${found.keyCount} key${found.keyCount === 1 ? '' : 's'} already` : `${found.unfinishedRestore} has not ended`
-    throw new BackupError(`${what}; nothing was changed. With --replace, all keys of all databases are deleted first`)
+    throw new BackupError(`${what}; nothing was changed. With --replace, all keys of all databases are overwritten or deleted`)
   }
   const text = `the restore of ${(chain.at(-1) as Backup).name} that began at ${timeText(found.timeMs)}`
-  const setMark = (): Promise<void> => transact(cluster, RESTORE_MARK.database, [{ op: 'set', key: RESTORE_MARK.key, value: text }])
   let isMarked = false
   try {
-    await setMark()
+    await transact(cluster, RESTORE_MARK.database, [{ op: 'set', key: RESTORE_MARK.key, value: text }])
     isMarked = true
-    await clear(cluster, found, setMark)
+    if (found.keyCount > 0) await deleteOthers(cluster, chain, found, observer)
     const counts = await load(cluster, chain, found.timeMs, observer)
     await compare(cluster, chain, found.clusterId, observer)
     await transact(cluster, RESTORE_MARK.database, [{ op: 'delete', key: RESTORE_MARK.key }])
     return { chain, ...counts }
   } catch (cause) {
     if (!isMarked && cause instanceof ClientError && cause.outcome === 'unchanged') throw new BackupError(`${cause.message}\nNothing was changed.`, { cause })
-    throw new BackupError(`${messageOf(cause)}\nThe restore is not complete, and the cluster may have only a part of the keys. Repeat it with --replace.`, { cause, hasChangedCluster: true })
+    throw new BackupError(`${messageOf(cause)}\nThe restore is not complete, and the cluster may have only a part of the backup's keys, beside older ones. Repeat it with --replace.`, { cause, hasChangedCluster: true })
   }
 }
 
@@ -67,24 +66,52 @@ async function transact (cluster: Cluster, db: number, operations: readonly obje
 const post = (cluster: Cluster, body: string): Promise<unknown> =>
   cluster.ask({ method: 'POST', path: '/v1/batch', headers: { 'content-type': 'application/json' }, body, effect: 'repeatable' })
 
-/** Deletes all keys but the mark. Its database comes last, so it is only missing while the cluster has no key at all. */
-async function clear (cluster: Cluster, { databases }: Survey, setMark: () => Promise<void>): Promise<void> {
-  const clearOne = (database: number): Promise<unknown> => cluster.ask({ method: 'DELETE', path: `/v1/kv?db=${database}&all=true`, effect: 'repeatable' })
-  const running = new Running()
-  for (const database of databases) if (database !== RESTORE_MARK.database) await running.add(0, () => clearOne(database))
-  await running.end()
-  if (!databases.has(RESTORE_MARK.database)) return
-  await clearOne(RESTORE_MARK.database)
-  await setMark()
-}
-
 const hasEnded = ({ expiresAtMs = Infinity }: SavedKey, timeMs: number): boolean => expiresAtMs <= timeMs
 
 /** Base64 even for text: its size is known, whereas JSON's escapes make a value of control characters six times as long. */
 const base64 = (bytes: Uint8Array = Buffer.alloc(0)): string => (bytes as Buffer).toString('base64')
 
-const setJson = ({ key, value, expiresAtMs }: SavedKey): string =>
-  `{"op":"set","keyEncoding":"base64","key":"${base64(key)}","encoding":"base64","value":"${base64(value)}"${expiresAtMs === undefined ? '' : `,"expiresAt":${expiresAtMs}`}}`
+const keyJson = ({ key }: SavedKey): string => `"keyEncoding":"base64","key":"${base64(key)}"`
+
+const setJson = (saved: SavedKey): string =>
+  `{"op":"set",${keyJson(saved)},"encoding":"base64","value":"${base64(saved.value)}"${saved.expiresAtMs === undefined ? '' : `,"expiresAt":${saved.expiresAtMs}`}}`
+
+const deleteJson = (saved: SavedKey): string => `{"op":"delete",${keyJson(saved)}}`
+
+const transactionJson = (group: readonly SavedKey[], operationJson: (saved: SavedKey) => string): string =>
+  `{"db":${(group[0] as SavedKey).database},"operations":[${group.map(operationJson).join(',')}]}`
+
+/**
+ * Deletes the keys that `load` will not write, except the mark. Clearing the databases would be quicker. But a frozen node carries a request out when
+ * it runs again, perhaps long after the restore has ended, and a clear would then delete the restored keys.
+ */
+async function deleteOthers (cluster: Cluster, chain: Chain, { clusterId, timeMs, keyCount }: Survey, observer: Observer): Promise<void> {
+  let seenCount = 0
+  // The walk would take a `ClientError` for a lost snapshot, and begin again although the time is over.
+  const send = (body: string): Promise<unknown> => post(cluster, body).catch((cause: unknown) => { throw new BackupError(messageOf(cause), { cause }) })
+  await walk(cluster, {
+    clusterId,
+    first: 0,
+    saved: () => keysOf(chain),
+    visit: async (_snapshot, { live, saved }) => {
+      const counted = tapped(live, ({ length }) => { observer.progress('deleting other keys', seenCount += length, keyCount, 'keys') })
+      const others = join(saved, counted, (wanted, found) =>
+        found === undefined || isMark(found) || (wanted !== undefined && !hasEnded(wanted, timeMs)) ? undefined : { ...found, value: undefined })
+      const running = new Running()
+      try {
+        for await (const batch of others) {
+          for (const group of inGroups(batch, TRANSACTION)) {
+            const body = transactionJson(group, deleteJson)
+            await running.add(body.length, () => send(body))
+          }
+        }
+      } finally {
+        await running.end()
+      }
+    },
+    leave: async () => {}
+  }, observer)
+}
 
 /** @param timeMs the cluster's time. This machine's clock decides nothing, and a key that ends during the restore is removed by the cluster */
 async function load (cluster: Cluster, chain: Chain, timeMs: number, observer: Observer): Promise<Omit<RestoreResult, 'chain'>> {
@@ -95,7 +122,7 @@ async function load (cluster: Cluster, chain: Chain, timeMs: number, observer: O
       const living = batch.filter((saved) => !hasEnded(saved, timeMs))
       endedCount += batch.length - living.length
       for (const group of inGroups(living, TRANSACTION)) {
-        const body = `{"db":${(group[0] as SavedKey).database},"operations":[${group.map(setJson).join(',')}]}`
+        const body = transactionJson(group, setJson)
         await running.add(body.length, () => post(cluster, body))
         observer.progress('restoring', (keyCount += group.length) + endedCount, (chain.at(-1) as Backup).keyCount, 'keys')
       }
@@ -109,7 +136,7 @@ async function load (cluster: Cluster, chain: Chain, timeMs: number, observer: O
 const keyName = ({ key, database }: SavedKey): string =>
   `${isUtf8(key) ? JSON.stringify(Buffer.from(key).toString()) : `0x${Buffer.from(key).toString('hex')}`} of database ${database}`
 
-/** Reads everything back. That finds what no answer shows: a clear that a frozen node delivered late, a second restore, clients that still write. */
+/** Reads everything back. That finds what no answer shows: a second restore, or clients that still write. */
 async function compare (cluster: Cluster, chain: Chain, clusterId: string, observer: Observer): Promise<void> {
   let [doneCount, count] = [0, 0]
   let foreign: string | undefined

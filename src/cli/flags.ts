@@ -106,7 +106,7 @@ export const FLAGS = {
   latest: { commands: ['watch'], help: 'if the output is read too slowly, prints only the newest change of each key' },
   escaped: { commands: [...KEY_WRITES, 'get', 'scan', 'watch'], help: 'keys and values in arguments have escapes, as in tables: \\xNN for any byte, \\n, \\r, \\t and \\\\' },
   resume: { commands: ['backup'], help: 'keeps the partitions that an interrupted backup has left in FILE.partial' },
-  replace: { commands: ['restore'], help: 'first DELETES all keys of all databases; without it, the cluster must be empty' },
+  replace: { commands: ['restore'], help: 'OVERWRITES or DELETES all keys of all databases; without it, the cluster must be empty' },
   timeout: {
     commands: [...DATA_COMMANDS, 'backup', 'restore', 'check'], value: 'TIME', help: `for how long a request is tried while nodes fail (${TIMEOUT_MS_DEFAULT / 1000}s)`,
     helpFor: { backup: BACKUP_TIMEOUT_HELP, restore: BACKUP_TIMEOUT_HELP, check: `the result is "unknown" if the node has not answered by then (${CHECK_TIMEOUT_MS_DEFAULT / 1000}s)` }

@@ -225,7 +225,8 @@ suite('backups of a node', ({ test, before, after }) => {
       return await send()
     }))
     expect.is(await refusedAt('/v1/batch'), 'full\nNothing was changed.')
-    for (const stopAt of ['db=1&all', '"db":7']) {
+    await batch(target.client, 9, [set('own')])
+    for (const stopAt of ['"op":"delete"', '"db":7']) {
       expect.match(await refusedAt(stopAt), /^full\n.*Repeat it with --replace/)
       await ends(1, /the restore of .*full that began at .* has not ended/, ['restore', at('full')], target)
       await ends(1, 'a restore is running or was interrupted', ['backup', at('half')], target)
@@ -233,13 +234,25 @@ suite('backups of a node', ({ test, before, after }) => {
     await restoresTo(original, 'full')
   })
 
-  test('are read back after a restore, which finds a clear that arrived late', async () => {
+  test('are read back after a restore, which finds keys that a client has deleted meanwhile', async () => {
     let isLoaded = false
     expect.match(await failure(restoreWith(async (request, send) => {
-      isLoaded ||= request.body?.includes('"db":7') === true
+      isLoaded ||= request.body?.includes('"db":7,"operations":[{"op":"set"') === true
       if (isLoaded && request.path.endsWith('bucket=0')) await target.client.clear(7, Buffer.alloc(0))
       return await send()
     })), 'the key "n1000" of database 7 was restored, but is missing or different now')
+  })
+
+  test('stay restored if a frozen node delivers writes of the restore after its end', async () => {
+    await batch(target.client, 1, [set('own'), set('lasting', 'other', { expiresAt: LATER_MS })])
+    const writes: Array<Parameters<Meddler>[0]> = []
+    await restoreWith(async (request, send) => {
+      if (request.effect !== 'read' && request.body?.includes('gokeydb:restore') !== true) writes.push(request)
+      return await send()
+    })
+    expect.ok(await contents(target) === original)
+    await meddled([target.url], (_request, send) => send(), async (cluster) => { for (const request of writes.toReversed()) await cluster.ask(request) })
+    expect.ok(await contents(target) === original, 'the late writes have changed nothing')
   })
 
   test('report keys that were written beside a restore', async () => {
@@ -275,6 +288,7 @@ suite('backups of a node', ({ test, before, after }) => {
   test('do not bring back a key whose time is over', async () => {
     await batch(source.client, 9, [set('brief', 'b', { expiresAt: LATER_MS - 1000 })])
     await ends(0, 'saved', ['backup', at('brief')], source)
+    await batch(target.client, 9, [set('brief', 'renewed since')])
     const { endedCount } = await meddled([target.url], async (request, send) => {
       const answer = await send()
       return request.path.includes('bucket=') ? { ...answer, body: Buffer.from(answer.body.toString().replace(/"timeMs":\d+/, `"timeMs":${LATER_MS - 1}`)) } : answer
