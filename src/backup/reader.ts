@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto'
 import type { FileHandle } from 'node:fs/promises'
 import { BUCKET_COUNT, DecodeError } from '../base/index.js'
+import { bucketOf } from '../placement/index.js'
 import { compareSavedKeys, decodeSavedKeys } from '../../protocols/kv/index.js'
 import type { SavedKey } from '../../protocols/kv/index.js'
 import { BackupError, messageOf } from './errors.js'
@@ -71,6 +72,8 @@ export class BackupReader {
       for (const saved of keys) {
         const isInPlace = saved.bucket >= begin.first && saved.bucket <= begin.last && (last === undefined || compareSavedKeys(last, saved) < 0)
         if (!isInPlace || (saved.value === undefined && !isIncremental)) throw this.#damaged('a key does not belong here')
+        const bucket = bucketOf(saved.key, saved.database) // where a restore would put it
+        if (bucket !== saved.bucket) throw this.#damaged(`a key of bucket ${bucket} is saved in bucket ${saved.bucket}`)
         last = saved
       }
       if (!isIncremental) hash.update(block.content)

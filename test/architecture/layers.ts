@@ -47,7 +47,7 @@ export const RULES: Readonly<Record<string, RoomRules>> = {
   client: { rooms: ['base'], packages: ['node:'], pure: false },
   level: { rooms: ['client'], packages: ['abstract-level'], pure: false },
   lab: { rooms: ['base', 'client'], packages: ['node:'], pure: false },
-  backup: { rooms: ['base', 'protocols', 'client'], packages: ['node:'], pure: false },
+  backup: { rooms: ['base', 'protocols', 'placement', 'client'], packages: ['node:'], pure: false },
   cli: { rooms: ['base', 'protocols', 'backup', 'certificates', 'sockets', 'config', 'client', 'overview', 'lab'], packages: ['node:'], pure: false },
   // the page runs in a browser, where it may read the time of day. Like any client, it knows only the HTTP API
   page: { rooms: ['overview', 'ports', 'lab'], files: ['src/overview/words.ts'], packages: ['preact'], pure: false },

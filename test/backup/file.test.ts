@@ -10,6 +10,7 @@ import { BackupReader } from '../../src/backup/reader.js'
 import type { Input } from '../../src/backup/reader.js'
 import { BackupWriter } from '../../src/backup/writer.js'
 import { Prng } from '../../src/base/index.js'
+import { bucketOf } from '../../src/placement/index.js'
 import { decodeSavedKeys, encodeSavedKeys } from '../../protocols/kv/index.js'
 import type { SavedKey } from '../../protocols/kv/index.js'
 import { expect, suite } from '../harness.js'
@@ -18,6 +19,11 @@ import { temporaryDirectory } from '../process/processes.js'
 const saved = (bucket: number, key: string, value: string | undefined, expiresAtMs?: number, database = 0): SavedKey =>
   ({ bucket, database, key: Buffer.from(key), value: value === undefined ? undefined : Buffer.from(value), expiresAtMs })
 
+/** A key of database 0 that belongs in this bucket. */
+function keyIn (bucket: number): string {
+  for (let index = 0; ; index++) if (bucketOf(Buffer.from(`${index}`)) === bucket) return `${index}`
+}
+
 interface Part {
   readonly first: number
   readonly last: number
@@ -25,8 +31,8 @@ interface Part {
   readonly close?: Partial<SectionClose>
 }
 
-const LOW: Part = { first: 0, last: 511, blocks: [[saved(1, 'a', '1'), saved(1, 'a', '', 2 ** 41, 512)], [saved(9, 'b', '2')]] }
-const HIGH: Part = { first: 512, last: 1023, blocks: [[saved(700, 'c', '3')]] }
+const LOW: Part = { first: 0, last: 511, blocks: [[saved(1, keyIn(1), '1'), saved(1, 'a', '', 2 ** 41, 512)], [saved(9, keyIn(9), '2')]] }
+const HIGH: Part = { first: 512, last: 1023, blocks: [[saved(700, keyIn(700), '3')]] }
 
 async function written (parts: readonly Part[] = [LOW, HIGH], id = 'one'): Promise<Buffer> {
   const path = join(temporaryDirectory(), 'backup')
@@ -76,7 +82,7 @@ suite('a backup file', ({ test }) => {
     const bytes = await written()
     expect.equal(await keysIn(bytes), [...LOW.blocks, ...HIGH.blocks].flat())
     expect.is(encodeSavedKeys([saved(1, 'a', 'b', 2 ** 41, 512), saved(2, 'c', undefined)]).toString('hex'), '0100010200000100000102000000000061620200020000000100000063')
-    expect.is(bytes.subarray(-CHECKSUM_BYTES).toString('hex'), '931c925d23f1a12fc1ee62f555d8f8f8516cf95708cd829742af68c0cc97762a', 'a change of the format needs a new version')
+    expect.is(bytes.subarray(-CHECKSUM_BYTES).toString('hex'), '062cb036bcbce16f774183448293f0e61ec1634a63dbff05796950fa37cbf46b', 'a change of the format needs a new version')
   })
 
   test('is refused if any one bit is changed, with the bytes and the partition', async () => {
@@ -129,6 +135,8 @@ suite('a backup file', ({ test }) => {
       [[{ ...LOW, blocks: LOW.blocks.toReversed() }, HIGH], 'a key does not belong here'],
       [[{ ...LOW, blocks: HIGH.blocks }, HIGH], 'a key does not belong here'],
       [[LOW, { ...HIGH, blocks: [[saved(700, 'c', undefined)]] }], 'a key does not belong here'],
+      [[LOW, { ...HIGH, blocks: [[saved(701, keyIn(700), '3')]] }], 'a key of bucket 700 is saved in bucket 701'],
+      [[LOW, { ...HIGH, blocks: [[saved(700, keyIn(700), '3', undefined, 1)]] }], 'a key of bucket 512 is saved in bucket 700'],
       [[LOW, { ...HIGH, blocks: [[saved(700, '', '')]] }], 'beyond the limits'],
       [[LOW, { ...HIGH, close: { records: 2 } }], '1 keys were read, but 2 were written'],
       [[LOW, { ...HIGH, close: { sha256: '00' } }], 'the checksum of the partition']
