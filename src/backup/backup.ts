@@ -7,7 +7,7 @@ import type { Chain } from './chain.js'
 import { isMark, RESTORE_MARK, survey, unfinishedRestoreOf, walk } from './cluster.js'
 import type { Cluster } from './cluster.js'
 import { BackupError, messageOf } from './errors.js'
-import { isAt, publish, targetOf, withSpaceAdvice } from './files.js'
+import { isAt, publish, syncName, targetOf, withSpaceAdvice } from './files.js'
 import type { Files } from './files.js'
 import type { Header, SectionClose } from './format.js'
 import { changesBetween, Tally, tapped } from './key-streams.js'
@@ -82,17 +82,19 @@ async function toFile (job: Job, files: Files, path: string, resume: boolean): P
   const old = resume ? await files.interrupted(target) : undefined
   const kept = old && await findKept(job, old, target.partialPath)
   const file = await files.partial(target)
+  let result: BackupResult
   try {
     const writer = new BackupWriter(file)
     if (old !== undefined && kept !== undefined) await writer.copy(old, kept.mark)
     await old?.close() // frees its space
-    const result = await write(job, writer, kept ?? NOTHING)
+    result = await write(job, writer, kept ?? NOTHING)
     await checkFile({ name: target.partialPath, file, path: undefined }, job.observer)
     await publish(file, target)
-    return result
   } catch (cause) {
     throw new BackupError(`${messageOf(cause)}\nThe backup is not complete. To keep the partitions that are in ${target.partialPath}, repeat the command with --resume.`, { cause })
   }
+  await syncName(target)
+  return result
 }
 
 /** The whole sections of an interrupted backup. Undefined if it has none. */

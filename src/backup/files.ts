@@ -101,7 +101,7 @@ export async function isAt (file: FileHandle, path: string): Promise<boolean> {
   return own.ino === named?.ino && own.dev === named.dev
 }
 
-/** Gives the complete backup its name, durably. Until then, an older file of that name is untouched. */
+/** Gives the complete backup its name. Until then, an older file of that name is untouched. */
 export async function publish (file: FileHandle, { path, partialPath }: Target): Promise<void> {
   await file.sync()
   const replaced = new BackupError(`${partialPath} was removed or replaced, perhaps by another backup to the same file`)
@@ -110,13 +110,28 @@ export async function publish (file: FileHandle, { path, partialPath }: Target):
   const ownPath = join(dirname(path), `gokeydb-${randomUUID()}.partial`)
   await rename(partialPath, ownPath)
   const isOwn = await isAt(file, ownPath)
-  await rename(ownPath, isOwn ? path : partialPath)
-  if (!isOwn) throw replaced
-  if (process.platform === 'win32') return // it cannot open a directory
-  const directory = await open(dirname(path), 'r')
   try {
+    if (!isOwn) throw replaced
+    await rename(ownPath, path)
+  } catch (error) {
+    await rename(ownPath, partialPath) // under its random name, no later run would resume or remove it
+    throw error
+  }
+}
+
+/** The errors of a directory that may be written but not read, and of systems that cannot sync one: Windows, and some network file systems. */
+const CANNOT_SYNC: readonly unknown[] = ['EACCES', 'EPERM', 'EISDIR', 'EINVAL', 'ENOTSUP', 'EBADF']
+
+/** Makes the name of a published backup durable, where that is possible. @throws {BackupError} */
+export async function syncName ({ path }: Target): Promise<void> {
+  let directory: FileHandle | undefined
+  try {
+    directory = await open(dirname(path), 'r')
     await directory.sync()
+  } catch (cause) {
+    if (CANNOT_SYNC.includes((cause as NodeJS.ErrnoException).code)) return
+    throw new BackupError(`${path} is complete and has replaced any older file, but may not survive a crash: its directory cannot be synced: ${messageOf(cause)}`, { cause })
   } finally {
-    await directory.close()
+    await directory?.close()
   }
 }

@@ -1,5 +1,5 @@
 /** `gokeydb backup`, `restore` and `verify` against whole nodes in this process. `npm run test:backup` has the cases in which nodes are killed. */
-import { copyFileSync, existsSync, readFileSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import { copyFileSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { createServer, request as forward } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
@@ -172,6 +172,14 @@ suite('backups of a node', ({ test, before, after }) => {
     await eventually('the partitions are merged', async () => (await json(source.url, '/v1/cluster/plan') as { state: string }).state === 'done')
     await ends(0, /of 2 partitions[^]*has 512 of the 1024 buckets/, ['backup', at('nightly'), '--resume'], source)
     await restoresTo(await contents(source), 'nightly')
+  })
+
+  test('that cannot get their name stay where --resume finds them', async () => {
+    expect.match(await failure(backUpWith(async (request, send) => {
+      if (isPage(request)) mkdirSync(at('taken'), { recursive: true })
+      return await send()
+    }, at('taken'))), /^EISDIR.*\n.*--resume/)
+    await ends(0, 'is intact', ['verify', at('taken.partial')])
   })
 
   test('that overlap never write to one file, also with --resume', async () => {

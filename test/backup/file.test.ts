@@ -1,6 +1,7 @@
 /** A damaged backup is refused, with the place of the damage. */
-import { open, readFile } from 'node:fs/promises'
+import { chmod, open, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { syncName, targetOf } from '../../src/backup/files.js'
 import { BLOCK_HEAD_BYTES, CHECKSUM_BYTES, PREAMBLE } from '../../src/backup/format.js'
 import type { SectionClose } from '../../src/backup/format.js'
 import { BackupError } from '../../src/backup/index.js'
@@ -125,6 +126,21 @@ suite('a backup file', ({ test }) => {
         }
       }
     }
+  })
+
+  test('may be in a directory that can be written but not read', async () => {
+    const directory = temporaryDirectory()
+    const target = await targetOf(join(directory, 'backup'))
+    const isRoot = process.geteuid?.() === 0
+    await chmod(directory, 0o333)
+    if (isRoot) process.seteuid?.(65_534) // root may read everything
+    try {
+      expect.is(await syncName(target).then(() => 'accepted', String), 'accepted')
+    } finally {
+      if (isRoot) process.seteuid?.(0)
+      await chmod(directory, 0o700)
+    }
+    expect.match(await syncName({ ...target, path: join(directory, 'gone', 'backup') }).catch(String) ?? '', 'is complete')
   })
 
   test('is refused if its writer was at fault, although all blocks have their checksums', async () => {
