@@ -1,4 +1,5 @@
-import { createReadStream } from 'node:fs'
+import { createReadStream, writeFileSync } from 'node:fs'
+import { Socket } from 'node:net'
 import type { Readable, Writable } from 'node:stream'
 import { harmlessText } from './escapes.js'
 import type { Source } from './read-command.js'
@@ -6,7 +7,7 @@ import type { Source } from './read-command.js'
 /** What the commands need of `process`. */
 export interface Stdio {
   readonly stdin: Readable & { readonly isTTY?: boolean }
-  readonly stdout: Writable & { readonly isTTY?: boolean }
+  readonly stdout: Writable & { readonly isTTY?: boolean, readonly fd?: number }
   readonly stderr: Writable
 }
 
@@ -29,10 +30,19 @@ export class Streams {
    */
   print (data: string | Buffer): Promise<boolean> {
     return new Promise((resolve, reject) => {
-      this.#stdio.stdout.write(data, (error?: NodeJS.ErrnoException | null) => {
+      const { stdout } = this.#stdio
+      const done = (error?: NodeJS.ErrnoException | null): void => {
         if (error == null || error.code === 'EPIPE') resolve(error == null)
         else reject(new Error(`the output cannot be written: ${error.message}`))
-      })
+      }
+      if (stdout.fd === undefined || stdout instanceof Socket) return void stdout.write(data, done)
+      // Not a pipe or a terminal. Node.js's stream reports success if a file takes only a part of the data, and discards what goes to a block device.
+      try {
+        writeFileSync(stdout.fd, data)
+        done()
+      } catch (error) {
+        done(error as NodeJS.ErrnoException)
+      }
     })
   }
 
