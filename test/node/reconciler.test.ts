@@ -2,6 +2,10 @@ import { silentLogger, toLogIndex, toMemberId, toPartitionId } from '../../src/b
 import type { NodeName, PeerId } from '../../src/base/index.js'
 import { foundMap } from '../../src/cluster-map/index.js'
 import type { ClusterMap, GroupPlacement } from '../../protocols/cluster/index.js'
+import { CopyPlacer } from '../../src/node/rebalancing/copy-placer.js'
+import type { CopyPlacerParts } from '../../src/node/rebalancing/copy-placer.js'
+import { MasterReports } from '../../src/node/rebalancing/master-reports.js'
+import { missingCopies } from '../../src/node/rebalancing/missing-copies.js'
 import { Reconciler } from '../../src/node/rebalancing/reconciler.js'
 import type { Replica } from '../../src/node/replicas/replica.js'
 import { clusterIdOf, nodeName, peerOf } from '../cluster-map/harness.js'
@@ -94,6 +98,37 @@ suite('a master whose slave has no usable copy', ({ test }) => {
 
   test('does not count time during which it was not the master', () => {
     expect.equal(reportedAt([[true, 1000], [false, 2000], [true, 1000 + REPLACE_AFTER_MS]]), [])
+  })
+})
+
+suite('the report that is sent when a learner is added', ({ test }) => {
+  const placed = mapWith([0, 1])
+  const reportsAfterAdding = (): MasterReports => {
+    const reports = new MasterReports(65_536)
+    const group = {
+      configuration: { index: 5, voters: [1], learners: [] as number[] }, term: 1, isLeaderReady: true, isConfigurationCommitted: true, isAnyLogLost: false, fullMembers: [], followers: []
+    }
+    const replica = {
+      partition: toPartitionId(0), isMaster: true, prefer () {}, machine: { slice: undefined, sliceVersion: 0, keyCount: 0 }, group,
+      changeConfiguration: ({ member }: { readonly member: number }) => {
+        group.configuration = { index: 6, voters: [1], learners: [member] } // in force as soon as it is in the log
+        return { kind: 'accepted' }
+      }
+    } as unknown as Replica
+    reconcilerWith(() => {}, (sent) => { for (const report of sent) reports.take(report, toMemberId(1), 1000) }).tick([replica], 0, placed, toMemberId(1), 1000)
+    expect.equal(reports.of(toPartitionId(0))?.learners, [2])
+    return reports
+  }
+
+  test('does not let the copy count as made', () => {
+    const reports = reportsAfterAdding()
+    const reportOf: Parameters<typeof missingCopies>[0]['reportOf'] = (partition) => reports.of(partition) ?? { voters: placed.systemVoters, learners: [] }
+    expect.is(missingCopies({ map: placed, toRepair: new Set(), reportOf, isAwaited: () => true }), 1)
+  })
+
+  test('does not let a second large move begin', () => {
+    const placer = new CopyPlacer({ reports: reportsAfterAdding(), attendance: { isPresent: () => true } } as unknown as CopyPlacerParts)
+    expect.not.ok(placer.throttle(placed, placed.partitions)(placed.partitions, [toMemberId(3)]))
   })
 })
 

@@ -204,10 +204,10 @@ export class Reconciler {
     const silent = followers.filter(({ member, silentSinceMs }) => nowMs - silentSinceMs >= silenceMs && !this.#isReached(member)).map(({ member }) => member)
     const unusable = this.#unusable(replica, nowMs)
     const unavailable = this.#unavailable(followers, nowMs)
-    const incomplete = this.#incomplete(replica, map, known?.incomplete ?? [], nowMs)
+    const lacking = this.#incomplete(replica, map, known?.incomplete ?? [], nowMs)
     const isUnchanged = known !== undefined && isSameList(known.desired, desired) && known.configuration === configuration && known.term === term &&
       known.sliceVersion === sliceVersion && known.unconfirmedCount === seal?.unconfirmed.length && isSameList(known.full, full) && isSameList(known.silent, silent) && isSameList(known.unavailable, unavailable) && isSameList(known.unusable, unusable) &&
-      isSameList(known.incomplete, incomplete)
+      isSameList(known.incomplete, lacking)
     const isDue = !isUnchanged || nowMs - known.reportedMs >= (known.isSettled && !this.#areReportsAwaited && unavailable.length === 0 ? REPORT_SETTLED_EVERY_MS : REPORT_MOVING_EVERY_MS)
     if (!isDue && known.isSettled && !replica.group.isAnyLogLost && !this.#hasOtherBuckets(replica, map)) return undefined
     const isCommitted = replica.group.isConfigurationCommitted
@@ -216,6 +216,9 @@ export class Reconciler {
     // With an even number of voters the group tolerates fewer failures: the next step follows soon.
     if (!isSettled) this.#checkBy(nowMs + (configuration.voters.length % 2 === 0 ? SHORT_STEP_EVERY_MS : STEP_EVERY_MS))
     if (!isCommitted || !isDue) return undefined
+    const roles = this.#currentRoles(replica, map, desired, nowMs)
+    // The step may have added a learner, which has no data yet.
+    const incomplete = [...lacking, ...roles.learners.filter((member) => !configuration.learners.includes(member) && !configuration.voters.includes(member))]
     this.#progress.set(partition, {
       term, desired, configuration, sliceVersion, unconfirmedCount: seal?.unconfirmed.length, full, silent, unavailable, unusable, incomplete, isSettled, reportedMs: nowMs
     })
@@ -223,7 +226,7 @@ export class Reconciler {
       range: slice.range, keyCount: replica.machine.keyCount, sizeBytes: slice.sizeBytes, seal
     }
     return {
-      partition, term, index: configuration.index, ...this.#currentRoles(replica, map, desired, nowMs), slice: report, mapEpoch: map.epoch,
+      partition, term, index: configuration.index, ...roles, slice: report, mapEpoch: map.epoch,
       ...(full.length === 0 ? {} : { full }), ...(silent.length === 0 ? {} : { silent }), ...(unavailable.length === 0 ? {} : { unavailable }), ...(unusable.length === 0 ? {} : { unusable }),
       ...(incomplete.length === 0 ? {} : { incomplete })
     }

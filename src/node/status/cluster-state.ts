@@ -95,7 +95,7 @@ const isSplitOff = ({ plan }: ClusterMap, { range }: MapPartition): boolean => p
 
 /**
  * Whether a learner has all data. One that is to vote is promoted as soon as it has, so it counts only from then on. Its master's word would not do:
- * the report that is sent when a learner is added does not yet list it as incomplete.
+ * in older versions, the report that is sent when a learner is added does not yet list it as incomplete.
  */
 export const isFilledLearner = (member: MemberId, desired: readonly MemberId[], report: GroupPlacement | undefined): boolean =>
   report === undefined ? rolesOf(desired).learners.includes(member) : hasData(report, member) && !rolesOf(desired).voters.includes(member)
