@@ -62,13 +62,17 @@ export function readEntry (reader: Reader, index: number, prevTerm: number): Log
 
 /** Encodes one or more consecutive entries (a run) as one record for the disk. */
 export function encodeLogEntries (entries: readonly LogEntry[]): Buffer {
+  return writeLogEntries(new Writer(entriesSizeGuess(entries) + 16), entries).finish()
+}
+
+/** Writes the fields of such a record. */
+export function writeLogEntries (writer: Writer, entries: readonly LogEntry[]): Writer {
   const first = entries[0]
   assert(first !== undefined && first.index >= 1, 'a run of log entries begins at index 1 or later')
   assert(entries.length <= LOG_RUN_ENTRY_COUNT_MAX, 'a run has more log entries than the decoder accepts')
-  const writer = new Writer(entriesSizeGuess(entries) + 16)
   writer.uint(1, first.index)
   writeEntries(writer, 2, entries, indexFrom(first.index - 1), termFrom(0))
-  return writer.finish()
+  return writer
 }
 
 /** Decodes a record that `encodeLogEntries` wrote. The payloads are views of the record. @throws {DecodeError} */

@@ -1,5 +1,6 @@
 import { isUtf8 } from 'node:buffer'
 import { assert } from './assert.js'
+import type { Bytes } from './bytes.js'
 
 /**
  * The protobuf wire format (protobuf.dev, "Encoding"), hand-written: encoding is three times and decoding seven times as fast as with a generated
@@ -34,19 +35,35 @@ export function varintSizeBytes (value: number): number {
   return size
 }
 
+/** A value that belongs at the position `at` of a writer's buffer. */
+interface Reference {
+  at: number
+  readonly value: Uint8Array
+}
+
+const referencesAfter = (references: readonly Reference[], position: number): Reference[] => references.slice(references.findLastIndex(({ at }) => at <= position) + 1)
+
 /** Appends fields to one growing buffer. */
 export class Writer {
   #buffer: Buffer
   #length = 0
+  readonly #referencedBytesMin: number | undefined
+  /** The values that were not copied, in order. */
+  #references: Reference[] | undefined
+  #referencedBytes = 0
 
-  /** @param capacity initial size in bytes; a good estimate saves copies when the buffer grows */
-  constructor (capacity = 256) {
+  /**
+   * @param capacity initial size in bytes; a good estimate saves copies when the buffer grows
+   * @param referencedBytesMin if given, `bytes` does not copy values of this size or more, and the result has to be taken with `finishParts`
+   */
+  constructor (capacity = 256, referencedBytesMin?: number) {
     this.#buffer = Buffer.allocUnsafe(capacity)
+    this.#referencedBytesMin = referencedBytesMin
   }
 
   /** Bytes written so far. */
   get length (): number {
-    return this.#length
+    return this.#length + this.#referencedBytes
   }
 
   #reserve (size: number): void {
@@ -104,7 +121,11 @@ export class Writer {
   bytes (field: number, value: Uint8Array): this {
     this.#tag(field, WIRE_BYTES)
     this.varint(value.length)
-    return this.raw(value)
+    if (this.#referencedBytesMin === undefined || value.length < this.#referencedBytesMin) return this.raw(value)
+    this.#references ??= []
+    this.#references.push({ at: this.#length, value })
+    this.#referencedBytes += value.length
+    return this
   }
 
   /** A length-delimited field of UTF-8; an unpaired surrogate becomes U+FFFD. */
@@ -144,16 +165,19 @@ export class Writer {
   end (begun: number): this {
     const lengthAt = Math.floor(begun / 8)
     const start = lengthAt + (begun & 7) + 1
-    const size = this.#length - start
-    assert(size >= 0, 'a sub-message must end after it began')
+    const copiedSize = this.#length - start
+    assert(copiedSize >= 0, 'a sub-message must end after it began')
+    const references = this.#references === undefined ? undefined : referencesAfter(this.#references, start)
+    const size = references?.reduce((sum, { value }) => sum + value.length, copiedSize) ?? copiedSize
     const movedStart = lengthAt + varintSizeBytes(size)
     if (movedStart !== start) {
       if (movedStart > start) this.#reserve(movedStart - start)
       this.#buffer.copyWithin(movedStart, start, this.#length)
+      if (references !== undefined) for (const reference of references) reference.at += movedStart - start
     }
     this.#length = lengthAt
     this.#lengthVarint(size)
-    this.#length = movedStart + size
+    this.#length = movedStart + copiedSize
     return this
   }
 
@@ -166,7 +190,27 @@ export class Writer {
 
   /** Returns the written bytes as a view of the writer's buffer, so nothing may be written afterwards. */
   finish (): Buffer {
+    assert(this.#references === undefined, 'a writer that refers to values ends with finishParts')
     return this.#buffer.subarray(0, this.#length)
+  }
+
+  /**
+   * Like `finish`, but the values that were not copied are parts of the result. They must not be changed while it is in use.
+   * @param length what `length` was between two outermost fields, if the later ones are to be left out
+   */
+  finishParts (length = this.length): Bytes {
+    if (this.#references === undefined) return this.#buffer.subarray(0, length)
+    const parts: Uint8Array[] = []
+    let start = 0
+    let end = length
+    for (const { at, value } of this.#references) {
+      if (at >= end) break
+      parts.push(this.#buffer.subarray(start, at), value)
+      start = at
+      end -= value.length
+    }
+    if (start < end) parts.push(this.#buffer.subarray(start, end))
+    return { parts, length }
   }
 }
 

@@ -2,6 +2,7 @@
 export * from './assert.js'
 export * from './binary.js'
 export * from './brand.js'
+export * from './bytes.js'
 export * from './catalog.js'
 export * from './ids.js'
 export * from './lineage.js'

@@ -31,6 +31,12 @@ export function fillInChecksum (key: Uint8Array, record: Buffer): Buffer {
   return record
 }
 
+/** Makes the checksum of a record cover further parts of its payload. @returns all parts */
+export function extendChecksum (record: Buffer, more: readonly Uint8Array[]): Uint8Array[] {
+  record.writeUInt32BE(more.reduce((crc, part) => crc32(part, crc), record.readUInt32BE(0)), 0)
+  return [record, ...more]
+}
+
 /** Returns a view of a record's payload. @throws {DecodeError} if the checksum is wrong; the error names the key */
 export function verifiedPayload (key: Uint8Array, record: Uint8Array): Uint8Array {
   verifyChecksum(key, record)

@@ -4,7 +4,7 @@ import type { BucketRange, Revision } from '../base/index.js'
 import { bucketRangeFrom, readChangeSpan, readWatchedRanges, writeChangeSpan, writeWatchedRanges } from '../../protocols/kv/index.js'
 import type { ChangeSpan, WatchedRange } from '../../protocols/kv/index.js'
 import { historyChangesKey, historyLabelKey, watchedKey } from './key-layout.js'
-import { decodeWithChecksum, encodeWithChecksum, required } from './record-codec.js'
+import { decodeWithChecksum, encodeInParts, encodeWithChecksum, required } from './record-codec.js'
 
 /** Says what a chunk contains, so that a node need not read the changes when it starts. */
 export interface HistoryLabel {
@@ -36,8 +36,9 @@ export function decodeHistoryLabel (sequence: number, record: Uint8Array): Histo
   })
 }
 
-export const encodeHistoryChanges = (sequence: number, span: ChangeSpan): Buffer =>
-  encodeWithChecksum(historyChangesKey(sequence), (writer) => { writeChangeSpan(writer, span) })
+/** In parts, so that the disk can refer to large values where the Raft log has them. */
+export const encodeHistoryChanges = (sequence: number, span: ChangeSpan): Uint8Array[] =>
+  encodeInParts(historyChangesKey(sequence), (writer) => { writeChangeSpan(writer, span) })
 
 export const decodeHistoryChanges = (sequence: number, record: Uint8Array): ChangeSpan => decodeWithChecksum(historyChangesKey(sequence), record, readChangeSpan)
 

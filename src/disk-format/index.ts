@@ -5,7 +5,7 @@
  */
 export { crc32 } from './crc32.js'
 export {
-  ALL_BUCKETS, ALL_FRONT, DATA_KEY_OVERHEAD_BYTES, batchKey, dataKey, dataKeyOn, dataRange, draftKey, foundingKey, hardStateKey, installingKey, isDataKey, levelKey, logKey, logRange, logStartKey, mapKey,
+  ALL_BUCKETS, ALL_FRONT, DATA_KEY_OVERHEAD_BYTES, KEY_PREFIX, batchKey, dataKey, dataKeyOn, dataRange, draftKey, foundingKey, hardStateKey, installingKey, isDataKey, levelKey, logKey, logRange, logStartKey, mapKey,
   metaRange, nodeKey, recordRanges, peerKey, replicaStateKey, retiredKey, sessionKey, sessionRange, sidesKey, systemMapKey, systemMapRange, type KeyRange, type Sides
 } from './key-layout.js'
 export { historyChangesKey, historyChangesRange, historyLabelKey, watchedKey } from './key-layout.js'
@@ -21,4 +21,5 @@ export {
 } from './replica-records.js'
 export { decodeDraft, decodeSides, encodeDraft, encodeSides, sideRuns, type DraftRecord } from './side-records.js'
 export { verifiedPayload, withChecksum } from './checksum.js'
-export { decodeValueRecord, encodeValueRecord, type ValueRecord } from './value-record.js'
+export { LARGE_VALUE_BYTES, decodeWithChecksum, encodeInParts, encodeWithChecksum } from './record-codec.js'
+export { decodeValueRecord, encodeValueRecord, valueRecordParts, type ValueRecord } from './value-record.js'

@@ -36,6 +36,8 @@ export const KEY_PREFIX = {
   level: 0x08,
   /** The buckets whose changes are kept for watches, and for how long. Missing if there are none. */
   watched: 0x09,
+  /** Up to where the database has the contents of the log's files (`../segment-log`). Versions without such files refuse the disk because of this key. */
+  checkpoint: 0x0a,
   /** `‖ peer id`: another node's last known addresses, generation (number of starts) and newest batch. */
   peer: 0x10,
   /** `‖ partition(4)`: term, vote and commit index. */
@@ -64,7 +66,9 @@ export const KEY_PREFIX = {
   /** `‖ bucket(2) ‖ key`: the same, on the bucket's back side. */
   backData: 0x81,
   /** `‖ sequence(8)`: the changes in a chunk of the history. Like clients' data, they are not read when the node starts. */
-  historyChanges: 0x90
+  historyChanges: 0x90,
+  /** `‖ segment(4) ‖ checkpoint(8)`: keys whose values have bytes in that file of the log. */
+  referrers: 0xa0
 } as const
 
 /** Bytes that a data key has in addition to the client's key. */

@@ -70,6 +70,8 @@ export function describeKey (key: Uint8Array): string {
       return `data (bucket ${data.bucket}, key ${JSON.stringify(Buffer.from(data.key).toString('utf8'))})`
     }
     if (key[0] === KEY_PREFIX.historyChanges && key.length === 9) return `history-changes (sequence ${counterAt(key, 1)})`
+    if (key[0] === KEY_PREFIX.checkpoint && key.length === 1) return 'checkpoint'
+    if (key[0] === KEY_PREFIX.referrers && key.length === 13) return `referrers (segment ${viewOf(key).getUint32(1)})`
     const { kind, ...details } = parseMetaKey(key)
     const text = Object.entries(details).map(([name, value]) => `${name} ${value}`).join(', ')
     return text === '' ? kind : `${kind} (${text})`

@@ -3,7 +3,7 @@ import {
   type MemberId, type NodeName, type PeerId
 } from '../base/index.js'
 import { describeKey } from './key-parser.js'
-import { CHECKSUM_BYTES, fillInChecksum, verifiedPayload } from './checksum.js'
+import { CHECKSUM_BYTES, extendChecksum, fillInChecksum, verifiedPayload } from './checksum.js'
 
 const CHECKSUM_PLACE = new Uint8Array(CHECKSUM_BYTES)
 
@@ -12,6 +12,18 @@ export function encodeWithChecksum (key: Uint8Array, write: (writer: Writer) => 
   const writer = new Writer().raw(CHECKSUM_PLACE)
   write(writer)
   return fillInChecksum(key, writer.finish())
+}
+
+/** Values of at least this many bytes stay in the log's files, and the database only refers to them (`../segment-log/DESIGN.md`). */
+export const LARGE_VALUE_BYTES = 4096
+
+/** Like `encodeWithChecksum`, but large fields are not copied: they are among the parts of the result. */
+export function encodeInParts (key: Uint8Array, write: (writer: Writer) => void): Uint8Array[] {
+  const writer = new Writer(undefined, LARGE_VALUE_BYTES).raw(CHECKSUM_PLACE)
+  write(writer)
+  const bytes = writer.finishParts()
+  const parts = bytes instanceof Uint8Array ? [bytes] : bytes.parts
+  return extendChecksum(fillInChecksum(key, parts[0] as Buffer), parts.slice(1))
 }
 
 /** Checks a record's checksum and reads its fields. @throws {DecodeError} with the key in its message */

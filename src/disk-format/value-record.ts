@@ -1,6 +1,6 @@
 import { DecodeError, type Revision } from '../base/index.js'
 import { describeKey } from './key-parser.js'
-import { CHECKSUM_BYTES, fillInChecksum, verifyChecksum } from './checksum.js'
+import { CHECKSUM_BYTES, extendChecksum, fillInChecksum, verifyChecksum } from './checksum.js'
 
 /** A stored value, and the revision (the partition's change counter) at which it was written. */
 export interface ValueRecord {
@@ -28,6 +28,11 @@ export function encodeValueRecord (key: Uint8Array, revision: Revision, value: U
   if (expiresAtMs !== undefined) at = record.writeUIntBE(expiresAtMs, at, EXPIRY_BYTES)
   record.set(value, at)
   return fillInChecksum(key, record)
+}
+
+/** The same record in two parts, of which the second is `value` itself. */
+export function valueRecordParts (key: Uint8Array, revision: Revision, value: Uint8Array, expiresAtMs?: number): Uint8Array[] {
+  return extendChecksum(encodeValueRecord(key, revision, value.subarray(0, 0), expiresAtMs), [value])
 }
 
 /** Decodes a record. The returned value is a view of `record`. @throws {DecodeError} with the key in its message */

@@ -7,6 +7,41 @@ export type DiskOperation =
   | { readonly kind: 'put', readonly key: Uint8Array, readonly value: Uint8Array }
   | { readonly kind: 'delete', readonly key: Uint8Array }
 
+/**
+ * A put whose value is given in parts, so that large ones need not be copied. If a part is a view of memory that was written before, in a record of
+ * a Raft log, the disk may refer to those bytes instead of writing them again. So that memory must never change, not even after the write.
+ */
+export class PutOfParts {
+  readonly kind = 'put'
+  readonly key: Uint8Array
+  readonly parts: readonly Uint8Array[]
+  #joined: Uint8Array | undefined
+
+  constructor (key: Uint8Array, parts: readonly Uint8Array[]) {
+    this.key = key
+    this.parts = parts
+  }
+
+  /** Copies the parts. */
+  get value (): Uint8Array {
+    return this.#joined ??= Buffer.concat(this.parts)
+  }
+}
+
+/** The size of an operation's value in bytes, 0 for a delete. Joins no parts. */
+export function valueSizeOf (operation: DiskOperation): number {
+  if (operation instanceof PutOfParts) return operation.parts.reduce((sum, part) => sum + part.length, 0)
+  return operation.kind === 'put' ? operation.value.length : 0
+}
+
+/** Whether one of the operations has its key in the range. */
+export function touches (operations: ReadonlyArray<Pick<DiskOperation, 'key'>>, range: KeyRange): boolean {
+  return operations.some(({ key }) => Buffer.compare(key, range.from) >= 0 && Buffer.compare(key, range.to) < 0)
+}
+
+/** Called when a change is durable, or has failed. */
+export type DiskDone = (error: DiskError | undefined) => void
+
 export interface DiskEntry {
   readonly key: Uint8Array
   readonly value: Uint8Array
@@ -82,7 +117,7 @@ export interface DiskSnapshot {
 
 /**
  * An ordered store of keys and values with atomic, durable batches. This interface contains only what a node needs. The main program opens the store
- * in `src/open-storage.ts`, and additionally uses these members of `LevelDisk` (src/storage): `scan`, `close`, `reclaim`, `reopenWhenFull`,
+ * in `src/open-storage.ts`, and additionally uses these members of `NodeDisk` (src/storage): `scan`, `close`, `reclaim`, `reopenWhenFull`,
  * `isBehind` and `stopWaitingForSpace`.
  */
 export interface Disk {

@@ -8,7 +8,7 @@ const BUCKET = toBucket(0)
 
 /** A history whose chunks stay in memory. */
 function emptyHistory (room: 'ample' | 'short' = 'ample', historyMemoryBytesMax = 1 << 20): History {
-  const commit = { put () {}, delete () {}, afterNextFlush () {}, room }
+  const commit = { put () {}, putParts () {}, delete () {}, afterNextFlush () {}, room }
   return new History({ commit, disk: { get: () => undefined }, log: silentLogger }, new HistoryBoot(), { historyBytes: 1 << 20, historyMemoryBytesMax })
 }
 

@@ -1,5 +1,6 @@
 import { assert, toBatchNumber } from '../../base/index.js'
 import type { BatchNumber } from '../../base/index.js'
+import { PutOfParts, valueSizeOf } from '../../ports/index.js'
 import type { DiskError, DiskOperation, DiskReader, DiskRoom, Effects } from '../../ports/index.js'
 
 /**
@@ -130,6 +131,13 @@ export class GroupCommit {
 
   put (key: Uint8Array, value: Uint8Array): void {
     this.#gathering.put(key, value)
+  }
+
+  /** Like `put`, without copying the parts. See `PutOfParts`. */
+  putParts (key: Uint8Array, parts: readonly Uint8Array[]): void {
+    const operation: DiskOperation = parts.length === 1 ? { kind: 'put', key, value: parts[0] as Uint8Array } : new PutOfParts(key, parts)
+    this.#gathering.operations.push(operation)
+    this.#gathering.bytes += valueSizeOf(operation)
   }
 
   delete (key: Uint8Array): void {

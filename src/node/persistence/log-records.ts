@@ -1,8 +1,8 @@
 import { toLogIndex } from '../../base/index.js'
 import type { LogIndex, MemberId, PartitionId, Term } from '../../base/index.js'
-import { encodeLogStart, hardStateKey, logKey, logStartKey, withChecksum } from '../../disk-format/index.js'
+import { encodeInParts, encodeLogStart, hardStateKey, logKey, logStartKey, withChecksum } from '../../disk-format/index.js'
 import type { GroupEffects } from '../../replication/index.js'
-import { encodeHardState, encodeLogEntries } from '../../../protocols/replication/index.js'
+import { encodeHardState, writeLogEntries } from '../../../protocols/replication/index.js'
 import type { HardState } from '../../../protocols/replication/index.js'
 import type { GroupCommit } from './group-commit.js'
 
@@ -71,9 +71,9 @@ export class LogRecords {
     const last = entries.at(-1)
     if (first !== undefined && last !== undefined) {
       const key = logKey(this.#partition, first.index)
-      const record = withChecksum(key, encodeLogEntries(entries))
-      this.#commit.put(key, record)
-      this.#add({ first: first.index, last: last.index, bytes: record.length })
+      const parts = encodeInParts(key, (writer) => { writeLogEntries(writer, entries) })
+      this.#commit.putParts(key, parts)
+      this.#add({ first: first.index, last: last.index, bytes: parts.reduce((sum, { length }) => sum + length, 0) })
     }
     if (logStart !== undefined) {
       this.#commit.put(logStartKey(this.#partition), encodeLogStart(this.#partition, logStart))

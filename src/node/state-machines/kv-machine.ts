@@ -5,7 +5,8 @@ import {
 } from '../../kv/index.js'
 import type { AppliedCommand, Counts, Evaluation, ValueOverlay, Session, StoredValue, UnflushedWrite } from '../../kv/index.js'
 import {
-  decodeReplicaState, decodeValueRecord, encodeReplicaState, encodeValueRecord, isDataKey, parseDataKey, parseMetaKey, replicaStateKey, sessionKey, verifiedPayload, withChecksum
+  decodeReplicaState, decodeValueRecord, encodeReplicaState, encodeValueRecord, isDataKey, parseDataKey, parseMetaKey, replicaStateKey, sessionKey, valueRecordParts,
+  verifiedPayload, withChecksum, LARGE_VALUE_BYTES
 } from '../../disk-format/index.js'
 import { bucketOf } from '../../placement/index.js'
 import { decodeCommandEntry, decodeSliceCommand } from '../../../protocols/kv/index.js'
@@ -381,6 +382,7 @@ export class KvMachine implements Machine {
     for (const { bucket, key, value } of this.#unstored) {
       const storageKey = sides.dataKey(bucket, key)
       if (value === undefined) commit.delete(storageKey)
+      else if (value.value.length >= LARGE_VALUE_BYTES) commit.putParts(storageKey, valueRecordParts(storageKey, value.revision, value.value, value.expiresAtMs))
       else commit.put(storageKey, encodeValueRecord(storageKey, value.revision, value.value, value.expiresAtMs))
     }
     if (this.#unstored.length > 0) overlay.store(this.#unstored, commit.gathering)

@@ -30,12 +30,12 @@ interface OpenChunk {
 }
 
 interface Chunk extends HistoryLabel {
-  /** The record with the changes, as long as it is not on the disk. */
-  record?: Uint8Array | undefined
+  /** The parts of the record with the changes, as long as it is not on the disk. */
+  record?: readonly Uint8Array[] | undefined
 }
 
 export interface HistoryParts {
-  readonly commit: Pick<GroupCommit, 'put' | 'delete' | 'afterNextFlush' | 'room'>
+  readonly commit: Pick<GroupCommit, 'put' | 'putParts' | 'delete' | 'afterNextFlush' | 'room'>
   readonly disk: Pick<DiskReader, 'get'>
   readonly log: Logger
 }
@@ -126,11 +126,15 @@ export class History {
     const { commit } = this.#parts
     const sequence = this.#nextSequence++
     const record = encodeHistoryChanges(sequence, open)
-    const chunk: Chunk = { sequence, recoveryCount: this.#recoveryCount, range: open.range, after: open.after, upTo: open.upTo, sizeBytes: record.length, record }
+    const sizeBytes = record.reduce((sum, { length }) => sum + length, 0)
+    const chunk: Chunk = { sequence, recoveryCount: this.#recoveryCount, range: open.range, after: open.after, upTo: open.upTo, sizeBytes, record }
     this.#chunks.push(chunk)
     this.#bytes += chargedBytes(chunk)
-    if (commit.room !== 'ample') return
-    commit.put(historyChangesKey(sequence), record)
+    if (commit.room !== 'ample') {
+      chunk.record = [Buffer.concat(record)] // its parts would keep whole log entries in memory
+      return
+    }
+    commit.putParts(historyChangesKey(sequence), record)
     commit.put(historyLabelKey(sequence), encodeHistoryLabel(chunk))
     commit.afterNextFlush(() => { chunk.record = undefined })
   }
@@ -200,7 +204,7 @@ export class History {
   /** Reads a chunk. If that fails, the chunk is dropped, and watches get its changes from another node. */
   #load (chunk: Chunk): ChangeSpan | undefined {
     try {
-      const record = chunk.record ?? this.#parts.disk.get(historyChangesKey(chunk.sequence))
+      const record = chunk.record === undefined ? this.#parts.disk.get(historyChangesKey(chunk.sequence)) : Buffer.concat(chunk.record)
       if (record === undefined) throw new DecodeError('its changes are missing')
       return decodeHistoryChanges(chunk.sequence, record)
     } catch (error) {

@@ -1,0 +1,12 @@
+/** A sequence of bytes that lies in several buffers. */
+export interface ByteParts {
+  readonly parts: readonly Uint8Array[]
+  /** The bytes of all parts. */
+  readonly length: number
+}
+
+/** A sequence of bytes in one buffer, or in several. */
+export type Bytes = Uint8Array | ByteParts
+
+/** Returns the bytes in one buffer. They are only copied if they lie in several. */
+export const joinBytes = (bytes: Bytes): Uint8Array => bytes instanceof Uint8Array ? bytes : Buffer.concat(bytes.parts, bytes.length)
