@@ -23,7 +23,7 @@ const POLYFILL = 'src/runtime/polyfill.ts'
 
 const core: RoomRules = { rooms: ['base', 'protocols'], packages: PURE_MODULES, pure: true }
 const adapter: RoomRules = { rooms: ['base', 'protocols', 'ports'], packages: ['node:'], pure: false }
-const ROOMS = ['base', 'protocols', 'ports', ...CORES, 'node', 'storage', 'transport', 'runtime', 'certificates', 'sockets', 'access', 'metrics', 'overview', 'http', 'redis', 'config', 'client', 'lab', 'backup', 'cli']
+const ROOMS = ['base', 'protocols', 'ports', ...CORES, 'node', 'segment-log', 'storage', 'transport', 'runtime', 'certificates', 'sockets', 'access', 'metrics', 'overview', 'http', 'redis', 'config', 'client', 'lab', 'backup', 'cli']
 
 /** Imports go only downward (`README.md`, "The rooms"). Most npm packages may be used in only one room. */
 export const RULES: Readonly<Record<string, RoomRules>> = {
@@ -32,8 +32,9 @@ export const RULES: Readonly<Record<string, RoomRules>> = {
   ...Object.fromEntries(CORES.map((name) => [name, core])),
   ports: core,
   node: { rooms: ['base', 'protocols', 'ports', ...CORES], packages: PURE_MODULES, pure: true },
+  'segment-log': { rooms: ['base', 'ports', 'disk-format'], packages: PURE_MODULES, pure: true },
   runtime: adapter,
-  storage: { ...adapter, packages: ['node:', 'level', 'classic-level'] },
+  storage: { ...adapter, rooms: [...adapter.rooms, 'segment-log'], packages: ['node:', 'level', 'classic-level'] },
   transport: { ...adapter, packages: ['node:', ...LIBP2P], files: [POLYFILL] },
   certificates: { rooms: ['base'], packages: ['node:', '@peculiar/asn1-schema', '@peculiar/asn1-x509'], pure: false },
   sockets: { ...adapter, rooms: [...adapter.rooms, 'certificates'] },
@@ -54,7 +55,7 @@ export const RULES: Readonly<Record<string, RoomRules>> = {
   // the files directly in src: the program and the entry point for embedding. Only they create adapters.
   program: { rooms: ROOMS, packages: ['node:'], pure: false },
   // the simulator runs the real main loop of a node in a virtual world, without real adapters or a command line
-  sim: { rooms: ['base', 'protocols', 'ports', ...CORES, 'node'], packages: ['node:', 'yaml'], pure: false },
+  sim: { rooms: ['base', 'protocols', 'ports', ...CORES, 'node', 'segment-log'], packages: ['node:', 'yaml'], pure: false },
   build: { rooms: [], packages: ['node:', 'esbuild'], files: ['src/bundle.ts'], pure: false }
 }
 
@@ -66,7 +67,8 @@ export const IMPURE_NAMES: ReadonlySet<string> = new Set([
 
 /** Exceptions for single files of pure rooms: a snapshot is read and sent as an asynchronous stream. */
 export const IMPURE_EXCEPTIONS: Readonly<Record<string, readonly string[]>> = {
-  'src/node/snapshots/snapshot-sender.ts': ['async', 'await']
+  'src/node/snapshots/snapshot-sender.ts': ['async', 'await'],
+  'src/segment-log/snapshot.ts': ['async', 'await', 'Promise']
 }
 
 /**

@@ -1,0 +1,81 @@
+/** The log's own records in the database. Readers of the disk never see them, and writers must keep out of their ranges. */
+import { decodeWithChecksum, encodeWithChecksum, KEY_PREFIX } from '../disk-format/index.js'
+import { DiskError } from '../ports/index.js'
+import type { Disk, DiskEntry, DiskOperation, KeyRange } from '../ports/index.js'
+import { extentsOf } from './record.js'
+import { decodeOrCorrupt } from './reference.js'
+import type { Position } from './reference.js'
+
+/** The database has every batch before this position. */
+export interface Checkpoint extends Position {
+  readonly salt: number
+}
+
+/** A key that took `sizeBytes`, with its value, in a certain segment. It may have been overwritten since. */
+export interface Referrer {
+  readonly key: Uint8Array
+  readonly sizeBytes: number
+}
+
+const CHECKPOINT_KEY = Buffer.of(KEY_PREFIX.checkpoint)
+/** The version of the segments' format, and of these records. */
+const FORMAT = 1
+
+export const REFERRERS_RANGE: KeyRange = { from: Buffer.of(KEY_PREFIX.referrers), to: Buffer.of(KEY_PREFIX.referrers + 1) }
+
+export const isOwnKey = (key: Uint8Array): boolean => key[0] === KEY_PREFIX.checkpoint || key[0] === KEY_PREFIX.referrers
+
+export function putCheckpoint ({ salt, segment, offset }: Checkpoint): DiskOperation {
+  return { kind: 'put', key: CHECKPOINT_KEY, value: encodeWithChecksum(CHECKPOINT_KEY, (writer) => { writer.varint(FORMAT).varint(salt).varint(segment).varint(offset) }) }
+}
+
+/** Undefined if the database is new, or of a version without segments. @throws {DiskError} */
+export function readCheckpoint (database: Pick<Disk, 'get'>): Checkpoint | undefined {
+  const record = database.get(CHECKPOINT_KEY)
+  return record && decodeOrCorrupt(() => decodeWithChecksum(CHECKPOINT_KEY, record, (reader) => {
+    if (reader.varint() !== FORMAT) throw new DiskError('read_failed', 'another version of the program wrote this database, and this version cannot read its log. Start the version that ran here last')
+    return { salt: reader.varint(), segment: reader.varint(), offset: reader.varint() }
+  }))
+}
+
+/** The segment of a checkpoint which says that the database has everything, and that the files may be deleted. */
+export const NO_SEGMENT = 0
+
+/** To hand a database without references back to an earlier version: write `disown`, delete the files and the referrers, and write `finish`. */
+export const handBackSteps: Readonly<Record<'disown' | 'finish', DiskOperation>> = {
+  disown: putCheckpoint({ salt: 0, segment: NO_SEGMENT, offset: 0 }),
+  finish: { kind: 'delete', key: CHECKPOINT_KEY }
+}
+
+function referrersKey (segment: number, checkpoint: Position = { segment: 0, offset: 0 }): Buffer {
+  const key = Buffer.alloc(13, KEY_PREFIX.referrers)
+  key.writeUInt32BE(segment, 1)
+  key.writeUInt32BE(checkpoint.segment, 5)
+  key.writeUInt32BE(checkpoint.offset, 9)
+  return key
+}
+
+/** The lists of the segments `first` to `last`, both included. */
+export const referrersRange = (first: number, last: number): KeyRange => ({ from: referrersKey(first), to: referrersKey(last + 1) })
+
+/** One list for each segment that the operations of a checkpoint refer to. */
+export function putReferrers (operations: readonly DiskOperation[], checkpoint: Position): DiskOperation[] {
+  const lists = new Map<number, Referrer[]>()
+  for (const operation of operations) {
+    for (const { segment, length } of extentsOf(operation)) {
+      if (!lists.has(segment)) lists.set(segment, [])
+      lists.get(segment)?.push({ key: operation.key, sizeBytes: operation.key.length + length })
+    }
+  }
+  return [...lists].map(([segment, list]) => {
+    const key = referrersKey(segment, checkpoint)
+    return { kind: 'put', key, value: encodeWithChecksum(key, (writer) => { for (const referrer of list) writer.bytes(1, referrer.key).varint(referrer.sizeBytes) }) }
+  })
+}
+
+/** @throws {DiskError} */
+export const decodeReferrers = ({ key, value }: DiskEntry): Referrer[] => decodeOrCorrupt(() => decodeWithChecksum(key, value, (reader) => {
+  const list: Referrer[] = []
+  while (reader.field() !== 0) list.push({ key: reader.bytes(), sizeBytes: reader.varint() })
+  return list
+}))

@@ -1,0 +1,217 @@
+import type { Logger } from '../base/index.js'
+import { DiskError } from '../ports/index.js'
+import type { Disk, DiskEntry, SegmentFiles } from '../ports/index.js'
+import { decodeReferrers, referrersRange } from './checkpoint-records.js'
+import type { Referrer } from './checkpoint-records.js'
+import type { SegmentLogOptions } from './options.js'
+import { textOf } from './overlay.js'
+import type { RecordBuilder } from './record-builder.js'
+import { attempt, isExtent, Loader, piecesOf, sizeOf } from './reference.js'
+import type { Extent, Piece } from './reference.js'
+import { storedValue } from './snapshot.js'
+import type { LogWriter } from './writer.js'
+
+/**
+ * A segment is emptied if at most this share of it is live. Moving a share s costs s / (1 - s) bytes for each byte of new data: at most 0.5 under
+ * load. Leaving it costs space: at worst 1 / s times the live data.
+ */
+const LIVE_SHARE_MAX = { busy: 1 / 3, quiet: 1 / 2, short: 3 / 4 } as const
+/** How many segments are surveyed for each new one and for each tick, besides those in which nothing is live. With 8, the log grows by an eighth in a round. */
+const SURVEYS = { segment: 8, tick: 4, shortTick: 64 } as const
+/** A survey looks up this many keys. Its estimate has a standard error of at most 6 % of the listed bytes. */
+const SAMPLE_COUNT = 64
+/** A step of emptying looks up at most this many keys, which blocks the event loop for 2 or 3 ms. */
+const LOOKUPS_MAX = 512
+/** The log is quiet once no segment was filled for this many ticks. */
+const QUIET_TICKS = 10
+const NO_LIMIT = 2 ** 30
+
+interface Reference {
+  readonly key: Uint8Array
+  readonly pieces: readonly Piece[]
+}
+
+interface Emptying {
+  readonly segment: number
+  readonly lists: readonly DiskEntry[]
+  /** The keys that have not been looked up yet. */
+  readonly keys: Uint8Array[]
+  /** `LogWriter.appendedBytes` at the last step. */
+  appendedBytes: number
+  hasMoved: boolean
+}
+
+const isIn = (segment: number, piece: Piece): piece is Extent => isExtent(piece) && piece.segment === segment
+
+/** Goes round the segments, estimates how much of each is live, and empties those with little: it appends that to the log again. */
+export class Cleaner {
+  readonly #writer: LogWriter
+  readonly #database: Disk
+  readonly #files: SegmentFiles
+  readonly #options: SegmentLogOptions
+  readonly #log: Logger
+  /** The segments that this round has yet to survey, the oldest last. */
+  #round: number[] = []
+  /** The segment that this round has looked at before the present one. */
+  #previous = 0
+  #surveysLeft = 0
+  #isWorking = false
+  #isShort = false
+  #quietTicks = 0
+  /** How many segments others had filled at the last checkpoint. The cleaner's own moves do not count, or it could keep itself busy. */
+  #filledCount = 0
+  readonly #reported = new Set<number>()
+
+  constructor (writer: LogWriter, database: Disk, files: SegmentFiles, options: SegmentLogOptions, log: Logger) {
+    this.#writer = writer
+    this.#database = database
+    this.#files = files
+    this.#options = options
+    this.#log = log
+  }
+
+  get #mode (): keyof typeof LIVE_SHARE_MAX {
+    return this.#isShort ? 'short' : this.#quietTicks >= QUIET_TICKS ? 'quiet' : 'busy'
+  }
+
+  tick (isShort: boolean): void {
+    this.#isShort = isShort
+    this.#quietTicks++
+    this.#writer.segments.keepSpares(this.#mode === 'busy')
+    this.#allow(isShort ? SURVEYS.shortTick : SURVEYS.tick)
+  }
+
+  checkpointed (): void {
+    const newCount = Math.floor(this.#writer.appendedBytes / this.#options.segmentBytes) - this.#filledCount
+    if (newCount === 0) return
+    this.#filledCount += newCount
+    this.#quietTicks = 0
+    this.#allow(SURVEYS.segment * newCount)
+  }
+
+  #allow (surveyCount: number): void {
+    this.#surveysLeft = Math.min(this.#surveysLeft + surveyCount, this.#writer.segments.inUse.length)
+    if (!this.#isWorking) this.#next()
+  }
+
+  #next (): void {
+    const { segments } = this.#writer
+    this.#isWorking = false
+    for (; this.#surveysLeft > 0 && this.#writer.isRunning; this.#surveysLeft--) {
+      if (this.#round.length === 0) [this.#round, this.#previous] = [segments.inUse.reverse(), 0]
+      const segment = this.#round.pop() as number
+      if (segments.isSettled(segment, segments.checkpoint)) {
+        this.#survey(segment)
+        return
+      }
+      this.#previous = segment
+    }
+  }
+
+  /** Also reads the lists of the missing segments before this one. A crash may have left them, and they are deleted with this one's. */
+  #survey (segment: number): void {
+    const { segments } = this.#writer
+    const { checkpoint } = segments
+    this.#isWorking = true
+    this.#database.readRanges([{ ...referrersRange(this.#previous + 1, segment), reverse: false, countMax: NO_LIMIT, bytesMax: NO_LIMIT }], (found) => {
+      this.#continue(segment, () => {
+        if (found instanceof DiskError) throw found
+        const lists = found.flatMap(({ entries }) => entries)
+        const { from } = referrersRange(segment, segment)
+        const referrers = lists.filter(({ key }) => Buffer.compare(key, from) >= 0).flatMap(decodeReferrers)
+        if (!segments.isSettled(segment, checkpoint) || !this.#isWorthEmptying(segment, referrers)) return false
+        segments.emptying = segment
+        const keys = [...new Map(referrers.map(({ key }) => [textOf(key), key])).values()].reverse()
+        return this.#step({ segment, lists, keys, appendedBytes: this.#writer.appendedBytes, hasMoved: false })
+      })
+    })
+  }
+
+  /** Runs `work`, and leaves the segment for the next round if that returns false or fails. So what cannot be read is never given up. */
+  #continue (segment: number, work: () => boolean): void {
+    const outcome = this.#writer.isRunning && attempt(work)
+    if (outcome === true) return
+    if (outcome !== false && outcome.code !== 'closed' && !this.#reported.has(segment)) {
+      this.#reported.add(segment)
+      this.#log.warn('a file of the log cannot be emptied, and is kept', { file: this.#files.nameOf(segment), reason: outcome.message })
+    }
+    this.#writer.segments.emptying = undefined
+    this.#previous = segment
+    this.#surveysLeft--
+    this.#next()
+  }
+
+  /** Looks up the keys at evenly spaced bytes of the lists. @throws {DiskError} */
+  #isWorthEmptying (segment: number, referrers: readonly Referrer[]): boolean {
+    const isYoung = this.#mode === 'busy' && segment + this.#options.youngCount > this.#writer.segments.end.segment
+    const liveBytesMax = isYoung ? 0 : LIVE_SHARE_MAX[this.#mode] * this.#writer.segments.writtenBytes(segment)
+    const gapBytes = referrers.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) / SAMPLE_COUNT
+    let [passedBytes, liveBytes] = [0, 0]
+    for (const { key, sizeBytes } of referrers) {
+      const sampleCount = Math.round((passedBytes + sizeBytes) / gapBytes) - Math.round(passedBytes / gapBytes)
+      passedBytes += sizeBytes
+      if (sampleCount > 0 && this.#referenceInto(segment, key) !== undefined) liveBytes += sampleCount * gapBytes
+      if (liveBytes > liveBytesMax) return false
+    }
+    return true
+  }
+
+  /** A key's reference, if it has bytes in the segment. @throws {DiskError} */
+  #referenceInto (segment: number, key: Uint8Array): Reference | undefined {
+    const value = storedValue(this.#writer.overlay, this.#database, key)
+    const pieces = value === undefined ? [] : piecesOf({ key, value })
+    return pieces.some((piece) => isIn(segment, piece)) ? { key, pieces } : undefined
+  }
+
+  /** Reads and moves the next live values: as many bytes as others have appended since the last step. @throws {DiskError} */
+  #step (emptying: Emptying): true {
+    const { segment, keys } = emptying
+    const { appendedBytes } = this.#writer
+    const loader = new Loader(this.#files)
+    const moves: Reference[] = []
+    let leftBytes = Math.max(this.#options.moveBytes, appendedBytes - emptying.appendedBytes)
+    emptying.appendedBytes = appendedBytes
+    for (let count = 0; count < LOOKUPS_MAX && leftBytes > 0 && keys.length > 0; count++) {
+      const live = this.#referenceInto(segment, keys.pop() as Uint8Array)
+      if (live === undefined) continue
+      moves.push({ ...live, pieces: live.pieces.map((piece) => isIn(segment, piece) ? loader.joined(live.key, [piece]) : piece) })
+      leftBytes -= sizeOf(live.pieces)
+    }
+    emptying.hasMoved ||= moves.length > 0
+    let isMoved: boolean | DiskError = true
+    const done = (error: DiskError | undefined): void => {
+      this.#continue(segment, () => {
+        if (error !== undefined) throw error
+        return isMoved === true && (keys.length > 0 ? this.#step(emptying) : this.#release(emptying))
+      })
+    }
+    loader.later((error) => {
+      if (error !== undefined || moves.length === 0) done(error)
+      else this.#writer.add({ kind: 'move', build: (record) => { isMoved = attempt(() => this.#addMoves(record, segment, moves)) }, done })
+    })
+    return true
+  }
+
+  /**
+   * A key that was written meanwhile no longer refers to the segment, which takes no new references.
+   * @returns false if a key is being cleared. Moving it could bring it back, and leaving it is not safe before the clear has ended
+   */
+  #addMoves (record: RecordBuilder, segment: number, moves: readonly Reference[]): boolean {
+    if (moves.some(({ key }) => this.#writer.isClearing(key))) return false
+    for (const { key, pieces } of moves) if (this.#referenceInto(segment, key) !== undefined) record.addReference(key, pieces)
+    return true
+  }
+
+  /** Writes nothing, so it also works on a full disk. The lists go with the next checkpoint. */
+  #release ({ segment, lists, hasMoved }: Emptying): true {
+    const { segments, overlay } = this.#writer
+    overlay.add(lists.map(({ key }) => ({ kind: 'delete', key })))
+    segments.emptying = undefined
+    segments.release(segment)
+    this.#reported.delete(segment)
+    if (hasMoved) this.#surveysLeft--
+    this.#previous = segment
+    this.#next()
+    return true
+  }
+}
