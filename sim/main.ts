@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer'
 import { runCommand } from './cli/index.js'
 import { runMembershipCommand } from './membership/index.js'
+import { runLogCommand } from './segment-log/index.js'
 
 // The production code allocates many small buffers. With a larger pool, Node.js reserves memory for them far less often.
 Buffer.poolSize = 1024 * 1024
@@ -11,8 +12,9 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   process.exit()
 })
 
-// `npm run sim` simulates whole clusters; `npm run sim -- membership` simulates only the membership protocol.
+// `npm run sim` simulates whole clusters; with `membership` only that protocol, and with `segment-log` only one node's disk.
 const args = process.argv.slice(2)
-process.exitCode = args[0] === 'membership'
-  ? runMembershipCommand(args.slice(1), { out: (text) => { process.stdout.write(text) }, log: (text) => { process.stderr.write(text) } })
-  : await runCommand(args)
+const output = { out: (text: string) => { process.stdout.write(text) }, log: (text: string) => { process.stderr.write(text) } }
+if (args[0] === 'membership') process.exitCode = runMembershipCommand(args.slice(1), output)
+else if (args[0] === 'segment-log') process.exitCode = runLogCommand(args.slice(1), output)
+else process.exitCode = await runCommand(args)

@@ -1,15 +1,14 @@
-import type { DiskError, DiskOperation, KeyRange } from '../../src/ports/index.js'
-
-export type Done = (error: DiskError | undefined) => void
+import { touches } from '../../src/ports/index.js'
+import type { DiskDone, DiskError, DiskOperation, KeyRange } from '../../src/ports/index.js'
 
 type Job =
-  | { readonly kind: 'write', readonly operations: readonly DiskOperation[], readonly done: Done }
-  | { readonly kind: 'clear', readonly range: KeyRange, readonly done: Done }
+  | { readonly kind: 'write', readonly operations: readonly DiskOperation[], readonly done: DiskDone }
+  | { readonly kind: 'clear', readonly range: KeyRange, readonly done: DiskDone }
 
 /** A clear (the deletion of a range of keys) that is in progress. */
 interface Clear {
   readonly range: KeyRange
-  readonly done: Done
+  readonly done: DiskDone
   /** The keys that were in the range when the clear began. No further keys appear in the range, because writes into it wait. */
   readonly keys: readonly Uint8Array[]
   deletedCount: number
@@ -32,7 +31,7 @@ export class PendingQueue {
   /** The clear in progress. */
   #clear: Clear | undefined
   /** Callbacks of writes and clears that are finished or have failed, in the order in which they must be called. */
-  #dueCallbacks: Array<{ readonly done: Done, readonly error: DiskError | undefined }> = []
+  #dueCallbacks: Array<{ readonly done: DiskDone, readonly error: DiskError | undefined }> = []
   /** The error of the first failed write. All further writes and clears fail with this error until the process ends. */
   #failure: DiskError | undefined
 
@@ -111,15 +110,11 @@ export class PendingQueue {
   }
 
   /** Fails everything that is pending, in the order of the calls. */
-  #fail (error: DiskError, writing: Done | undefined): void {
+  #fail (error: DiskError, writing: DiskDone | undefined): void {
     this.#failure = error
     const failed = [this.#clear?.done, writing, ...this.#jobs.map((job) => job.done)]
     this.#clear = undefined
     this.#jobs = []
     for (const done of failed) if (done !== undefined) this.#dueCallbacks.push({ done, error })
   }
-}
-
-function touches (operations: readonly DiskOperation[], range: KeyRange): boolean {
-  return operations.some(({ key }) => Buffer.compare(key, range.from) >= 0 && Buffer.compare(key, range.to) < 0)
 }

@@ -2,7 +2,7 @@ import { assert } from '../../src/base/index.js'
 import type { Prng } from '../../src/base/index.js'
 import { describeKey } from '../../src/disk-format/index.js'
 import { DiskError } from '../../src/ports/index.js'
-import type { Disk, DiskEntry, DiskOperation, DiskRoom, DiskSnapshot, KeyRange, RangeRead, RangeResult } from '../../src/ports/index.js'
+import type { Disk, DiskDone, DiskEntry, DiskOperation, DiskRoom, DiskSnapshot, KeyRange, RangeRead, RangeResult } from '../../src/ports/index.js'
 import { TraceHash } from '../kernel/trace-hash.js'
 import type { CrashLoss } from '../scenario/actions.js'
 import { ByteMap } from './byte-map.js'
@@ -12,7 +12,7 @@ import type { Misdirection } from './damage.js'
 import { Medium } from './medium.js'
 import type { MediumHooks } from './medium.js'
 import { PendingQueue } from './pending-queue.js'
-import type { Done, WriteToMedium } from './pending-queue.js'
+import type { WriteToMedium } from './pending-queue.js'
 import { readRanges } from './range-reads.js'
 import { ReadFaults } from './read-faults.js'
 import { EVERYTHING } from './record-class.js'
@@ -73,12 +73,12 @@ export class VirtualDisk implements Disk {
     return this.#reads.value(key, this.#medium.visible.get(key))
   }
 
-  write (operations: readonly DiskOperation[], done: Done): void {
+  write (operations: readonly DiskOperation[], done: DiskDone): void {
     this.#pending.add({ kind: 'write', operations, done })
     this.#schedule()
   }
 
-  clear (range: KeyRange, done: Done): void {
+  clear (range: KeyRange, done: DiskDone): void {
     this.#pending.add({ kind: 'clear', range, done })
     this.#schedule()
   }

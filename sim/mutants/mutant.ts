@@ -32,7 +32,7 @@ export interface Mutant extends Edit {
    */
   readonly seedsMax: number
   /** The kind of random scenario. If undefined, the default of `npm run sim` is used. */
-  readonly scenarioKind?: 'scaling' | 'leases' | 'moving' | 'losses' | 'edits' | 'access' | 'store' | `store=${Workload}`
+  readonly scenarioKind?: 'segment-log' | 'scaling' | 'leases' | 'moving' | 'losses' | 'edits' | 'access' | 'store' | `store=${Workload}`
   /** Set for liveness bugs: no false result is returned, but something that should happen does not. */
   readonly liveness?: true
   /** The file `NAME.yaml` in sim/scenarios or sim/mutants/scenarios that shows the bug. It is run before any random scenario. */

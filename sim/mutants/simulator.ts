@@ -29,9 +29,9 @@ process.on('exit', () => { for (const child of children) child.kill('SIGKILL') }
 
 /** Runs a compiled simulator in a separate process until the first failure. Only this function depends on the simulator's command line. */
 export async function simulate (simulator: string, { scenario, scenarioKind, from, count }: Runs): Promise<Verdict> {
-  const args = [simulator, '--seeds', String(count), '--from', String(from), '--first-failure', '--no-progress', '--jobs', '1']
-  if (scenario !== undefined) args.push('--scenario', scenario)
-  else if (scenarioKind !== undefined) args.push(`--${scenarioKind}`)
+  const seeds = ['--seeds', String(count), '--from', String(from)]
+  const kind = scenario !== undefined ? ['--scenario', scenario] : scenarioKind === undefined ? [] : [`--${scenarioKind}`]
+  const args = scenarioKind === 'segment-log' ? [simulator, scenarioKind, ...seeds] : [simulator, ...seeds, '--first-failure', '--no-progress', '--jobs', '1', ...kind]
   const child = spawn(process.execPath, ['--max-semi-space-size=32', ...args], { stdio: ['ignore', 'pipe', 'pipe'] })
   children.add(child)
   let output = ''

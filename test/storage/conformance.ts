@@ -1,5 +1,5 @@
 import { Prng } from '../../src/base/index.js'
-import { DiskError, RANGE_READS_BYTES_MAX } from '../../src/ports/index.js'
+import { DiskError, PutOfParts, RANGE_READS_BYTES_MAX } from '../../src/ports/index.js'
 import type { Disk, DiskEntry, DiskOperation, DiskSnapshot, KeyRange, RangeRead, RangeResult } from '../../src/ports/index.js'
 import { expect, skipped, suite } from '../harness.js'
 
@@ -262,11 +262,26 @@ export function conformsToDisk (name: string, open: () => Promise<DiskUnderTest>
       expect.is(disk.get(Buffer.from('big'))?.length, 1_000_000)
     })
 
+    test('large values and values in parts are read like any other, and count with their full sizes', async () => {
+      const large = (letter: string): string => letter.repeat(10_000)
+      await write(disk, put('a', large('a')), put('c', 'small'), put('d', large('x')))
+      set(await under.reopen())
+      await write(disk, new PutOfParts(Buffer.from('b'), ['<', large('b'), '>'].map((each) => Buffer.from(each))), put('d', large('d')))
+      const expected = [`a=${large('a')}`, `b=<${large('b')}>`, 'c=small', `d=${large('d')}`]
+      const snapshot = disk.snapshot()
+      const chunks: string[][] = []
+      for await (const chunk of snapshot.range(ALL, 5000)) chunks.push(pairs(chunk))
+      snapshot.close()
+      expect.equal(chunks, [expected.slice(0, 1), expected.slice(1, 2), expected.slice(2)])
+      expect.equal(pairs(await under.scan(ALL)), expected)
+      expect.equal((await readRanges(disk, part('a', 'z', { bytesMax: 15_000 }))).map(({ entries }) => pairs(entries)), [expected.slice(0, 2)])
+    })
+
     test('random operations have the same result as a model', async () => {
       for (const seed of [1, 2, 3]) {
         const random = new Prng(`disk ${seed}`)
         const model = new Map<string, string>()
-        await clear(disk, ALL)
+        await clear(disk, range('0', 'z'))
         const key = (): string => numbered('', random.below(400))
         const waits: Array<Promise<void>> = []
         for (let round = 0; round < 60; round++) {
@@ -364,7 +379,7 @@ export function conformsToDisk (name: string, open: () => Promise<DiskUnderTest>
       const told: string[] = []
       const note = (which: string) => (error: DiskError | undefined): void => { told.push(`${which} ${error === failure}`) }
       disk.write([put('a', '2')], note('first'))
-      disk.clear(ALL, note('clear'))
+      disk.clear(range('a', 'z'), note('clear'))
       disk.write([put('a', '3')], note('waiting'))
       expect.is(await outcome(disk, [put('a', '4')]), failure)
       disk.write([put('a', '5')], note('later'))

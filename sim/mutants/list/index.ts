@@ -13,6 +13,7 @@ import { membershipMutants } from './membership.js'
 import { readMutants } from './reads.js'
 import { routingMutants } from './routing.js'
 import { scalingMutants } from './scaling.js'
+import { segmentLogMutants } from './segment-log.js'
 import { sessionMutants } from './sessions.js'
 import { snapshotMutants } from './snapshots.js'
 import { storageMutants } from './storage.js'
@@ -20,7 +21,7 @@ import { storeMutants } from './store.js'
 
 /** All mutants (planted bugs that the simulator must find), by area. */
 export const MUTANTS: readonly Mutant[] = [
-  ...electionMutants, ...logMutants, ...commitMutants, ...readMutants, ...leaseMutants, ...durabilityMutants, ...storageMutants,
+  ...electionMutants, ...logMutants, ...commitMutants, ...readMutants, ...leaseMutants, ...durabilityMutants, ...storageMutants, ...segmentLogMutants,
   ...sessionMutants, ...snapshotMutants, ...membershipMutants, ...routingMutants, ...mapMutants, ...scalingMutants, ...attendanceMutants, ...fitnessMutants,
   ...storeMutants, ...accessMutants, ...determinismMutants
 ]

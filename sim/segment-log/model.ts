@@ -1,0 +1,88 @@
+import { DiskError, touches } from '../../src/ports/index.js'
+import type { Disk, DiskOperation, KeyRange, RangeRead, RangeResult } from '../../src/ports/index.js'
+import { ByteMap, idOf } from '../disk/byte-map.js'
+import { readRanges } from '../disk/range-reads.js'
+import { ReadFaults } from '../disk/read-faults.js'
+
+export class Violation extends Error {
+  constructor (invariant: 'durability' | 'reads' | 'errors' | 'progress' | 'space', text: string) {
+    super(`${invariant}: ${text}`)
+  }
+}
+
+type Reader = Pick<Disk, 'get'>
+
+const isSame = (one: Uint8Array | undefined, other: Uint8Array | undefined): boolean => one === undefined || other === undefined ? one === other : Buffer.compare(one, other) === 0
+const printed = (results: readonly RangeResult[]): string => results.map(({ entries, isExhausted }) => `${entries.map(({ key, value }) => idOf(key) + idOf(value)).join()} ${isExhausted}`).join()
+
+/** What the disk has acknowledged, and what it is still working on. Its checks throw a `Violation`. */
+export class Model {
+  acknowledged = new ByteMap()
+  /** Oldest first. */
+  readonly batches: Array<readonly DiskOperation[]> = []
+  readonly clears = new Set<KeyRange>()
+  /** Whether a file was damaged, so that `corrupt` is an honest answer. */
+  isDamaged = false
+
+  written (batch: readonly DiskOperation[]): void {
+    if (this.batches.shift() !== batch) throw new Violation('durability', 'a batch was acknowledged before an earlier one')
+    this.acknowledged.apply(batch)
+  }
+
+  cleared (range: KeyRange): void {
+    this.clears.delete(range)
+    this.acknowledged.apply(this.acknowledged.entries(range).map(({ key }) => ({ kind: 'delete', key })))
+  }
+
+  /** Accepts the errors that were planted, and reports of damage that name a file. */
+  checkError (error: unknown): void {
+    if (!(error instanceof DiskError)) throw error
+    if (error.message !== 'planted' && !(this.isDamaged && error.code === 'corrupt' && /segment \d+/.test(error.message))) throw new Violation('errors', `${error.code}: ${error.message}`)
+  }
+
+  /** Null if the read fails for a good reason. */
+  #read (disk: Reader, key: Uint8Array): Uint8Array | undefined | null {
+    try {
+      return disk.get(key)
+    } catch (error) {
+      this.checkError(error)
+      return null
+    }
+  }
+
+  /** What readers have to see now. How far the clears have got is up to the disk. */
+  visible (disk: Reader): ByteMap {
+    const visible = this.acknowledged.fork()
+    for (const range of this.clears) visible.apply(visible.entries(range).filter(({ key }) => this.#read(disk, key) === undefined).map(({ key }) => ({ kind: 'delete', key })))
+    return visible
+  }
+
+  checkGet (disk: Reader, expected: ByteMap, key: Buffer): void {
+    const found = this.#read(disk, key)
+    if (found !== null && !isSame(found, expected.get(key))) throw new Violation('reads', `key ${key.toString('hex')} does not have its acknowledged value`)
+  }
+
+  checkRanges (found: readonly RangeResult[] | DiskError, expected: ByteMap, reads: readonly RangeRead[]): void {
+    if (found instanceof DiskError) this.checkError(found)
+    else if (printed(found) !== printed(readRanges(expected, new ReadFaults(), reads))) throw new Violation('reads', 'a range does not have the entries of its moment')
+  }
+
+  /**
+   * After a crash, the disk has all that it acknowledged, the next batch completely or not at all, and any part of each clear.
+   * @returns false if damage hides which it is
+   */
+  checkRestart (disk: Reader, keys: readonly Buffer[]): boolean {
+    const found = keys.map((key) => ({ key, value: this.#read(disk, key) }))
+    const next = this.batches[0] ?? []
+    const withNext = this.acknowledged.fork()
+    withNext.apply(next)
+    const mayBeCleared = (key: Buffer): boolean => [...this.clears].some((range) => touches([{ key }], range))
+    const wrongIn = (state: ByteMap): Buffer | undefined => found.find(({ key, value }) => value !== null && !isSame(value, state.get(key)) && !(value === undefined && mayBeCleared(key)))?.key
+    const wrong = wrongIn(this.acknowledged)
+    if (wrong !== undefined && wrongIn(withNext) !== undefined) throw new Violation('durability', `after a restart, key ${wrong.toString('hex')} does not have its acknowledged value`)
+    this.acknowledged.apply(found.flatMap(({ key, value }): DiskOperation[] => value === null ? [] : [value === undefined ? { kind: 'delete', key } : { kind: 'put', key, value }]))
+    this.batches.length = 0
+    this.clears.clear()
+    return !found.some(({ key, value }) => value === null && next.some((operation) => key.equals(operation.key)))
+  }
+}

@@ -1,0 +1,96 @@
+import { Prng, toBucket, toLogIndex, toPartitionId } from '../../src/base/index.js'
+import { dataKey, logKey } from '../../src/disk-format/index.js'
+import { PutOfParts } from '../../src/ports/index.js'
+import type { DiskOperation } from '../../src/ports/index.js'
+import { runLog } from '../../sim/segment-log/index.js'
+import { expect, suite } from '../harness.js'
+import { ALL, collect, conformsToDisk, put, remove, text, thrown } from '../storage/conformance.js'
+import type { DiskUnderTest } from '../storage/conformance.js'
+import { VirtualLog } from './virtual-log.js'
+
+const underTest = (log: VirtualLog): DiskUnderTest => ({
+  disk: log.disk,
+  scan: (of) => collect(log.disk.snapshot(), of, 65_536),
+  reopen: () => Promise.resolve(underTest(log.restart())),
+  failNextWrite: (error) => { log.files.nextWriteFailure = error },
+  close: () => Promise.resolve()
+})
+
+conformsToDisk('SegmentLog on virtual files', () => Promise.resolve(underTest(new VirtualLog((step) => { setImmediate(step) }))))
+
+const VALUE_BYTES = 8192
+
+suite('the log in segments', ({ test, beforeEach }) => {
+  const steps: Array<() => void> = []
+  let log: VirtualLog
+  let index = 0
+  beforeEach(() => { log = new VirtualLog((step) => { steps.push(step) }, { segmentBytes: 128 * 1024 }) })
+
+  const settle = (): void => { while (steps.length > 0) steps.shift()?.() }
+  /** @returns whether the batch was acknowledged */
+  const write = (...operations: DiskOperation[]): boolean => {
+    let isDurable = false
+    log.disk.write(operations, (error) => { isDurable = error === undefined })
+    settle()
+    return isDurable
+  }
+  const keyOf = (number: number): Buffer => dataKey(toBucket(0), Buffer.from(String(number)))
+  /** As a node does it: the entry, and later the value. */
+  const set = (number: number): void => {
+    const [entry, payload] = [logKey(toPartitionId(1), toLogIndex(++index)), Buffer.alloc(VALUE_BYTES + 20, index)]
+    write(new PutOfParts(entry, [Buffer.from('head'), payload]))
+    write(new PutOfParts(keyOf(number), [Buffer.from('head'), payload.subarray(20)]), remove(entry))
+  }
+  const takenBytes = (): number => log.files.list().reduce((sum, segment) => sum + log.files.sizeOf(segment), 0)
+
+  test('a large value is written once, and the database has none of its bytes', () => {
+    for (let number = 0; number < 200; number++) set(number)
+    expect.ok(log.files.counts.writtenBytes < 1.03 * 200 * VALUE_BYTES)
+    expect.ok(log.database.contents(ALL).every(({ value }) => value.length < 512))
+    expect.is(log.restart().disk.get(keyOf(0))?.length, 4 + VALUE_BYTES)
+  })
+
+  test('random overwrites cost at most 1.6 bytes for a byte and three times the space, in recycled files', () => {
+    const random = new Prng('overwrites')
+    for (let count = 0; count < 4000; count++) set(random.below(400))
+    const { writtenBytes, created, recycled } = log.files.counts
+    expect.ok(writtenBytes < 1.6 * 4000 * VALUE_BYTES && takenBytes() < 3 * 400 * VALUE_BYTES && recycled > 2 * created, `${takenBytes()} ${JSON.stringify(log.files.counts)}`)
+  })
+
+  test('an open snapshot keeps the segments of its moment, and no later ones', () => {
+    set(0)
+    const [snapshot, before] = [log.disk.snapshot(), log.disk.get(keyOf(0))]
+    for (let count = 0; count < 500; count++) set(0)
+    expect.is(text(snapshot.get(keyOf(0))), text(before))
+    expect.ok(log.files.list().length <= 6, log.files.list().join())
+  })
+
+  test('writes go on while the database stalls, but only as far as memory and the next start allow', () => {
+    for (const sizeBytes of [1000, 100_000]) {
+      write()
+      log.database.stall(true)
+      let count = 0
+      while (count < 1000 && write(put(`key ${count}`, Buffer.alloc(sizeBytes)))) count++
+      expect.ok(count > 20 && count < 400, `${count} values of ${sizeBytes} bytes`)
+      log.database.stall(false)
+      expect.ok(write())
+    }
+  })
+
+  test('a disk that is only read is not taken over', () => {
+    for (let tick = 0; tick < 20; tick++) log.disk.tick(true)
+    settle()
+    expect.equal([log.files.list(), log.database.size], [[], 0])
+  })
+
+  test('files without their database are refused', () => {
+    set(0)
+    log.database.wipe()
+    expect.match(thrown(() => log.restart()).message, /belongs to segment 1 is lost/)
+  })
+
+  test('forty seeds of crashes and faults pass, and a seed always runs alike', () => {
+    for (let seed = 1; seed <= 40; seed++) expect.is(runLog(seed).violation, undefined, `seed ${seed}`)
+    expect.equal(runLog(7), runLog(7))
+  })
+})
