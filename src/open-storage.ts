@@ -7,8 +7,8 @@ import { claimDisk, loadBoot } from './node/index.js'
 import type { BootState } from './node/index.js'
 import type { Disk, DiskEntry, DiskOperation, MemoryBudgets, NodeTuning } from './ports/index.js'
 import { randomMark } from './runtime/index.js'
-import { damaged, openLevelDisk } from './storage/index.js'
-import type { LevelDisk } from './storage/index.js'
+import { damaged, openNodeDisk } from './storage/index.js'
+import type { NodeDisk } from './storage/index.js'
 import { IDENTITY_FILE, loadOrCreateIdentity } from './transport/index.js'
 import type { Identity } from './transport/index.js'
 
@@ -17,7 +17,7 @@ const SPACE_WAIT_MS_MAX = 30_000
 
 /** A node's data directory, opened and locked by this process. */
 export interface DataDirectory {
-  readonly disk: LevelDisk
+  readonly disk: NodeDisk
   readonly identity: Identity
   readonly name: NodeName
   /** The state that this process starts from. */
@@ -51,7 +51,7 @@ export interface DirectoryClaim {
  * @throws {DiskError | TransportError} with a message for the operator; nothing is left open
  */
 export async function openDataDirectory (directory: string, claim: DirectoryClaim, log: Logger): Promise<DataDirectory> {
-  const disk = await openLevelDisk(directory, {}, claim.budgets)
+  const disk = await openNodeDisk(directory, { budgets: claim.budgets, log })
   try {
     const loaded = loadBoot(await readRecords(disk, directory))
     const identity = await loadOrCreateIdentity(join(directory, IDENTITY_FILE), log)
@@ -73,7 +73,7 @@ const nameOf = (claim: DirectoryClaim, { node }: BootState, { peer }: Identity):
   claim.name ?? node?.name ?? toNodeName(`node-${peer.slice(-8)}`)
 
 /** Reads all records except clients' keys and values. A node can start with damaged values, because the partition's Raft leader can resend them. */
-async function readRecords (disk: LevelDisk, directory: string): Promise<readonly DiskEntry[]> {
+async function readRecords (disk: NodeDisk, directory: string): Promise<readonly DiskEntry[]> {
   try {
     return await disk.scan(metaRange())
   } catch (error) {
@@ -93,7 +93,7 @@ function withoutIdentity (directory: string): DiskError {
  * Makes the first write of this process. LevelDB starts to compact as soon as it is open. If the compaction fails because the disk is nearly full,
  * LevelDB accepts no writes until it is reopened. So this write waits until there is free space and LevelDB has been reopened.
  */
-async function makeFirstWrite (disk: LevelDisk, operations: readonly DiskOperation[], directory: string, log: Logger): Promise<void> {
+async function makeFirstWrite (disk: NodeDisk, operations: readonly DiskOperation[], directory: string, log: Logger): Promise<void> {
   disk.reopenWhenFull((isAway) => { if (isAway) log.warn('there was no disk space for a write: the database is being reopened', { directory }) })
   const giveUp = setTimeout(() => { disk.stopWaitingForSpace() }, SPACE_WAIT_MS_MAX)
   try {

@@ -67,6 +67,7 @@ export type Command =
   /** `patient` is a running node, perhaps with its data directory, or the options with which a node is started. */
   | { readonly kind: 'doctor', readonly patient: { readonly address: string, readonly directory: string | undefined } | { readonly options: Options }, readonly json: boolean }
   | { readonly kind: 'top', readonly url: string }
+  | { readonly kind: 'downgrade', readonly directory: string }
   | TlsCommand
   /** The simulator parses everything after `sim` itself. */
   | { readonly kind: 'sim', readonly args: readonly string[] }
@@ -107,6 +108,7 @@ const READERS: Readonly<Record<Exclude<CommandName, DataCommandName>, Reader>> =
   backup: backupReader('backup'),
   restore: backupReader('restore'),
   verify: backupReader('verify'),
+  downgrade: readDowngrade,
   token: readToken,
   invite: readInvite,
   join: readJoin,
@@ -348,6 +350,11 @@ function readUrl (address: string | undefined, problems: ConfigProblem[]): strin
   const url = nodeUrl(address)
   if (url === undefined) problems.push(problem(address ?? '', 'not an HTTP address; write HOST:PORT, PORT or http://HOST:PORT'))
   return url
+}
+
+function readDowngrade (_given: GivenFlags, [directory = '', ...more]: readonly string[], problems: ConfigProblem[]): Command | UsageError {
+  if (directory === '' || more.length > 0) problems.push(problem('downgrade', `takes the data directory of one node: gokeydb ${commandInfo('downgrade').usage}`))
+  return problems.length > 0 ? usageError(problems) : { kind: 'downgrade', directory }
 }
 
 function readCompletion (_given: GivenFlags, words: readonly string[], problems: ConfigProblem[]): Command | UsageError {

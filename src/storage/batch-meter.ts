@@ -1,4 +1,5 @@
 import { Histogram } from '../base/index.js'
+import { valueSizeOf } from '../ports/index.js'
 import type { DiskError, DiskOperation } from '../ports/index.js'
 
 /** Measures the batches that are written, for monitoring. */
@@ -11,7 +12,7 @@ export class BatchMeter {
   measured (operations: readonly DiskOperation[], done: (error: DiskError | undefined) => void): typeof done {
     const beganMs = performance.now()
     let bytes = 0
-    for (const operation of operations) bytes += operation.key.length + (operation.kind === 'put' ? operation.value.length : 0)
+    for (const operation of operations) bytes += operation.key.length + valueSizeOf(operation)
     this.records.add(operations.length)
     this.bytes.add(bytes)
     return (error) => {

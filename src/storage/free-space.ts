@@ -121,11 +121,24 @@ export class FreeSpace {
 
   /** Whether space is so short that the space of deleted data should be freed more eagerly. */
   get isShort (): boolean {
-    return this.#aboveReserveBytes < Math.min(SHORT_SHARE * this.#room.capacityBytes, SHORT_BYTES)
+    return this.#aboveReserveBytes < this.#shortBytes
+  }
+
+  /** Like `isShort`, but starts no measurement, so that an idle node can ask often. */
+  get wasShort (): boolean {
+    return this.#lastAboveReserveBytes < this.#shortBytes
+  }
+
+  get #shortBytes (): number {
+    return Math.min(SHORT_SHARE * this.#room.capacityBytes, SHORT_BYTES)
   }
 
   get #aboveReserveBytes (): number {
     if (performance.now() - this.#refreshedMs >= REFRESH_INTERVAL_MS) this.#refresh()
+    return this.#lastAboveReserveBytes
+  }
+
+  get #lastAboveReserveBytes (): number {
     return this.#availableBytes + this.#ballastBytes - this.#reserveBytes
   }
 

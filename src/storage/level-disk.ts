@@ -1,8 +1,8 @@
 import { DiskError } from '../ports/index.js'
-import type { Disk, DiskEntry, DiskMeasurement, DiskOperation, DiskRoom, DiskSnapshot, DiskUse, KeyRange, RangeRead, RangeResult } from '../ports/index.js'
+import type { Disk, DiskDone, DiskEntry, DiskOperation, DiskRoom, DiskSnapshot, DiskUse, KeyRange, RangeRead, RangeResult } from '../ports/index.js'
 import { removePid } from './claim.js'
-import { BatchMeter } from './batch-meter.js'
 import { toDiskError } from './disk-errors.js'
+import type { FreeSpace } from './free-space.js'
 import { LAST_KEY } from './garbage.js'
 import { readChunks } from './level-entries.js'
 import type { Database } from './level-entries.js'
@@ -13,12 +13,11 @@ import type { OpenedDirectory } from './opened-directory.js'
 import { Reclaimer } from './reclaimer.js'
 import { Reopening } from './reopening.js'
 import { WriteQueue } from './write-queue.js'
-import type { Done } from './write-queue.js'
 
 const SCAN_CHUNK_BYTES = 256 * 1024
 
 /**
- * The `Disk` of a running node: one LevelDB database, in which every batch is synced.
+ * A LevelDB database as a `Disk`. Every batch is synced. A node writes to it only through its log (`NodeDisk`), many batches at once.
  *
  * A batch becomes visible to `get` and `snapshot` at some moment between its fsync and its `done`. So all data that can be read are durable, but
  * before `done`, a read may or may not return the new data. Reads block the event loop for one lookup: 5–10 µs from memory, otherwise a disk access.
@@ -34,7 +33,6 @@ export class LevelDisk implements Disk {
   readonly #database: Database
   readonly #target: LevelTarget
   readonly #queue: WriteQueue
-  readonly #meter = new BatchMeter()
   /** Ranges whose deletion has been requested but not completed. */
   readonly #clearing = new Set<KeyRange>()
   #reclaimer: Reclaimer | undefined
@@ -56,15 +54,15 @@ export class LevelDisk implements Disk {
     }
   }
 
-  write (operations: readonly DiskOperation[], done: Done): void {
-    this.#queue.write(operations, this.#meter.measured(operations, done))
+  write (operations: readonly DiskOperation[], done: DiskDone): void {
+    this.#queue.write(operations, done)
   }
 
   /**
    * Deletes everything in the range, after all earlier writes are durable. A later write into the range waits for the deletion; a later write outside
    * the range may be completed before the deletion. After a crash or `close`, any part of the range may have been deleted.
    */
-  clear (range: KeyRange, done: Done, isAwaited?: () => boolean): void {
+  clear (range: KeyRange, done: DiskDone, isAwaited?: () => boolean): void {
     this.#clearing.add(range)
     this.#queue.clear(range, (error) => {
       this.#clearing.delete(range)
@@ -91,7 +89,8 @@ export class LevelDisk implements Disk {
    * @param away called with true before the database is closed, and with false once it is open again; nothing can be read in between
    */
   reopenWhenFull (away: (isAway: boolean) => void): void {
-    this.#target.reopening = new Reopening(this.#opened, away)
+    this.#target.reopening ??= new Reopening(this.#opened)
+    this.#target.reopening.reportTo(away)
   }
 
   snapshot (): DiskSnapshot {
@@ -111,9 +110,8 @@ export class LevelDisk implements Disk {
     return this.#opened.free.room(pendingBytes)
   }
 
-  measurement (): DiskMeasurement {
-    const { durationMs, records, bytes } = this.#meter
-    return { durationMs, records, bytes, capacityBytes: this.#opened.free.capacityBytes, isBehind: this.isBehind }
+  get free (): FreeSpace {
+    return this.#opened.free
   }
 
   /** Whether LevelDB's background work is so far behind that bulk writes should wait (`Backlog`). */

@@ -13,6 +13,9 @@ const markerFile = (directory: string): string => join(directory, 'database-exis
 /** The directory of LevelDB's files. */
 export const databaseDirectory = (directory: string): string => join(directory, 'db')
 
+/** The directory of the log's files. */
+export const logDirectory = (directory: string): string => join(directory, 'log')
+
 /**
  * Writes the marker, a file beside the database which says that the database contains a durable batch. The marker is written after the first batch
  * has become durable, and before that batch is acknowledged. So if the marker exists and the database is missing or empty, data was lost, no matter

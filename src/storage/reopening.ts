@@ -30,17 +30,31 @@ export class Reopening {
   readonly #directory: string
   readonly #database: Database
   readonly #free: FreeSpace
-  readonly #away: (isAway: boolean) => void
+  #away: ((isAway: boolean) => void) | undefined
+  #isAway = false
   #waitMs = 0
   #openedMs = -Infinity
   #isGivenUp = false
 
-  /** @param away called with true before the database is closed and becomes unreadable, and with false once it can be read again */
-  constructor ({ directory, database, free }: OpenedDirectory, away: (isAway: boolean) => void) {
+  constructor ({ directory, database, free }: OpenedDirectory) {
     this.#directory = directory
     this.#database = database
     this.#free = free
+  }
+
+  /**
+   * Waits for space from now on, and replaces the listener, also in the middle of a recovery.
+   * @param away called with true before the database is closed and becomes unreadable, and with false once it can be read again
+   */
+  reportTo (away: (isAway: boolean) => void): void {
     this.#away = away
+    this.#isGivenUp = false
+    if (this.#isAway) away(true)
+  }
+
+  #report (isAway: boolean): void {
+    this.#isAway = isAway
+    this.#away?.(isAway)
   }
 
   /** Stops waiting for space. */
@@ -58,7 +72,7 @@ export class Reopening {
     if (isSoon && this.#isGivenUp) throw error
     this.#waitMs = isSoon ? Math.min(this.#waitMs + WAIT_STEP_MS, WAIT_MS_MAX) : 0
     await this.#awaitSpace(error)
-    this.#away(true)
+    this.#report(true)
     try {
       await this.#database.close()
       while (!await this.#open()) {
@@ -66,7 +80,7 @@ export class Reopening {
         await this.#awaitSpace(error)
       }
     } finally {
-      this.#away(false)
+      this.#report(false)
     }
     this.#openedMs = performance.now()
   }

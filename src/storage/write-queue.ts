@@ -1,5 +1,6 @@
 import { assert } from '../base/index.js'
-import type { DiskError, DiskOperation, KeyRange } from '../ports/index.js'
+import { touches } from '../ports/index.js'
+import type { DiskDone, DiskError, DiskOperation, KeyRange } from '../ports/index.js'
 import { toDiskError } from './disk-errors.js'
 
 /**
@@ -21,8 +22,6 @@ const REST_PER_CHUNK = 8
  */
 const REST_MS_MAX = 50
 
-export type Done = (error: DiskError | undefined) => void
-
 export interface WriteTarget {
   /** Resolves once the whole batch is durable. */
   write (operations: readonly DiskOperation[]): Promise<void>
@@ -33,13 +32,13 @@ export interface WriteTarget {
 interface WriteJob {
   readonly kind: 'write'
   readonly operations: readonly DiskOperation[]
-  readonly done: Done
+  readonly done: DiskDone
 }
 
 interface ClearJob {
   readonly kind: 'clear'
   readonly range: KeyRange
-  readonly done: Done
+  readonly done: DiskDone
   readonly isAwaited: () => boolean
 }
 
@@ -81,7 +80,7 @@ export class WriteQueue {
     this.#restMsMax = restMsMax
   }
 
-  write (operations: readonly DiskOperation[], done: Done): void {
+  write (operations: readonly DiskOperation[], done: DiskDone): void {
     this.#add({ kind: 'write', operations, done })
   }
 
@@ -89,7 +88,7 @@ export class WriteQueue {
    * @param isAwaited whether the caller waits for the end of the clear. If so, the clear does not pause, and runs ahead of clears that nobody waits
    * for.
    */
-  clear (range: KeyRange, done: Done, isAwaited = (): boolean => false): void {
+  clear (range: KeyRange, done: DiskDone, isAwaited = (): boolean => false): void {
     this.#add({ kind: 'clear', range, done, isAwaited })
   }
 
@@ -185,8 +184,4 @@ export class WriteQueue {
     for (const job of failed) job.done(error)
     this.#next()
   }
-}
-
-function touches (operations: readonly DiskOperation[], range: KeyRange): boolean {
-  return operations.some(({ key }) => Buffer.compare(key, range.from) >= 0 && Buffer.compare(key, range.to) < 0)
 }

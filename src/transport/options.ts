@@ -24,7 +24,7 @@ export interface TransportOptions {
   readonly knownPeers?: ReadonlyMap<PeerId, readonly Multiaddr[]>
   readonly logger: Logger
   /**
-   * Whether the disk has a backlog of work (`LevelDisk.isBehind`). Incoming Raft snapshots wait while this returns true. By default they never wait.
+   * Whether the disk has a backlog of work (`NodeDisk.isBehind`). Incoming Raft snapshots wait while this returns true. By default they never wait.
    */
   readonly isDiskBehind?: () => boolean
   /** Set if the fault lab may cut this node off. */

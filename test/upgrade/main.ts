@@ -149,7 +149,15 @@ const steps: Readonly<Record<string, () => Promise<void>>> = {
     await restart('b', MAIN)
     await isRefused(['b'], 'a, c')
   },
-  'that node can go back': () => restart('b', OLD),
+  'that node can go back, once its directory is downgraded': async () => {
+    await stop('b')
+    const refused = start('b', OLD)
+    ok((await refused.exited).code !== 0)
+    match(refused.err, /another version of the program wrote this database/)
+    await command('downgrade', join(directory, 'b'))
+    await start('b', OLD).ready()
+    await mayLoseOne()
+  },
   'with two nodes upgraded, they are still refused': async () => {
     for (const name of ['a', 'b'] as const) await restart(name, MAIN)
     await isRefused(['a', 'b'], 'c')
@@ -171,6 +179,7 @@ const steps: Readonly<Record<string, () => Promise<void>>> = {
   },
   'the old version does not start on an upgraded node': async () => {
     await stop('c')
+    await command('downgrade', join(directory, 'c')) // that does not lower its level
     const old = start('c', OLD)
     ok((await old.exited).code !== 0)
     match(old.err, /another version of the program wrote this database/)

@@ -1,4 +1,4 @@
-/** `node dist/test/upgrade/write-old-data.js [CHECKOUT]` writes `OLD_DATA_FILE` anew, with the version before levels (`oldMain`). */
+/** `node dist/test/upgrade/write-old-data.js [CHECKOUT [FILE]]` writes an old data directory anew; by default `OLD_DATA_FILE`, with the version before levels (`oldMain`). */
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
@@ -8,6 +8,7 @@ import { loneFlags, OLD_DATA_FILE } from './old-data.js'
 import type { OldData } from './old-data.js'
 
 const main = oldMain(process.argv[2])
+const file = process.argv[3] ?? OLD_DATA_FILE
 const directory = temporaryDirectory()
 const keys: Record<string, OldData['keys'][string]> = {}
 const names = [...Array.from({ length: 60 }, (_, i) => `key ${i}`), '{user:1}name', '{user:1}mail', '{}', 'a{b', 'küche/😀', 'ÿ', 'k'.repeat(1024)]
@@ -41,6 +42,6 @@ await node.kill()
 
 const paths = readdirSync(directory, { recursive: true, encoding: 'utf8' }).filter((path) => statSync(join(directory, path)).isFile() && !/(LOG|LOG\.old|node\.pid)$/.test(path))
 const data: OldData = { files: Object.fromEntries(paths.map((path) => [path, readFileSync(join(directory, path), 'base64')])), keys }
-writeFileSync(OLD_DATA_FILE, gzipSync(JSON.stringify(data), { level: 9 }))
-console.log(`${OLD_DATA_FILE}: ${paths.join(', ')}; ${Object.keys(keys).length} keys`)
+writeFileSync(file, gzipSync(JSON.stringify(data), { level: 9 }))
+console.log(`${file}: ${paths.join(', ')}; ${Object.keys(keys).length} keys`)
 process.exit(0)

@@ -1,0 +1,48 @@
+import { closeSync, openSync } from 'node:fs'
+
+/** How many files stay open while nothing reads them. Opening one again takes about 5 µs. */
+const IDLE_COUNT_MAX = 16
+
+export interface OpenFile {
+  readonly descriptor: number
+  /** To be called once, when the descriptor is no longer used. */
+  readonly release: () => void
+}
+
+/** Keeps the files open that were used last. A descriptor is never closed while it is in use, because its number could then mean another file. */
+export class OpenFiles {
+  readonly #flags: number
+  readonly #countMax: number
+  /** By path, the least recently used first. This map is one of each file's users. */
+  readonly #kept = new Map<string, OpenFile & { userCount: number }>()
+
+  /** @param flags those of open(2) */
+  constructor (flags: number, countMax = IDLE_COUNT_MAX) {
+    this.#flags = flags
+    this.#countMax = countMax
+  }
+
+  /** @throws the error of open(2) */
+  use (path: string): OpenFile {
+    const file = this.#kept.get(path) ?? this.#open(path)
+    file.userCount++
+    this.#kept.delete(path)
+    this.#kept.set(path, file)
+    if (this.#kept.size > this.#countMax) this.forget(this.#kept.keys().next().value as string)
+    return file
+  }
+
+  #open (path: string): OpenFile & { userCount: number } {
+    const file = { descriptor: openSync(path, this.#flags), userCount: 1, release: (): void => { if (--file.userCount === 0) closeSync(file.descriptor) } }
+    return file
+  }
+
+  forget (path: string): void {
+    this.#kept.get(path)?.release()
+    this.#kept.delete(path)
+  }
+
+  forgetAll (): void {
+    for (const path of this.#kept.keys()) this.forget(path)
+  }
+}

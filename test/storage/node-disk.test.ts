@@ -1,0 +1,130 @@
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { DiskError } from '../../src/ports/index.js'
+import { downgradeDirectory, openLevelDisk, openNodeDisk } from '../../src/storage/index.js'
+import type { NodeDisk } from '../../src/storage/index.js'
+import { expect, skipped, suite } from '../harness.js'
+import { FailingFiles } from '../process/failing-files.js'
+import { eventually, temporaryDirectory } from '../process/processes.js'
+import { ALL, conformsToDisk, outcome, put, remove, text, thrown, write } from './conformance.js'
+import type { DiskUnderTest } from './conformance.js'
+
+const open = (directory: string): Promise<NodeDisk> => openNodeDisk(directory, { segmentBytes: 512 * 1024 })
+
+async function underTest (directory: string): Promise<DiskUnderTest> {
+  const disk = await open(directory)
+  return { disk, scan: (of) => disk.scan(of), reopen: () => disk.close().then(() => underTest(directory)), close: () => disk.close() }
+}
+
+conformsToDisk('NodeDisk', () => underTest(temporaryDirectory()))
+
+const large = (letter: string): string => letter.repeat(50_000)
+const firstSegment = (directory: string): string => join(directory, 'log', '0000000001.segment')
+const lettersOf = async (disk: Pick<NodeDisk, 'scan' | 'close'>): Promise<string[]> => {
+  const entries = await disk.scan(ALL)
+  await disk.close()
+  return entries.map(({ key, value }) => text(value) === large(text(key) ?? '') ? text(key) ?? '' : '?')
+}
+
+/** A directory with the values a, b and c in a batch each. If `isKilled`, the database has none of them. */
+async function written (isKilled: boolean): Promise<string> {
+  const [directory, copy] = [temporaryDirectory(), temporaryDirectory()]
+  const disk = await open(directory)
+  disk.tick = () => {}
+  for (const letter of 'abc') await write(disk, put(letter, large(letter)))
+  cpSync(directory, copy, { recursive: true })
+  await disk.close()
+  return isKilled ? copy : directory
+}
+
+function damage (directory: string, letter: string): void {
+  const bytes = readFileSync(firstSegment(directory))
+  bytes[bytes.indexOf(large(letter)) + 100] = 0
+  writeFileSync(firstSegment(directory), bytes)
+}
+
+const refusal = (opening: Promise<unknown>): Promise<string> => opening.then(() => 'it opens', (error: unknown) => error instanceof DiskError ? `${error.code}: ${error.message}` : String(error))
+
+suite('the log in real files', ({ test }) => {
+  test('what the database lacks is applied again, and a torn tail is cut', async () => {
+    const directory = await written(true)
+    expect.equal(await lettersOf(await open(directory)), ['a', 'b', 'c'])
+    damage(directory, 'c')
+    const disk = await open(directory)
+    await write(disk, put('d', large('d')))
+    await disk.close()
+    expect.equal(await lettersOf(await open(directory)), ['a', 'b', 'd'])
+  })
+
+  test('damage before the tail, and a missing file, are refused by name', async () => {
+    const directory = await written(true)
+    damage(directory, 'b')
+    expect.match(await refusal(open(directory)), /^corrupt: .*0000000001\.segment has no intact record at byte \d+.*move the data directory away/)
+    rmSync(join(directory, 'log'), { recursive: true })
+    expect.match(await refusal(open(directory)), /^corrupt: .*0000000001\.segment is missing/)
+  })
+
+  test('a damaged value is reported by name, and the others are still served', async () => {
+    const directory = await written(false)
+    damage(directory, 'b')
+    const disk = await open(directory)
+    expect.match(thrown(() => disk.get(Buffer.from('b'))).message, /0000000001\.segment is damaged in the 50000 bytes from \d+ on/)
+    expect.equal(await lettersOf(disk), ['a', '?', 'c'])
+  })
+
+  test('a file is opened for durable writes, and a small write preallocates', async () => {
+    if (process.platform !== 'linux') return skipped('needs /proc')
+    const directory = temporaryDirectory()
+    const disk = await open(directory)
+    await write(disk, put('a', '1'))
+    const { ino, size } = statSync(firstSegment(directory))
+    const descriptor = readdirSync('/proc/self/fd').find((name) => statSync(`/proc/self/fd/${name}`, { throwIfNoEntry: false })?.ino === ino)
+    expect.match(readFileSync(`/proc/self/fdinfo/${descriptor}`, 'utf8'), /flags:\s+\d*1\d{4}\n/) // O_DSYNC is 010000
+    await write(disk, put('b', '2'))
+    expect.is(statSync(firstSegment(directory)).size, size)
+    await disk.close()
+  })
+
+  test('more files than stay open can be read, and go when their values do', async () => {
+    const directory = temporaryDirectory()
+    const disk = await openNodeDisk(directory, { segmentBytes: 64 * 1024 })
+    const keys = Array.from({ length: 150 }, (_, number) => String(number))
+    for (const key of keys) await write(disk, put(key, large('x') + key))
+    for (const key of keys) expect.is(text(disk.get(Buffer.from(key))), large('x') + key)
+    await write(disk, ...keys.map(remove))
+    await eventually('the files are removed', () => {
+      disk.tick(true)
+      return readdirSync(join(directory, 'log')).length <= 2
+    })
+    await disk.close()
+  })
+
+  test('writes fail soon after the folder was deleted', async () => {
+    const directory = temporaryDirectory()
+    const disk = await open(directory)
+    await write(disk, put('a', '1'))
+    rmSync(join(directory, 'log'), { recursive: true })
+    await eventually('a write fails', async () => (await outcome(disk, [put('a', '2')]))?.code === 'lost')
+    await disk.close()
+  })
+
+  test('a downgrade leaves everything in the database, and may be killed at any step', async () => {
+    for (let step = 1, isComplete = false; !isComplete; step++) {
+      const directory = await written(true)
+      const files = new FailingFiles(step)
+      isComplete = await downgradeDirectory(directory).then(() => true, () => false)
+      await files.end('killed')
+      expect.equal(await lettersOf(await open(directory)), ['a', 'b', 'c'], `step ${step}`)
+      if (!isComplete) await downgradeDirectory(directory)
+      expect.equal([await lettersOf(await openLevelDisk(directory)), existsSync(join(directory, 'log'))], [['a', 'b', 'c'], false], `step ${step}`)
+    }
+  })
+
+  test('a downgrade refuses a directory without a database, and gives up no damaged value', async () => {
+    expect.match(await refusal(downgradeDirectory(temporaryDirectory())), /has no database/)
+    const directory = await written(false)
+    damage(directory, 'b')
+    expect.match(await refusal(downgradeDirectory(directory)), /0000000001\.segment is damaged/)
+    expect.ok(existsSync(firstSegment(directory)))
+  })
+})
