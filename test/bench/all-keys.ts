@@ -23,6 +23,8 @@ interface KeyRequests {
   answered (key: number, status: number, body: string): void
 }
 
+const allKeys = ({ keyCount }: Ledger): number[] => Array.from({ length: keyCount }, (_, key) => key)
+
 /**
  * Writes every key once, through all nodes, while there are no other writes. Requests are pipelined, because a million keys one at a time would take
  * ten minutes.
@@ -39,7 +41,7 @@ export async function writeKeys (urls: readonly string[], ledger: Ledger): Promi
     ledger.end(key, writes.get(key) as number, true)
     writes.delete(key)
   }
-  const unasked = await askForAll(urls, ledger.keyCount, {
+  const unasked = await askForAll(urls, allKeys(ledger), {
     requestOf: (key) => ({ method: 'POST', path: '/set', body: `key=${encodeURIComponent(nameOf(key))}&value=${encodeURIComponent(begin(key))}` }),
     answered: (key, status) => { if (status === 200) end(key) }
   })
@@ -50,11 +52,11 @@ export async function writeKeys (urls: readonly string[], ledger: Ledger): Promi
 }
 
 /** Sends one request for each key, over several connections to each node. @returns keys that were not requested because all connections had closed */
-async function askForAll (urls: readonly string[], keyCount: number, requests: Omit<KeyRequests, 'take'>): Promise<number[]> {
+async function askForAll (urls: readonly string[], keys: readonly number[], requests: Omit<KeyRequests, 'take'>): Promise<number[]> {
   let next = 0
-  const take = (): number | undefined => next < keyCount ? next++ : undefined
+  const take = (): number | undefined => keys[next++]
   await Promise.all(urls.flatMap((base) => Array.from({ length: CONNECTIONS }, () => askThrough(base, { ...requests, take }))))
-  return Array.from({ length: keyCount - next }, (_, at) => next + at)
+  return keys.slice(next)
 }
 
 /** Sends requests over one connection until there are no more keys. If the connection closes earlier, some requests get no answer. */
@@ -107,9 +109,9 @@ async function answerOf (urls: readonly string[], key: number, send: (base: stri
  * are read with pipelined requests, which takes minutes for a million keys. Those with a wrong value are then read once more, without pipelining.
  * @returns one line for each lost key, with the value that was found
  */
-export async function findLost (urls: readonly string[], ledger: Ledger): Promise<string[]> {
+export async function findLost (urls: readonly string[], ledger: Ledger, keys: readonly number[] = allKeys(ledger)): Promise<string[]> {
   const doubted = new Set<number>()
-  const unasked = await askForAll(urls, ledger.keyCount, {
+  const unasked = await askForAll(urls, keys, {
     requestOf: (key) => {
       doubted.add(key)
       return { method: 'GET', path: `/get?key=${encodeURIComponent(nameOf(key))}`, body: undefined }

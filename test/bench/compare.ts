@@ -2,7 +2,7 @@ import type { Contender, Load } from './contender.js'
 import type { Result } from './load.js'
 import { median, summarise } from './statistics.js'
 import type { Summary } from './statistics.js'
-import { residentMib, sum, usageOf, usedSince } from './usage.js'
+import { proportionalMib, residentMib, sum, usageOf, usedSince } from './usage.js'
 import type { Usage } from './usage.js'
 
 export interface Effort {
@@ -24,6 +24,8 @@ export interface Measurement extends Load {
   readonly used: Usage
   /** The resident memory of each server process after the last round. */
   readonly residentMib: readonly number[]
+  /** The PSS of each server process at the end of its rounds. */
+  readonly proportionalMib: readonly number[]
 }
 
 /**
@@ -38,15 +40,16 @@ export async function compare (load: Load, contenders: readonly Contender[], { r
     return refusal === undefined
   })
   for (const contender of able) await contender.run(load, warmUpSeconds)
-  const results = able.map((contender) => ({ contender, rounds: [] as Result[], used: [] as Usage[] }))
+  const results = able.map((contender) => ({ contender, rounds: [] as Result[], used: [] as Usage[], memory: [] as number[][] }))
   for (let round = 0; round < rounds; round++) {
-    for (const { contender, rounds: done, used } of results) {
+    for (const { contender, rounds: done, used, memory } of results) {
       const before = usageOf(contender.pids)
       done.push(await contender.run(load, seconds))
       used.push(usedSince(before, usageOf(contender.pids)))
+      memory.push(contender.pids.map(proportionalMib))
     }
   }
-  return results.map(({ contender, rounds: done, used }) => {
+  return results.map(({ contender, rounds: done, used, memory }) => {
     const requests = done.reduce((total, result) => total + result.requests, 0)
     const { cpuSeconds, writtenBytes, diskBytes } = sum(used)
     return {
@@ -57,7 +60,8 @@ export async function compare (load: Load, contenders: readonly Contender[], { r
       p99Ms: median(done.map(({ p99Ms }) => p99Ms)),
       failures: done.reduce((total, { failures }) => total + failures, 0),
       used: { cpuSeconds: cpuSeconds / requests, writtenBytes: writtenBytes / requests, diskBytes: diskBytes / requests },
-      residentMib: contender.pids.map(residentMib)
+      residentMib: contender.pids.map(residentMib),
+      proportionalMib: contender.pids.map((_, at) => median(memory.map((round) => round[at] ?? NaN)))
     }
   })
 }

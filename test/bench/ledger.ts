@@ -42,6 +42,18 @@ export class Ledger {
     if (isAcknowledged) this.#acknowledged[key] = write
   }
 
+  /** The keys that have writes with an unknown result. */
+  get doubtfulKeys (): number[] {
+    return [...this.#doubtful.keys()]
+  }
+
+  /** Records a value that was read when no earlier write could take effect any more. If it is possible, it becomes the only possible one. */
+  settle (key: number, value: string): void {
+    if (!this.isPossible(key, value)) return
+    this.#acknowledged[key] = this.#writeOf(key, value) as number
+    this.#doubtful.delete(key)
+  }
+
   lastAcknowledged (key: number): number {
     return this.#acknowledged[key] ?? 0
   }

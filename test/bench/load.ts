@@ -16,6 +16,8 @@ export interface Result {
   readonly perSecond: number
   readonly p50Ms: number
   readonly p99Ms: number
+  /** The time of the slowest request, if the load generator reports it. */
+  readonly slowestMs?: number
   /** Answers without success. A load with failures is not a valid measurement. */
   readonly failures: number
 }
@@ -57,7 +59,7 @@ function request()
 end
 function done(summary, latency)
   local bad = summary.errors.connect + summary.errors.read + summary.errors.write + summary.errors.status + summary.errors.timeout
-  io.write(string.format("RESULT %d %.3f %.3f %.3f %d\\n", summary.requests, summary.requests / summary.duration * 1e6, latency:percentile(50) / 1000, latency:percentile(99) / 1000, bad))
+  io.write(string.format("RESULT %d %.3f %.3f %.3f %.3f %d\\n", summary.requests, summary.requests / summary.duration * 1e6, latency:percentile(50) / 1000, latency:percentile(99) / 1000, latency.max / 1000, bad))
 end
 `
 
@@ -88,10 +90,10 @@ function wrkRun (script: string, file: string, { base, connections, seconds, onS
     child.stdout.setEncoding('utf8').on('data', (text: string) => { out += text })
     child.on('error', reject)
     child.on('close', () => {
-      const found = /RESULT (\d+) (\S+) (\S+) (\S+) (\d+)/.exec(out)?.slice(1).map(Number)
+      const found = /RESULT (\d+) (\S+) (\S+) (\S+) (\S+) (\d+)/.exec(out)?.slice(1).map(Number)
       if (found === undefined) return reject(new Error(`wrk said: ${out}`))
-      const [requests, perSecond, p50Ms, p99Ms, failures] = found as [number, number, number, number, number]
-      resolve({ requests, perSecond, p50Ms, p99Ms, failures })
+      const [requests, perSecond, p50Ms, p99Ms, slowestMs, failures] = found as [number, number, number, number, number, number]
+      resolve({ requests, perSecond, p50Ms, p99Ms, slowestMs, failures })
     })
   })
 }
@@ -113,5 +115,5 @@ async function autocannonRun ({ distinct, order }: Requests, { base, connections
     }]
   })
   const { requests, latency, non2xx, errors, timeouts } = result
-  return { requests: requests.total, perSecond: requests.average, p50Ms: latency.p50, p99Ms: latency.p99, failures: non2xx + errors + timeouts }
+  return { requests: requests.total, perSecond: requests.average, p50Ms: latency.p50, p99Ms: latency.p99, slowestMs: latency.max, failures: non2xx + errors + timeouts }
 }

@@ -1,4 +1,5 @@
 import { measureAgainst } from './against.js'
+import { measureEndurance } from './endurance.js'
 import { reportFailover } from './failover.js'
 import { measureGrowth } from './growth/measure-growth.js'
 import { reportIdle } from './idle.js'
@@ -21,7 +22,11 @@ const USAGE = `npm run bench -- [WORKLOAD…] [options]    a cluster under load;
   --leases                                    masters read without a round; what is owed is measured without
   --rounds 3  --seconds 3  --warm-up 2  --json FILE
   --peers                                     etcd, Redis Cluster and kad-dht beside it, in alternating rounds
-npm run bench -- owed [--rounds 5] [--seconds 3] [--json FILE]    what is owed against the peers, and whether it is reached
+npm run bench -- owed [TARGET…]    what is owed against the peers, and whether it is reached; without a target: all
+  targets: set, set-other, set-1, set-large, memory, set-256, get, get-local, p99, kad-dht, idle
+  --rounds 5  --seconds 3  --warm-up 10  --json FILE  --main FILE (of another build)
+npm run bench -- endurance    sets at full load: do disk, memory and latency stay flat, and is there no stall?
+  --minutes 60  --interval 30 (seconds)  --value-bytes 100  --connections 64  --via master|other
 npm run bench -- ops [set-if] [list] [list-first] [watch] [memory] [mass-expiry]    conditional sets, listings and watches against etcd; what expiry costs
   --connections 64  --listers 1  --list-keys 10000  --watchers 1000  --rounds 5  --seconds 3  --warm-up 10  --keys 1000000  --settle 20  --memory-rounds 3  --end-after 280
 npm run bench -- redis [cluster] [http] [set] [get]    the Redis protocol: pipelined beside Redis Cluster, and one command at a time beside HTTP
@@ -52,6 +57,7 @@ const options = new Options(args)
 /** The available measurements. One that returns false did not reach its targets. */
 const commands: Readonly<Record<string, () => Promise<boolean | void>>> = {
   owed: () => measureOwed(options, say),
+  endurance: () => measureEndurance(options, say),
   ops: () => measureOps(options, say),
   redis: () => measureRedis(options, say),
   tls: () => measureTls(options, say),

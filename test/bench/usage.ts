@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 
 /** `/proc/PID/stat` counts CPU time in clock ticks. Their rate is the same on every current Linux. */
@@ -38,3 +39,11 @@ export function residentMib (pid: number | undefined): number {
   const found = /VmRSS:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))
   return Number(found?.[1] ?? 0) / 1024
 }
+
+/** The proportional set size (PSS) of a process: its resident memory, in which a page that n processes share counts 1/n. */
+export function proportionalMib (pid: number): number {
+  return Number(/^Pss:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'))?.[1]) / 1024
+}
+
+/** The disk space of all files in a directory. */
+export const directoryMib = (path: string): number => Number.parseInt(spawnSync('du', ['-sk', path], { encoding: 'utf8' }).stdout, 10) / 1024

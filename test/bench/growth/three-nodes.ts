@@ -1,8 +1,7 @@
-import { spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { eventually, freePorts, json, NodeProcess, temporaryDirectory } from '../../process/processes.js'
-import { residentMib, usageOf, usedSince } from '../usage.js'
+import { directoryMib, residentMib, usageOf, usedSince } from '../usage.js'
 
 const NAMES = ['node1', 'node2', 'node3']
 /** How often to check for masters (Raft leaders), in ms. More frequent checks would take CPU time that the nodes need for elections. */
@@ -35,6 +34,16 @@ export class ThreeNodes {
     return `http://127.0.0.1:${this.#port}`
   }
 
+  /** The HTTP addresses of all nodes. */
+  get urls (): string[] {
+    return NAMES.map((_, at) => `http://127.0.0.1:${this.#port + at}`)
+  }
+
+  /** The processes that were started last. They log only errors. */
+  get processes (): readonly NodeProcess[] {
+    return this.#nodes
+  }
+
   get #config (): string {
     return join(this.#directory, 'config.yaml')
   }
@@ -43,11 +52,16 @@ export class ThreeNodes {
     return join(this.#directory, 'data')
   }
 
+  /** Starts all processes, and does not wait for them. */
+  launch (): void {
+    this.#nodes = NAMES.map((name) => new NodeProcess([`-config=${this.#config}`, `-node=${name}`, '--log-level=error']))
+  }
+
   /** Starts all processes. Returns how long it took until every partition had a master, in ms. */
   async start (): Promise<number> {
     const begunMs = performance.now()
-    this.#nodes = NAMES.map((name) => new NodeProcess([`-config=${this.#config}`, `-node=${name}`, '--log-level=error']))
-    const bases = NAMES.map((_, at) => `http://127.0.0.1:${this.#port + at}`)
+    this.launch()
+    const bases = this.urls
     await eventually('every partition has a master', async () => {
       const counts = await Promise.all(bases.map(masterCount))
       const isLikely = counts.reduce((sum, count) => sum + count, 0) >= this.#partitions
@@ -78,7 +92,7 @@ export class ThreeNodes {
 
   /** Disk space of the data of one node. */
   get diskMib (): number {
-    return Number.parseInt(spawnSync('du', ['-sk', join(this.#data, 'node1')], { encoding: 'utf8' }).stdout, 10) / 1024
+    return directoryMib(join(this.#data, 'node1'))
   }
 
   async #mastered (base: string): Promise<number[]> {

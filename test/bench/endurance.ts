@@ -1,0 +1,86 @@
+import { open } from 'node:fs/promises'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { temporaryDirectory } from '../process/processes.js'
+import { httpContender } from './contender.js'
+import { VALUE_BYTES } from './load.js'
+import type { Options } from './options.js'
+import type { Say } from './session.js'
+import { median } from './statistics.js'
+import { LAYOUT_DEFAULT, startGoKeyDb } from './systems.js'
+import { directoryMib, proportionalMib } from './usage.js'
+
+/** What is measured in each interval, with the heading of its column. Disk and memory are those of the largest node. */
+const HEADINGS = {
+  perSecond: 'per s', p50Ms: 'p50 ms', p99Ms: 'p99 ms', slowestMs: 'slowest ms', flushMs: 'flush ms', failures: 'failed', diskMib: 'disk MiB', memoryMib: 'PSS MiB'
+} as const
+export type Interval = Readonly<Record<keyof typeof HEADINGS, number>>
+
+/** By what share a median may rise from the second quarter of a run to the last. In the first quarter, logs and caches are still filling. */
+const RISES_MAX = [['diskMib', 0.15], ['memoryMib', 0.1], ['p50Ms', 0.25], ['p99Ms', 0.5]] as const
+/** By how much the slowest request of an interval may exceed its slowest flush. */
+const STALL_MS_MAX = 100
+const FLUSH_EVERY_MS = 20
+const WARM_UP_SECONDS = 10
+
+/** `npm run bench -- endurance`: sets at full load. Returns whether nothing grew, stalled or failed. */
+export async function measureEndurance (options: Options, say: Say): Promise<boolean> {
+  const minutes = options.number('--minutes', 60, { min: 0.1, fractions: true })
+  const seconds = options.number('--interval', 30)
+  const valueBytes = options.number('--value-bytes', VALUE_BYTES)
+  const load = { workload: 'set', connections: options.number('--connections', 64) }
+  const via = options.choice('--via', ['master', 'other'])
+  options.end()
+  const directory = temporaryDirectory()
+  const nodes = httpContender(await startGoKeyDb(directory, { ...LAYOUT_DEFAULT, via }), valueBytes, directory)
+  const sayRow = (cells: readonly string[]): void => { say(cells.map((cell) => cell.padStart(11)).join('')) }
+  say(`sets of ${valueBytes} B over ${load.connections} connections; "flush" is the slowest fdatasync of another process on the same disk`)
+  sayRow(['interval', ...Object.values(HEADINGS)])
+  await nodes.run(load, WARM_UP_SECONDS)
+  const intervals: Interval[] = []
+  while (intervals.length * seconds < minutes * 60) {
+    const [result, flushMs] = await Promise.all([nodes.run(load, seconds), slowestFlushMs(join(directory, 'flushed'), seconds)])
+    const diskMib = Math.max(...nodes.pids.map((_, at) => directoryMib(join(directory, 'data', `node${at + 1}`))))
+    const interval = { slowestMs: Infinity, ...result, flushMs, diskMib, memoryMib: Math.max(...nodes.pids.map(proportionalMib)) }
+    intervals.push(interval)
+    sayRow([String(intervals.length), ...(Object.keys(HEADINGS) as Array<keyof Interval>).map((name) => interval[name].toFixed(name.endsWith('Ms') ? 1 : 0))])
+  }
+  await nodes.stop()
+  const problems = problemsOf(intervals)
+  for (const problem of problems) say(`not as it should be: ${problem}`)
+  if (problems.length === 0) say(`disk, memory and latency are flat, and no stall over ${STALL_MS_MAX} ms was not the disk's`)
+  return problems.length === 0
+}
+
+/** Describes what grew, stalled or failed during a run. */
+export function problemsOf (intervals: readonly Interval[]): string[] {
+  const problems: string[] = []
+  for (const [at, { perSecond, failures, slowestMs, flushMs }] of intervals.entries()) {
+    if (failures > 0 || perSecond === 0) problems.push(`interval ${at + 1}: requests failed or got no answer`)
+    if (slowestMs - flushMs > STALL_MS_MAX) problems.push(`interval ${at + 1}: a request took ${slowestMs.toFixed(0)} ms, the slowest flush ${flushMs.toFixed(0)} ms`)
+  }
+  const quarter = Math.floor(intervals.length / 4)
+  if (quarter === 0) return [...problems, 'fewer than four intervals show no trend']
+  for (const [name, share] of RISES_MAX) {
+    const values = intervals.map((interval) => interval[name])
+    const [before, after] = [median(values.slice(quarter, 2 * quarter)), median(values.slice(-quarter))]
+    if (after > before * (1 + share)) problems.push(`${HEADINGS[name]} rose from ${before.toFixed(1)} to ${after.toFixed(1)}`)
+  }
+  return problems
+}
+
+/** Writes and flushes one byte again and again, to see the stalls of the disk itself. */
+async function slowestFlushMs (path: string, seconds: number): Promise<number> {
+  const endMs = performance.now() + seconds * 1000
+  const file = await open(path, 'w')
+  let slowestMs = 0
+  while (performance.now() < endMs) {
+    const begunMs = performance.now()
+    await file.write('x', 0)
+    await file.datasync()
+    slowestMs = Math.max(slowestMs, performance.now() - begunMs)
+    await sleep(FLUSH_EVERY_MS)
+  }
+  await file.close()
+  return slowestMs
+}
