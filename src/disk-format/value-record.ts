@@ -38,6 +38,11 @@ export function valueRecordParts (key: Uint8Array, revision: Revision, value: Ui
 /** Decodes a record. The returned value is a view of `record`. @throws {DecodeError} with the key in its message */
 export function decodeValueRecord (key: Uint8Array, record: Uint8Array): ValueRecord {
   verifyChecksum(key, record)
+  return decodeValueHead(key, record)
+}
+
+/** Does not verify the checksum, so it also takes the first of `valueRecordParts`, whose value is empty. @throws {DecodeError} */
+export function decodeValueHead (key: Uint8Array, record: Uint8Array): ValueRecord {
   const format = record[CHECKSUM_BYTES]
   if (format !== FORMAT_PLAIN && format !== FORMAT_EXPIRING) throw new DecodeError(`${describeKey(key)}: unknown value format ${format}`)
   let revision = 0

@@ -85,7 +85,7 @@ export class Evaluation {
       let stored = read(bucket, place.record, place.text)
       // A few bytes of checks and deletes can name 256 values of 1 MiB. Keeping them all could exhaust the memory of every replica at once.
       this.#touchedBytes += valueBytesOf(stored)
-      if (stored !== undefined && this.#touchedBytes > TRANSACTION_SIZE_BYTES_MAX) stored = new UnloadedValue(stored, place, read)
+      if (stored !== undefined && this.#touchedBytes > TRANSACTION_SIZE_BYTES_MAX) stored = new UnloadedValue(stored, valueBytesOf(stored), () => read(bucket, place.record, place.text))
       touched = { place, stored, now: stored, written: undefined }
       this.#keys.set(place.text, touched)
     }

@@ -11,7 +11,7 @@ export {
   EXPIRY_ORDER_END, expiryRecordKey, generationRange, idempotencyRecordKey, isValueRecord, parseRecordKey, recordText, valueRecordKey,
   valueRecordRange, VALUE_RECORDS_END, type RecordRange
 } from './record-keys.js'
-export { hasEnded, placeOf, RECORD_OVERHEAD_BYTES, valueBytesOf } from './records.js'
+export { hasEnded, placeOf, RECORD_OVERHEAD_BYTES, UnloadedValue, valueBytesOf } from './records.js'
 export { decodeSession, encodeSession } from './session-codec.js'
 export { SEQUENCE_MAX, type Session } from './session.js'
 export { KvState, type KvBoot } from './state.js'

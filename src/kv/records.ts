@@ -30,20 +30,18 @@ export class UnloadedValue implements StoredValue {
   readonly revision: Revision
   declare readonly expiresAtMs?: number
   readonly sizeBytes: number
-  readonly #place: Place
-  readonly #read: ValueReader
+  readonly #read: () => StoredValue | undefined
 
-  constructor ({ revision, expiresAtMs, value }: StoredValue, place: Place, read: ValueReader) {
+  constructor ({ revision, expiresAtMs }: Omit<StoredValue, 'value'>, sizeBytes: number, read: () => StoredValue | undefined) {
     this.revision = revision
     if (expiresAtMs !== undefined) this.expiresAtMs = expiresAtMs
-    this.sizeBytes = value.length
-    this.#place = place
+    this.sizeBytes = sizeBytes
     this.#read = read
   }
 
   /** @throws what the reader throws, and {DecodeError} if the record is gone */
   get value (): Uint8Array {
-    const stored = this.#read(this.#place.bucket, this.#place.record, this.#place.text)
+    const stored = this.#read()
     if (stored === undefined) throw new DecodeError('a record that was just read is missing: the replica state is damaged')
     return stored.value
   }

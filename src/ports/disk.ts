@@ -47,6 +47,12 @@ export interface DiskEntry {
   readonly value: Uint8Array
 }
 
+/** The first part of a value that was put in parts, checked by the disk, and how many bytes follow it. */
+export interface ValueHead {
+  readonly head: Uint8Array
+  readonly restBytes: number
+}
+
 /** Keys `from` (included) to `to` (excluded), in byte order. */
 export interface KeyRange {
   readonly from: Uint8Array
@@ -128,6 +134,8 @@ export interface Disk {
   readonly batchBytesMax: number
   /** The value, or undefined if the key is missing. @throws {DiskError} if the read fails */
   get (key: Uint8Array): Uint8Array | undefined
+  /** Like `get`, but gives only the head of a value whose rest would need another access. Absent if none ever does. */
+  peek? (key: Uint8Array): Uint8Array | ValueHead | undefined
   /**
    * Writes all operations or none, and calls `done` once they are durable (fsync), never before this call returns. Batches are applied in the order
    * of the calls. After an error nothing more is written: every later call fails too.

@@ -1,10 +1,10 @@
 import type { Logger } from '../base/index.js'
 import { DiskError } from '../ports/index.js'
-import type { Disk, DiskDone, DiskEntry, DiskOperation, DiskRoom, DiskSnapshot, KeyRange, RangeRead, SegmentFiles } from '../ports/index.js'
+import type { Disk, DiskDone, DiskEntry, DiskOperation, DiskRoom, DiskSnapshot, KeyRange, RangeRead, SegmentFiles, ValueHead } from '../ports/index.js'
 import { Cleaner } from './cleaner.js'
 import type { SegmentLogOptions } from './options.js'
 import type { RangesDone } from './range-reads.js'
-import { attempt } from './reference.js'
+import { attempt, isExtent, isReference, piecesOf, sizeOf } from './reference.js'
 import { loadedValue, LogSnapshot, storedValue } from './snapshot.js'
 import { LogWriter } from './writer.js'
 
@@ -46,6 +46,13 @@ export class SegmentLog implements Disk {
 
   get (key: Uint8Array): Uint8Array | undefined {
     return loadedValue(this.#parts.files, key, storedValue(this.#writer.overlay, this.#parts.database, key))
+  }
+
+  peek (key: Uint8Array): Uint8Array | ValueHead | undefined {
+    const value = storedValue(this.#writer.overlay, this.#parts.database, key)
+    if (value === undefined || !isReference(value)) return value
+    const [head, ...rest] = piecesOf({ key, value })
+    return head === undefined || isExtent(head) || rest.length === 0 ? loadedValue(this.#parts.files, key, value) : { head, restBytes: sizeOf(rest) }
   }
 
   write (operations: readonly DiskOperation[], done: DiskDone): void {

@@ -1,11 +1,11 @@
 import { assert, DecodeError, emptySlice, toBucket, toLogIndex, toRevision, unreachable } from '../../base/index.js'
 import type { Bucket, BucketRange, Epoch, Generation, LogIndex, PartitionId, PeerId, Revision, Slice } from '../../base/index.js'
 import {
-  decodeSession, encodeSession, fingerprintOf, hasEnded, idempotencyRecordKey, isValueRecord, KvState, placeOf, RECORD_OVERHEAD_BYTES, recordText, repeatedResult
+  decodeSession, encodeSession, fingerprintOf, hasEnded, idempotencyRecordKey, isValueRecord, KvState, placeOf, RECORD_OVERHEAD_BYTES, recordText, repeatedResult, UnloadedValue
 } from '../../kv/index.js'
 import type { AppliedCommand, Counts, Evaluation, ValueOverlay, Session, StoredValue, UnflushedWrite } from '../../kv/index.js'
 import {
-  decodeReplicaState, decodeValueRecord, encodeReplicaState, encodeValueRecord, isDataKey, parseDataKey, parseMetaKey, replicaStateKey, sessionKey, valueRecordParts,
+  decodeReplicaState, decodeValueHead, decodeValueRecord, encodeReplicaState, encodeValueRecord, isDataKey, parseDataKey, parseMetaKey, replicaStateKey, sessionKey, valueRecordParts,
   verifiedPayload, withChecksum, LARGE_VALUE_BYTES
 } from '../../disk-format/index.js'
 import { bucketOf } from '../../placement/index.js'
@@ -91,7 +91,7 @@ export class KvMachine implements Machine {
   readonly #changedSessions = new Set<PeerId>()
   readonly #read = (bucket: Bucket, key: Uint8Array, text: string): StoredValue | undefined => {
     const known = this.#parts.overlay.get(key, text)
-    return known === undefined ? this.#stored(bucket, key) : known.value
+    return known === undefined ? this.#storedUnloaded(bucket, key) : known.value
   }
 
   /** For each bucket, the earliest expiry that was written since the map was last emptied. `Reaper` empties it. */
@@ -225,6 +225,15 @@ export class KvMachine implements Machine {
     const storageKey = sides.dataKey(bucket, key)
     const record = disk.get(storageKey)
     return record === undefined ? undefined : decodeValueRecord(storageKey, record)
+  }
+
+  /** For the time in which one entry is applied. Most writes need only the size and the revision of a large value that they replace. */
+  #storedUnloaded (bucket: Bucket, key: Uint8Array): StoredValue | undefined {
+    const { disk, sides } = this.#parts
+    const storageKey = sides.dataKey(bucket, key)
+    const found = disk.peek === undefined ? disk.get(storageKey) : disk.peek(storageKey)
+    if (found === undefined || found instanceof Uint8Array) return found && decodeValueRecord(storageKey, found)
+    return new UnloadedValue(decodeValueHead(storageKey, found.head), found.restBytes, () => this.#stored(bucket, key))
   }
 
   /** The result of a command that was applied before, if it is still remembered. */
