@@ -11,9 +11,10 @@ export interface Checkpoint extends Position {
   readonly salt: number
 }
 
-/** A key that took `sizeBytes`, with its value, in a certain segment. It may have been overwritten since. */
+/** A key that took `sizeBytes`, with its value, at `offset` of a certain segment. It may have been overwritten since. */
 export interface Referrer {
   readonly key: Uint8Array
+  readonly offset: number
   readonly sizeBytes: number
 }
 
@@ -62,20 +63,20 @@ export const referrersRange = (first: number, last: number): KeyRange => ({ from
 export function putReferrers (operations: readonly DiskOperation[], checkpoint: Position): DiskOperation[] {
   const lists = new Map<number, Referrer[]>()
   for (const operation of operations) {
-    for (const { segment, length } of extentsOf(operation)) {
+    for (const { segment, offset, length } of extentsOf(operation)) {
       if (!lists.has(segment)) lists.set(segment, [])
-      lists.get(segment)?.push({ key: operation.key, sizeBytes: operation.key.length + length })
+      lists.get(segment)?.push({ key: operation.key, offset, sizeBytes: operation.key.length + length })
     }
   }
   return [...lists].map(([segment, list]) => {
     const key = referrersKey(segment, checkpoint)
-    return { kind: 'put', key, value: encodeWithChecksum(key, (writer) => { for (const referrer of list) writer.bytes(1, referrer.key).varint(referrer.sizeBytes) }) }
+    return { kind: 'put', key, value: encodeWithChecksum(key, (writer) => { for (const referrer of list) writer.bytes(1, referrer.key).varint(referrer.offset).varint(referrer.sizeBytes) }) }
   })
 }
 
 /** @throws {DiskError} */
 export const decodeReferrers = ({ key, value }: DiskEntry): Referrer[] => decodeOrCorrupt(() => decodeWithChecksum(key, value, (reader) => {
   const list: Referrer[] = []
-  while (reader.field() !== 0) list.push({ key: reader.bytes(), sizeBytes: reader.varint() })
+  while (reader.field() !== 0) list.push({ key: reader.bytes(), offset: reader.varint(), sizeBytes: reader.varint() })
   return list
 }))

@@ -147,13 +147,19 @@ export class Cleaner {
     const liveBytesMax = isYoung ? 0 : LIVE_SHARE_MAX[this.#mode] * this.#writer.segments.writtenBytes(segment)
     const gapBytes = referrers.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) / SAMPLE_COUNT
     let [passedBytes, liveBytes] = [0, 0]
-    for (const { key, sizeBytes } of referrers) {
+    for (const referrer of referrers) {
+      const { sizeBytes } = referrer
       const sampleCount = Math.round((passedBytes + sizeBytes) / gapBytes) - Math.round(passedBytes / gapBytes)
       passedBytes += sizeBytes
-      if (sampleCount > 0 && this.#referenceInto(segment, key) !== undefined) liveBytes += sampleCount * gapBytes
+      if (sampleCount > 0 && this.#isLive(segment, referrer)) liveBytes += sampleCount * gapBytes
       if (liveBytes > liveBytesMax) return false
     }
     return true
+  }
+
+  /** Earlier values of a key are dead, even if its present one is in the same segment. @throws {DiskError} */
+  #isLive (segment: number, { key, offset }: Referrer): boolean {
+    return this.#referenceInto(segment, key)?.pieces.some((piece) => isIn(segment, piece) && piece.offset === offset) === true
   }
 
   /** A key's reference, if it has bytes in the segment. @throws {DiskError} */

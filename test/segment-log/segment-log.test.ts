@@ -41,6 +41,12 @@ suite('the log in segments', ({ test, beforeEach }) => {
     write(new PutOfParts(entry, [Buffer.from('head'), payload]))
     write(new PutOfParts(keyOf(number), [Buffer.from('head'), payload.subarray(20)]), remove(entry))
   }
+  const pass = (tickCount: number, isShort: boolean): void => {
+    for (let tick = 0; tick < tickCount; tick++) {
+      log.disk.tick(isShort)
+      settle()
+    }
+  }
   const takenBytes = (): number => log.files.list().reduce((sum, segment) => sum + log.files.sizeOf(segment), 0)
 
   test('a large value is written once, and the database has none of its bytes', () => {
@@ -65,6 +71,14 @@ suite('the log in segments', ({ test, beforeEach }) => {
     expect.ok(log.files.list().length <= 6, log.files.list().join())
   })
 
+  test('the earlier values of a key are freed, although its last one is in the same segment', () => {
+    for (let count = 0; count < 320; count++) {
+      set(Math.floor(count / 4))
+      pass(5, false)
+    }
+    expect.ok(takenBytes() < 2 * 80 * VALUE_BYTES, `${takenBytes()}`)
+  })
+
   test('writes go on while the database stalls, but only as far as memory and the next start allow', () => {
     for (const sizeBytes of [1000, 100_000]) {
       write()
@@ -78,8 +92,7 @@ suite('the log in segments', ({ test, beforeEach }) => {
   })
 
   test('a disk that is only read is not taken over', () => {
-    for (let tick = 0; tick < 20; tick++) log.disk.tick(true)
-    settle()
+    pass(20, true)
     expect.equal([log.files.list(), log.database.size], [[], 0])
   })
 
