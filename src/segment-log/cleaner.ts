@@ -141,10 +141,15 @@ export class Cleaner {
     this.#next()
   }
 
+  /** While a snapshot keeps the file, moving only takes more space. Under load that is accepted, because most readers end within milliseconds. */
+  #mayMoveFrom (segment: number): boolean {
+    const { segments } = this.#writer
+    return this.#mode === 'busy' ? segment + this.#options.youngCount <= segments.end.segment : !segments.wouldBeHeld(segment)
+  }
+
   /** Looks up the keys at evenly spaced bytes of the lists. @throws {DiskError} */
   #isWorthEmptying (segment: number, referrers: readonly Referrer[]): boolean {
-    const isYoung = this.#mode === 'busy' && segment + this.#options.youngCount > this.#writer.segments.end.segment
-    const liveBytesMax = isYoung ? 0 : LIVE_SHARE_MAX[this.#mode] * this.#writer.segments.writtenBytes(segment)
+    const liveBytesMax = this.#mayMoveFrom(segment) ? LIVE_SHARE_MAX[this.#mode] * this.#writer.segments.writtenBytes(segment) : 0
     const gapBytes = referrers.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) / SAMPLE_COUNT
     let [passedBytes, liveBytes] = [0, 0]
     for (const referrer of referrers) {

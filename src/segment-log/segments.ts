@@ -105,6 +105,12 @@ export class Segments {
     }
   }
 
+  /** Whether the segment would be kept for a reader for which an emptied one is kept already. */
+  wouldBeHeld (segment: number): boolean {
+    for (const readers of this.#held.values()) for (const reader of readers) if (reader.newestSegment >= segment) return true
+    return false
+  }
+
   /** No key refers to the segment any more. */
   release (segment: number): void {
     this.#inUse.delete(segment)

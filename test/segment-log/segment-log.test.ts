@@ -47,6 +47,12 @@ suite('the log in segments', ({ test, beforeEach }) => {
       settle()
     }
   }
+  /** Fills twenty segments with 320 values, and then deletes some. */
+  const fill = (isDeleted: (number: number) => boolean): void => {
+    const numbers = Array.from({ length: 320 }, (_, number) => number)
+    for (const number of numbers) set(number)
+    write(...numbers.filter(isDeleted).map((number) => remove(keyOf(number))))
+  }
   const takenBytes = (): number => log.files.list().reduce((sum, segment) => sum + log.files.sizeOf(segment), 0)
 
   test('a large value is written once, and the database has none of its bytes', () => {
@@ -77,6 +83,16 @@ suite('the log in segments', ({ test, beforeEach }) => {
       pass(5, false)
     }
     expect.ok(takenBytes() < 2 * 80 * VALUE_BYTES, `${takenBytes()}`)
+  })
+
+  test('a nearly full disk is not filled with copies of what a snapshot keeps', () => {
+    fill((number) => number % 3 === 0)
+    const [snapshot, beforeBytes] = [log.disk.snapshot(), takenBytes()]
+    pass(5, true)
+    expect.ok(takenBytes() <= beforeBytes + log.options.segmentBytes, `${takenBytes() / beforeBytes}`)
+    snapshot.close()
+    pass(5, true)
+    expect.ok(takenBytes() < 0.75 * beforeBytes)
   })
 
   test('writes go on while the database stalls, but only as far as memory and the next start allow', () => {
