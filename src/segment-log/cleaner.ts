@@ -1,6 +1,6 @@
 import type { Logger } from '../base/index.js'
 import { DiskError } from '../ports/index.js'
-import type { Disk, DiskEntry, SegmentFiles } from '../ports/index.js'
+import type { Disk, DiskDone, DiskEntry, SegmentFiles } from '../ports/index.js'
 import { decodeReferrers, referrersRange } from './checkpoint-records.js'
 import type { Referrer } from './checkpoint-records.js'
 import type { SegmentLogOptions } from './options.js'
@@ -24,6 +24,8 @@ const SAMPLE_COUNT = 64
 const LOOKUPS_MAX = 512
 /** The log is quiet once no segment was filled for this many ticks. */
 const QUIET_TICKS = 10
+/** A move that takes this many ticks probably waits for space. The cleaner then goes on without it, because dead segments may have that space. */
+const MOVE_TICKS_MAX = 3
 const NO_LIMIT = 2 ** 30
 
 interface Reference {
@@ -56,6 +58,8 @@ export class Cleaner {
   #previous = 0
   #surveysLeft = 0
   #isWorking = false
+  /** The move that the writer has, and for how many ticks. */
+  #move: { readonly segment: number, tickCount: number } | undefined
   #isShort = false
   #quietTicks = 0
   /** How many segments others had filled at the last checkpoint. The cleaner's own moves do not count, or it could keep itself busy. */
@@ -78,6 +82,7 @@ export class Cleaner {
     this.#isShort = isShort
     this.#quietTicks++
     this.#writer.segments.keepSpares(this.#mode === 'busy')
+    if (this.#move !== undefined && ++this.#move.tickCount === MOVE_TICKS_MAX) this.#continue(this.#move.segment, () => false)
     this.#allow(isShort ? SURVEYS.shortTick : SURVEYS.tick)
   }
 
@@ -144,6 +149,7 @@ export class Cleaner {
   /** While a snapshot keeps the file, moving only takes more space. Under load that is accepted, because most readers end within milliseconds. */
   #mayMoveFrom (segment: number): boolean {
     const { segments } = this.#writer
+    if (this.#move !== undefined) return false
     return this.#mode === 'busy' ? segment + this.#options.youngCount <= segments.end.segment : !segments.wouldBeHeld(segment)
   }
 
@@ -175,7 +181,7 @@ export class Cleaner {
   }
 
   /** Reads and moves the next live values: as many bytes as others have appended since the last step. @throws {DiskError} */
-  #step (emptying: Emptying): true {
+  #step (emptying: Emptying): boolean {
     const { segment, keys } = emptying
     const { appendedBytes } = this.#writer
     const loader = new Loader(this.#files)
@@ -188,6 +194,7 @@ export class Cleaner {
       moves.push({ ...live, pieces: live.pieces.map((piece) => isIn(segment, piece) ? loader.joined(live.key, [piece]) : piece) })
       leftBytes -= sizeOf(live.pieces)
     }
+    if (moves.length > 0 && this.#move !== undefined) return false
     emptying.hasMoved ||= moves.length > 0
     let isMoved: boolean | DiskError = true
     const done = (error: DiskError | undefined): void => {
@@ -198,9 +205,22 @@ export class Cleaner {
     }
     loader.later((error) => {
       if (error !== undefined || moves.length === 0) done(error)
-      else this.#writer.add({ kind: 'move', build: (record) => { isMoved = attempt(() => this.#addMoves(record, segment, moves)) }, done })
+      else this.#append(segment, (record) => { isMoved = attempt(() => this.#addMoves(record, segment, moves)) }, done)
     })
     return true
+  }
+
+  /** Calls neither function once the move is given up: its segment takes references again, so its values may be out of date. */
+  #append (segment: number, build: (record: RecordBuilder) => void, done: DiskDone): void {
+    const move = this.#move = { segment, tickCount: 0 }
+    this.#writer.add({
+      kind: 'move',
+      build: (record) => { if (move.tickCount < MOVE_TICKS_MAX) build(record) },
+      done: (error) => {
+        this.#move = undefined
+        if (move.tickCount < MOVE_TICKS_MAX) done(error)
+      }
+    })
   }
 
   /**

@@ -26,7 +26,8 @@ suite('the log in segments', ({ test, beforeEach }) => {
   let index = 0
   beforeEach(() => { log = new VirtualLog((step) => { steps.push(step) }, { segmentBytes: 128 * 1024 }) })
 
-  const settle = (): void => { while (steps.length > 0) steps.shift()?.() }
+  /** On a full disk, the steps never end. */
+  const settle = (): void => { for (let left = log.files.isFull ? 1000 : Infinity; left > 0 && steps.length > 0; left--) steps.shift()?.() }
   /** @returns whether the batch was acknowledged */
   const write = (...operations: DiskOperation[]): boolean => {
     let isDurable = false
@@ -93,6 +94,18 @@ suite('the log in segments', ({ test, beforeEach }) => {
     snapshot.close()
     pass(5, true)
     expect.ok(takenBytes() < 0.75 * beforeBytes)
+  })
+
+  test('dead segments are removed while a move waits for their space', () => {
+    fill((number) => number % 64 !== 0)
+    log.files.isFull = true
+    pass(6, true)
+    const { removed } = log.files.counts
+    log.files.isFull = false
+    expect.ok(removed >= 14, `${removed}`)
+    pass(3, true)
+    expect.ok(log.files.list().length <= 2)
+    expect.is(log.restart().disk.get(keyOf(0))?.length, 4 + VALUE_BYTES)
   })
 
   test('writes go on while the database stalls, but only as far as memory and the next start allow', () => {
