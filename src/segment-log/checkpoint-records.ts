@@ -56,6 +56,9 @@ function referrersKey (segment: number, checkpoint: Position = { segment: 0, off
   return key
 }
 
+/** The segment that a list is about, from the list's key. */
+export const segmentOfList = (key: Uint8Array): number => Buffer.from(key).readUInt32BE(1)
+
 /** The lists of the segments `first` to `last`, both included. */
 export const referrersRange = (first: number, last: number): KeyRange => ({ from: referrersKey(first), to: referrersKey(last + 1) })
 

@@ -1,7 +1,7 @@
 import type { Logger } from '../base/index.js'
 import { DiskError } from '../ports/index.js'
-import type { Disk, DiskDone, DiskEntry, SegmentFiles } from '../ports/index.js'
-import { decodeReferrers, referrersRange } from './checkpoint-records.js'
+import type { Disk, DiskDone, DiskEntry, RangeRead, SegmentFiles } from '../ports/index.js'
+import { decodeReferrers, referrersRange, segmentOfList } from './checkpoint-records.js'
 import type { Referrer } from './checkpoint-records.js'
 import type { SegmentLogOptions } from './options.js'
 import { textOf } from './overlay.js'
@@ -43,6 +43,7 @@ interface Emptying {
   hasMoved: boolean
 }
 
+const listsRead = (first: number, last: number, countMax: number): RangeRead => ({ ...referrersRange(first, last), reverse: false, countMax, bytesMax: NO_LIMIT })
 const isIn = (segment: number, piece: Piece): piece is Extent => isExtent(piece) && piece.segment === segment
 
 /** Goes round the segments, estimates how much of each is live, and empties those with little: it appends that to the log again. */
@@ -113,18 +114,27 @@ export class Cleaner {
     }
   }
 
-  /** Also reads the lists of the missing segments before this one. A crash may have left them, and they are deleted with this one's. */
-  #survey (segment: number): void {
-    const { segments } = this.#writer
+  /**
+   * Lists without a file that come before this segment are taken first. Usually a crash has left them, and they are deleted. But if a key still
+   * needs the file, they stay, and that is reported: the file may be put back, and would look dead without its lists.
+   */
+  #survey (segment: number, hasFile = true): void {
+    const { segments, overlay } = this.#writer
     const { checkpoint } = segments
     this.#isWorking = true
-    this.#database.readRanges([{ ...referrersRange(this.#previous + 1, segment), reverse: false, countMax: NO_LIMIT, bytesMax: NO_LIMIT }], (found) => {
+    const reads = [listsRead(segment, segment, NO_LIMIT)]
+    if (hasFile && this.#previous + 1 < segment) reads.push(listsRead(this.#previous + 1, segment - 1, 1))
+    this.#database.readRanges(reads, (found) => {
       this.#continue(segment, () => {
         if (found instanceof DiskError) throw found
-        const lists = found.flatMap(({ entries }) => entries)
-        const { from } = referrersRange(segment, segment)
-        const referrers = lists.filter(({ key }) => Buffer.compare(key, from) >= 0).flatMap(decodeReferrers)
-        if (!segments.isSettled(segment, checkpoint) || !this.#isWorthEmptying(segment, referrers)) return false
+        const [lists = [], [orphan] = []] = found.map(({ entries }) => entries)
+        if (orphan !== undefined && overlay.get(orphan.key) === undefined) {
+          this.#round.push(segment)
+          this.#survey(segmentOfList(orphan.key), false)
+          return true
+        }
+        const referrers = lists.flatMap(decodeReferrers)
+        if (!segments.isSettled(segment, checkpoint) || (hasFile && !this.#isWorthEmptying(segment, referrers))) return false
         segments.emptying = segment
         const keys = [...new Map(referrers.map(({ key }) => [textOf(key), key])).values()].reverse()
         return this.#step({ segment, lists, keys, appendedBytes: this.#writer.appendedBytes, hasMoved: false })
@@ -138,7 +148,7 @@ export class Cleaner {
     if (outcome === true) return
     if (outcome !== false && outcome.code !== 'closed' && !this.#reported.has(segment)) {
       this.#reported.add(segment)
-      this.#log.warn('a file of the log cannot be emptied, and is kept', { file: this.#files.nameOf(segment), reason: outcome.message })
+      this.#log.warn('a file of the log cannot be emptied', { file: this.#files.nameOf(segment), reason: outcome.message })
     }
     this.#writer.segments.emptying = undefined
     this.#previous = segment

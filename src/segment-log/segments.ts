@@ -113,7 +113,7 @@ export class Segments {
 
   /** No key refers to the segment any more. */
   release (segment: number): void {
-    this.#inUse.delete(segment)
+    if (!this.#inUse.delete(segment)) return // only its lists were left
     this.#held.set(segment, new Set([...this.#readers].filter(({ newestSegment }) => segment <= newestSegment)))
     this.#free()
   }

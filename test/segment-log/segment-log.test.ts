@@ -108,6 +108,25 @@ suite('the log in segments', ({ test, beforeEach }) => {
     expect.is(log.restart().disk.get(keyOf(0))?.length, 4 + VALUE_BYTES)
   })
 
+  test('a file that was missing for one run can be put back', () => {
+    const rename = (from: number, to: number): void => {
+      log.files.create(to, from, () => {})
+      settle()
+    }
+    fill(() => false)
+    const list = log.files.list.bind(log.files)
+    log.files.list = () => list().filter((segment) => segment > 0)
+    rename(1, 0)
+    log.restart()
+    write(...Array.from({ length: 300 }, (_, number) => remove(keyOf(number + 1))))
+    pass(3, true)
+    rename(0, 1)
+    log.restart()
+    write()
+    pass(3, true)
+    expect.is(log.disk.get(keyOf(0))?.length, 4 + VALUE_BYTES)
+  })
+
   test('writes go on while the database stalls, but only as far as memory and the next start allow', () => {
     for (const sizeBytes of [1000, 100_000]) {
       write()

@@ -33,7 +33,7 @@ export const segmentLogMutants: readonly Mutant[] = [
   mutant('move-undoes-write', 'A moved value replaces one that was written meanwhile.', READS, 'cleaner', 'if (this.#referenceInto(segment, key) !== undefined) record', 'if (segment > 0) record'),
   mutant('move-undoes-clear', 'A moved value brings a cleared key back.', READS, 'cleaner', 'if (moves.some(({ key }) => this.#writer.isClearing(key))) return false', ''),
   mutant('unread-value-moved', 'The cleaner moves a value that it could not read.', HONEST, 'cleaner', 'error !== undefined || moves.length === 0', 'moves.length === 0'),
-  mutant('orphaned-lists-kept', 'Lists of referrers stay for ever if a crash came after their segment was freed.', SPACE, 'cleaner', 'this.#previous + 1, segment', 'Math.max(this.#previous, segment), segment'),
+  mutant('orphaned-lists-kept', 'Lists of referrers stay for ever if a crash came after their segment was freed.', SPACE, 'cleaner', 'this.#previous + 1 < segment', 'this.#previous > segment'),
   mutant('range-read-holds-segments', 'A range read never lets go of its segments.', SPACE, 'segment-log', 'if (given === undefined) snapshot.close()', ''),
   mutant('clear-waits-for-ever', 'A clear does not ask for the checkpoint that it waits for.', 'every request is answered', 'writer', 'for (const after of this.#clears.values()) if (after !== undefined) return true', ''),
   mutant('value-taken-for-reference', 'A small value that looks like a reference is stored as it is.', READS, 'record-builder', '|| isReference(value)', '|| isReference(key)')
