@@ -79,8 +79,15 @@ export class LevelDisk implements Disk {
     if (this.#closed !== undefined) return
     // Ranges that are being cleared are reported as having no garbage. Compacting them now would rewrite data that is about to be deleted.
     const all = (): DiskUse[] => [...uses(), ...[...this.#clearing].map((range) => ({ ...range, neededBytes: Infinity }))]
-    const writeSomething = (): Promise<void> => new Promise((resolve) => { this.write([{ kind: 'delete', key: LAST_KEY }], () => { resolve() }) })
-    this.#reclaimer ??= new Reclaimer(this.#opened, all, writeSomething)
+    this.#reclaimer ??= new Reclaimer(this.#opened, all, () => this.writeSomething())
+  }
+
+  /**
+   * Makes a write that changes nothing, and never rejects. A compaction that ran out of space keeps what it has written until the database is
+   * reopened, and only a write notices that this is needed.
+   */
+  writeSomething (): Promise<void> {
+    return new Promise((resolve) => { this.write([{ kind: 'delete', key: LAST_KEY }], () => { resolve() }) })
   }
 
   /**

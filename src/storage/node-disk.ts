@@ -28,7 +28,7 @@ export async function openNodeDisk (directory: string, { budgets, log = silentLo
   const database = await openLevelDisk(directory, {}, budgets)
   let files: SegmentDirectory | undefined
   try {
-    files = await SegmentDirectory.open(directory, database.free)
+    files = await SegmentDirectory.open(directory, database)
     return new NodeDisk(database, files, log, { ...segmentLogOptions(database.free.capacityBytes, database.batchBytesMax), ...chosen })
   } catch (thrown) {
     await files?.close()

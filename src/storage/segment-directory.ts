@@ -7,7 +7,7 @@ import { DiskError } from '../ports/index.js'
 import type { DiskDone, SegmentFiles, SegmentRead } from '../ports/index.js'
 import { hasCode, toDiskError } from './disk-errors.js'
 import { makeDirectory, syncDirectory } from './durable-file.js'
-import type { FreeSpace } from './free-space.js'
+import type { LevelDisk } from './level-disk.js'
 import { isDatabaseGone, logDirectory } from './marker.js'
 import { OpenFiles } from './open-files.js'
 
@@ -28,13 +28,16 @@ const RETRY_MS = 100
 /** A write first checks that the node's files still exist, unless that was checked less than this many ms ago. */
 const EXISTENCE_CHECK_MS = 1000
 
+/** The database with which the log shares its file system. */
+type Database = Pick<LevelDisk, 'free' | 'writeSomething'>
+
 /** The files of a node's log, in the folder `log` of its data directory. */
 export class SegmentDirectory implements SegmentFiles {
   /** Whether a write that finds the disk full waits for space, instead of failing. */
   waitsForSpace = false
   readonly #dataDirectory: string
   readonly #directory: string
-  readonly #free: Pick<FreeSpace, 'spend' | 'has'>
+  readonly #database: Database
   readonly #forReading = new OpenFiles(constants.O_RDONLY)
   readonly #forWriting = new OpenFiles(constants.O_WRONLY | (WRITES_ARE_DURABLE ? constants.O_DSYNC : 0), 1)
   readonly #running = new Set<Promise<unknown>>()
@@ -43,16 +46,16 @@ export class SegmentDirectory implements SegmentFiles {
   #checkAtMs = -Infinity
   #isClosed = false
 
-  private constructor (dataDirectory: string, free: Pick<FreeSpace, 'spend' | 'has'>) {
+  private constructor (dataDirectory: string, database: Database) {
     this.#dataDirectory = dataDirectory
     this.#directory = logDirectory(dataDirectory)
-    this.#free = free
+    this.#database = database
   }
 
   /** Makes the names durable that a killed process has left. The folder is only created with its first file. */
-  static async open (dataDirectory: string, free: Pick<FreeSpace, 'spend' | 'has'>): Promise<SegmentDirectory> {
+  static async open (dataDirectory: string, database: Database): Promise<SegmentDirectory> {
     if (existsSync(logDirectory(dataDirectory))) await syncDirectory(logDirectory(dataDirectory))
-    return new SegmentDirectory(dataDirectory, free)
+    return new SegmentDirectory(dataDirectory, database)
   }
 
   list (): number[] {
@@ -119,13 +122,14 @@ export class SegmentDirectory implements SegmentFiles {
   write (segment: number, offset: number, parts: readonly Uint8Array[], done: DiskDone): void {
     const sizeBytes = parts.reduce((sum, { length }) => sum + length, 0)
     this.#report(this.#withSpace(sizeBytes, async (isRepeated) => {
+      if (isRepeated) await this.#database.writeSomething() // a failed compaction may have the space
       if (performance.now() >= this.#checkAtMs) await this.#checkExistence(segment)
       if (this.#head.segment !== segment) this.#head = { segment, path: this.nameOf(segment), sizeBytes: this.sizeOf(segment) }
       const head = this.#head
       const preallocates = offset + sizeBytes > head.sizeBytes && sizeBytes < SMALL_WRITE_BYTES && !isRepeated
       const allBytes = sizeBytes + (preallocates ? ZEROS.length : 0)
       const grownBytes = Math.max(0, offset + allBytes - head.sizeBytes)
-      this.#free.spend(grownBytes)
+      this.#database.free.spend(grownBytes)
       head.sizeBytes += grownBytes
       await this.#writeAll(head.path, offset, preallocates ? [...parts, ZEROS] : parts, allBytes)
     }), done)
@@ -184,7 +188,7 @@ export class SegmentDirectory implements SegmentFiles {
       } catch (thrown) {
         const error = toDiskError(thrown, 'write_failed', `a write to ${this.#directory} failed`)
         if (error.code !== 'full' || !this.waitsForSpace) throw error
-        await this.#free.has(sizeBytes + ZEROS.length) // shrinks the ballast
+        await this.#database.free.has(sizeBytes + ZEROS.length) // shrinks the ballast
         if (isRepeated) await pause(RETRY_MS)
       }
     }

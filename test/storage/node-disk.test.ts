@@ -1,4 +1,5 @@
-import { cpSync, existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { randomBytes } from 'node:crypto'
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync, statfsSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { DiskError } from '../../src/ports/index.js'
 import { downgradeDirectory, openLevelDisk, openNodeDisk } from '../../src/storage/index.js'
@@ -6,8 +7,11 @@ import type { NodeDisk } from '../../src/storage/index.js'
 import { expect, skipped, suite } from '../harness.js'
 import { FailingFiles } from '../process/failing-files.js'
 import { eventually, temporaryDirectory } from '../process/processes.js'
+import { mount, unmount } from '../process/small-disks.js'
 import { ALL, conformsToDisk, outcome, put, remove, text, thrown, write } from './conformance.js'
 import type { DiskUnderTest } from './conformance.js'
+
+const MIB = 1024 * 1024
 
 const open = (directory: string): Promise<NodeDisk> => openNodeDisk(directory, { segmentBytes: 512 * 1024 })
 
@@ -106,6 +110,28 @@ suite('the log in real files', ({ test }) => {
     rmSync(join(directory, 'log'), { recursive: true })
     await eventually('a write fails', async () => (await outcome(disk, [put('a', '2')]))?.code === 'lost')
     await disk.close()
+  })
+
+  test('the database is reopened if its failed compaction has the space that an append needs', async () => {
+    const directory = mount(32 * MIB)
+    if (directory === undefined) return skipped('this user may not mount file systems')
+    const disk = await open(directory)
+    try {
+      disk.reopenWhenFull(() => { rmSync(join(directory, 'other'), { force: true }) }) // or the append would race with the next compaction
+      disk.tick = () => {}
+      await write(disk, put('a', '1'))
+      // Six tables that overlap. The write after them makes the last one, which starts a compaction of five.
+      for (let table = 0; table < 6; table++) await write(disk.database, put('a', '1'), put(`m${table}`, randomBytes(MIB)), put('z', '1'))
+      await eventually('five tables are written', () => readdirSync(join(directory, 'db')).filter((name) => name.endsWith('.log')).length === 1)
+      const { bavail, bsize } = statfsSync(directory)
+      writeFileSync(join(directory, 'other'), Buffer.alloc(bavail * bsize - 2 * MIB))
+      await write(disk.database, put('a', '1'))
+      await eventually('the compaction fails', () => readFileSync(join(directory, 'db', 'LOG'), 'utf8').includes('Compaction error'))
+      await write(disk, put('b', Buffer.alloc(MIB / 4)))
+    } finally {
+      await disk.close()
+      unmount(directory)
+    }
   })
 
   test('a downgrade leaves everything in the database, and may be killed at any step', async () => {
