@@ -131,7 +131,7 @@ class LogRun {
   #fault (): void {
     const planted = new DiskError('write_failed', 'planted')
     switch (this.#random.below(11)) {
-      case 0: this.files.isFull = true; return
+      case 0: this.files.isFull = true; this.database.availableBytes = 0; return
       case 1: this.database.stall(true); return
       case 2: this.files.nextWriteFailure = planted; return
       case 3: this.database.failNextWrite(planted, { reachesDisk: this.#random.chance(1, 2) }); return
@@ -142,6 +142,7 @@ class LogRun {
 
   #heal (): void {
     this.files.isFull = false
+    this.database.availableBytes = Infinity
     this.files.readFailure = undefined
     this.database.stall(false)
   }

@@ -13,9 +13,10 @@ import type { LogWriter } from './writer.js'
 
 /**
  * A segment is emptied if at most this share of it is live. Moving a share s costs s / (1 - s) bytes for each byte of new data: at most 0.5 under
- * load. Leaving it costs space: at worst 1 / s times the live data.
+ * load. Leaving it costs space: at worst 1 / s times the live data. A full disk pays that price for one round: partitions share all segments, so
+ * deleting one of sixteen frees only a sixteenth of each.
  */
-const LIVE_SHARE_MAX = { busy: 1 / 3, quiet: 1 / 2, short: 3 / 4 } as const
+const LIVE_SHARE_MAX = { busy: 1 / 3, quiet: 1 / 2, short: 3 / 4, full: 31 / 32 } as const
 /** How many segments are surveyed for each new one and for each tick, besides those in which nothing is live. With 8, the log grows by an eighth in a round. */
 const SURVEYS = { segment: 8, tick: 4, shortTick: 64 } as const
 /** A survey looks up this many keys. Its estimate has a standard error of at most 6 % of the listed bytes. */
@@ -62,6 +63,8 @@ export class Cleaner {
   /** The move that the writer has, and for how many ticks. */
   #move: { readonly segment: number, tickCount: number } | undefined
   #isShort = false
+  /** How many segments are still to be surveyed as on a full disk, even if it has some room again: a snapshot may need more. */
+  #fullSurveysLeft = 0
   #quietTicks = 0
   /** How many segments others had filled at the last checkpoint. The cleaner's own moves do not count, or it could keep itself busy. */
   #filledCount = 0
@@ -76,15 +79,18 @@ export class Cleaner {
   }
 
   get #mode (): keyof typeof LIVE_SHARE_MAX {
+    if (this.#fullSurveysLeft > 0) return 'full'
     return this.#isShort ? 'short' : this.#quietTicks >= QUIET_TICKS ? 'quiet' : 'busy'
   }
 
-  tick (isShort: boolean): void {
+  /** @param isFull whether the node takes no new values */
+  tick (isShort: boolean, isFull: boolean): void {
+    if (isFull) this.#fullSurveysLeft = this.#writer.segments.inUse.length + 1
     this.#isShort = isShort
     this.#quietTicks++
     this.#writer.segments.keepSpares(this.#mode === 'busy')
     if (this.#move !== undefined && ++this.#move.tickCount === MOVE_TICKS_MAX) this.#continue(this.#move.segment, () => false)
-    this.#allow(isShort ? SURVEYS.shortTick : SURVEYS.tick)
+    this.#allow(isShort || this.#mode === 'full' ? SURVEYS.shortTick : SURVEYS.tick)
   }
 
   checkpointed (): void {
@@ -106,6 +112,7 @@ export class Cleaner {
     for (; this.#surveysLeft > 0 && this.#writer.isRunning; this.#surveysLeft--) {
       if (this.#round.length === 0) [this.#round, this.#previous] = [segments.inUse.reverse(), 0]
       const segment = this.#round.pop() as number
+      if (this.#fullSurveysLeft > 0) this.#fullSurveysLeft--
       if (segments.isSettled(segment, segments.checkpoint)) {
         this.#survey(segment)
         return
@@ -167,15 +174,19 @@ export class Cleaner {
   #isWorthEmptying (segment: number, referrers: readonly Referrer[]): boolean {
     const liveBytesMax = this.#mayMoveFrom(segment) ? LIVE_SHARE_MAX[this.#mode] * this.#writer.segments.writtenBytes(segment) : 0
     const gapBytes = referrers.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) / SAMPLE_COUNT
-    let [passedBytes, liveBytes] = [0, 0]
-    for (const referrer of referrers) {
+    const isFull = this.#mode === 'full'
+    let [passedBytes, liveBytes, deadCount] = [0, 0, 0]
+    // Sorting takes time, but the share of a deleted range is then exact to one sample.
+    for (const referrer of isFull ? referrers.toSorted((one, other) => Buffer.compare(one.key, other.key)) : referrers) {
       const { sizeBytes } = referrer
       const sampleCount = Math.round((passedBytes + sizeBytes) / gapBytes) - Math.round(passedBytes / gapBytes)
       passedBytes += sizeBytes
       if (sampleCount > 0 && this.#isLive(segment, referrer)) liveBytes += sampleCount * gapBytes
+      else deadCount += sampleCount
       if (liveBytes > liveBytesMax) return false
     }
-    return true
+    // Headers and references alone can take more than a full disk tolerates. Without dead keys, the same values would then be moved for ever.
+    return !isFull || deadCount > 0 || liveBytes <= LIVE_SHARE_MAX.short * liveBytesMax
   }
 
   /** Earlier values of a key are dead, even if its present one is in the same segment. @throws {DiskError} */

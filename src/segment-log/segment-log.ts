@@ -111,7 +111,7 @@ export class SegmentLog implements Disk {
   tick (isShort: boolean): void {
     if (!this.#writer.isRunning) return
     if (++this.#tickCount % CHECKPOINT_TICKS === 0 || isShort) this.#writer.checkpoint()
-    this.#cleaner.tick(isShort)
+    this.#cleaner.tick(isShort, isShort && this.room() !== 'ample')
   }
 
   /** Refuses further writes with `refusal`. Calls back, perhaps at once, when the database has all earlier ones, or that has failed. */

@@ -1,5 +1,5 @@
 import { Prng, toBucket, toLogIndex, toPartitionId } from '../../src/base/index.js'
-import { dataKey, logKey } from '../../src/disk-format/index.js'
+import { dataKey, logKey, logRange } from '../../src/disk-format/index.js'
 import { PutOfParts } from '../../src/ports/index.js'
 import type { DiskOperation } from '../../src/ports/index.js'
 import { runLog } from '../../sim/segment-log/index.js'
@@ -125,6 +125,24 @@ suite('the log in segments', ({ test, beforeEach }) => {
     write()
     pass(3, true)
     expect.is(log.disk.get(keyOf(0))?.length, 4 + VALUE_BYTES)
+  })
+
+  test('a disk that was full gets back the space of a small partition, and then rests', () => {
+    const entryKey = (partition: number, at: number): Buffer => logKey(toPartitionId(partition), toLogIndex(at))
+    for (let at = 1; at <= 400; at++) write(...Array.from({ length: 8 }, (_, number) => put(entryKey(number + 1, at), Buffer.alloc(400))))
+    log.disk.clear(logRange(toPartitionId(3)), () => {})
+    pass(1, true)
+    const beforeBytes = takenBytes()
+    log.database.availableBytes = 0
+    log.disk.tick(true)
+    log.database.availableBytes = 2 ** 30
+    pass(2, false)
+    expect.ok(takenBytes() < 0.92 * beforeBytes, `${takenBytes() / beforeBytes}`)
+    log.database.availableBytes = 0
+    pass(3, true)
+    const { writtenBytes } = log.files.counts
+    pass(3, true)
+    expect.is(log.files.counts.writtenBytes, writtenBytes)
   })
 
   test('writes go on while the database stalls, but only as far as memory and the next start allow', () => {
