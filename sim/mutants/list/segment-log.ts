@@ -19,7 +19,7 @@ export const segmentLogMutants: readonly Mutant[] = [
   mutant('cached-record-trusted', 'A record that a killed process left in the page cache is not made durable.', DURABLE, 'writer', 'files.write(record.at.segment, record.at.offset, record.parts, done) }', 'files.readLater([], done) }'),
   mutant('checkpoint-before-first-file', 'A database is taken over before the log has a file.', DURABLE, 'writer', 'this.#preparations.shift()', 'this.#preparations.pop()'),
   mutant('checkpoint-claims-later-batches', 'Batches that were appended during a checkpoint count as a part of it.', DURABLE, 'writer', 'segments.checkpoint = end', 'segments.checkpoint = segments.end'),
-  mutant('overlay-released-early', 'Changes leave the overlay before the database has them.', READS, 'writer', 'const changes = overlay.take()', 'const changes = overlay.take()\n    overlay.release()'),
+  mutant('changes-dropped-before-checkpoint', 'Changes leave the overlay before the database has them.', READS, 'writer', 'const changes = overlay.take()', 'const changes = overlay.take()\n    overlay.release()'),
   mutant('clear-before-checkpoint', 'A range is cleared before the database has the earlier writes.', READS, 'writer', ' || isBefore(this.segments.checkpoint, after)', ''),
   mutant('write-overtakes-clear', 'A write into a range does not wait for its clear.', READS, 'writer', " || (job.kind === 'write' && this.#meetsClear(job.operations))", ''),
   mutant('failed-append-acknowledged', 'A batch is acknowledged although its write failed.', DURABLE, 'writer', 'if (error !== undefined) this.#fail(error)\n      if (this.#failure', "if (error?.code === 'full') this.#fail(error)\n      if (this.#failure"),
