@@ -22,6 +22,8 @@ export const isMark = ({ database, key }: SavedKey): boolean => database === RES
 const PAGE_TIMEOUT_MS = 15_000
 /** A snapshot that is not released ends by itself, so this is not worth a long wait. */
 const RELEASE_TIMEOUT_MS = 3000
+/** A node releases a snapshot that is not read within its first 15 s, or for 60 s later on. */
+const RENEW_EVERY_MS = 5000
 /** How often one partition is begun. More losses than these in a row are not bad luck. */
 const ATTEMPTS_MAX = 8
 
@@ -53,14 +55,26 @@ async function release (cluster: Cluster, { id }: Snapshot): Promise<void> {
   })
 }
 
-async function readPage (cluster: Cluster, { id }: Snapshot, cursor?: string): Promise<{ readonly keys: readonly SavedKey[], readonly cursor: string }> {
+async function readPage (cluster: Cluster, { id }: Snapshot, cursor?: string, signal?: AbortSignal): Promise<{ readonly keys: readonly SavedKey[], readonly cursor: string }> {
   const path = `/v1/snapshots?id=${encodeURIComponent(id)}${cursor === undefined ? '' : `&cursor=${cursor}`}`
-  const { body, headers } = await cluster.ask({ method: 'GET', path, effect: 'read' }, { timeoutMs: PAGE_TIMEOUT_MS })
+  const { body, headers } = await cluster.ask({ method: 'GET', path, effect: 'read' }, { timeoutMs: PAGE_TIMEOUT_MS, signal })
   const next = headers['x-cursor']
   if (typeof next !== 'string' || headers['x-checksum'] !== String(crc32(body))) {
     throw new ClientError('a page was changed on its way, or has lost its headers', { code: 'snapshot_gone', outcome: 'unchanged' })
   }
   return { keys: decodeSavedKeys(body), cursor: next }
+}
+
+/** Keeps a snapshot while its reader is busy with files or writes, by reading its first page now and then. @returns a function that ends this */
+function keepRenewing (cluster: Cluster, snapshot: Snapshot, everyMs: number): () => void {
+  const ended = new AbortController()
+  const { signal } = ended
+  // If the snapshot is lost, the reader finds that out with its next page.
+  const timer = setInterval(() => { readPage(cluster, snapshot, undefined, signal).catch(() => {}) }, everyMs)
+  return () => {
+    clearInterval(timer)
+    ended.abort()
+  }
 }
 
 async function * keysIn (cluster: Cluster, snapshot: Snapshot): Keys {
@@ -118,11 +132,12 @@ export interface Walk {
 }
 
 /** Asks for buckets, never for partitions, so splits and merges cannot make it leave a key out or read one twice. */
-export async function walk (cluster: Cluster, plan: Walk, observer: Observer): Promise<void> {
+export async function walk (cluster: Cluster, plan: Walk, observer: Observer, renewEveryMs = RENEW_EVERY_MS): Promise<void> {
   let cursor: KeyCursor | undefined
   for (let first = plan.first, attempt = 1; first < BUCKET_COUNT;) {
     cursor ??= await new KeyCursor(plan.saved()).skipTo(first)
     const snapshot = await hold(cluster, first, plan.clusterId)
+    const endRenewing = keepRenewing(cluster, snapshot, renewEveryMs)
     let loss: ClientError | undefined
     try {
       await plan.visit(snapshot, { live: keysIn(cluster, snapshot), saved: cursor.upTo(snapshot.last) })
@@ -130,6 +145,7 @@ export async function walk (cluster: Cluster, plan: Walk, observer: Observer): P
       if (!(error instanceof ClientError && error.code === 'snapshot_gone') && !isTemporary(error)) throw error
       loss = error
     } finally {
+      endRenewing()
       await release(cluster, snapshot)
     }
     await plan.leave(loss === undefined ? 'read' : 'lost')

@@ -5,6 +5,8 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { Readable, Writable } from 'node:stream'
 import { backUp, restore } from '../../src/backup/index.js'
+import { survey, walk } from '../../src/backup/cluster.js'
+import { noKeys } from '../../src/backup/key-streams.js'
 import { parseCommandLine, runBackupCommand } from '../../src/cli/index.js'
 import { Client, ClientError } from '../../src/client/index.js'
 import type { RunningNode } from '../../src/index.js'
@@ -304,6 +306,17 @@ suite('backups of a node', ({ test, before, after }) => {
     expect.is(endedCount, 1)
     await source.client.clear(9, Buffer.alloc(0))
     expect.ok(await contents(target) === await contents(source))
+  })
+
+  test('keep their snapshot while they are busy with something else', async () => {
+    let pageCount = 0
+    await meddled([target.url], (request, send) => {
+      if (isPage(request)) pageCount++
+      return send()
+    }, async (cluster, _files, observer) => {
+      const visit = async (): Promise<void> => { await eventually('the snapshot is read again and again', async () => pageCount >= 2) }
+      await walk(cluster, { clusterId: (await survey(cluster)).clusterId, first: 1023, saved: noKeys, visit, leave: async () => {} }, observer, 20)
+    })
   })
 
   test('need an administrator, and a command line that makes sense', async () => {
