@@ -24,16 +24,20 @@ const PAGE_TIMEOUT_MS = 15_000
 const RELEASE_TIMEOUT_MS = 3000
 /** A node releases a snapshot that is not read within its first 15 s, or for 60 s later on. */
 const RENEW_EVERY_MS = 5000
+/** A partition that is ahead of the asked node by fewer ms than this shows only that no two clocks agree. */
+const AHEAD_MS_MIN = 5000
 /** How often one partition is begun. More losses than these in a row are not bad luck. */
 const ATTEMPTS_MAX = 8
 
 export type Cluster = Pick<Nodes, 'ask'>
 
-/** A snapshot that a replica holds: the answer to `POST /v1/snapshots`. */
+/** A snapshot that a replica holds: the answer to `POST /v1/snapshots`, but with the time of the members' clocks as `timeMs`. */
 export interface Snapshot extends SectionBegin {
   readonly id: string
   readonly clusterId: string
   readonly keys: number
+  /** By how much the partition's own time is ahead of `timeMs`. 0 unless the clocks were set back. */
+  readonly aheadMs: number
 }
 
 async function hold (cluster: Cluster, first: number, clusterId: string | undefined): Promise<Snapshot> {
@@ -42,11 +46,22 @@ async function hold (cluster: Cluster, first: number, clusterId: string | undefi
     throw new BackupError(`${cause.message}; if nodes run a version without backups, upgrade them first`, { cause })
   })
   const answer = parseObject(body.toString())
-  const numbers = ['partition', 'first', 'last', 'index', 'revision', 'timeMs', 'keys']
-  const snapshot = shaped<Snapshot>({ ...answer, ...shaped<object>(answer?.['buckets'], []) }, numbers, ['id', 'clusterId'])
+  const numbers = ['partition', 'first', 'last', 'index', 'revision', 'timeMs', 'aheadMs', 'keys']
+  // Older nodes do not say `aheadMs`.
+  const snapshot = shaped<Snapshot>({ aheadMs: 0, ...answer, ...shaped<object>(answer?.['buckets'], []) }, numbers, ['id', 'clusterId'])
   if (snapshot?.first !== first || snapshot.last < first) throw new BackupError('the answer is not that of a GoKeyDB node; check the address')
   if (clusterId !== undefined && snapshot.clusterId !== clusterId) throw new BackupError(`the addresses lead to two clusters, ${clusterId} and ${snapshot.clusterId}; name the nodes of one`)
-  return snapshot
+  const aheadMs = snapshot.aheadMs < AHEAD_MS_MIN ? 0 : snapshot.aheadMs
+  return { ...snapshot, timeMs: snapshot.timeMs - aheadMs, aheadMs }
+}
+
+/** The keys with the times at which they end by the clocks. A partition that is ahead goes on at half speed until the clocks have caught up. */
+function byTheClocks (keys: readonly SavedKey[], { timeMs, aheadMs }: Snapshot): readonly SavedKey[] {
+  if (aheadMs === 0) return keys
+  return keys.map((saved) => {
+    const leftMs = (saved.expiresAtMs ?? Infinity) - (timeMs + aheadMs)
+    return leftMs < aheadMs ? { ...saved, expiresAtMs: timeMs + 2 * Math.max(0, leftMs) } : saved
+  })
 }
 
 async function release (cluster: Cluster, { id }: Snapshot): Promise<void> {
@@ -55,14 +70,14 @@ async function release (cluster: Cluster, { id }: Snapshot): Promise<void> {
   })
 }
 
-async function readPage (cluster: Cluster, { id }: Snapshot, cursor?: string, signal?: AbortSignal): Promise<{ readonly keys: readonly SavedKey[], readonly cursor: string }> {
-  const path = `/v1/snapshots?id=${encodeURIComponent(id)}${cursor === undefined ? '' : `&cursor=${cursor}`}`
+async function readPage (cluster: Cluster, snapshot: Snapshot, cursor?: string, signal?: AbortSignal): Promise<{ readonly keys: readonly SavedKey[], readonly cursor: string }> {
+  const path = `/v1/snapshots?id=${encodeURIComponent(snapshot.id)}${cursor === undefined ? '' : `&cursor=${cursor}`}`
   const { body, headers } = await cluster.ask({ method: 'GET', path, effect: 'read' }, { timeoutMs: PAGE_TIMEOUT_MS, signal })
   const next = headers['x-cursor']
   if (typeof next !== 'string' || headers['x-checksum'] !== String(crc32(body))) {
     throw new ClientError('a page was changed on its way, or has lost its headers', { code: 'snapshot_gone', outcome: 'unchanged' })
   }
-  return { keys: decodeSavedKeys(body), cursor: next }
+  return { keys: byTheClocks(decodeSavedKeys(body), snapshot), cursor: next }
 }
 
 /** Keeps a snapshot while its reader is busy with files or writes, by reading its first page now and then. @returns a function that ends this */

@@ -138,7 +138,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     this.changes = new WatchService({ cluster, replicas, locations, gateway: this.gateway, commit, outbox, disk, transport, scheduler: ports.scheduler, turn, log }, options, boot.history)
     const places = this.places = new NumberedPlaces({ cluster, gateway: this.gateway, outbox, turn }, boot.generation)
     const held = new HeldSnapshots({ cluster, ranges: this.ranges, replicas, commit, turn }, boot.generation)
-    this.snapshotCalls = new SnapshotCalls({ cluster, gateway: this.gateway, held, peers: this.peerManager, outbox, turn })
+    this.snapshotCalls = new SnapshotCalls({ cluster, gateway: this.gateway, held, peers: this.peerManager, outbox, time: this.time, turn })
     this.#queries = new Queries({ ranges: this.ranges, listings, replicas, turn }, held)
     this.housekeeping = new Housekeeping([cluster, this.time, this.peerManager, this.rebalancer, this.watches, places, held, this.snapshotCalls, new Reaper({ queues: replicas.queues, ranges: this.ranges, turn })])
     this.receivedRequests = new ReceivedRequests({ cluster, replicas, gateway: this.gateway, places, held, outbox, turn, mapComparisons: new RequestLimits(cluster) }, REMOTE_REQUESTS_FACTOR * options.tuning.requestsMax)

@@ -116,7 +116,8 @@ export type SnapshotRequest =
 
 /** `release` is answered with an empty last page. */
 export type SnapshotAnswer =
-  | ({ readonly kind: 'held', readonly id: string, readonly clusterId: string } & Omit<HoldResult, 'kind' | 'member' | 'snapshot'>)
+  /** `aheadMs`: by how much `timeMs` is ahead of the members' clocks, after those were set back. 0 while the asked node does not know the time. */
+  | ({ readonly kind: 'held', readonly id: string, readonly clusterId: string, readonly aheadMs: number } & Omit<HoldResult, 'kind' | 'member' | 'snapshot'>)
   | ({ readonly kind: 'page' } & Omit<HeldResult, 'kind'>)
   | Failed
 

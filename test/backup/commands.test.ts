@@ -319,6 +319,20 @@ suite('backups of a node', ({ test, before, after }) => {
     })
   })
 
+  test('go by the clocks if the time of a partition is ahead of them', async () => {
+    const clocksMs = LATER_MS / 2
+    const aheadAt = (timeMs: number): Meddler => async (request, send) => {
+      const answer = await send()
+      return request.path.includes('bucket=') ? { ...answer, body: Buffer.from(JSON.stringify({ ...JSON.parse(answer.body.toString()), timeMs, aheadMs: timeMs - clocksMs })) } : answer
+    }
+    await restoreWith(aheadAt(LATER_MS + 1))
+    expect.ok(await contents(target) === original, 'no key is left out as expired')
+    await batch(source.client, 9, [set('lock', 'l', { expiresAt: LATER_MS }), set('far', 'f', { expiresAt: 2 ** 47 - 1 })])
+    await backUpWith(aheadAt(LATER_MS - 1000), at('ahead'))
+    await ends(0, 'restored', ['restore', at('ahead'), '--replace'], target)
+    expect.match(await contents(target), `9 far ${2 ** 47 - 1} f\n9 lock ${clocksMs + 2000} l`)
+  })
+
   test('need an administrator, and a command line that makes sense', async () => {
     const created = await fetch(`${source.url}/v1/tokens`, { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify({ name: 'all', write: ['*'] }) })
     const { token } = await created.json() as { token: string }

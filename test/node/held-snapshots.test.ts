@@ -66,6 +66,19 @@ suite('the snapshot of a backup', ({ test }) => {
     expect.match(await read(world, id), 'is getting full')
   })
 
+  test('says by how much its time is ahead of clocks that were set back', async () => {
+    const world = await worldWithKey()
+    const aheadHours = async (): Promise<unknown> => {
+      const answer = await ask(world, 'b', { step: 'hold', bucket: toBucket(0) })
+      return answer.kind === 'held' ? Math.round(answer.aheadMs / 3_600_000) : answer
+    }
+    await transact(world, 'a', [{ op: 'set', key: KEY, value: KEY, expiry: { kind: 'after', ms: 600_000 } }])
+    expect.is(await aheadHours(), 0)
+    for (const name of 'abc') world.node(name).clock.wallErrorMs -= 24 * 3_600_000
+    await world.run(20_000)
+    expect.is(await aheadHours(), 24)
+  })
+
   test('never passes over a record that is damaged or has vanished from the disk', async () => {
     const world = await worldWithKey()
     const stored = dataKey(bucketOf(KEY), KEY)

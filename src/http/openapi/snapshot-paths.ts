@@ -19,7 +19,8 @@ export const snapshotPaths: Paths = {
           buckets: object({ first: whole(), last: whole() }),
           index: whole('The last log entry that the snapshot contains.'),
           revision: whole(),
-          timeMs: whole('The time of the cluster, in ms since 1970.'),
+          timeMs: whole('The time of the partition, in ms since 1970.'),
+          aheadMs: whole('By how much that is ahead of the clocks, after they were set back.'),
           keys: whole('Keys that have ended are counted until they are removed.'),
           databases: list(whole(), 'The databases that have keys in these buckets.')
         }))

@@ -55,8 +55,8 @@ function ask (exchange: Exchange, request: SnapshotRequest, timeout: Buffer | un
         const cursor = answer.cursor === undefined ? 'end' : Buffer.from(answer.cursor).toString('base64url')
         return exchange.succeed(answer.keys, pageHeaders, ['X-Checksum', answer.checksum, 'X-Cursor', cursor])
       }
-      const { id, clusterId, partition, buckets, index, revision, timeMs, keyCount, databases } = answer
-      exchange.succeedJson(JSON.stringify({ id, clusterId, partition, buckets, index, revision, timeMs, keys: keyCount, databases }))
+      const { id, clusterId, partition, buckets, index, revision, timeMs, aheadMs, keyCount, databases } = answer
+      exchange.succeedJson(JSON.stringify({ id, clusterId, partition, buckets, index, revision, timeMs, aheadMs, keys: keyCount, databases }))
     }))
   })
 }

@@ -4,7 +4,7 @@ import type { PeerId } from '../../base/index.js'
 import { partitionAt } from '../../cluster-map/index.js'
 import { HELD_CURSOR_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { HeldQuery, KvResponseMessage } from '../../../protocols/kv/index.js'
-import type { SnapshotAnswer, SnapshotRequest, StoreOptions, Turn } from '../../ports/index.js'
+import type { SnapshotAnswer, SnapshotRequest, StoreOptions, TimeEstimate, Turn } from '../../ports/index.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { Outbox } from '../connections/outbox.js'
 import type { RequestResult } from '../replicas/pending-request.js'
@@ -25,6 +25,7 @@ export interface SnapshotCallsParts {
   readonly held: Pick<HeldSnapshots, 'answer'>
   readonly peers: { isPresent (member: NonNullable<Cluster['selfMember']>): boolean }
   readonly outbox: Pick<Outbox, 'kv'>
+  readonly time: TimeEstimate
   readonly turn: Pick<Turn, 'nowMs'>
 }
 
@@ -50,7 +51,7 @@ export class SnapshotCalls {
   }
 
   take (request: SnapshotRequest, { timeoutMs }: StoreOptions, tell: Tell): void {
-    const { cluster, gateway, turn } = this.#parts
+    const { cluster, gateway, time, turn } = this.#parts
     const problem = levelProblem(cluster, 'a backup')
     if (problem !== undefined) return tell(failure(problem))
     if (request.step !== 'hold') return this.#fetch(request, timeoutMs, tell)
@@ -58,7 +59,8 @@ export class SnapshotCalls {
       if (answer.kind === 'failed') return tell(answer)
       const { kind: _, member, snapshot, ...rest } = answer.result
       const clusterId = cluster.clusterId ?? ''
-      tell({ kind: 'held', id: `${clusterId}.${member}.${snapshot}`, clusterId, ...rest })
+      const aheadMs = time.isKnown ? Math.max(0, rest.timeMs - time.timeMs(turn.nowMs)) : 0
+      tell({ kind: 'held', id: `${clusterId}.${member}.${snapshot}`, clusterId, aheadMs, ...rest })
     }, turn.nowMs)
   }
 
