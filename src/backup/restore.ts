@@ -1,6 +1,4 @@
-import { isUtf8 } from 'node:buffer'
 import { ClientError } from '../client/index.js'
-import { TRANSACTION_OPERATION_COUNT_MAX } from '../../protocols/kv/index.js'
 import type { SavedKey } from '../../protocols/kv/index.js'
 import { keysOf, openChain } from './chain.js'
 import type { Backup, Chain } from './chain.js'
@@ -8,18 +6,10 @@ import { isMark, RESTORE_MARK, survey, walk } from './cluster.js'
 import type { Cluster, Survey } from './cluster.js'
 import { BackupError, messageOf } from './errors.js'
 import type { Files } from './files.js'
-import { hasSameValue, inGroups, join, tapped } from './key-streams.js'
-import type { GroupLimits } from './key-streams.js'
+import { hasSameValue, join, tapped } from './key-streams.js'
 import { timeText } from './progress.js'
 import type { Observer } from './progress.js'
-
-/** The keys of one transaction must share a bucket and a database. With its last value, one has at most 1.25 MiB. */
-const TRANSACTION: GroupLimits = {
-  sizeBytesTarget: 256 * 1024, countMax: TRANSACTION_OPERATION_COUNT_MAX, belongTogether: (one, next) => one.bucket === next.bucket && one.database === next.database
-}
-/** Transactions that arrive together share a log entry and an fsync. More than this would only wait at the master, and be refused as overload. */
-const RUNNING_COUNT_MAX = 32
-const RUNNING_BYTES_MAX = 2 * 1024 * 1024
+import { keyName, post, Writes } from './writes.js'
 
 export interface RestoreRequest {
   /** A full backup, then incremental ones. `-` is stdin. */
@@ -46,12 +36,12 @@ export async function restore (cluster: Cluster, files: Files, { paths, replace 
   const text = `the restore of ${(chain.at(-1) as Backup).name} that began at ${timeText(found.timeMs)}`
   let isMarked = false
   try {
-    await transact(cluster, RESTORE_MARK.database, [{ op: 'set', key: RESTORE_MARK.key, value: text }])
+    await changeMark(cluster, { op: 'set', value: text })
     isMarked = true
     if (found.keyCount > 0) await deleteOthers(cluster, chain, found, observer)
-    const counts = await load(cluster, chain, found.timeMs, observer)
+    const counts = await load(cluster, chain, found, observer)
     await compare(cluster, chain, found.clusterId, observer)
-    await transact(cluster, RESTORE_MARK.database, [{ op: 'delete', key: RESTORE_MARK.key }])
+    await changeMark(cluster, { op: 'delete' })
     return { chain, ...counts }
   } catch (cause) {
     if (!isMarked && cause instanceof ClientError && cause.outcome === 'unchanged') throw new BackupError(`${cause.message}\nNothing was changed.`, { cause })
@@ -59,27 +49,11 @@ export async function restore (cluster: Cluster, files: Files, { paths, replace 
   }
 }
 
-async function transact (cluster: Cluster, db: number, operations: readonly object[]): Promise<void> {
-  await post(cluster, JSON.stringify({ db, operations }))
+async function changeMark (cluster: Cluster, operation: object): Promise<void> {
+  await post(cluster, JSON.stringify({ db: RESTORE_MARK.database, operations: [{ ...operation, key: RESTORE_MARK.key }] }))
 }
 
-const post = (cluster: Cluster, body: string): Promise<unknown> =>
-  cluster.ask({ method: 'POST', path: '/v1/batch', headers: { 'content-type': 'application/json' }, body, effect: 'repeatable' })
-
 const hasEnded = ({ expiresAtMs = Infinity }: SavedKey, timeMs: number): boolean => expiresAtMs <= timeMs
-
-/** Base64 even for text: its size is known, whereas JSON's escapes make a value of control characters six times as long. */
-const base64 = (bytes: Uint8Array = Buffer.alloc(0)): string => (bytes as Buffer).toString('base64')
-
-const keyJson = ({ key }: SavedKey): string => `"keyEncoding":"base64","key":"${base64(key)}"`
-
-const setJson = (saved: SavedKey): string =>
-  `{"op":"set",${keyJson(saved)},"encoding":"base64","value":"${base64(saved.value)}"${saved.expiresAtMs === undefined ? '' : `,"expiresAt":${saved.expiresAtMs}`}}`
-
-const deleteJson = (saved: SavedKey): string => `{"op":"delete",${keyJson(saved)}}`
-
-const transactionJson = (group: readonly SavedKey[], operationJson: (saved: SavedKey) => string): string =>
-  `{"db":${(group[0] as SavedKey).database},"operations":[${group.map(operationJson).join(',')}]}`
 
 /**
  * Deletes the keys that `load` will not write, except the mark. Clearing the databases would be quicker. But a frozen node carries a request out when
@@ -87,8 +61,6 @@ const transactionJson = (group: readonly SavedKey[], operationJson: (saved: Save
  */
 async function deleteOthers (cluster: Cluster, chain: Chain, { clusterId, timeMs, keyCount }: Survey, observer: Observer): Promise<void> {
   let seenCount = 0
-  // The walk would take a `ClientError` for a lost snapshot, and begin again although the time is over.
-  const send = (body: string): Promise<unknown> => post(cluster, body).catch((cause: unknown) => { throw new BackupError(messageOf(cause), { cause }) })
   await walk(cluster, {
     clusterId,
     first: 0,
@@ -97,44 +69,33 @@ async function deleteOthers (cluster: Cluster, chain: Chain, { clusterId, timeMs
       const counted = tapped(live, ({ length }) => { observer.progress('deleting other keys', seenCount += length, keyCount, 'keys') })
       const others = join(saved, counted, (wanted, found) =>
         found === undefined || isMark(found) || (wanted !== undefined && !hasEnded(wanted, timeMs)) ? undefined : { ...found, value: undefined })
-      const running = new Running()
+      const writes = new Writes(cluster, { mayExist: true })
       try {
-        for await (const batch of others) {
-          for (const group of inGroups(batch, TRANSACTION)) {
-            const body = transactionJson(group, deleteJson)
-            await running.add(body.length, () => send(body))
-          }
-        }
+        for await (const batch of others) await writes.add(batch)
       } finally {
-        await running.end()
+        await writes.end()
       }
     },
     leave: async () => {}
   }, observer)
 }
 
-/** @param timeMs the cluster's time. This machine's clock decides nothing, and a key that ends during the restore is removed by the cluster */
-async function load (cluster: Cluster, chain: Chain, timeMs: number, observer: Observer): Promise<Omit<RestoreResult, 'chain'>> {
-  const running = new Running()
+/** Writes the keys that have not ended by the cluster's time. This machine's clock decides nothing, and a key that ends during the restore is removed by the cluster. */
+async function load (cluster: Cluster, chain: Chain, found: Survey, observer: Observer): Promise<Omit<RestoreResult, 'chain'>> {
+  const writes = new Writes(cluster, { mayExist: found.keyCount > 0 })
   let [keyCount, endedCount] = [0, 0]
   try {
     for await (const batch of keysOf(chain)) {
-      const living = batch.filter((saved) => !hasEnded(saved, timeMs))
+      const living = batch.filter((saved) => !hasEnded(saved, found.timeMs))
       endedCount += batch.length - living.length
-      for (const group of inGroups(living, TRANSACTION)) {
-        const body = transactionJson(group, setJson)
-        await running.add(body.length, () => post(cluster, body))
-        observer.progress('restoring', (keyCount += group.length) + endedCount, (chain.at(-1) as Backup).keyCount, 'keys')
-      }
+      await writes.add(living)
+      observer.progress('restoring', (keyCount += living.length) + endedCount, (chain.at(-1) as Backup).keyCount, 'keys')
     }
   } finally {
-    await running.end()
+    await writes.end()
   }
   return { keyCount, endedCount }
 }
-
-const keyName = ({ key, database }: SavedKey): string =>
-  `${isUtf8(key) ? JSON.stringify(Buffer.from(key).toString()) : `0x${Buffer.from(key).toString('hex')}`} of database ${database}`
 
 /** Reads everything back. That finds what no answer shows: a second restore, or clients that still write. */
 async function compare (cluster: Cluster, chain: Chain, clusterId: string, observer: Observer): Promise<void> {
@@ -159,34 +120,4 @@ async function compare (cluster: Cluster, chain: Chain, clusterId: string, obser
     leave: async (outcome) => { if (outcome === 'read') doneCount = count }
   }, observer)
   if (foreign !== undefined) observer.note(`the cluster also has keys that are not in the backup, such as ${foreign}: a client or another restore has written meanwhile`)
-}
-
-/** Requests that run together. After the first failure no further one begins. */
-class Running {
-  #count = 0
-  #sizeBytes = 0
-  #failure: { readonly error: unknown } | undefined
-  #wake = (): void => {}
-
-  /** Waits until there is room, and begins the request. @throws the failure of an earlier one */
-  async add (sizeBytes: number, request: () => Promise<unknown>): Promise<void> {
-    await this.#until(() => this.#count === 0 || (this.#count < RUNNING_COUNT_MAX && this.#sizeBytes + sizeBytes <= RUNNING_BYTES_MAX))
-    this.#count++
-    this.#sizeBytes += sizeBytes
-    void request().catch((error: unknown) => { this.#failure ??= { error } }).finally(() => {
-      this.#count--
-      this.#sizeBytes -= sizeBytes
-      this.#wake()
-    })
-  }
-
-  /** Waits for all requests. @throws the first failure */
-  end (): Promise<void> {
-    return this.#until(() => this.#count === 0)
-  }
-
-  async #until (condition: () => boolean): Promise<void> {
-    while (!condition()) await new Promise<void>((resolve) => { this.#wake = resolve })
-    if (this.#failure !== undefined) throw this.#failure.error
-  }
 }

@@ -247,13 +247,14 @@ suite('backups of a node', ({ test, before, after }) => {
   test('are read back after a restore, which finds keys that a client has deleted meanwhile', async () => {
     let isLoaded = false
     expect.match(await failure(restoreWith(async (request, send) => {
-      isLoaded ||= request.body?.includes('"db":7,"operations":[{"op":"set"') === true
+      isLoaded ||= /"db":7,.*"op":"set"/.test(request.body ?? '')
       if (isLoaded && request.path.endsWith('bucket=0')) await target.client.clear(7, Buffer.alloc(0))
       return await send()
     })), 'the key "n1000" of database 7 was restored, but is missing or different now')
   })
 
-  test('stay restored if a frozen node delivers writes of the restore after its end', async () => {
+  test('keep what clients have written since, if a frozen node delivers writes of the restore after its end', async () => {
+    await target.client.clear(7, Buffer.alloc(0))
     await batch(target.client, 1, [set('own'), set('lasting', 'other', { expiresAt: LATER_MS })])
     const writes: Array<Parameters<Meddler>[0]> = []
     await restoreWith(async (request, send) => {
@@ -261,8 +262,21 @@ suite('backups of a node', ({ test, before, after }) => {
       return await send()
     })
     expect.ok(await contents(target) === original)
+    await batch(target.client, 1, [set('own', 'again'), set('lasting', 'newer'), { op: 'delete', key: 'empty' }])
+    await batch(target.client, 7, [{ op: 'delete', key: 'n1000' }, set('n1001', 'newer')])
+    const newer = await contents(target)
     await meddled([target.url], (_request, send) => send(), async (cluster) => { for (const request of writes.toReversed()) await cluster.ask(request) })
-    expect.ok(await contents(target) === original, 'the late writes have changed nothing')
+    expect.ok(await contents(target) === newer, 'the late writes have changed nothing')
+  })
+
+  test('are restored over a key that vanishes just then, but not over one that keeps changing', async () => {
+    const beforeEachWrite = (operation: object): Promise<unknown> => restoreWith(async (request, send) => {
+      if (/"db":1,.*"op":"set"/.test(request.body ?? '')) await batch(target.client, 1, [operation])
+      return await send()
+    })
+    expect.match(await failure(beforeEachWrite(set('\0'))), 'of database 1 keeps changing; stop the clients')
+    await beforeEachWrite({ op: 'delete', key: '\0' })
+    expect.ok(await contents(target) === original)
   })
 
   test('report keys that were written beside a restore', async () => {
