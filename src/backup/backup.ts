@@ -79,8 +79,9 @@ async function toFile (job: Job, files: Files, path: string, resume: boolean): P
   for (const { file, name } of job.chain) {
     if (await isAt(file, target.path) || await isAt(file, target.partialPath)) throw new BackupError(`the backup would replace its own base ${name}; give it another name`)
   }
-  const old = resume ? await files.interrupted(target) : undefined
+  const old = resume ? await files.existing(target.partialPath) : undefined
   const kept = old && await findKept(job, old, target.partialPath)
+  await refuseForeign(job, files, target.path)
   const file = await files.partial(target)
   let result: BackupResult
   try {
@@ -95,6 +96,18 @@ async function toFile (job: Job, files: Files, path: string, resume: boolean): P
   }
   await syncName(target)
   return result
+}
+
+/** After the loss of a cluster, the nightly job or a mistyped `restore` would replace its last backup with one of the new, empty cluster. */
+async function refuseForeign ({ header }: Job, files: Files, path: string): Promise<void> {
+  const file = await files.existing(path)
+  if (file === undefined) return
+  const old = await new BackupReader({ name: path, file }).readHeader().catch((error: unknown) => {
+    if (!(error instanceof BackupError)) throw error // otherwise it is no backup
+  })
+  await file.close()
+  if (old === undefined || old.clusterId === header.clusterId) return
+  throw new BackupError(`${path} is a backup of another cluster (${old.clusterId}, ${timeText(old.timeMs)}), and may be its last one; move or delete it, or choose another name`)
 }
 
 /** The whole sections of an interrupted backup. Undefined if it has none. */

@@ -54,8 +54,8 @@ export class Files {
   }
 
   /** Opens what an earlier run has left, only for reading: that run may still be alive, and about to publish it. Undefined if there is nothing. */
-  async interrupted ({ partialPath }: Target): Promise<FileHandle | undefined> {
-    return (await stat(partialPath).catch(unlessMissing))?.isFile() === true ? await this.#opened(partialPath, 'r').catch(unlessMissing) : undefined
+  async existing (path: string): Promise<FileHandle | undefined> {
+    return (await stat(path).catch(unlessMissing))?.isFile() === true ? await this.#opened(path, 'r').catch(unlessMissing) : undefined
   }
 
   /** Makes the file in which a backup grows until it is complete. It is always a new one, so that two runs never write to the same. */

@@ -46,10 +46,15 @@ export class BackupReader {
     return this.#mark
   }
 
+  /** Instead of `keys`: reads no further than the header. */
+  async readHeader (): Promise<Header> {
+    await this.#readPreamble()
+    return await this.#expect(BLOCK_TYPE.header, 'the header', parseHeader)
+  }
+
   /** All keys in their order, block by block. Only if this ends without an error, the file is complete. */
   async * keys (): AsyncGenerator<readonly SavedKey[], void> {
-    await this.#readPreamble()
-    this.header = await this.#expect(BLOCK_TYPE.header, 'the header', parseHeader)
+    this.header = await this.readHeader()
     for (let first = 0; first < BUCKET_COUNT; first = (this.sections.at(-1)?.last ?? 0) + 1) {
       const begin = await this.#expect(BLOCK_TYPE.begin, 'the beginning of a partition', parseSectionBegin)
       if (begin.first !== first) throw this.#damaged(`bucket ${first} is due, but ${sectionName(begin)} follows`)

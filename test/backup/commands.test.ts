@@ -347,6 +347,14 @@ suite('backups of a node', ({ test, before, after }) => {
     expect.match(await contents(target), `9 far ${2 ** 47 - 1} f\n9 lock ${clocksMs + 2000} l`)
   })
 
+  test('replace an older one, but not that of another cluster', async () => {
+    writeFileSync(at('last'), '')
+    for (let count = 0; count < 2; count++) await ends(0, 'saved', ['backup', at('last')], source)
+    const saved = readFileSync(at('last'))
+    await ends(1, 'last is a backup of another cluster', ['backup', at('last')], target)
+    expect.ok(readFileSync(at('last')).equals(saved))
+  })
+
   test('need an administrator, and a command line that makes sense', async () => {
     const created = await fetch(`${source.url}/v1/tokens`, { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify({ name: 'all', write: ['*'] }) })
     const { token } = await created.json() as { token: string }
