@@ -89,7 +89,7 @@ async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 
   const limits = new Limits({ quota: settings.quota, connectionsMax: connections.clients, requestsMax: tuning.requestsMax })
   const gate = new Gate(api, log, { trusts: trustedBy(settings), timeMs: oncePerMs(timeMs), verify: signatures.verify, limits })
   const tls = tlsGateOf(settings, log, undo)
-  const surroundings = (): Surroundings => driver === undefined ? {} : { disk: disk.measurement(), peers: transport.counters(), redis: redis.counts, certificate: tls?.report() }
+  const surroundings = (): Surroundings => driver === undefined ? {} : { disk: disk.measurement(), peers: transport.counters(), sendQueue: transport.fullestQueue(), redis: redis.counts, certificate: tls?.report() }
   const redis: RedisServer = new RedisServer({ ...api, timeMs, surroundings }, redisOptionsOf(settings, connections.clients, budgets), log, gate)
   const httpServer = createHttpServer(api, { ...httpOptionsOf(settings, connections.clients, budgets), timeMs, lab: settings.lab, tls, surroundings, newInvite: () => newInvite({ api, signatures, secret: settings.secret }) }, log, middlewareOf(settings, log), redis, gate)
   const http = await listen(settings, httpServer, redis, undo)

@@ -100,9 +100,9 @@ function disk ({ status, node, disk }: Readings): Family[] {
   ]
 }
 
-function queues ({ node, budgets }: Readings): Family[] {
+function queues ({ node, budgets, sendQueue }: Readings): Family[] {
   const of = (unit: QueueUse['unit'], field: 'used' | 'limit'): Sample[] =>
-    [...node?.queues ?? [], ...budgets].filter((queue) => queue.unit === unit).map((queue) => [{ queue: queue.name }, queue[field]])
+    [...node?.queues ?? [], ...budgets, ...sendQueue === undefined ? [] : [sendQueue]].filter((queue) => queue.unit === unit).map((queue) => [{ queue: queue.name }, queue[field]])
   return [
     gauge('queue_length', 'Requests or connections that count against a limit.', of('items', 'used')),
     gauge('queue_length_limit', 'That limit.', of('items', 'limit')),

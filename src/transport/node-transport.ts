@@ -3,7 +3,7 @@ import type { Connection, Stream } from '@libp2p/interface'
 import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
 import { toPeerId } from '../base/index.js'
 import type { Logger, Multiaddr, PeerId } from '../base/index.js'
-import type { ChannelName, Transport, TransportInput } from '../ports/index.js'
+import type { ChannelName, QueueUse, Transport, TransportInput } from '../ports/index.js'
 import { SNAPSHOT_PROTOCOL } from '../../protocols/snapshot/index.js'
 import { bareText, parseMultiaddr, peerOfMultiaddr, resolvedHost, toMultiaddr, addressesToAnnounce } from './addresses.js'
 import { channelNames, channelTable } from './channel-table.js'
@@ -34,6 +34,8 @@ const DISK_WAIT_SHARE = 1 / 30
 export interface Libp2pTransport extends Transport {
   /** A copy of the current counters. */
   counters (): TransportCounters
+  /** Of the send queues of all peers and channels, the one that is nearest to its limit. */
+  fullestQueue (): QueueUse
   /** The number of peers for which this transport keeps any data, and the number of peers in libp2p's peer store. */
   remembered (): Promise<{ readonly peers: number, readonly stored: number }>
   /**
@@ -118,6 +120,10 @@ export class NodeTransport implements Libp2pTransport {
 
   counters (): TransportCounters {
     return { ...this.#counters }
+  }
+
+  fullestQueue (): QueueUse {
+    return { name: 'peer_frames', unit: 'bytes', ...this.#links.fullestQueue() }
   }
 
   async remembered (): Promise<{ readonly peers: number, readonly stored: number }> {

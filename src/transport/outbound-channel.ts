@@ -60,6 +60,11 @@ export class OutboundChannel implements Writer {
     return this.#queue.bytes
   }
 
+  /** The limit of `queuedBytes` while the peer is connected. */
+  get queuedBytesMax (): number {
+    return this.#rules.queueBytesMax
+  }
+
   /** Whether the peer has rejected this channel's protocol as unsupported. This is only ever true for a channel that has a `fallback`. */
   get isUnsupported (): boolean {
     return this.#isUnsupported

@@ -106,6 +106,10 @@ export class PeerLink implements ChannelHost {
     return count
   }
 
+  get channels (): Iterable<OutboundChannel> {
+    return this.#channels.values()
+  }
+
   get connections (): ReadonlySet<Connection> {
     return this.#connections
   }

@@ -117,6 +117,15 @@ export class PeerLinks implements LinkHost {
     return false
   }
 
+  /** The bytes and the limit of the send queue that is nearest to its limit. */
+  fullestQueue (): { readonly used: number, readonly limit: number } {
+    let fullest = { used: 0, limit: this.limits.sendQueueBytesMax }
+    for (const link of this.#links.values()) {
+      for (const { queuedBytes: used, queuedBytesMax: limit } of link.channels) if (used / limit > fullest.used / fullest.limit) fullest = { used, limit }
+    }
+    return fullest
+  }
+
   /** Sends all queued frames to connected peers. Waits until all of them are sent, but for at most `timeoutMs`. */
   async flush (timeoutMs: number): Promise<void> {
     const deadlineMs = performance.now() + timeoutMs

@@ -61,6 +61,7 @@ suite('the metrics of a real node', ({ test, before, after }) => {
     const seconds = growth('gokeydb_request_duration_seconds_sum{kind="set"}')
     expect.ok(seconds > 0 && seconds < 10 && growth('gokeydb_fsync_duration_seconds_count') >= 2 && growth('gokeydb_batch_bytes_sum') > 0)
     expect.equal([growth('gokeydb_keys{role="master"}'), growth('gokeydb_redis_commands_total'), second.get('gokeydb_queue_length{queue="redis_connections"}')], [2, 4, 1])
+    expect.is(second.get('gokeydb_queue_bytes{queue="peer_frames"}'), 0)
   })
 
   test('tell the memory that counts against the limit from mapped files, such as Node.js itself', async () => {

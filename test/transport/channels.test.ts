@@ -107,7 +107,10 @@ suite('transport channels', ({ test, afterEach }) => {
     a.transport.send(b.peer, 'replication', bytes('first'))
     await until('the stream is open', () => framesOf(b).includes('first'))
     const frame = Buffer.alloc(4_000_000)
-    for (let i = 0; i < 6; i++) a.transport.send(b.peer, 'replication', frame)
+    expect.is(a.transport.fullestQueue().used, 0)
+    a.transport.send(b.peer, 'replication', frame)
+    expect.ok(a.transport.fullestQueue().used > frame.length / 2)
+    for (let i = 0; i < 5; i++) a.transport.send(b.peer, 'replication', frame)
     expect.ok(a.transport.counters().framesDropped >= 5)
     await until('a later frame', () => {
       a.transport.send(b.peer, 'replication', bytes('later'))
