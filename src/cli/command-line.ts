@@ -9,7 +9,8 @@ import type { CheckCommand } from './check.js'
 import { CLIENT_COMMANDS, COMMAND_DEFAULT, COMMAND_NAMES, commandInfo, isCommandName, isDataCommand, SHELLS } from './commands.js'
 import type { CommandName, DataCommandName, Shell } from './commands.js'
 import { Arguments } from './data/arguments.js'
-import { readDataCommand } from './data/read-command.js'
+import { localPort } from './data/local-urls.js'
+import { readDataCommand, urlsOf } from './data/read-command.js'
 import type { DataCommand } from './data/read-command.js'
 import { flagTable, isRepeatable, overridableKeys } from './flags.js'
 import type { Environment, FlagName, GivenFlags } from './flags.js'
@@ -99,9 +100,9 @@ const READERS: Readonly<Record<Exclude<CommandName, DataCommandName>, Reader>> =
   check: readCheck,
   doctor: readDoctor,
   top: readTop,
-  members: (given, words, problems) => readReport('members', given, words, problems),
-  partitions: (given, words, problems) => readReport('partitions', given, words, problems),
-  config: (given, words, problems) => readReport('config', given, words, problems),
+  members: (given, words, problems, env) => readReport('members', given, words, problems, env),
+  partitions: (given, words, problems, env) => readReport('partitions', given, words, problems, env),
+  config: (given, words, problems, env) => readReport('config', given, words, problems, env),
   scale: readScale,
   leave: readLeave,
   recover: readRecover,
@@ -247,9 +248,9 @@ function backupReader (action: BackupCommand['action']): Reader {
   }
 }
 
-function readReport (kind: 'members' | 'partitions' | 'config', given: GivenFlags, [address, ...extra]: readonly string[], problems: ConfigProblem[]): Command | UsageError {
+function readReport (kind: 'members' | 'partitions' | 'config', given: GivenFlags, [address, ...extra]: readonly string[], problems: ConfigProblem[], env: Environment): Command | UsageError {
   for (const word of extra) problems.push(problem(word, `"${kind}" takes one address`))
-  const url = readUrl(address, problems)
+  const url = readUrlToLookAt(address, problems, env)
   return problems.length > 0 || url === undefined ? usageError(problems) : { kind, url, json: given.has('json') }
 }
 
@@ -257,7 +258,7 @@ function readReport (kind: 'members' | 'partitions' | 'config', given: GivenFlag
 function readCheck (given: GivenFlags, [address, ...extra]: readonly string[], problems: ConfigProblem[], env: Environment): Command | UsageError {
   for (const word of extra) problems.push(problem(word, '"check" takes one address'))
   const timeoutMs = new Arguments(given, env, problems).ms('timeout', 100, 600_000) ?? CHECK_TIMEOUT_MS_DEFAULT
-  const url = readUrl(address, problems)
+  const url = readUrlToLookAt(address, problems, env)
   return problems.length > 0 || url === undefined ? { ...usageError(problems), exitCode: PLUGIN_EXIT.unknown } : { kind: 'check', url, json: given.has('json'), timeoutMs }
 }
 
@@ -273,9 +274,9 @@ function readDoctor (given: GivenFlags, [word, ...extra]: readonly string[], pro
 }
 
 /** `top [HOST:PORT]`. */
-function readTop (_given: GivenFlags, [address, ...extra]: readonly string[], problems: ConfigProblem[]): Command | UsageError {
+function readTop (_given: GivenFlags, [address, ...extra]: readonly string[], problems: ConfigProblem[], env: Environment): Command | UsageError {
   for (const word of extra) problems.push(problem(word, '"top" takes one address'))
-  const url = readUrl(address, problems)
+  const url = readUrlToLookAt(address, problems, env)
   return problems.length > 0 || url === undefined ? usageError(problems) : { kind: 'top', url }
 }
 
@@ -355,6 +356,11 @@ function readUrl (address: string | undefined, problems: ConfigProblem[]): strin
 function readDowngrade (_given: GivenFlags, [directory = '', ...more]: readonly string[], problems: ConfigProblem[]): Command | UsageError {
   if (directory === '' || more.length > 0) problems.push(problem('downgrade', `takes the data directory of one node: gokeydb ${commandInfo('downgrade').usage}`))
   return problems.length > 0 ? usageError(problems) : { kind: 'downgrade', directory }
+}
+
+/** For commands that change nothing. Those that do, such as `leave`, must not find their node in a variable that was set for `get`. */
+function readUrlToLookAt (address: string | undefined, problems: ConfigProblem[], env: Environment): string | undefined {
+  return readUrl(address ?? urlsOf(new Arguments(new Map(), env, problems))[0] ?? localPort(env), problems)
 }
 
 function readCompletion (_given: GivenFlags, words: readonly string[], problems: ConfigProblem[]): Command | UsageError {

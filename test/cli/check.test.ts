@@ -29,6 +29,14 @@ suite('gokeydb check', ({ test }) => {
     }))
   }
 
+  test('finds its node in the environment, as do the other commands that change nothing', () => {
+    const urlOf = (line: string, urls: string): unknown => (parseCommandLine(line.split(' '), { GOKEYDB_URL: urls, GOKEYDB_NETWORK_PORT: '9000' }) as { url?: string }).url
+    for (const name of ['check', 'top', 'members']) {
+      expect.equal([urlOf(`${name} c:3`, 'a:1'), urlOf(name, 'a:1,b:2'), urlOf(name, '')], ['http://c:3', 'http://a:1', 'http://127.0.0.1:9000'])
+    }
+    expect.is(urlOf('leave', 'a:1'), 'http://127.0.0.1:8080')
+  })
+
   test('gives up on an answer that never ends', async () => {
     const server = createServer((socket) => { socket.on('error', () => {}).resume().write('HTTP/1.1 200 OK\r\nContent-Length: 99\r\n\r\n{') })
     server.unref()

@@ -90,6 +90,8 @@ suite('the arguments of the data commands', ({ test }) => {
     expect.equal([commandOf('get k', env).urls, commandOf('get k').urls], [['http://a:1', 'http://b:2'], []])
     expect.equal(localUrls(() => readFileSync('config.yaml', 'utf8')), [0, 1, 2, 3, 4, 5].map((index) => `http://127.0.0.1:808${index}`))
     for (const read of [() => 'theme: dark', () => readFileSync('nothing.yaml', 'utf8')]) expect.equal(localUrls(read), ['http://127.0.0.1:8080'])
+    const lastAt = (port: string, text = ''): string | undefined => localUrls(() => text, { GOKEYDB_NETWORK_PORT: port }).at(-1)
+    expect.equal([lastAt('9000', readFileSync('config.yaml', 'utf8')), lastAt('9000'), lastAt('0')], [9005, 9000, 8080].map((port) => `http://127.0.0.1:${port}`))
   })
 
   test('put a fenced write into the database of its lock, and into no other', () => {
