@@ -4,7 +4,7 @@
  */
 import type { ChildProcess } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { json } from '../process/processes.js'
+import { endWithTests, json } from '../process/processes.js'
 import type { Contender, Load } from './contender.js'
 import { ratioOfSums } from './statistics.js'
 import type { Estimate } from './statistics.js'
@@ -56,6 +56,7 @@ class Generator {
     this.#ended = contender.run({ ...load, onStart: (child) => { started = child } }, seconds)
     if (started === undefined) throw new Error('alternating in slices needs wrk')
     this.#process = started
+    endWithTests(started) // a stopped one would stay for ever
     started.kill('SIGSTOP')
   }
 
@@ -78,6 +79,12 @@ class Generator {
     const total = (name: keyof Slice): number => this.slices.reduce((sum, slice) => sum + slice[name], 0)
     const requests = total('requests')
     return { perSecond: requests / total('seconds'), serversUs: 1e6 * total('serversSeconds') / requests, generatorUs: 1e6 * (this.#cpuSeconds - this.#cpuSecondsBefore) / requests }
+  }
+
+  /** Ends it without a result. While wrk starts, SIGINT either kills it or is ignored, so `end` would fail or hang. */
+  async abandon (): Promise<void> {
+    this.#process.kill('SIGKILL')
+    await Promise.allSettled([this.#ended])
   }
 
   /** @returns how many of its requests failed */
@@ -117,7 +124,7 @@ export async function alternate (load: Load, contenders: readonly [Contender, Co
     await runPairs(seconds)
     sides = [first.side, second.side]
   } catch (error) {
-    await end()
+    await Promise.all([first.abandon(), second.abandon()])
     throw error
   }
   const ratio = (amount: keyof Slice, per: keyof Slice): Estimate =>

@@ -89,9 +89,9 @@ function wrkRun (script: string, file: string, { base, connections, seconds, onS
     let out = ''
     child.stdout.setEncoding('utf8').on('data', (text: string) => { out += text })
     child.on('error', reject)
-    child.on('close', () => {
+    child.on('close', (code, signal) => {
       const found = /RESULT (\d+) (\S+) (\S+) (\S+) (\S+) (\d+)/.exec(out)?.slice(1).map(Number)
-      if (found === undefined) return reject(new Error(`wrk said: ${out}`))
+      if (found === undefined) return reject(new Error(`wrk ended with ${signal ?? `exit code ${code}`} and without a result: ${out}`))
       const [requests, perSecond, p50Ms, p99Ms, slowestMs, failures] = found as [number, number, number, number, number, number]
       resolve({ requests, perSecond, p50Ms, p99Ms, slowestMs, failures })
     })
