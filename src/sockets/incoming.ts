@@ -44,7 +44,7 @@ export class Incoming {
   constructor (socket: Socket, take: Take) {
     this.#socket = socket
     this.#take = take
-    this.#isShared = this.#share(socket)
+    this.#isShared = share(socket, this.#onread)
     this.#usesStream = !this.#isShared || plainHandleOf(socket) === undefined
     if (this.#isShared && this.#usesStream) keepStreamMethods(socket)
     if (this.#usesStream) socket.on('data', take)
@@ -69,20 +69,6 @@ export class Incoming {
     if (this.#usesStream) this.#socket.off('data', this.#take)
   }
 
-  /** Sets the same fields as the option `onread: { buffer, callback }` of `net.Socket`. */
-  #share (socket: Socket): boolean {
-    const handle = inputHandleOf(socket)
-    if (typeof handle?.useUserBuffer !== 'function') return false
-    fields ??= fieldsOf(socket)
-    const { buffer, callback } = fields
-    if (buffer === undefined || callback === undefined) return false
-    shared ??= Buffer.allocUnsafeSlow(BUFFER_BYTES)
-    Reflect.set(socket, buffer, shared)
-    Reflect.set(socket, callback, this.#onread)
-    handle.useUserBuffer(shared)
-    return true
-  }
-
   /** Returns whether the socket should continue reading. */
   readonly #onread = (size: number, buffer: Buffer): boolean => {
     const bytes = copyOf(buffer, size)
@@ -91,6 +77,32 @@ export class Incoming {
     this.#take(bytes)
     return true
   }
+}
+
+/**
+ * Reads a plain socket that is never paused, without allocating anything.
+ * @param take gets a buffer whose first `size` bytes have arrived. They are overwritten after the call
+ */
+export function readBorrowed (socket: Socket, take: (buffer: Buffer, size: number) => void): void {
+  const isShared = socket.readableLength === 0 && share(socket, (size, buffer) => {
+    take(buffer, size)
+    return true
+  })
+  if (!isShared) socket.on('data', (bytes: Buffer) => { take(bytes, bytes.length) })
+}
+
+/** Sets the same fields as the option `onread: { buffer, callback }` of `net.Socket`. @returns false if that is not possible */
+function share (socket: Socket, onread: (size: number, buffer: Buffer) => boolean): boolean {
+  const handle = inputHandleOf(socket)
+  if (typeof handle?.useUserBuffer !== 'function') return false
+  fields ??= fieldsOf(socket)
+  const { buffer, callback } = fields
+  if (buffer === undefined || callback === undefined) return false
+  shared ??= Buffer.allocUnsafeSlow(BUFFER_BYTES)
+  Reflect.set(socket, buffer, shared)
+  Reflect.set(socket, callback, onread)
+  handle.useUserBuffer(shared)
+  return true
 }
 
 /** The socket fields in which `net` keeps `onread`. Looked up once rather than per socket, since some clients open a connection for each request. */

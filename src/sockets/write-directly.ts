@@ -1,4 +1,4 @@
-import { writeSync } from 'node:fs'
+import { writeSync, writevSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import { plainHandleOf } from './handle.js'
 
@@ -12,14 +12,27 @@ const DIRECT_LENGTH_MAX = 64 * 1024
  * @param onWritten is only called if some of the data had to be left to the stream, once that is written or has failed
  */
 export function writeDirectly (socket: Socket, data: string | Uint8Array, onWritten?: () => void): void {
-  const isFree = data.length <= DIRECT_LENGTH_MAX && socket.writableLength === 0 && socket.writableCorked === 0 && socket.writable
-  const writtenBytes = isFree ? writeAtOnce(plainHandleOf(socket)?.fd ?? -1, data) : 0
+  const writtenBytes = data.length <= DIRECT_LENGTH_MAX ? writeAtOnce(socket, data) : 0
   if (writtenBytes < data.length) socket.write(typeof data === 'string' ? data.slice(writtenBytes) : data.subarray(writtenBytes), 'latin1', onWritten)
 }
 
-function writeAtOnce (descriptor: number, data: string | Uint8Array): number {
+/** Like `writeDirectly`, with one system call for several buffers of any length. */
+export function writeAllDirectly (socket: Socket, buffers: Uint8Array[]): void {
+  let writtenBytes = writeAtOnce(socket, buffers.length === 1 ? buffers[0] as Uint8Array : buffers)
+  for (const buffer of buffers) {
+    if (writtenBytes < buffer.length) socket.write(buffer.subarray(writtenBytes))
+    writtenBytes = Math.max(0, writtenBytes - buffer.length)
+  }
+}
+
+/** @returns how many bytes the kernel has taken */
+function writeAtOnce (socket: Socket, data: string | Uint8Array | Uint8Array[]): number {
+  const isFree = socket.writableLength === 0 && socket.writableCorked === 0 && socket.writable
+  const descriptor = isFree ? plainHandleOf(socket)?.fd ?? -1 : -1
+  if (descriptor < 0) return 0
   try {
-    return descriptor < 0 ? 0 : typeof data === 'string' ? writeSync(descriptor, data, null, 'latin1') : writeSync(descriptor, data)
+    if (typeof data === 'string') return writeSync(descriptor, data, null, 'latin1')
+    return Array.isArray(data) ? writevSync(descriptor, data) : writeSync(descriptor, data)
   } catch {
     return 0 // the kernel's buffer is full, or the connection is broken: the stream will find the same
   }

@@ -1,6 +1,6 @@
 import type { MessageStream } from '@libp2p/interface'
 
-/** The two methods through which a connection of @libp2p/tcp 11 passes all bytes to and from its socket. */
+/** The two methods through which a connection of @libp2p/tcp 11 passes the handshake to and from its socket. */
 interface SocketConnection {
   sendData? (data: { readonly byteLength: number }): { sentBytes: number, canSendMore: boolean }
   onData? (data: unknown): void
@@ -14,6 +14,11 @@ interface SocketConnection {
 export class Cable {
   readonly #connections = new Set<MessageStream>()
   #isCut = false
+
+  /** After the handshake, `NoiseSocket` drops the bytes while this is true. */
+  get isCut (): boolean {
+    return this.#isCut
+  }
 
   /** To be called with each new TCP connection, before it is used. */
   add (connection: MessageStream): void {

@@ -1,6 +1,5 @@
 import type { AbortOptions, ConnectionProtector, MessageStream } from '@libp2p/interface'
 import type { Cable } from './cable.js'
-import { writeInOnePiece } from './joined-writes.js'
 
 /** A libp2p node that encrypts with Noise first sends these bytes, in one write: the multistream-select header and one protocol proposal. */
 const HANDSHAKE_START = Buffer.from('\x13/multistream/1.0.0\n\x07/noise\n')
@@ -25,6 +24,12 @@ export class HandshakeGuard implements ConnectionProtector {
     writeInOnePiece(connection)
     return connection
   }
+}
+
+/** @libp2p/tcp 11 makes one system call for each chunk of a list, and the handshake sends the length of a message as a separate chunk. */
+function writeInOnePiece (connection: MessageStream): void {
+  const send = connection.send.bind(connection)
+  connection.send = (data) => send(data.subarray())
 }
 
 async function readHandshakeStart (connection: MessageStream, signal: AbortSignal | undefined): Promise<void> {

@@ -5,6 +5,7 @@ import { channelTable } from './channel-table.js'
 import type { Counters } from './counters.js'
 import { messageOf, toError } from './errors.js'
 import { FrameDecoder, FrameTooLongError } from './frame-decoder.js'
+import { toYamuxStream } from './yamux/stream.js'
 
 /**
  * The buffer space for partly received long frames (over 64 KiB), shared by all peers that are allowed to send such frames (see `trust`) but are not
@@ -70,19 +71,19 @@ export class InboundChannels {
       counters.bytesReceived += payload.length
       this.#host.receive(channel, payload)
     }
-    // an error thrown by a listener would be an uncaught exception (docs/measured.md, "A listener that throws")
-    stream.addEventListener('message', (event) => {
-      try {
-        if (this.#streams.get(channel) !== stream) return
-        if (channel === 'values') this.valueBytes += event.data.byteLength
-        decoder.push(event.data, onFrame)
-      } catch (error) {
-        this.#refuse(channel, stream, error)
-      }
-    })
     stream.addEventListener('close', () => {
       release()
       if (this.#streams.get(channel) === stream) this.#streams.delete(channel)
+    })
+    // an error thrown by a listener would be an uncaught exception (docs/measured.md, "A listener that throws")
+    toYamuxStream(stream).readWith((bytes) => {
+      try {
+        if (this.#streams.get(channel) !== stream) return
+        if (channel === 'values') this.valueBytes += bytes.length
+        decoder.push(bytes, onFrame)
+      } catch (error) {
+        this.#refuse(channel, stream, error)
+      }
     })
     // the stream is one-way: our writing end is closed at once, so that the stream ends when the peer closes its own
     stream.close().catch((error: unknown) => { stream.abort(toError(error)) })

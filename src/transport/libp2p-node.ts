@@ -15,7 +15,7 @@ import type { Prologues } from './encrypter.js'
 import { messageOf, TransportError } from './errors.js'
 import { HandshakeGuard } from './handshake-guard.js'
 import { limitRecords } from './stored-records.js'
-import { guardedYamux } from './yamux-guard.js'
+import { yamux } from './yamux/muxer.js'
 import type { TransportLimits } from './options.js'
 
 /** The libp2p node underneath a transport. */
@@ -33,24 +33,6 @@ export interface NodeOptions {
   readonly announceFilter: (verified: Libp2pMultiaddr[]) => Libp2pMultiaddr[]
 }
 
-/**
- * The receive window of one stream, which limits its bytes in flight. It stays at yamux's initial 256 KiB, so that SWIM probes are not delayed for
- * long. A probe cannot overtake bytes that are already in the kernel's buffers, and the kernel accepts megabytes. So a probe may have to wait until a
- * full window of every bulk stream on its connection is sent (replication, kv and 4 snapshots: 1.5 MiB in all). This takes 126 ms at 100 Mb/s. With
- * windows of up to 1 MiB, we measured 430 ms. Raising the window speeds up single streams over long distances, which transfer one window per round
- * trip (5 MB/s at 50 ms). The window cannot be lowered, because the other side assumes 256 KiB. On slow links, the sender uses only a part of it
- * (`wire-limit.ts`).
- */
-const STREAM_WINDOW_BYTES_MAX = 256 * 1024
-/**
- * The read buffer must be larger than the window. Otherwise a full window that arrives while the reader is paused would overflow it, and the stream
- * would be reset (`docs/measured.md`, "A paused reader").
- */
-const STREAM_READ_BUFFER_BYTES_MAX = 2 * STREAM_WINDOW_BYTES_MAX
-/** This is larger than any of our queues. Our writers wait for `drain`, so they can reach this limit only because of a bug. */
-const STREAM_WRITE_BUFFER_BYTES_MAX = 16 * 1024 * 1024
-/** Maximum streams per connection and direction. It leaves room for our 6 protocols, snapshots, the DHT's 32 streams, identify and ping. */
-const STREAMS_PER_CONNECTION_MAX = 128
 const CLOSE_TIMEOUT_MS = 500
 /**
  * By default, libp2p forgets a peer's addresses an hour after the peer connected, even if the peer is still connected. The DHT would then know no
@@ -72,15 +54,7 @@ export async function createNode (options: NodeOptions): Promise<Node> {
     transports: [tcp()],
     connectionProtector: () => new HandshakeGuard(options.cable),
     connectionEncrypters: [encrypter(prologues)],
-    streamMuxers: [guardedYamux({
-      maxInboundStreams: STREAMS_PER_CONNECTION_MAX,
-      maxOutboundStreams: STREAMS_PER_CONNECTION_MAX,
-      streamOptions: {
-        maxStreamWindowSize: STREAM_WINDOW_BYTES_MAX,
-        maxReadBufferLength: STREAM_READ_BUFFER_BYTES_MAX,
-        maxWriteBufferLength: STREAM_WRITE_BUFFER_BYTES_MAX
-      }
-    }, STREAM_WINDOW_BYTES_MAX)],
+    streamMuxers: [yamux(options.cable)],
     connectionManager: {
       maxConnections: limits.connectionsMax,
       inboundConnectionThreshold: limits.inboundPerSecondMax,

@@ -11,6 +11,8 @@ import { messageOf, toError } from './errors.js'
 import { FrameQueue } from './frame-queue.js'
 import type { TransportLimits } from './options.js'
 import type { WriteScheduler, Writer } from './write-scheduler.js'
+import { toYamuxStream } from './yamux/stream.js'
+import type { YamuxStream } from './yamux/stream.js'
 
 /** What a channel needs from its peer. */
 export interface ChannelHost {
@@ -35,7 +37,7 @@ export class OutboundChannel implements Writer {
   readonly #rules: ChannelRules
   readonly #queue = new FrameQueue()
   readonly #backoff: Backoff
-  #stream: Stream | undefined
+  #stream: YamuxStream | undefined
   #openedAtMs = 0
   #opening = false
   #isUnsupported = false
@@ -99,7 +101,7 @@ export class OutboundChannel implements Writer {
     try {
       const before = this.#queue.count
       const piece = this.#queue.take(PIECE_BYTES)
-      stream.send(piece)
+      stream.sendParts([piece], piece.length)
       this.#host.counters.bytesSent += piece.length
       this.#host.counters.framesSent += before - this.#queue.count
     } catch (error) {
@@ -149,7 +151,7 @@ export class OutboundChannel implements Writer {
     stream.addEventListener('idle', () => { this.#host.writeScheduler.request() })
     stream.addEventListener('close', () => { this.#detach(stream) })
     if (stream.status !== 'open') throw new Error(`the stream is ${stream.status}`)
-    this.#stream = stream
+    this.#stream = toYamuxStream(stream)
     this.#openedAtMs = performance.now()
   }
 

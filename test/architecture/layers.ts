@@ -15,7 +15,7 @@ const CORES = ['membership', 'placement', 'replication', 'cluster-map', 'kv', 'd
 const PURE_MODULES = ['node:buffer', 'node:zlib']
 const LIBP2P = [
   'libp2p', '@libp2p/interface', '@libp2p/crypto', '@libp2p/identify', '@libp2p/kad-dht', '@libp2p/peer-id', '@libp2p/ping', '@libp2p/tcp',
-  '@chainsafe/libp2p-noise', '@chainsafe/libp2p-yamux', '@multiformats/multiaddr', 'multiformats', 'it-pipe'
+  '@chainsafe/libp2p-noise', '@libp2p/utils', 'uint8arraylist', '@multiformats/multiaddr', 'multiformats', 'it-pipe'
 ]
 
 /** This file adds features that Node.js 20 lacks. It exports nothing, and is always imported before libp2p. */
@@ -35,7 +35,7 @@ export const RULES: Readonly<Record<string, RoomRules>> = {
   'segment-log': { rooms: ['base', 'ports', 'disk-format'], packages: PURE_MODULES, pure: true },
   runtime: adapter,
   storage: { ...adapter, rooms: [...adapter.rooms, 'segment-log'], packages: ['node:', 'level', 'classic-level'] },
-  transport: { ...adapter, packages: ['node:', ...LIBP2P], files: [POLYFILL] },
+  transport: { ...adapter, rooms: [...adapter.rooms, 'sockets'], packages: ['node:', ...LIBP2P], files: [POLYFILL] },
   certificates: { rooms: ['base'], packages: ['node:', '@peculiar/asn1-schema', '@peculiar/asn1-x509'], pure: false },
   sockets: { ...adapter, rooms: [...adapter.rooms, 'certificates'] },
   access: { ...adapter, rooms: [...adapter.rooms, 'sockets'] },

@@ -1,7 +1,6 @@
 import { Prng } from '../../src/base/index.js'
 import { decodeFrames, FrameDecoder, FrameTooLongError } from '../../src/transport/frame-decoder.js'
 import { FrameQueue } from '../../src/transport/frame-queue.js'
-import { YamuxGuard } from '../../src/transport/yamux-guard.js'
 import { expect, suite } from '../harness.js'
 
 const framed = (payload: Uint8Array): Buffer => {
@@ -174,21 +173,5 @@ suite('transport frames', ({ test }) => {
     queue.push(Buffer.alloc(8))
     expect.is(queue.clear(), 1)
     expect.is(queue.bytes, 0)
-  })
-
-  test('the yamux guard recognises frames across chunks, and refuses a long one only if it carries data', () => {
-    const frame = (type: number, length: number, body = 0): Buffer => {
-      const header = Buffer.alloc(12 + body)
-      header[1] = type
-      header.writeUInt32BE(length, 8)
-      return header
-    }
-    const windowUpdate = frame(1, 0xffffffff)
-    const stream = Buffer.concat([frame(0, 1000, 1000), windowUpdate, frame(2, 7), frame(0, 0), frame(0, 1 << 20, 1 << 20), windowUpdate])
-    for (const size of [1, 7, 12, 13, 4096, stream.length]) {
-      const guard = new YamuxGuard(1 << 20)
-      for (let at = 0; at < stream.length; at += size) expect.ok(guard.accepts([stream.subarray(at, at + size)]), `cut by ${size} at ${at}`)
-      expect.is(guard.accepts(frame(0, (1 << 20) + 1)), false, `cut by ${size}`)
-    }
   })
 })

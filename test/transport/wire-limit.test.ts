@@ -1,5 +1,5 @@
 import type { Multiaddr } from '../../src/base/index.js'
-import { WireLimit } from '../../src/transport/wire-limit.js'
+import { WireLimit } from '../../src/transport/yamux/wire-limit.js'
 import { expect, suite } from '../harness.js'
 import { closeLinks, Link } from './links.js'
 import { addressOf, bytes, startTestNode, stopTestNodes, trustEachOther, until } from './transport-helpers.js'

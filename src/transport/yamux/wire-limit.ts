@@ -1,5 +1,4 @@
-import type { StreamMuxer } from '@libp2p/interface'
-import { HELD_WINDOW_BYTES_MAX } from './joined-writes.js'
+import { HELD_WINDOW_BYTES_MAX } from './frame-joiner.js'
 
 /**
  * How much queueing delay the bytes in flight may add to a round trip, in ms. With a higher value, votes, heartbeats and probes wait longer on a slow
@@ -64,53 +63,4 @@ export class WireLimit {
     const bytesMin = isWaiting && nowMs - this.#supportedMs >= KEPT_MS ? HELD_WINDOW_BYTES_MAX : this.#bytesAllowed
     this.#bytesAllowed = Math.min(Math.max(carriedBytes, bytesMin), 2 * this.#bytesAllowed, this.#bytesMax)
   }
-}
-
-interface Bytes {
-  readonly byteLength: number
-  sublist (begin: number, end: number): Bytes
-}
-
-/** The internals of a stream of @chainsafe/libp2p-yamux 8. If `sendData` refuses bytes, it is called again after the next window update. */
-interface YamuxStream {
-  readonly writeBufferLength: number
-  sendData (data: Bytes): { sentBytes: number, canSendMore: boolean }
-  handleWindowUpdate (frame: { readonly header: { readonly length: number } }): void
-}
-
-/** The internals of a yamux muxer. The muxer calls `ping` when it starts and from time to time after that. */
-interface YamuxMuxer {
-  _newStream (...args: unknown[]): YamuxStream
-  ping (options?: unknown): Promise<number>
-}
-
-/** Gives each stream of a yamux muxer a `WireLimit`. Yamux itself cannot make a window smaller than 256 KiB, which takes seconds on a slow link. */
-export function limitWire (streamMuxer: StreamMuxer, windowBytes: number): void {
-  const muxer = streamMuxer as unknown as YamuxMuxer
-  const [newStream, ping] = [muxer._newStream.bind(muxer), muxer.ping.bind(muxer)]
-  let shortestPingMs: number | undefined
-  muxer.ping = async (options) => {
-    const ms = await ping(options)
-    shortestPingMs = Math.min(ms, shortestPingMs ?? ms)
-    return ms
-  }
-  muxer._newStream = (...args) => limitStream(newStream(...args), new WireLimit(windowBytes), () => shortestPingMs ?? 0)
-}
-
-function limitStream (stream: YamuxStream, limit: WireLimit, roundTripMs: () => number): YamuxStream {
-  const [sendData, handleWindowUpdate] = [stream.sendData.bind(stream), stream.handleWindowUpdate.bind(stream)]
-  stream.sendData = (data) => {
-    const { roomBytes } = limit
-    const fits = data.byteLength <= roomBytes
-    const result = sendData(fits ? data : data.sublist(0, roomBytes))
-    limit.sent(result.sentBytes)
-    if (fits) return result
-    limit.reached(performance.now())
-    return { sentBytes: result.sentBytes, canSendMore: false }
-  }
-  stream.handleWindowUpdate = (frame) => {
-    if (limit.confirmed(frame.header.length)) limit.adapt(roundTripMs(), stream.writeBufferLength > 0, performance.now())
-    handleWindowUpdate(frame)
-  }
-  return stream
 }
