@@ -1,4 +1,5 @@
 import { assert, DecodeError, Reader, Writer } from './types/index.js'
+import type { Bytes } from './types/index.js'
 import { FRAME_MESSAGE_COUNT_MAX } from './limits.js'
 
 /** How a protocol's messages are encoded. In all protocols, a frame is `repeated Message messages = 1`, and a message is a `oneof`. */
@@ -20,6 +21,10 @@ export interface FrameCodec<Message> {
 const MESSAGES = 1
 /** The most bytes that the tags and length prefixes around one message can take. Used for size estimates. */
 const ENVELOPE_SIZE_BYTES = 12
+/** `encodeFrameParts` does not copy values and payloads of this size or more. Shorter ones fit into Node's pool of buffers, where a copy is cheap. */
+const REFERENCED_SIZE_BYTES_MIN = 2048
+/** A guess of the bytes that are copied for a message with such a value. */
+const AROUND_REFERENCE_SIZE_BYTES = 128
 
 function writeMessage<Message> (codec: FrameCodec<Message>, writer: Writer, message: Message): void {
   const sizeGuess = codec.sizeGuess(message)
@@ -30,10 +35,13 @@ function writeMessage<Message> (codec: FrameCodec<Message>, writer: Writer, mess
   writer.end(envelope)
 }
 
-function writerFor<Message> (codec: FrameCodec<Message>, messages: readonly Message[], sizeBytesMax: number): Writer {
+function writerFor<Message> (codec: FrameCodec<Message>, messages: readonly Message[], sizeBytesMax: number, referencedBytesMin?: number): Writer {
   let size = 0
-  for (const message of messages) size += codec.sizeGuess(message) + ENVELOPE_SIZE_BYTES
-  return new Writer(size < sizeBytesMax ? size : sizeBytesMax)
+  for (const message of messages) {
+    const guess = codec.sizeGuess(message)
+    size += guess < (referencedBytesMin ?? Infinity) ? guess + ENVELOPE_SIZE_BYTES : AROUND_REFERENCE_SIZE_BYTES
+  }
+  return new Writer(size < sizeBytesMax ? size : sizeBytesMax, referencedBytesMin)
 }
 
 /** Encodes all messages as one frame, and asserts that they fit. If they may be too large for one frame, use `encodeFrames`. */
@@ -51,8 +59,17 @@ export function encodeFrame<Message> (codec: FrameCodec<Message>, messages: read
  * Returns no frame if there are no messages.
  */
 export function encodeFrames<Message> (codec: FrameCodec<Message>, messages: readonly Message[]): Buffer[] {
-  const frames: Buffer[] = []
-  let writer = writerFor(codec, messages, codec.frameSizeBytesTarget)
+  return splitIntoFrames(codec, messages, undefined) as Buffer[] // nothing is referred to, so there are no parts
+}
+
+/** Like `encodeFrames`, but the frames refer to large values and payloads instead of holding copies. Those must not be changed afterwards. */
+export function encodeFrameParts<Message> (codec: FrameCodec<Message>, messages: readonly Message[]): Bytes[] {
+  return splitIntoFrames(codec, messages, REFERENCED_SIZE_BYTES_MIN)
+}
+
+function splitIntoFrames<Message> (codec: FrameCodec<Message>, messages: readonly Message[], referencedBytesMin: number | undefined): Bytes[] {
+  const frames: Bytes[] = []
+  let writer = writerFor(codec, messages, codec.frameSizeBytesTarget, referencedBytesMin)
   let count = 0
   for (const message of messages) {
     const before = writer.length
@@ -60,14 +77,13 @@ export function encodeFrames<Message> (codec: FrameCodec<Message>, messages: rea
     assert(writer.length - before <= codec.frameSizeBytesMax, 'a message with more bytes than a frame may hold')
     count++
     if (count > 1 && (writer.length > codec.frameSizeBytesTarget || count > FRAME_MESSAGE_COUNT_MAX)) {
-      const bytes = writer.finish()
-      frames.push(bytes.subarray(0, before))
-      writer = new Writer(bytes.length - before)
-      writer.raw(bytes.subarray(before))
+      frames.push(writer.finishParts(before))
+      writer = writerFor(codec, [message], codec.frameSizeBytesMax, referencedBytesMin)
+      writeMessage(codec, writer, message)
       count = 1
     }
   }
-  if (count > 0) frames.push(writer.finish())
+  if (count > 0) frames.push(writer.finishParts())
   return frames
 }
 

@@ -1,5 +1,6 @@
 import { unreachable } from '../types/index.js'
-import { decodeFrame, encodeFrame, encodeFrames } from '../frames.js'
+import type { Bytes } from '../types/index.js'
+import { decodeFrame, encodeFrame, encodeFrameParts, encodeFrames } from '../frames.js'
 import type { FrameCodec } from '../frames.js'
 import { commandSizeGuess } from './commands.js'
 import { KV_FRAME_SIZE_BYTES_MAX, KV_FRAME_SIZE_BYTES_TARGET } from './limits.js'
@@ -86,6 +87,9 @@ export const encodeKvFrame = (messages: readonly KvMessage[]): Buffer => encodeF
 
 /** Encodes the messages in as many frames as they need. */
 export const encodeKvFrames = (messages: readonly KvMessage[]): Buffer[] => encodeFrames(codec, messages)
+
+/** Like `encodeKvFrames`, without copying large values. */
+export const encodeKvFrameParts = (messages: readonly KvMessage[]): Bytes[] => encodeFrameParts(codec, messages)
 
 /** Decodes the messages of a frame. Keys and values are views of the frame. @throws {DecodeError} */
 export const decodeKvFrame = (payload: Uint8Array): KvMessage[] => decodeFrame(codec, payload)

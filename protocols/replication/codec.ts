@@ -1,7 +1,7 @@
 import { assert, DecodeError } from '../types/index.js'
-import type { Reader, Writer } from '../types/index.js'
+import type { Bytes, Reader, Writer } from '../types/index.js'
 import { fieldSet, indexFrom, markSeen, partitionFrom, readUints, requireFields, termFrom } from '../fields.js'
-import { decodeFrame, encodeFrame, encodeFrames } from '../frames.js'
+import { decodeFrame, encodeFrame, encodeFrameParts, encodeFrames } from '../frames.js'
 import type { FrameCodec } from '../frames.js'
 import {
   APPEND_ENTRY_COUNT_MAX, APPEND_PAYLOADS_SIZE_BYTES_MAX, NODE_HEARTBEAT_WOKEN_COUNT_MAX, REPLICATION_FRAME_SIZE_BYTES_MAX,
@@ -232,6 +232,9 @@ export const encodeReplicationFrame = (messages: readonly Message[]): Buffer => 
 
 /** Encodes the messages in as many frames as they need. */
 export const encodeReplicationFrames = (messages: readonly Message[]): Buffer[] => encodeFrames(codec, messages)
+
+/** Like `encodeReplicationFrames`, without copying large payloads. */
+export const encodeReplicationFrameParts = (messages: readonly Message[]): Bytes[] => encodeFrameParts(codec, messages)
 
 /** Decodes the messages of a frame. The payloads of log entries are views into the frame's buffer, not copies. @throws {DecodeError} */
 export const decodeReplicationFrame = (payload: Uint8Array): Message[] => decodeFrame(codec, payload)

@@ -1,5 +1,5 @@
-import { assert } from '../../src/base/index.js'
-import type { Multiaddr, PeerId } from '../../src/base/index.js'
+import { assert, joinBytes } from '../../src/base/index.js'
+import type { Bytes, Multiaddr, PeerId } from '../../src/base/index.js'
 import type { ChannelLimits, ChannelName, Transport, TransportInput } from '../../src/ports/index.js'
 import { UNTRUSTED_FRAME_SIZE_BYTES_MAX } from '../../protocols/index.js'
 import type { EventQueue } from '../kernel/event-queue.js'
@@ -192,8 +192,9 @@ export class VirtualTransport implements Transport, EndOwner {
     }
   }
 
-  send (peerId: PeerId, channel: ChannelName, frame: Uint8Array): void {
+  send (peerId: PeerId, channel: ChannelName, bytes: Bytes): void {
     if (!this.#isAlive || peerId === this.self) return
+    const frame = joinBytes(bytes)
     const network = this.#network
     assert(frame.length <= network.limits[channel].frameBytesMax, `a frame of ${frame.length} bytes on ${channel}`)
     network.onSent?.(this, peerId, channel, frame)

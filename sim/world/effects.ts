@@ -1,4 +1,4 @@
-import type { Multiaddr, PeerId } from '../../src/base/index.js'
+import type { Bytes, Multiaddr, PeerId } from '../../src/base/index.js'
 import type { ChannelName, Disk, DiskError, DiskOperation, DiskRoom, DiskSnapshot, KeyRange, RangeRead, RangeResult, Transport } from '../../src/ports/index.js'
 
 /**
@@ -106,7 +106,7 @@ export class ProcessTransport implements Transport {
     return this.#transport.arrivedValueBytes(peer)
   }
 
-  send (peer: PeerId, channel: ChannelName, frame: Uint8Array): void {
+  send (peer: PeerId, channel: ChannelName, frame: Bytes): void {
     if (this.#budget.take()) this.#transport.send(peer, channel, frame)
   }
 

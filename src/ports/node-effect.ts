@@ -1,4 +1,4 @@
-import type { Multiaddr, PeerId } from '../base/index.js'
+import type { Bytes, Multiaddr, PeerId } from '../base/index.js'
 import { unreachable } from '../base/index.js'
 import { DiskError } from './disk.js'
 import type { Disk, DiskOperation, DiskSnapshot, KeyRange, RangeRead } from './disk.js'
@@ -16,7 +16,7 @@ export type NodeEffect =
   | { readonly kind: 'clear-range', readonly range: KeyRange, readonly completion: Completion, readonly isAwaited: () => boolean }
   /** The result is the completion `ranges-read` with the same `job`. */
   | { readonly kind: 'read-ranges', readonly job: number, readonly reads: readonly RangeRead[], readonly snapshot?: DiskSnapshot }
-  | { readonly kind: 'send', readonly peer: PeerId, readonly channel: ChannelName, readonly frame: Uint8Array }
+  | { readonly kind: 'send', readonly peer: PeerId, readonly channel: ChannelName, readonly frame: Bytes }
   | { readonly kind: 'set-addresses', readonly peer: PeerId, readonly multiaddrs: readonly Multiaddr[] }
   | { readonly kind: 'dial', readonly multiaddr: Multiaddr }
   | { readonly kind: 'hang-up', readonly peer: PeerId }

@@ -1,4 +1,4 @@
-import type { Multiaddr, PeerId } from '../base/index.js'
+import type { Bytes, Multiaddr, PeerId } from '../base/index.js'
 
 /**
  * The long-lived streams between two peers, each with its own protocol id and frame limit. `urgent` carries the same kinds of messages as
@@ -45,9 +45,9 @@ export interface Transport {
   multiaddrs (): readonly Multiaddr[]
   /**
    * Queues one frame for a peer, and dials the peer at its known addresses if there is no connection. Delivery is not guaranteed: a full queue or a
-   * failed dial drops frames. The membership and replication protocols resend what was lost.
+   * failed dial drops frames. The membership and replication protocols resend what was lost. The frame's bytes must not be changed afterwards.
    */
-  send (peer: PeerId, channel: ChannelName, frame: Uint8Array): void
+  send (peer: PeerId, channel: ChannelName, frame: Bytes): void
   /** True from `peer-connected` until `peer-disconnected`. */
   isConnected (peer: PeerId): boolean
   /**

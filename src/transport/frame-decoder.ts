@@ -1,7 +1,7 @@
 import { UNTRUSTED_FRAME_SIZE_BYTES_MAX } from '../../protocols/index.js'
 import { FRAME_LENGTH_BYTES } from '../ports/index.js'
 
-/** The buffer of a long frame starts with this size and doubles as bytes arrive, so a forged length prefix cannot force a large allocation. */
+/** By default, a long frame's buffer starts with this size and doubles as bytes arrive, so a forged length cannot force a large allocation. */
 const FIRST_ALLOCATION_BYTES = 64 * 1024
 
 /** Bytes as a stream delivers them: one chunk, or a list of chunks. */
@@ -29,10 +29,15 @@ export class FrameDecoder {
   #gathered: Buffer | undefined
   #gatheredBytes = 0
   readonly #allows: (frameBytes: number) => boolean
+  readonly #firstAllocationBytes: number
   #skips = false
 
-  /** @param allows called at the start of a frame that spans chunks and exceeds the size limit for untrusted peers; returns false to skip it */
-  constructor (frameBytesMax: number, allows: (frameBytes: number) => boolean = () => true) {
+  /**
+   * @param allows called at the start of a frame that spans chunks and exceeds the size limit for untrusted peers; returns false to skip it
+   * @param firstAllocationBytes frames up to this size get their whole buffer with their first byte, and so are copied only once
+   */
+  constructor (frameBytesMax: number, allows: (frameBytes: number) => boolean = () => true, firstAllocationBytes = FIRST_ALLOCATION_BYTES) {
+    this.#firstAllocationBytes = firstAllocationBytes
     this.#frameBytesMax = frameBytesMax
     this.#allows = allows
   }
@@ -96,7 +101,7 @@ export class FrameDecoder {
   #gather (bytes: Uint8Array): void {
     const needed = this.#gatheredBytes + bytes.length
     if (this.#gathered === undefined || this.#gathered.length < needed) {
-      const grown = Buffer.allocUnsafeSlow(Math.min(this.#length, Math.max(needed, 2 * this.#gatheredBytes, FIRST_ALLOCATION_BYTES)))
+      const grown = Buffer.allocUnsafeSlow(Math.min(this.#length, Math.max(needed, 2 * this.#gatheredBytes, this.#firstAllocationBytes)))
       this.#gathered?.copy(grown, 0, 0, this.#gatheredBytes)
       this.#gathered = grown
     }

@@ -1,17 +1,17 @@
-import { assert } from '../base/index.js'
+import { assert, joinBytes } from '../base/index.js'
+import type { ByteParts, Bytes } from '../base/index.js'
 import { FRAME_LENGTH_BYTES } from '../ports/index.js'
 
 /** The array is compacted only when at least this many of its slots belong to frames that `take` has already consumed. */
 const COMPACT_AT = 1024
 
 /**
- * A queue of frames waiting to be sent on one stream. It tracks how much of the first frame was already sent. `take` joins many frames into one flat
- * buffer, which is 35 times as fast as one send for each frame (`docs/measured.md`, "Many messages in one send"). `take` also cuts long frames into
- * pieces, so that no frame fills the stream multiplexer's buffer.
+ * A queue of frames waiting to be sent on one stream. It tracks how much of the first frame was already sent. `take` returns many frames at once,
+ * or a piece of a long one, so that no frame fills the stream multiplexer's buffer. It copies nothing.
  */
 export class FrameQueue {
   /** Taken frames are replaced by undefined, so that their memory can be freed. */
-  #frames: Array<Uint8Array | undefined> = []
+  #frames: Array<Bytes | undefined> = []
   #head = 0
   /** Bytes of the first frame, including its length prefix, that were already taken. */
   #headTaken = 0
@@ -27,8 +27,8 @@ export class FrameQueue {
     return this.#bytes
   }
 
-  /** The frame is copied only when it is taken, so the caller must not change it. */
-  push (frame: Uint8Array): void {
+  /** The frame is not copied, so the caller must not change it. */
+  push (frame: Bytes): void {
     this.#frames.push(frame)
     this.#bytes += FRAME_LENGTH_BYTES + frame.length
   }
@@ -39,7 +39,7 @@ export class FrameQueue {
    */
   dropOldest (keeps: (frame: Uint8Array) => boolean = () => false): boolean {
     const first = this.#headTaken === 0 ? this.#head : this.#head + 1
-    const other = this.#frames.findIndex((frame, index) => index >= first && frame !== undefined && !keeps(frame))
+    const other = this.#frames.findIndex((frame, index) => index >= first && frame !== undefined && !keeps(joinBytes(frame)))
     const index = other === -1 ? first : other
     const frame = this.#frames[index]
     if (frame === undefined) return false
@@ -60,7 +60,7 @@ export class FrameQueue {
   }
 
   /** Removes all frames, and returns them whole. */
-  takeFrames (): Uint8Array[] {
+  takeFrames (): Bytes[] {
     const frames = this.#frames.filter((frame) => frame !== undefined)
     this.clear()
     return frames
@@ -76,27 +76,28 @@ export class FrameQueue {
    * Returns the next bytes to send: whole frames if they fit, otherwise a piece of the first frame. The result has at most `bytesMax` bytes, and
    * `bytesMax` must be greater than 4.
    */
-  take (bytesMax: number): Buffer {
+  take (bytesMax: number): ByteParts {
     const size = this.#measure(bytesMax)
-    const piece = Buffer.allocUnsafe(size)
+    const parts: Uint8Array[] = []
     let at = 0
     while (at < size) {
       const frame = this.#frames[this.#head]
       assert(frame !== undefined, 'a measured frame is there')
       if (this.#headTaken === 0) {
-        at = piece.writeUInt32BE(frame.length, at)
+        const prefix = Buffer.allocUnsafe(FRAME_LENGTH_BYTES)
+        at += prefix.writeUInt32BE(frame.length)
+        parts.push(prefix)
         this.#headTaken = FRAME_LENGTH_BYTES
       }
       const from = this.#headTaken - FRAME_LENGTH_BYTES
       const count = Math.min(frame.length - from, size - at)
-      if (from === 0 && count === frame.length) piece.set(frame, at)
-      else piece.set(frame.subarray(from, from + count), at)
+      addRange(parts, frame, from, from + count)
       at += count
       this.#headTaken += count
       if (this.#headTaken === FRAME_LENGTH_BYTES + frame.length) this.#advance()
     }
     this.#bytes -= size
-    return piece
+    return { parts, length: size }
   }
 
   #measure (bytesMax: number): number {
@@ -123,5 +124,16 @@ export class FrameQueue {
       this.#frames = this.#frames.slice(this.#head)
       this.#head = 0
     }
+  }
+}
+
+/** Adds views of a frame's bytes from `start` up to `end` to `parts`. */
+function addRange (parts: Uint8Array[], frame: Bytes, start: number, end: number): void {
+  let at = 0
+  for (const part of frame instanceof Uint8Array ? [frame] : frame.parts) {
+    if (at >= end) return
+    if (at >= start && at + part.length <= end) parts.push(part)
+    else if (at + part.length > start) parts.push(part.subarray(Math.max(0, start - at), end - at))
+    at += part.length
   }
 }

@@ -13,6 +13,12 @@ import { toYamuxStream } from './yamux/stream.js'
  */
 export const NON_MEMBER_FRAME_BYTES_MAX = 8 * 1024 * 1024
 
+/**
+ * Enough for a frame with the largest value. Only members can make this node allocate it unchecked: long frames of untrusted peers are skipped, and
+ * those of other peers count in full against `NON_MEMBER_FRAME_BYTES_MAX`.
+ */
+const FIRST_ALLOCATION_BYTES = 1280 * 1024
+
 /** What is left of `NON_MEMBER_FRAME_BYTES_MAX`. One object is shared by all peers. */
 export interface NonMemberSpace {
   freeBytes: number
@@ -62,7 +68,7 @@ export class InboundChannels {
       space.freeBytes -= frameBytes
       takenBytes = frameBytes
       return true
-    })
+    }, FIRST_ALLOCATION_BYTES)
     const onFrame = (payload: Uint8Array): void => {
       if (takenBytes > 0) release()
       if (this.#streams.get(channel) !== stream) return

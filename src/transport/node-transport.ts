@@ -2,7 +2,7 @@ import { peerIdFromString } from '@libp2p/peer-id'
 import type { Connection, Stream } from '@libp2p/interface'
 import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
 import { toPeerId } from '../base/index.js'
-import type { Logger, Multiaddr, PeerId } from '../base/index.js'
+import type { Bytes, Logger, Multiaddr, PeerId } from '../base/index.js'
 import type { ChannelName, QueueUse, Transport, TransportInput } from '../ports/index.js'
 import { SNAPSHOT_PROTOCOL } from '../../protocols/snapshot/index.js'
 import { bareText, parseMultiaddr, peerOfMultiaddr, resolvedHost, toMultiaddr, addressesToAnnounce } from './addresses.js'
@@ -138,7 +138,7 @@ export class NodeTransport implements Libp2pTransport {
     return this.#links.get(peer)?.inbound.valueBytes ?? 0
   }
 
-  send (peer: PeerId, channel: ChannelName, frame: Uint8Array): void {
+  send (peer: PeerId, channel: ChannelName, frame: Bytes): void {
     if (this.#stopped !== undefined || peer === this.self) return
     this.#links.getOrAdd(peer)?.send(channel, frame)
   }

@@ -1,5 +1,5 @@
 import { assert } from '../base/index.js'
-import type { Logger } from '../base/index.js'
+import type { Bytes, Logger } from '../base/index.js'
 import type { Stream } from '@libp2p/interface'
 import { FRAME_LENGTH_BYTES } from '../ports/index.js'
 import type { ChannelName } from '../ports/index.js'
@@ -25,7 +25,7 @@ export interface ChannelHost {
   /** Opens a stream on any open connection. @throws {Error} if that fails */
   openStream (protocol: string): Promise<Stream>
   /** Queues a frame on another channel to the same peer. */
-  send (channel: ChannelName, frame: Uint8Array): void
+  send (channel: ChannelName, frame: Bytes): void
 }
 
 /**
@@ -73,7 +73,7 @@ export class OutboundChannel implements Writer {
   }
 
   /** Queues a frame, which must not be changed afterwards. If the queue is full, the channel's `overflow` rule decides which frames are dropped. */
-  send (frame: Uint8Array): void {
+  send (frame: Bytes): void {
     assert(frame.length <= this.#rules.frameBytesMax, `a frame of ${frame.length} bytes for ${this.#rules.protocol}, at most ${this.#rules.frameBytesMax} are allowed`)
     if (!this.#makeRoom(frame)) return
     this.#queue.push(frame)
@@ -101,7 +101,7 @@ export class OutboundChannel implements Writer {
     try {
       const before = this.#queue.count
       const piece = this.#queue.take(PIECE_BYTES)
-      stream.sendParts([piece], piece.length)
+      stream.sendParts(piece)
       this.#host.counters.bytesSent += piece.length
       this.#host.counters.framesSent += before - this.#queue.count
     } catch (error) {
@@ -178,7 +178,7 @@ export class OutboundChannel implements Writer {
   }
 
   /** Makes room for a frame in a full queue. Returns false if the frame itself must be dropped. */
-  #makeRoom (frame: Uint8Array): boolean {
+  #makeRoom (frame: Bytes): boolean {
     const { counters } = this.#host
     const size = FRAME_LENGTH_BYTES + frame.length
     if (this.#fits(size)) return true

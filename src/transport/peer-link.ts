@@ -1,6 +1,6 @@
 import type { Connection, Stream } from '@libp2p/interface'
 import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
-import type { Logger, Multiaddr, PeerId } from '../base/index.js'
+import type { Bytes, Logger, Multiaddr, PeerId } from '../base/index.js'
 import type { ChannelName, TransportInput } from '../ports/index.js'
 import { addressesOfPeer, bareText, toMultiaddr } from './addresses.js'
 import { Backoff } from './backoff.js'
@@ -114,7 +114,7 @@ export class PeerLink implements ChannelHost {
     return this.#connections
   }
 
-  send (channel: ChannelName, frame: Uint8Array): void {
+  send (channel: ChannelName, frame: Bytes): void {
     let outbound = this.#channels.get(channel)
     if (outbound === undefined) {
       const rules = channelTable[channel]

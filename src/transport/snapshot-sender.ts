@@ -1,5 +1,6 @@
 import { pipe } from 'it-pipe'
 import type { Stream } from '@libp2p/interface'
+import { joinBytes } from '../base/index.js'
 import { PIECE_BYTES } from './backpressure.js'
 import { SNAPSHOT_FRAME_SIZE_BYTES_MAX } from '../../protocols/snapshot/index.js'
 import { toError } from './errors.js'
@@ -50,7 +51,7 @@ function lengthPrefixed (onProgress: () => void): (source: AsyncIterable<Uint8Ar
       onProgress()
       queue.push(frame)
       while (queue.bytes > 0) {
-        yield queue.take(PIECE_BYTES)
+        yield joinBytes(queue.take(PIECE_BYTES))
         onProgress()
       }
     }

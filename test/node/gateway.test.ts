@@ -1,4 +1,4 @@
-import { BUCKET_COUNT, toEpoch, toGeneration, toMemberId, toPartitionId, toRevision } from '../../src/base/index.js'
+import { BUCKET_COUNT, joinBytes, toEpoch, toGeneration, toMemberId, toPartitionId, toRevision } from '../../src/base/index.js'
 import type { PeerId } from '../../src/base/index.js'
 import { bucketOf } from '../../src/placement/index.js'
 import type { KvAnswer, Transport } from '../../src/ports/index.js'
@@ -38,7 +38,7 @@ class Asked {
       ask: (effect) => {
         if (effect.kind !== 'send') return
         this.targets.push(effect.peer)
-        sent(effect.frame)
+        sent(joinBytes(effect.frame))
       }
     })
     this.gateway = new Gateway({

@@ -1,5 +1,5 @@
 import {
-  AssertionError, toBucket, toEpoch, toGeneration, toIncarnation, toLogIndex, toMemberId, toNodeName, toPartitionId, toPeerId, toTerm
+  AssertionError, joinBytes, Prng, toBucket, toEpoch, toGeneration, toIncarnation, toLogIndex, toMemberId, toNodeName, toPartitionId, toPeerId, toTerm
 } from '../../src/base/index.js'
 import type { MemberId, Multiaddr, PartitionId } from '../../src/base/index.js'
 import {
@@ -7,7 +7,7 @@ import {
   decodeMembershipFrame, decodeReplicationFrame, decodeSnapshotFrame, encodeClusterFrame,
   encodeClusterFrames, encodeClusterMap, encodeKvFrame, encodeKvFrames, encodeMapCommand, encodeMembershipFrame, encodeMembershipFrames,
   encodeReplicationFrame, encodeReplicationFrames, encodeSliceCommand, encodeSnapshotFrame, LOG_ENTRY_PAYLOAD_SIZE_BYTES_MAX,
-  MEMBER_RECORD_SIZE_BYTES_MAX, ORIGIN_OVERHEAD_SIZE_BYTES_MAX
+  encodeKvFrameParts, encodeReplicationFrameParts, MEMBER_RECORD_SIZE_BYTES_MAX, ORIGIN_OVERHEAD_SIZE_BYTES_MAX
 } from '../../protocols/index.js'
 import { decodeOriginCommands, encodeOriginCommands } from './origins.js'
 import type { ClusterMap, ClusterMessage, KvMessage, LogEntry, MemberRecord, OriginCommands, ReplicationMessage, WriteOperation } from '../../protocols/index.js'
@@ -163,6 +163,23 @@ suite('several frames', ({ test }) => {
     expect.equal(frames.map((frame) => decodeReplicationFrame(frame).length), [1, 1, 2, 1])
     const sizes = frames.flatMap(decodeReplicationFrame).map((message) => message.kind === 'append' && message.entries[0]?.payload.length)
     expect.equal(sizes, [900_000, 5_000_000, 10, 10, 1_100_000])
+  })
+
+  test('frames in parts have the same bytes as flat ones, and hold large payloads and values themselves', () => {
+    const noise = Uint8Array.from({ length: 600_000 }, (_, at) => at % 251)
+    for (let seed = 0; seed < 100; seed++) {
+      const prng = new Prng(`parts-${seed}`)
+      // around 128 and 16,384 bytes, length prefixes grow and messages have to be moved
+      const payloads = times(prng.between(1, 6), () => times(prng.below(4), () => noise.subarray(prng.below(100), [50, 150, 2100, 8230, 16_400, 600_000][prng.below(6)])))
+      const appends = payloads.map((each) => appendOf(each.map((payload, place) => ({ ...entry(place, 0), payload }))))
+      const values = payloads.flat().map((value) => response({ id: 1, kind: 'value', value, revision, ageMsMax: 0 }))
+      for (const [frames, flat] of [[encodeReplicationFrameParts(appends), encodeReplicationFrames(appends)], [encodeKvFrameParts(values), encodeKvFrames(values)]] as const) {
+        const parts = frames.flatMap((frame) => frame instanceof Uint8Array ? [frame] : frame.parts)
+        expect.ok(frames.every((frame, index) => flat[index]?.equals(joinBytes(frame))), `seed ${seed}`)
+        expect.ok(Buffer.concat(parts).equals(Buffer.concat(flat)), `seed ${seed}`)
+        expect.ok(payloads.flat().every((payload) => payload.length < 2048 || parts.includes(payload)), `seed ${seed}`)
+      }
+    }
   })
 
   test('large answers to a peer can always be sent: many acks, maps and values', () => {

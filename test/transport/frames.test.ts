@@ -1,4 +1,4 @@
-import { Prng } from '../../src/base/index.js'
+import { joinBytes, Prng } from '../../src/base/index.js'
 import { decodeFrames, FrameDecoder, FrameTooLongError } from '../../src/transport/frame-decoder.js'
 import { FrameQueue } from '../../src/transport/frame-queue.js'
 import { expect, suite } from '../harness.js'
@@ -133,20 +133,21 @@ suite('transport frames', ({ test }) => {
       const prng = new Prng(`queue-${seed}`)
       const queue = new FrameQueue()
       const pushed: Buffer[] = []
-      const pieces: Buffer[] = []
+      const pieces: Uint8Array[] = []
       const bytesMax = prng.between(5, 200)
       for (let step = 0; step < 3000; step++) {
         if (prng.chance(1, 2)) {
-          const frame = Buffer.alloc(prng.below(prng.chance(1, 10) ? 1000 : 20), prng.below(256))
+          const frame = Buffer.from(Array.from({ length: prng.below(prng.chance(1, 10) ? 1000 : 20) }, (_, at) => step + at))
           pushed.push(frame)
-          queue.push(frame)
+          const cut = prng.below(frame.length + 1)
+          queue.push(prng.chance(1, 2) ? frame : { parts: [frame.subarray(0, cut >> 1), frame.subarray(cut >> 1, cut), frame.subarray(cut)], length: frame.length })
         } else if (queue.count > 0) {
-          pieces.push(queue.take(bytesMax))
+          pieces.push(Buffer.concat(queue.take(bytesMax).parts))
         }
         expect.is(queue.bytes, pushed.reduce((sum, { length }) => sum + 4 + length, 0) - pieces.reduce((sum, { length }) => sum + length, 0), `seed ${seed}`)
         if (step > 60 && prng.chance(1, 30)) break
       }
-      while (queue.count > 0) pieces.push(queue.take(bytesMax))
+      while (queue.count > 0) pieces.push(Buffer.concat(queue.take(bytesMax).parts))
       expect.ok(pieces.every(({ length }) => length > 0 && length <= bytesMax), `seed ${seed}`)
       expect.ok(Buffer.concat(pieces).equals(Buffer.concat(pushed.map(framed))), `seed ${seed}`)
     }
@@ -168,7 +169,7 @@ suite('transport frames', ({ test }) => {
     expect.ok(queue.dropOldest())
     expect.is(queue.bytes, 54 + 304)
     queue.rewind()
-    expect.equal(decode([queue.take(1000)]).map(({ length }) => length), [100, 300])
+    expect.equal(decode([joinBytes(queue.take(1000))]).map(({ length }) => length), [100, 300])
     expect.is(queue.dropOldest(), false)
     queue.push(Buffer.alloc(8))
     expect.is(queue.clear(), 1)

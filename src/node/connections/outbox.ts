@@ -1,11 +1,11 @@
-import type { PeerId } from '../../base/index.js'
+import type { Bytes, PeerId } from '../../base/index.js'
 import { encodeClusterFrames } from '../../../protocols/cluster/index.js'
 import type { ClusterMessage } from '../../../protocols/cluster/index.js'
-import { encodeKvFrames, kvMessageSizeGuess, writeValueBytes } from '../../../protocols/kv/index.js'
+import { encodeKvFrameParts, encodeKvFrames, kvMessageSizeGuess, writeValueBytes } from '../../../protocols/kv/index.js'
 import type { KvMessage } from '../../../protocols/kv/index.js'
 import { encodeMembershipFrames } from '../../../protocols/membership/index.js'
 import type { MembershipMessage } from '../../../protocols/membership/index.js'
-import { encodeReplicationFrames } from '../../../protocols/replication/index.js'
+import { encodeReplicationFrameParts, encodeReplicationFrames } from '../../../protocols/replication/index.js'
 import type { NodeHeartbeat, ReplicationMessage } from '../../../protocols/replication/index.js'
 import type { ChannelName, Effects, TransportReader } from '../../ports/index.js'
 
@@ -103,15 +103,15 @@ export class Outbox {
       if (box.replication.length > WAITING_REPLICATION_MAX && !this.#transport.isConnected(peer)) box.replication.length = WAITING_REPLICATION_MAX
       this.#send(peer, 'cluster', box.cluster, encodeClusterFrames)
       this.#send(peer, 'urgent', box.urgent, encodeReplicationFrames)
-      this.#send(peer, 'replication', box.replication, encodeReplicationFrames)
+      this.#send(peer, 'replication', box.replication, encodeReplicationFrameParts)
       this.#send(peer, 'kv', box.kv, encodeKvFrames)
-      if (box.values !== undefined) this.#send(peer, 'values', box.values, encodeKvFrames)
+      if (box.values !== undefined) this.#send(peer, 'values', box.values, encodeKvFrameParts)
       this.#send(peer, 'membership', box.membership, encodeMembershipFrames)
     }
     this.#boxes = new Map() // after `clear`, V8 would keep the sent messages in memory until the next full garbage collection
   }
 
-  #send<Message> (peer: PeerId, channel: ChannelName, messages: readonly Message[], encode: (messages: readonly Message[]) => Buffer[]): void {
+  #send<Message> (peer: PeerId, channel: ChannelName, messages: readonly Message[], encode: (messages: readonly Message[]) => Bytes[]): void {
     if (messages.length === 0) return
     for (const frame of encode(messages)) this.#effects.ask({ kind: 'send', peer, channel, frame })
   }

@@ -2,6 +2,7 @@ import type { Logger, MessageStreamDirection, Stream } from '@libp2p/interface'
 import { AbstractStream } from '@libp2p/utils'
 import type { SendResult } from '@libp2p/utils'
 import { assert } from '../../base/index.js'
+import type { ByteParts } from '../../base/index.js'
 import { ServiceAllowance } from '../service-streams.js'
 import type { FrameJoiner } from './frame-joiner.js'
 import { FLAG, TYPE, WINDOW_BYTES } from './frames.js'
@@ -50,14 +51,14 @@ export class YamuxStream extends AbstractStream {
     return Math.min(this.#sendWindowBytes, this.#wire.roomBytes)
   }
 
-  /** Like `send`, for parts with `bytes` bytes in all. They must not be changed afterwards. @throws {Error} if the writing end is closed */
-  sendParts (parts: Uint8Array[], bytes: number): void {
+  /** Like `send`. The parts must not be changed afterwards. @throws {Error} if the writing end is closed */
+  sendParts ({ parts, length }: ByteParts): void {
     if (this.writeStatus !== 'writable') throw new Error(`the stream is ${this.writeStatus}`)
-    if (bytes <= this.#roomBytes && this.writeBufferLength === 0 && !this.#host.isFull) {
-      this.#sendFrame(parts, bytes)
+    if (length <= this.#roomBytes && this.writeBufferLength === 0 && !this.#host.isFull) {
+      this.#sendFrame(parts, length)
       return
     }
-    this.writeBuffer.appendAll(parts)
+    this.writeBuffer.appendAll([...parts])
     this.processSendQueue()
   }
 
