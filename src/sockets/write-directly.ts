@@ -16,13 +16,14 @@ export function writeDirectly (socket: Socket, data: string | Uint8Array, onWrit
   if (writtenBytes < data.length) socket.write(typeof data === 'string' ? data.slice(writtenBytes) : data.subarray(writtenBytes), 'latin1', onWritten)
 }
 
-/** Like `writeDirectly`, with one system call for several buffers of any length. */
-export function writeAllDirectly (socket: Socket, buffers: Uint8Array[]): void {
+/** Like `writeDirectly`, with one system call for several buffers of any length. @returns false if the stream still needs some of them */
+export function writeAllDirectly (socket: Socket, buffers: Uint8Array[]): boolean {
   let writtenBytes = writeAtOnce(socket, buffers.length === 1 ? buffers[0] as Uint8Array : buffers)
   for (const buffer of buffers) {
-    if (writtenBytes < buffer.length) socket.write(buffer.subarray(writtenBytes))
-    writtenBytes = Math.max(0, writtenBytes - buffer.length)
+    if (writtenBytes < buffer.length) socket.write(buffer.subarray(Math.max(0, writtenBytes)))
+    writtenBytes -= buffer.length
   }
+  return writtenBytes === 0
 }
 
 /** @returns how many bytes the kernel has taken */

@@ -7,6 +7,9 @@ const FIRST_ALLOCATION_BYTES = 64 * 1024
 /** Bytes as a stream delivers them: one chunk, or a list of chunks. */
 export type Chunks = Uint8Array | Iterable<Uint8Array>
 
+/** @param isView whether the payload is a view of the chunk. Otherwise it has memory of its own */
+type OnFrame = (payload: Uint8Array, isView: boolean) => void
+
 /** A peer announced a frame above the limit: its stream cannot be read any further. */
 export class FrameTooLongError extends Error {
   override readonly name = 'FrameTooLongError'
@@ -48,12 +51,12 @@ export class FrameDecoder {
   }
 
   /** @throws {FrameTooLongError} after which the decoder can no longer be used */
-  push (data: Chunks, onFrame: (payload: Uint8Array) => void): void {
+  push (data: Chunks, onFrame: OnFrame): void {
     if (data instanceof Uint8Array) this.#pushChunk(data, onFrame)
     else for (const chunk of data) this.#pushChunk(chunk, onFrame)
   }
 
-  #pushChunk (chunk: Uint8Array, onFrame: (payload: Uint8Array) => void): void {
+  #pushChunk (chunk: Uint8Array, onFrame: OnFrame): void {
     let at = 0
     while (at < chunk.length) {
       if (this.#lengthBytes < FRAME_LENGTH_BYTES) {
@@ -64,7 +67,7 @@ export class FrameDecoder {
         const payload = chunk.subarray(at, at + this.#length)
         at += this.#length
         this.#lengthBytes = 0
-        onFrame(payload)
+        onFrame(payload, true)
       } else {
         const bytes = chunk.subarray(at, at + this.#length - this.#gatheredBytes)
         at += bytes.length
@@ -76,13 +79,13 @@ export class FrameDecoder {
         this.#gathered = undefined
         this.#gatheredBytes = 0
         this.#lengthBytes = 0
-        if (payload !== undefined) onFrame(payload)
+        if (payload !== undefined) onFrame(payload, false)
       }
     }
     // an empty frame, whose length prefix is the end of the chunk
     if (this.#lengthBytes === FRAME_LENGTH_BYTES && this.#length === 0) {
       this.#lengthBytes = 0
-      onFrame(chunk.subarray(chunk.length))
+      onFrame(chunk.subarray(chunk.length), true)
     }
   }
 

@@ -5,6 +5,7 @@ import { channelTable } from './channel-table.js'
 import type { Counters } from './counters.js'
 import { messageOf, toError } from './errors.js'
 import { FrameDecoder, FrameTooLongError } from './frame-decoder.js'
+import { copyOf } from './free-buffers.js'
 import { toYamuxStream } from './yamux/stream.js'
 
 /**
@@ -69,13 +70,13 @@ export class InboundChannels {
       takenBytes = frameBytes
       return true
     }, FIRST_ALLOCATION_BYTES)
-    const onFrame = (payload: Uint8Array): void => {
+    const onFrame = (payload: Uint8Array, isView: boolean): void => {
       if (takenBytes > 0) release()
       if (this.#streams.get(channel) !== stream) return
       const { counters } = this.#host
       counters.framesReceived++
       counters.bytesReceived += payload.length
-      this.#host.receive(channel, payload)
+      this.#host.receive(channel, isView ? copyOf(payload) : payload)
     }
     stream.addEventListener('close', () => {
       release()

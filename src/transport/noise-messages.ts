@@ -3,6 +3,7 @@
  * (https://github.com/libp2p/specs/blob/master/noise/README.md, "Wire Format").
  */
 import { Uint8ArrayList } from 'uint8arraylist'
+import { freeBuffers } from './free-buffers.js'
 
 const LENGTH_BYTES = 2
 const TAG_BYTES = 16
@@ -23,6 +24,8 @@ export interface Ciphers {
 
 /** Each message of any connection is put together here. A copy to memory that is in the cache costs less than a call of the cipher for each part. */
 const plaintext = Buffer.allocUnsafeSlow(MESSAGE_BYTES_MAX - TAG_BYTES)
+/** Short messages of any connection are decrypted into this buffer. */
+const shortContent = Buffer.allocUnsafeSlow(NATIVE_BYTES_MIN)
 
 /** Encrypts the parts in as few messages as possible. @returns the bytes for the socket @throws {Error} if the nonces are used up */
 export function seal (ciphers: Ciphers, parts: readonly Uint8Array[]): Uint8Array[] {
@@ -63,7 +66,7 @@ export class MessageOpener {
   #partial = Buffer.alloc(0)
   #partialBytes = 0
 
-  /** @param onPlaintext gets the content of each authentic message, and may keep it */
+  /** @param onPlaintext gets the content of each authentic message. It is only valid during the call */
   constructor (ciphers: Ciphers, onPlaintext: (bytes: Uint8Array) => void) {
     this.#ciphers = ciphers
     this.#onPlaintext = onPlaintext
@@ -96,8 +99,8 @@ export class MessageOpener {
 
   #open (message: Uint8Array): void {
     this.#lengthBytes = this.#length = this.#partialBytes = 0
-    // not from Node's pool: a log entry that is a view of this message would keep 8 KiB in memory
-    const into = message.length < NATIVE_BYTES_MIN ? Buffer.allocUnsafeSlow(message.length - TAG_BYTES) : undefined
-    this.#onPlaintext(this.#ciphers.decrypt(message, into))
+    const content = this.#ciphers.decrypt(message, message.length < NATIVE_BYTES_MIN ? shortContent.subarray(0, message.length - TAG_BYTES) : undefined)
+    this.#onPlaintext(content)
+    freeBuffers([content])
   }
 }

@@ -4,6 +4,7 @@ import type { Uint8ArrayList } from 'uint8arraylist'
 import { readBorrowed, writeAllDirectly } from '../sockets/index.js'
 import type { Cable } from './cable.js'
 import { toError } from './errors.js'
+import { freeBuffers } from './free-buffers.js'
 import { MessageOpener, seal } from './noise-messages.js'
 import type { Ciphers } from './noise-messages.js'
 
@@ -19,7 +20,7 @@ interface NoiseConnection extends MessageStream {
 }
 
 export interface SocketListener {
-  /** Gets decrypted bytes, and may keep them. If it throws, the connection is reset. */
+  /** Gets decrypted bytes, which are only valid during the call. If it throws, the connection is reset. */
   data (bytes: Uint8Array): void
   /** Writers should wait until `drained` is called. */
   full (): void
@@ -67,7 +68,8 @@ export class NoiseSocket {
   write (parts: readonly Uint8Array[]): void {
     const { handshake, stream: { socket } } = this.#connection
     if (!socket.writable || this.#cable?.isCut === true) return
-    writeAllDirectly(socket, seal(handshake, parts))
+    const sealed = seal(handshake, parts)
+    if (writeAllDirectly(socket, sealed)) freeBuffers(sealed)
     if (!socket.writableNeedDrain) return
     this.#isFull = true
     this.#listener.full()

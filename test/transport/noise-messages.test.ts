@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { pureJsCrypto } from '@chainsafe/libp2p-noise'
+import { freeBuffers } from '../../src/transport/free-buffers.js'
 import { MessageOpener, seal } from '../../src/transport/noise-messages.js'
 import type { Ciphers } from '../../src/transport/noise-messages.js'
 import { expect, suite } from '../harness.js'
@@ -17,7 +18,7 @@ function ciphers (): Ciphers {
 
 /** Reads `wire` as a socket does: in pieces, each of which overwrites the one before. */
 function open (wire: Buffer, readBytes: number, opened: Uint8Array[] = []): Uint8Array[] {
-  const opener = new MessageOpener(ciphers(), (bytes) => { opened.push(bytes) })
+  const opener = new MessageOpener(ciphers(), (bytes) => { opened.push(Buffer.from(bytes)) })
   const buffer = Buffer.alloc(readBytes)
   for (let at = 0; at < wire.length; at += readBytes) opener.push(buffer, wire.copy(buffer, 0, at))
   return opened
@@ -33,6 +34,12 @@ suite('noise messages', ({ test }) => {
       expect.equal(opened.map(({ length }) => length), [1, 312, 65_519, 65_519, 1, 65_519, 65_519, 8967])
       expect.ok(Buffer.concat(opened).equals(Buffer.concat(writes.flat())), `reads of ${readBytes} bytes`)
     }
+  })
+
+  test('a large buffer is freed, unless it shares its memory', () => {
+    const buffers = [Buffer.alloc(65_000), Buffer.alloc(65_000).subarray(1), Buffer.alloc(100)]
+    freeBuffers(buffers)
+    expect.equal(buffers.map(({ length }) => length), [0, 64_999, 100])
   })
 
   test('nothing is passed on from a message that is changed, repeated or too short for a tag', () => {

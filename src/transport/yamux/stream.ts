@@ -3,6 +3,7 @@ import { AbstractStream } from '@libp2p/utils'
 import type { SendResult } from '@libp2p/utils'
 import { assert } from '../../base/index.js'
 import type { ByteParts } from '../../base/index.js'
+import { copyOf } from '../free-buffers.js'
 import { ServiceAllowance } from '../service-streams.js'
 import type { FrameJoiner } from './frame-joiner.js'
 import { FLAG, TYPE, WINDOW_BYTES } from './frames.js'
@@ -62,20 +63,22 @@ export class YamuxStream extends AbstractStream {
     this.processSendQueue()
   }
 
-  /** Passes all bytes to `reader` instead of `message` events, beginning with those that are waiting. The stream must never be paused. */
+  /**
+   * Passes all bytes to `reader` instead of `message` events, beginning with those that are waiting. The stream must never be paused.
+   * @param reader has to copy the bytes that it needs after the call
+   */
   readWith (reader: (bytes: Uint8Array) => void): void {
     this.#reader = reader
     this.addEventListener('message', ({ data }) => { reader(data.subarray()) })
     this.dispatchReadBuffer()
   }
 
-  /** Takes a piece of a data frame. */
+  /** Takes a piece of a data frame, which is only valid during the call. */
   received (bytes: Uint8Array): void {
     if (this.readStatus === 'closed') return
     this.#ungrantedBytes += bytes.length
     if (this.#reader !== undefined) this.#reader(bytes)
-    else if (!this.#allowance.applies) this.onData(bytes)
-    else if (this.#allowance.take(bytes.length)) this.onData(new Uint8Array(bytes)) // a view would keep the whole decrypted message in memory
+    else if (!this.#allowance.applies || this.#allowance.take(bytes.length)) this.onData(copyOf(bytes))
     else this.abort(new Error('too many bytes were sent to a service'))
     this.#grant()
   }
