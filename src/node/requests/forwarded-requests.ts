@@ -24,6 +24,11 @@ const RESEND_BYTES_PER_MS = 64
  * lower limit, a write that times out is more likely to be still unsent, and thus known to have had no effect.
  */
 const BYTES_MAX = 2 * 1024 * 1024
+/**
+ * The map of requests is replaced by a copy after this many requests, or later if it is large. Once V8 has moved a Map to the old generation, each
+ * hash table that the Map discards keeps its entries alive until the next full garbage collection. A new Map is in the young generation again.
+ */
+const COPY_AFTER_REQUESTS = 64
 
 /** A transaction with a `get` counts as a read here. If it is sent again, its results come from the session, which keeps no large values. */
 const fetchesValues = ({ write }: ClientRequest): boolean => write === undefined || (write.op === 'transaction' && write.transaction.operations.some(({ op }) => op === 'get'))
@@ -31,7 +36,8 @@ const fetchesValues = ({ write }: ClientRequest): boolean => write === undefined
 /** The requests that this node has sent to other nodes and that have no answer yet, by the id of the message. */
 export class ForwardedRequests {
   /** In the order in which they were sent. */
-  readonly #requests = new Map<number, ClientRequest>()
+  #requests = new Map<number, ClientRequest>()
+  #addedSinceCopy = 0
   /** The total size of the values in these requests, for each receiver that has any. */
   readonly #bytes = new Map<PeerId, number>()
   readonly #transport: Pick<TransportReader, 'arrivedValueBytes'>
@@ -69,6 +75,9 @@ export class ForwardedRequests {
     if (request.query?.kind === 'scan') request.resendAtMs += request.attempts * SCAN_PATIENCE_MS
     request.arrived = undefined
     this.#requests.set(id, request)
+    if (++this.#addedSinceCopy < COPY_AFTER_REQUESTS + 4 * this.#requests.size) return
+    this.#requests = new Map(this.#requests)
+    this.#addedSinceCopy = 0
   }
 
   /** Removes a request, if it is among the forwarded ones. */
@@ -79,7 +88,7 @@ export class ForwardedRequests {
     else this.#bytes.delete(target)
   }
 
-  /** Calls `resend` for each request whose answer is overdue. `resend` has to remove the request. */
+  /** Calls `resend` for each request whose answer is overdue. `resend` has to remove the request, and must not add one. */
   forEachOverdue (nowMs: number, resend: (request: ClientRequest) => void): void {
     for (const request of this.#requests.values()) {
       if (request.sentAtMs > nowMs - READ_CHECK_MS) break
