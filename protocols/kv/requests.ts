@@ -123,16 +123,15 @@ export function readWrite (reader: Reader): KvMessage | undefined {
   for (;;) {
     const field = reader.field()
     switch (field) {
-      case 0:
+      case 0: {
         requireFields('write', seen, WRITE_REQUIRED)
         if (command === undefined) return undefined
-        return {
-          kind: 'request',
-          request: traced({
-            id, partition: partitionFrom(partition), epoch: epochFrom(epoch), timeoutMs: timeoutMsFrom(timeoutMs),
-            op: 'write', generation: generationFrom(generation), floor, command, ...origin === undefined ? {} : { origin }
-          }, isTraced)
-        }
+        const request = {
+          id, partition: partitionFrom(partition), epoch: epochFrom(epoch), timeoutMs: timeoutMsFrom(timeoutMs),
+          op: 'write', generation: generationFrom(generation), floor, command
+        } as const
+        return { kind: 'request', request: traced(origin === undefined ? request : { ...request, origin }, isTraced) }
+      }
       case 1: id = reader.uint(); break
       case 2: partition = reader.uint(); break
       case 3: epoch = reader.uint(); break

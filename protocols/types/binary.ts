@@ -86,7 +86,7 @@ export class Writer {
       return this
     }
     while (value >= 0x80) {
-      buffer[at++] = (value % 0x80) | 0x80
+      buffer[at++] = (value & 0x7f) | 0x80 // `&` keeps the low 32 bits of any safe integer
       value = value < 0x80000000 ? value >>> 7 : Math.floor(value / 0x80)
     }
     buffer[at++] = value
@@ -96,7 +96,8 @@ export class Writer {
 
   #tag (field: number, wireType: number): void {
     assert(field >= 1 && field <= FIELD_MAX, 'a field number must be 1 to 2^29 - 1')
-    this.varint(field * 8 + wireType)
+    if (field < 16 && this.#length < this.#buffer.length) this.#buffer[this.#length++] = field << 3 | wireType
+    else this.varint(field * 8 + wireType)
   }
 
   /** Bytes without a tag or length. */
@@ -296,7 +297,7 @@ export class Reader {
   /** Like `bytes`, but checks that the bytes are valid UTF-8. Use it for text that is only compared and stored, and so need not be decoded. */
   utf8 (sizeMax: number): Uint8Array {
     const bytes = this.bytes(sizeMax)
-    if (!isUtf8(bytes)) throw new DecodeError('malformed UTF-8')
+    if (!isShortAscii(bytes) && !isUtf8(bytes)) throw new DecodeError('malformed UTF-8')
     return bytes
   }
 
@@ -335,6 +336,15 @@ export class Reader {
     if (size > this.#end - this.#at) throw new DecodeError('truncated field')
     this.#at += size
   }
+}
+
+/** Up to this many bytes, a loop is quicker than a call of `isUtf8`. */
+const SHORT_TEXT_SIZE_BYTES_MAX = 64
+
+function isShortAscii (bytes: Uint8Array): boolean {
+  if (bytes.length > SHORT_TEXT_SIZE_BYTES_MAX) return false
+  for (let at = 0; at < bytes.length; at++) if ((bytes[at] as number) >= 0x80) return false
+  return true
 }
 
 const strictUtf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
