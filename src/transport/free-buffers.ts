@@ -16,7 +16,11 @@ export function freeBuffers (buffers: readonly Uint8Array[]): void {
   for (const bytes of buffers) {
     if (bytes.length >= FREED_BYTES_MIN && bytes.length === bytes.buffer.byteLength) (freed ??= []).push(bytes.buffer as ArrayBuffer)
   }
-  if (freed !== undefined) closedPort.postMessage(undefined, freed)
+  try {
+    if (freed !== undefined) closedPort.postMessage(undefined, freed)
+  } catch {
+    // Node.js may mark a buffer as not transferable, and the garbage collector then frees it as usual
+  }
 }
 
 /** A copy in memory of its own. One from Node's pool would keep 8 KiB alive for as long as it is used, for example by a log entry. */

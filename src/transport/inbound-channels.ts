@@ -20,6 +20,11 @@ export const NON_MEMBER_FRAME_BYTES_MAX = 8 * 1024 * 1024
  */
 const FIRST_ALLOCATION_BYTES = 1280 * 1024
 
+/** Shorter frames, such as acknowledgements, are copied to Node's pool: the bookkeeping for memory of their own would be larger than they are. */
+const UNPOOLED_FRAME_BYTES_MIN = 64
+
+const copyFrame = (frame: Uint8Array): Buffer => frame.length < UNPOOLED_FRAME_BYTES_MIN ? Buffer.from(frame) : copyOf(frame)
+
 /** What is left of `NON_MEMBER_FRAME_BYTES_MAX`. One object is shared by all peers. */
 export interface NonMemberSpace {
   freeBytes: number
@@ -76,7 +81,7 @@ export class InboundChannels {
       const { counters } = this.#host
       counters.framesReceived++
       counters.bytesReceived += payload.length
-      this.#host.receive(channel, isView ? copyOf(payload) : payload)
+      this.#host.receive(channel, isView ? copyFrame(payload) : payload)
     }
     stream.addEventListener('close', () => {
       release()

@@ -19,12 +19,13 @@ const data = (flags: number, content: Buffer): Buffer => Buffer.concat([header(T
 const socketOf = (connection: MessageStream): Socket => (connection as unknown as { stream: { socket: Socket } }).stream.socket
 
 /** Connects a trusted peer without a muxer. @returns its encrypted connection, and the headers that it receives */
-async function connectRaw (node: TestNode): Promise<{ raw: MessageStream, headers: Header[], isClosed: () => boolean }> {
+async function connectRaw (node: TestNode, first?: Buffer): Promise<{ raw: MessageStream, headers: Header[], isClosed: () => boolean }> {
   let raw: MessageStream | undefined
   const headers: Header[] = []
   const parser = new FrameParser({ begin: (each) => { headers.push(each) }, data: () => {}, end: () => {} })
   const hostile = await startHostileNode({}, rawMuxer((connection) => {
     raw = connection
+    if (first !== undefined) raw.send(first)
     raw.addEventListener('message', (event) => { parser.push(event.data.subarray()) })
   }))
   await hostile.connect(addressOf(node))
@@ -51,6 +52,15 @@ suite('our yamux', ({ test, afterEach }) => {
       await until('the frame is back', () => node.of('frame').length > index)
     }
     expect.ok(node.of('frame').every(({ payload }, index) => frames[index]?.equals(payload)))
+  })
+
+  test('whole and partial messages that arrive together with the handshake are not lost', async () => {
+    const ping = (id: number): Buffer => header(TYPE.ping, FLAG.syn, 0, id)
+    const node = await startTestNode()
+    for (const size of [0, 100_000]) {
+      const { headers } = await connectRaw(node, Buffer.concat([ping(7), data(FLAG.none, Buffer.alloc(size)), ping(8)]))
+      await until('both pings are answered', () => headers.filter(({ type, flags }) => type === TYPE.ping && flags === FLAG.ack).length === 2)
+    }
   })
 
   test('a violation of the protocol ends the connection', async () => {
