@@ -150,6 +150,10 @@ network:
 #     Client requests that may wait in one node at a time, 1 to 65536, default 10000, or fewer with a low
 #     storage.memory; further ones are answered with 429. Raising it accepts larger bursts and costs memory; lowering it
 #     protects a small machine.
+#   log_retain_bytes: 67108864
+#     Bytes of disk space for the log entries that a node keeps for slaves that are slow or away, 8388608 to 1073741824,
+#     default 67108864 (64 MiB). A slave that has missed more gets a copy of the whole partition. Raising it avoids such
+#     copies; lowering it saves space, and shortens a start while a slave is behind.
 #   history_bytes: 268435456
 #     Bytes of disk space for past changes, from which watches continue, 1048576 to 4294967296, default 268435456 (256
 #     MiB). Only partitions that were watched in the last hour have such a history. Raising it lets watchers stay away

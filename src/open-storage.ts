@@ -1,9 +1,9 @@
 import { join } from 'node:path'
 import { toNodeName } from './base/index.js'
 import type { Logger, NodeName } from './base/index.js'
-import { metaRange } from './disk-format/index.js'
+import { allLogsRange, recordRanges } from './disk-format/index.js'
 import { START_AS_NEW_NODE, DiskError } from './ports/index.js'
-import { claimDisk, loadBoot } from './node/index.js'
+import { beginBoot, claimDisk } from './node/index.js'
 import type { BootState } from './node/index.js'
 import type { Disk, DiskEntry, DiskOperation, MemoryBudgets, NodeTuning } from './ports/index.js'
 import { randomMark } from './runtime/index.js'
@@ -53,7 +53,7 @@ export interface DirectoryClaim {
 export async function openDataDirectory (directory: string, claim: DirectoryClaim, log: Logger): Promise<DataDirectory> {
   const disk = await openNodeDisk(directory, { budgets: claim.budgets, log })
   try {
-    const loaded = loadBoot(await readRecords(disk, directory))
+    const loaded = await readBoot(disk, directory)
     const identity = await loadOrCreateIdentity(join(directory, IDENTITY_FILE), log)
     if (!identity.created && loaded.node === undefined) throw lost(directory)
     if (loaded.node !== undefined && identity.created && loaded.node.peer !== identity.peer) throw withoutIdentity(directory)
@@ -73,12 +73,17 @@ const nameOf = (claim: DirectoryClaim, { node }: BootState, { peer }: Identity):
   claim.name ?? node?.name ?? toNodeName(`node-${peer.slice(-8)}`)
 
 /** Reads all records except clients' keys and values. A node can start with damaged values, because the partition's Raft leader can resend them. */
-async function readRecords (disk: NodeDisk, directory: string): Promise<readonly DiskEntry[]> {
+async function readBoot (disk: NodeDisk, directory: string): Promise<BootState> {
+  const refuse = (error: unknown): never => { throw error instanceof DiskError && error.code === 'corrupt' ? damaged(directory, error) : error }
+  const records: DiskEntry[][] = []
+  for (const range of recordRanges()) records.push(await disk.scan(range).catch(refuse))
+  const loader = beginBoot(records.flat())
   try {
-    return await disk.scan(metaRange())
+    for await (const chunk of disk.scanChunks(allLogsRange())) loader.addLogs(chunk)
   } catch (error) {
-    throw error instanceof DiskError && error.code === 'corrupt' ? damaged(directory, error) : error
+    refuse(error)
   }
+  return loader.finish()
 }
 
 function lost (directory: string): DiskError {

@@ -50,6 +50,7 @@ export const tuningFields: Fields<NodeTuning> = {
   requestsMax: required('requests-max', count(1, COUNT_MAX)),
   smallPartitionBytes: required('small-partition-bytes', count(1, 2 ** 30)),
   logRetainBytes: required('log-retain', bytes),
+  logMemoryBytes: required('log-memory', bytes),
   logBytesMin: required('log-min', bytes),
   lazyFlushMs: required('lazy-flush', milliseconds(0, HOUR_MS)),
   commitDelayMsMax: required('commit-delay-max', milliseconds(0, HOUR_MS)),

@@ -6,7 +6,7 @@
 export { crc32 } from './crc32.js'
 export {
   ALL_BUCKETS, ALL_FRONT, DATA_KEY_OVERHEAD_BYTES, KEY_PREFIX, batchKey, dataKey, dataKeyOn, dataRange, draftKey, foundingKey, hardStateKey, installingKey, isDataKey, levelKey, logKey, logRange, logStartKey, mapKey,
-  metaRange, nodeKey, recordRanges, peerKey, replicaStateKey, retiredKey, sessionKey, sessionRange, sidesKey, systemMapKey, systemMapRange, type KeyRange, type Sides
+  allLogsRange, metaRange, nodeKey, recordRanges, peerKey, replicaStateKey, retiredKey, sessionKey, sessionRange, sidesKey, systemMapKey, systemMapRange, type KeyRange, type Sides
 } from './key-layout.js'
 export { historyChangesKey, historyChangesRange, historyLabelKey, watchedKey } from './key-layout.js'
 export { decodeHistoryChanges, decodeHistoryLabel, decodeWatched, encodeHistoryChanges, encodeHistoryLabel, encodeWatched, type HistoryLabel } from './history-records.js'

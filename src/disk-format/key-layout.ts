@@ -174,6 +174,9 @@ export const recordRanges = (): readonly KeyRange[] => [
   { from: single(KEY_PREFIX.log + 1), to: single(KEY_PREFIX.data) }
 ]
 
+/** The log records of all partitions. */
+export const allLogsRange = (): KeyRange => ({ from: single(KEY_PREFIX.log), to: single(KEY_PREFIX.log + 1) })
+
 /** The keys of a partition's log records whose first index is at least `from`. Without `from`, the range covers the whole log. */
 export function logRange (partition: PartitionId, from?: LogIndex): KeyRange {
   return {

@@ -21,7 +21,7 @@ export const MEMORY_BUDGETS = {
   openTablesMax: { least: 128, most: 1000 },
   /** The next budgets are for `NodeTuning`. */
   valueCacheBytes: { least: 2 * MIB, most: 24 * MIB },
-  logRetainBytes: { least: 8 * MIB, most: 64 * MIB },
+  logMemoryBytes: { least: 8 * MIB, most: 64 * MIB },
   logBytesMin: { least: 8 * 1024, most: 64 * 1024 },
   logBytesMax: { least: MIB / 2, most: 4 * MIB },
   uncommittedBytesMax: { least: 8 * MIB, most: 16 * MIB },

@@ -80,6 +80,11 @@ export const TUNING = {
     min: 1, max: 65_536, default: 10_000,
     comment: 'Client requests that may wait in one node at a time, {min} to {max}, default {default}, or fewer with a low storage.memory; further ones are answered with 429. Raising it accepts larger bursts and costs memory; lowering it protects a small machine.'
   },
+  logRetainBytes: {
+    usedIn: 'src/node/replicas/log-budget.ts',
+    min: 8 * 1024 * 1024, max: 1024 ** 3, default: 64 * 1024 * 1024,
+    comment: 'Bytes of disk space for the log entries that a node keeps for slaves that are slow or away, {min} to {max}, default {default} (64 MiB). A slave that has missed more gets a copy of the whole partition. Raising it avoids such copies; lowering it saves space, and shortens a start while a slave is behind.'
+  },
   historyBytes: {
     usedIn: 'src/node/watches/history.ts',
     min: 1024 * 1024, max: 4 * 1024 ** 3, default: 256 * 1024 * 1024,
@@ -111,11 +116,6 @@ const FIXED_TUNING = {
    * snapshot even if its disk counts as full. The simulator lowers the value, so that its tiny partitions reach these limits.
    */
   smallPartitionBytes: 64 * 1024,
-  /**
-   * Bytes of log that all replicas of a node together keep for slow slaves (Raft followers). A higher value means fewer snapshots; a lower one takes
-   * less memory.
-   */
-  logRetainBytes: 64 * 1024 * 1024,
   /**
    * A replica's share of `logRetainBytes` is at least this many bytes. With many partitions, a higher value means fewer
    * snapshots; a lower one takes less memory.
@@ -162,6 +162,8 @@ const FIXED_TUNING = {
 
 /** Limits that only a node's memory limit changes (`memory-budgets.ts`). Higher values allow more at once; lower ones take less memory. */
 const MEMORY_TUNING = {
+  /** The part of `logRetainBytes` that may be in memory, mostly for entries that the stored states do not contain yet. */
+  logMemoryBytes: 64 * 1024 * 1024,
   /** A replica's share of `logRetainBytes` is at most this many bytes. */
   logBytesMax: 4 * 1024 * 1024,
   /** Bytes of uncommitted entries above which a master refuses the writes to a partition. */
@@ -202,11 +204,11 @@ export function nodeTuningOf ({ electionTimeoutMs, timeoutMsDefault, ...tuning }
   const planStallMsMax = Math.max(FIXED_TUNING.planStallMsMax, 2 * tuning.replaceAfterMs)
   const all = { ...FIXED_TUNING, ...MEMORY_TUNING, ...tuning, planStallMsMax, electionTimeoutMsMin: electionTimeoutMs, electionTimeoutMsMax: 2 * electionTimeoutMs }
   if (budgets === undefined) return all
-  const { valueCacheBytes, logRetainBytes, logBytesMin, logBytesMax, uncommittedBytesMax, inflightBytesMax, unroutedBytesMax, snapshotInstallsMax, turnReadBytesMax } = budgets
+  const { valueCacheBytes, logMemoryBytes, logBytesMin, logBytesMax, uncommittedBytesMax, inflightBytesMax, unroutedBytesMax, snapshotInstallsMax, turnReadBytesMax } = budgets
   const { watchQueuesBytesMax, watchesBytesMax, historyMemoryBytesMax } = budgets
   const requestsMax = tuning.requestsMax === TUNING.requestsMax.default ? budgets.requestsMax : tuning.requestsMax // an operator's own number is kept
   return {
-    ...all, valueCacheBytes, logRetainBytes, logBytesMin, logBytesMax, uncommittedBytesMax, inflightBytesMax, unroutedBytesMax, snapshotInstallsMax, turnReadBytesMax,
+    ...all, valueCacheBytes, logMemoryBytes, logBytesMin, logBytesMax, uncommittedBytesMax, inflightBytesMax, unroutedBytesMax, snapshotInstallsMax, turnReadBytesMax,
     watchQueuesBytesMax, watchesBytesMax, historyMemoryBytesMax, requestsMax
   }
 }

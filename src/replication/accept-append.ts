@@ -42,7 +42,7 @@ export function acceptAppend (state: ReplicaState, message: AppendMessage): Appe
     if (entry === undefined) break
     if (entry.index > log.lastIndex) {
       state.append(entry)
-    } else if (log.entryAt(entry.index).term !== entry.term) {
+    } else if (log.termAt(entry.index) !== entry.term) {
       if (entry.index <= state.commitIndex) return { kind: 'contradiction', reason: `an append contradicts the committed entry ${entry.index}` }
       state.truncateFrom(entry.index)
       state.append(entry)

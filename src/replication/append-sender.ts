@@ -24,6 +24,9 @@ const PROBE_BYTES_MAX = 16 * 1024
  */
 const SMALL_BYTES = 16 * 1024
 
+/** The pause between two series of reads from the disk, in ms, in which the node does other work. */
+const READ_PAUSE_MS = 1
+
 /** Sends a leader's log to its followers, as far as each follower's flow control allows. */
 export class AppendSender {
   readonly #state: ReplicaState
@@ -64,32 +67,68 @@ export class AppendSender {
     progress.isSkipped = this.#isSkipped(progress) && progress.nextIndex <= log.lastIndex
     if (mustSend && !isIgnored) this.#overtakeIfLate(progress, window)
     if (progress.mode === 'probe' && !progress.isProbeSent) {
-      const entries = this.#batch(progress)
-      const isLarge = bytesOf(entries) > PROBE_BYTES_MAX
+      const isReleased = progress.nextIndex <= log.releasedIndex // nothing is read from the disk for a follower that may refuse it
+      const entries = isReleased ? noEntries : this.#batch(progress)
+      const isLarge = isReleased || bytesOf(entries) > PROBE_BYTES_MAX
       // If the entries are too large, the probe is sent empty. It then needs a new round number (see `Rounds`), or the follower would not answer it.
       if (isLarge) this.#rounds.begin()
       this.#append(progress, toLogIndex(progress.nextIndex - 1), isLarge ? noEntries : entries)
       progress.isProbeSent = true
       return false
     }
-    let isSent = false
-    while (progress.mode === 'replicate' && !this.#isSkipped(progress) && progress.nextIndex <= log.lastIndex && !progress.inflight.isFull) {
+    let isSent = this.#sendReleased(progress, window, isIgnored)
+    while (this.#takesEntries(progress) && progress.nextIndex > log.releasedIndex && progress.nextIndex <= log.lastIndex) {
       const entries = this.#batch(progress)
       const bytes = bytesOf(entries)
       if ((progress.inflight.count > 0 || bytes > SMALL_BYTES) && (isIgnored || !window.admits(partition, nowMs))) {
         this.retryAtMs = nowMs + window.retryAfterMs(partition)
         break
       }
-      const prevIndex = toLogIndex(progress.nextIndex - 1)
-      progress.sent(toLogIndex(prevIndex + entries.length), bytes)
-      window.report(partition, progress.inflight.bytes, nowMs)
-      this.#append(progress, prevIndex, entries)
+      this.#sendNext(progress, window, entries, bytes)
       isSent = true
     }
     if (isSent) return false
     if (!mustSend) return progress.mode === 'replicate' && progress.commitSent < Math.min(commitIndex, progress.nextIndex - 1)
     this.#append(progress, this.#lastSent(progress), noEntries)
     return false
+  }
+
+  /**
+   * Sends entries that are only on the disk. Reading blocks the node, so a call ends after about `appendEntriesMax` entries. Entries that cannot be
+   * read are compacted, and the follower gets a snapshot.
+   * @returns whether anything was sent
+   */
+  #sendReleased (progress: Progress, window: SendWindow, isIgnored: boolean): boolean {
+    const { log, nowMs, partition, options } = this.#state
+    let count = 0
+    while (progress.nextIndex <= log.releasedIndex && this.#takesEntries(progress)) {
+      const mustPause = count >= options.appendEntriesMax
+      if (mustPause || isIgnored || !window.admits(partition, nowMs)) {
+        this.retryAtMs = nowMs + (mustPause ? READ_PAUSE_MS : window.retryAfterMs(partition))
+        break
+      }
+      const { entries, lastIndex } = log.readBatch(progress.nextIndex, options.appendEntriesMax, options.appendBytesMax)
+      if (entries === undefined) {
+        this.#state.compact(lastIndex)
+        progress.awaitSnapshot()
+        break
+      }
+      this.#sendNext(progress, window, entries, bytesOf(entries))
+      count += entries.length
+    }
+    return count > 0
+  }
+
+  #takesEntries (progress: Progress): boolean {
+    return progress.mode === 'replicate' && !this.#isSkipped(progress) && !progress.inflight.isFull
+  }
+
+  #sendNext (progress: Progress, window: SendWindow, entries: readonly LogEntry[], bytes: number): void {
+    const { partition, nowMs } = this.#state
+    const prevIndex = toLogIndex(progress.nextIndex - 1)
+    progress.sent(toLogIndex(prevIndex + entries.length), bytes)
+    window.report(partition, progress.inflight.bytes, nowMs)
+    this.#append(progress, prevIndex, entries)
   }
 
   /** The `prevIndex` for a regular empty append. Such an append arrives after all earlier ones, so it can refer to the last entry that was sent. */

@@ -3,6 +3,7 @@ import type { LogIndex, MemberId } from '../base/index.js'
 import { decodeConfiguration, findConfigurationProblem } from '../../protocols/replication/index.js'
 import type { HardState, LogEntry, LoggedConfiguration } from '../../protocols/replication/index.js'
 import type { LogPosition } from './log.js'
+import type { LogReader } from './released-entries.js'
 
 /** The state from which a replica starts, as read from its disk. */
 export interface GroupBoot {
@@ -13,6 +14,10 @@ export interface GroupBoot {
   readonly configuration: LoggedConfiguration
   /** The log after `logStart`, without gaps. */
   readonly entries: readonly LogEntry[]
+  /** The `entries` up to this index are applied, and lack their payloads unless they are configurations. Undefined if all are complete. */
+  readonly releasedIndex?: LogIndex | undefined
+  /** Reads entries that are not in memory. Needed with `releasedIndex`, and for `ReplicationGroup.release`. */
+  readonly reader?: LogReader | undefined
   /** The last log position that was applied to the state on disk. It is meaningless while `installing`. */
   readonly appliedIndex: LogIndex
   /** Whether a snapshot was being installed when the previous process exited. If so, there is a log, but no applied state. */

@@ -248,6 +248,14 @@ export class ReplicationGroup extends GroupView {
   }
 
   /**
+   * Frees the memory of log entries up to `toIndex`, which the durable state must contain. If a follower needs them, they are read with
+   * `GroupBoot.reader`; if that fails, they are compacted. This call has no effects to take.
+   */
+  release (toIndex: LogIndex): void {
+    this.#state.release(toIndex)
+  }
+
+  /**
    * Handles a leader's offer of a snapshot. Returns false if the offer is from an older term, or if the snapshot is invalid or not needed
    * (`canInstall`).
    * @param keepsState if true, this replica keeps using its old state until the snapshot is complete and `giveUpState` is called. If false, it

@@ -1,6 +1,8 @@
 import { assert, toLogIndex, toTerm } from '../base/index.js'
 import type { LogIndex, Term } from '../base/index.js'
 import type { LogEntry } from '../../protocols/replication/index.js'
+import { ReleasedEntries } from './released-entries.js'
+import type { LogReader, StoredRun } from './released-entries.js'
 
 /** A position in a log: index and term together identify an entry and everything before it (log matching). */
 export interface LogPosition {
@@ -11,7 +13,7 @@ export interface LogPosition {
 /** Approximate bytes of memory that an entry takes besides its payload: an object and its slot in an array. */
 const ENTRY_OVERHEAD_BYTES = 64
 /**
- * Compaction leaves empty slots at the head of the array. The array is copied without them once there are at least this many, and they make up at
+ * Releasing leaves empty slots at the head of the array. The array is copied without them once there are at least this many, and they make up at
  * least half of the array.
  */
 const HEAD_SLOTS_MIN = 64
@@ -44,16 +46,21 @@ function withOwnPayload (entry: LogEntry): LogEntry {
 export const entryBytes = (entry: LogEntry): number => entry.payload.length + ENTRY_OVERHEAD_BYTES
 
 /**
- * The part of the log that is kept in memory: all entries after `start`, durable or not. Dropping the head takes amortized constant time per entry.
+ * The part of the log that is kept: all entries after `start`, durable or not. Those up to `releasedIndex` are only on the disk, and the others are in
+ * memory. Dropping the head takes amortized constant time per entry.
  */
 export class RetainedLog {
+  readonly #released: ReleasedEntries
+  #releasedIndex: LogIndex
   #slots: LogEntry[]
   #head = 0
   #start: LogPosition
   #lastIndex: LogIndex
   #bytes = 0
 
-  constructor (start: LogPosition, entries: readonly LogEntry[]) {
+  constructor (start: LogPosition, entries: readonly LogEntry[], reader?: LogReader) {
+    this.#released = new ReleasedEntries(reader)
+    this.#releasedIndex = start.index
     this.#start = start
     this.#slots = [...entries]
     this.#lastIndex = toLogIndex(start.index + entries.length)
@@ -73,33 +80,40 @@ export class RetainedLog {
     return toLogIndex(this.#start.index + 1)
   }
 
+  /** The entries after this index are in memory. It is never below `startIndex`. */
+  get releasedIndex (): LogIndex {
+    return this.#releasedIndex
+  }
+
   get lastIndex (): LogIndex {
     return this.#lastIndex
   }
 
   get lastTerm (): Term {
-    return this.#lastIndex === this.#start.index ? this.#start.term : this.entryAt(this.#lastIndex).term
+    return this.termAt(this.#lastIndex) as Term
   }
 
-  /** Bytes of the kept entries, overhead included. */
+  /** Bytes of the entries in memory, overhead included. */
   get bytes (): number {
     return this.#bytes
   }
 
+  /** An entry that is in memory. */
   entryAt (index: LogIndex): LogEntry {
-    const entry = index > this.#start.index && index <= this.#lastIndex ? this.#slots[this.#slot(index)] : undefined
+    const entry = index > this.#releasedIndex && index <= this.#lastIndex ? this.#slots[this.#slot(index)] : undefined
     assert(entry !== undefined && entry.index === index, 'the log does not contain the requested entry')
     return entry
   }
 
   #slot (index: number): number {
-    return index - this.#start.index - 1 + this.#head
+    return index - this.#releasedIndex - 1 + this.#head
   }
 
   /** The term at a position, which may be the log's start. Undefined if the position is outside this log. */
   termAt (index: LogIndex): Term | undefined {
     if (index === this.#start.index) return this.#start.term
-    return index > this.#start.index && index <= this.#lastIndex ? this.entryAt(index).term : undefined
+    if (index < this.#start.index || index > this.#lastIndex) return undefined
+    return index > this.#releasedIndex ? this.entryAt(index).term : this.#released.termAt(index)
   }
 
   has (index: LogIndex, term: Term): boolean {
@@ -124,7 +138,7 @@ export class RetainedLog {
 
   /** Drops `from` and everything after it. */
   truncateFrom (from: LogIndex): void {
-    assert(from > this.#start.index, 'compacted entries cannot be truncated')
+    assert(from > this.#releasedIndex, 'compacted or released entries cannot be truncated')
     if (from > this.#lastIndex) return
     const keep = this.#slot(from)
     for (let slot = keep; slot < this.#slots.length; slot++) this.#bytes -= entryBytes(this.#slots[slot] as LogEntry)
@@ -136,13 +150,23 @@ export class RetainedLog {
   compact (to: LogIndex): void {
     const term = this.termAt(to)
     assert(term !== undefined, 'a log is compacted to a position it holds')
-    const count = to - this.#start.index
+    this.release(to)
+    this.#released.dropBefore(to)
+    this.#start = { index: to, term }
+  }
+
+  /** Frees the memory of the entries up to and including `to`. They stay in the log. */
+  release (to: LogIndex): void {
+    assert(to <= this.#lastIndex, 'only entries in the log are released')
+    const count = to - this.#releasedIndex
+    if (count <= 0) return
     for (let slot = this.#head; slot < this.#head + count; slot++) {
       this.#bytes -= entryBytes(this.#slots[slot] as LogEntry)
+      this.#released.add(this.#slots[slot] as LogEntry)
       this.#slots[slot] = emptySlot
     }
     this.#head += count
-    this.#start = { index: to, term }
+    this.#releasedIndex = to
     if (this.#head >= HEAD_SLOTS_MIN && this.#head * 2 >= this.#slots.length) {
       this.#slots = this.#slots.slice(this.#head)
       this.#head = 0
@@ -151,6 +175,8 @@ export class RetainedLog {
 
   /** Replaces the whole log by an empty one that begins after `start`. */
   reset (start: LogPosition): void {
+    this.#released.clear()
+    this.#releasedIndex = start.index
     this.#slots = []
     this.#head = 0
     this.#start = start
@@ -158,14 +184,15 @@ export class RetainedLog {
     this.#bytes = 0
   }
 
-  /** Entries `from` to `to`, both included. */
+  /** Entries `from` to `to`, both included, which must be in memory. */
   slice (from: LogIndex, to: LogIndex): LogEntry[] {
-    assert(from > this.#start.index && to <= this.#lastIndex, 'the log does not contain the requested entries')
+    assert(from > this.#releasedIndex && to <= this.#lastIndex, 'the log does not contain the requested entries')
     return this.#slots.slice(this.#slot(from), this.#slot(to) + 1)
   }
 
-  /** Entries from `from` on, as many as the limits allow, but at least one if there is any. */
+  /** Entries in memory from `from` on, as many as the limits allow, but at least one if there is any. */
   batch (from: LogIndex, entriesMax: number, bytesMax: number): LogEntry[] {
+    assert(from > this.#releasedIndex, 'released entries have to be read')
     let to = this.#slot(from)
     const end = Math.min(to + entriesMax, this.#slots.length)
     const begin = to
@@ -176,6 +203,24 @@ export class RetainedLog {
       to++
     }
     return this.#slots.slice(begin, to)
+  }
+
+  /** Like `batch`, for released entries. Ends before a record that cannot be read; if that is the first, returns its last index and no entries. */
+  readBatch (from: LogIndex, entriesMax: number, bytesMax: number): StoredRun {
+    assert(from > this.#start.index && from <= this.#releasedIndex, 'only released entries are read')
+    const to = toLogIndex(Math.min(this.#releasedIndex, from + entriesMax - 1))
+    const entries: LogEntry[] = []
+    let bytes = 0
+    while (from + entries.length <= to && (bytes < bytesMax || entries.length === 0)) {
+      const run = this.#released.read(toLogIndex(from + entries.length), to)
+      if (run.entries === undefined && entries.length === 0) return run
+      if (run.entries === undefined) break
+      for (const entry of run.entries) {
+        bytes += entryBytes(entry)
+        if (bytes <= bytesMax || entries.length === 0) entries.push(entry)
+      }
+    }
+    return { lastIndex: toLogIndex(from + entries.length - 1), entries }
   }
 
   /**
@@ -191,7 +236,7 @@ export class RetainedLog {
     let high = Math.min(index, this.#lastIndex)
     while (low < high) {
       const middle = Math.ceil((low + high) / 2)
-      if ((this.#slots[this.#slot(middle)] as LogEntry).term <= term) low = middle
+      if ((this.termAt(toLogIndex(middle)) as Term) <= term) low = middle
       else high = middle - 1
     }
     return toLogIndex(low)

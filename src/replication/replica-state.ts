@@ -22,7 +22,7 @@ import type { SendWindows } from './send-windows.js'
 /**
  * The state that a replica has in every role: term, vote, log, commit index and applied index, and how much of this is durable. Every change is made
  * here, so that the rules for all roles are checked in one place: term, commit index and applied index only grow, the replica votes at most once per
- * term, and the log's indexes satisfy start ≤ applied ≤ commit ≤ last.
+ * term, and the log's indexes satisfy start ≤ released ≤ applied ≤ commit ≤ last.
  */
 export class ReplicaState {
   readonly options: GroupOptions
@@ -90,7 +90,8 @@ export class ReplicaState {
     this.promisedUntilMs = boot.promisedMs === undefined ? -Infinity : nowMs + boot.promisedMs
     this.preferred = options.preferred
     this.returnDelay = new ReturnDelay(options)
-    this.log = new RetainedLog(boot.logStart, boot.entries)
+    this.log = new RetainedLog(boot.logStart, boot.entries, boot.reader)
+    this.log.release(boot.releasedIndex ?? boot.logStart.index)
     this.configurations = new Configurations(boot.configuration, boot.entries)
     this.voteFloor = boot.voteFloor
     this.durability = new Durability(this.log.lastIndex)
@@ -98,7 +99,7 @@ export class ReplicaState {
     this.#term = boot.hardState.term
     this.#vote = boot.hardState.vote
     this.#commitIndex = boot.hardState.commitIndex
-    this.#appliedIndex = boot.installing ? boot.logStart.index : boot.appliedIndex
+    this.#appliedIndex = boot.installing ? this.log.releasedIndex : boot.appliedIndex
   }
 
   /** The voters of the configuration in force. */
@@ -252,6 +253,11 @@ export class ReplicaState {
     this.durability.compacted(this.log)
   }
 
+  /** Frees the memory of the entries up to `to`, as far as they are applied and durable. Has no effect while `installing`. */
+  release (to: LogIndex): void {
+    if (!this.installing) this.log.release(toLogIndex(Math.min(to, this.#appliedIndex, this.durability.durableIndex)))
+  }
+
   /** Installs a snapshot as of `lastIndex`. Later entries are kept if the log contains that position with the same term (Raft paper, figure 13). */
   install (lastIndex: LogIndex, lastTerm: Term, configuration: LoggedConfiguration): void {
     assert(this.installing, 'a snapshot is installed after it was offered')
@@ -288,7 +294,7 @@ export class ReplicaState {
    * later ones.
    */
   restore (appliedIndex: LogIndex): void {
-    assert(this.installing && appliedIndex >= this.log.startIndex && appliedIndex <= this.#commitIndex, 'a restored state must be one from which the log continues')
+    assert(this.installing && appliedIndex >= this.log.releasedIndex && appliedIndex <= this.#commitIndex, 'a restored state must be one from which the log continues')
     this.installing = false
     this.#appliedIndex = appliedIndex
   }
@@ -332,7 +338,7 @@ export class ReplicaState {
     assert(this.#commitIndex <= log.lastIndex, 'commit ≤ last')
     assert(this.installing || this.#appliedIndex <= this.#commitIndex, 'applied ≤ commit')
     assert(log.startIndex <= this.#commitIndex, 'start ≤ commit')
-    assert(this.installing || log.startIndex <= this.#appliedIndex, 'start ≤ applied')
+    assert(this.installing || log.releasedIndex <= this.#appliedIndex, 'released ≤ applied')
     assert(this.durability.durableIndex <= log.lastIndex, 'durable ≤ last')
     assert(log.lastTerm <= this.#term, 'the term of an entry is never above the replica\'s')
   }

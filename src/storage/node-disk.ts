@@ -60,16 +60,34 @@ export class NodeDisk extends SegmentLog {
     super.write(operations, this.#meter.measured(operations, done))
   }
 
-  /** All entries of a range, for a node's start. See `loadOrReport`. @throws {DiskError} */
-  async scan (range: KeyRange): Promise<DiskEntry[]> {
+  /** All entries of a range in chunks of bounded size, for a node's start. See `loadOrReport`. @throws {DiskError} */
+  async * scanChunks (range: KeyRange): AsyncIterable<readonly DiskEntry[]> {
     const snapshot = this.snapshot(range)
-    const found: DiskEntry[] = []
+    let chunk: DiskEntry[] = []
+    let sizeBytes = 0
     try {
-      for await (const chunk of snapshot.storedRange(range, SCAN_CHUNK_BYTES)) for (const entry of chunk) found.push(this.loadOrReport(entry))
+      for await (const stored of snapshot.storedRange(range, SCAN_CHUNK_BYTES)) {
+        for (const entry of stored) {
+          const loaded = this.loadOrReport(entry)
+          chunk.push(loaded)
+          sizeBytes += loaded.value.length
+          if (sizeBytes < SCAN_CHUNK_BYTES) continue
+          yield chunk
+          chunk = []
+          sizeBytes = 0
+        }
+      }
+      yield chunk
     } finally {
       snapshot.close()
     }
-    return found
+  }
+
+  /** Like `scanChunks`, for entries that have to be in memory together anyway. */
+  async scan (range: KeyRange): Promise<DiskEntry[]> {
+    const chunks: Array<readonly DiskEntry[]> = []
+    for await (const chunk of this.scanChunks(range)) chunks.push(chunk)
+    return chunks.flat()
   }
 
   /** See `LevelDisk.reclaim`. Segments are emptied without being asked. */

@@ -13,7 +13,7 @@ const RECORDS = Array.from({ length: 10 }, (_, at) => ({ first: toLogIndex(at + 
  * quarter of `allBytes`. Slaves need the entries after `neededIndex`.
  */
 function dropped (neededIndex: number, { allBytes, otherBytes, isSendingSnapshot = false, isAnswering = false }: { readonly allBytes: number, readonly otherBytes: number, readonly isSendingSnapshot?: boolean, readonly isAnswering?: boolean }): number | undefined {
-  const budget = new LogBudget({ logRetainBytes: allBytes, logBytesMin: 1, logBytesMax: Infinity }, { all: [1, 2, 3, 4], logBytes: 10_000 + otherBytes })
+  const budget = new LogBudget({ logRetainBytes: allBytes, logMemoryBytes: Infinity, logBytesMin: 1, logBytesMax: Infinity }, { all: [1, 2, 3, 4], logBytes: 10_000 + otherBytes })
   const retention = new LogRetention(budget, new LogRecords(toPartitionId(0), undefined as unknown as GroupCommit, RECORDS))
   return retention.compactable(toLogIndex(10), { firstIndex: toLogIndex(1), neededIndex: toLogIndex(neededIndex), isSendingSnapshot, isNeededByAnswering: () => isAnswering })
 }

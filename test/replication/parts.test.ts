@@ -74,6 +74,26 @@ suite('parts of replication', ({ test }) => {
     }
   })
 
+  test('released entries keep their terms, and are read in batches that end before a record that is not as expected', () => {
+    const entries = entriesOf([1, 1, 2, 2, 2, 3, 3, 4])
+    const stored = [...entries]
+    const log = new RetainedLog({ index: toLogIndex(0), term: toTerm(0) }, entries, (from) => {
+      const lastIndex = toLogIndex(from + from % 2) // records of two entries
+      return { lastIndex, entries: stored.slice(from - 1, lastIndex) }
+    })
+    const size = entryBytes(entries[0]!)
+    const read = (from: number, entriesMax: number, bytesMax: number): unknown => log.readBatch(toLogIndex(from), entriesMax, bytesMax).entries?.map(({ index }) => index)
+    log.release(toLogIndex(7))
+    expect.is(log.bytes, size)
+    expect.equal([read(2, 9, 1000), read(2, 2, 1000), read(1, 9, 3.5 * size), read(1, 9, 1)], [[2, 3, 4, 5, 6, 7], [2, 3], [1, 2, 3], [1]])
+    stored[5] = { ...entries[5]!, term: toTerm(2) }
+    expect.equal(read(2, 9, 1000), [2, 3, 4])
+    expect.equal(log.readBatch(toLogIndex(5), 9, 1000), { lastIndex: 6, entries: undefined })
+    log.compact(toLogIndex(4))
+    expect.equal(entries.map(({ index }) => log.termAt(index)), [undefined, undefined, undefined, 2, 2, 3, 3, 4])
+    expect.is(log.lastIndexWithTermAtMost(toLogIndex(8), toTerm(2)), 5)
+  })
+
   test('a batch holds as many entries as fit, and at least one', () => {
     const log = new RetainedLog({ index: toLogIndex(0), term: toTerm(0) }, entriesOf([1, 1, 1, 1]).map((entry) => ({ ...entry, payload: new Uint8Array(36) })))
     const sizes = (entriesMax: number, bytesMax: number): number => log.batch(toLogIndex(1), entriesMax, bytesMax).length

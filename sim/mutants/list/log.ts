@@ -9,8 +9,8 @@ export const logMutants: readonly Mutant[] = [
     about: 'A slave drops its uncommitted entries from the first index of an append onwards, even if they match the new ones. So a late append removes acknowledged entries.',
     breaks: 'an acknowledged entry stays',
     file: 'src/replication/accept-append.ts',
-    find: '} else if (log.entryAt(entry.index).term !== entry.term) {',
-    replace: '} else if (log.entryAt(entry.index).term !== entry.term || entry.index > state.commitIndex) {',
+    find: '} else if (log.termAt(entry.index) !== entry.term) {',
+    replace: '} else if (log.termAt(entry.index) !== entry.term || entry.index > state.commitIndex) {',
     more: [{ file: 'src/replication/following.ts', find: 'assert(this.#matchedIndex <= log.lastIndex, ', replace: 'assert(this.#matchedIndex >= 0, ' }],
     seedsMax: 200
   },
@@ -96,5 +96,27 @@ export const logMutants: readonly Mutant[] = [
     replace: 'if (nextIndex > 0) return',
     seedsMax: 100,
     liveness: true
+  },
+  {
+    id: 'unreadable-entries-stay',
+    area: 'log',
+    about: 'A master tries again and again to read a damaged record of its log, instead of sending a snapshot.',
+    breaks: 'a healed cluster converges',
+    file: 'src/replication/append-sender.ts',
+    find: lines('this.#state.compact(lastIndex)', '        progress.awaitSnapshot()'),
+    replace: 'void lastIndex',
+    scenario: 'log-read-from-disk',
+    seedsMax: 10,
+    liveness: true
+  },
+  {
+    id: 'released-entries-sent-empty',
+    area: 'log',
+    about: 'After a restart, entries whose payloads were left on the disk are sent from memory.',
+    breaks: 'logs that agree in an index and its term have the same entry there',
+    file: 'src/replication/replica-state.ts',
+    find: 'this.log.release(boot.releasedIndex ?? boot.logStart.index)',
+    replace: 'this.log.release(boot.logStart.index)',
+    seedsMax: 300
   }
 ]

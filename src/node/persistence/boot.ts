@@ -1,4 +1,4 @@
-import { DecodeError, emptySlice, extendLineage, noLineage, SYSTEM_PARTITION, toBatchNumber, toGeneration, toLogIndex, toRevision, toTerm } from '../../base/index.js'
+import { assert, DecodeError, emptySlice, extendLineage, noLineage, SYSTEM_PARTITION, toBatchNumber, toGeneration, toLogIndex, toRevision, toTerm } from '../../base/index.js'
 import type { BatchNumber, BucketRange, Generation, LogIndex, NodeName, PartitionId, PeerId, Revision, Slice } from '../../base/index.js'
 import type { Session } from '../../kv/index.js'
 import { decodeSession } from '../../kv/index.js'
@@ -12,10 +12,11 @@ import type { GroupBoot } from '../../replication/index.js'
 import { decodeClusterMap } from '../../../protocols/cluster/index.js'
 import type { ClusterMap } from '../../../protocols/cluster/index.js'
 import { COMMAND_LEVEL_KNOWN } from '../../../protocols/kv/index.js'
-import { decodeHardState, decodeLogEntries } from '../../../protocols/replication/index.js'
+import { decodeHardState } from '../../../protocols/replication/index.js'
 import type { HardState, LogEntry, LoggedConfiguration } from '../../../protocols/replication/index.js'
 import { withEdits } from './file-edits.js'
 import { HistoryBoot } from './history-boot.js'
+import { decodeLogRecord, releasesEntries } from './log-records.js'
 import type { LogRecordSpan } from './log-records.js'
 import type { DiskEntry, DiskOperation, NodeTuning } from '../../ports/index.js'
 import { START_AS_NEW_NODE, DiskError } from '../../ports/index.js'
@@ -72,6 +73,7 @@ export interface BootState {
   readonly history: HistoryBoot
 }
 
+const noPayload = new Uint8Array(0)
 const noHardState: HardState = { term: toTerm(0), vote: undefined, commitIndex: toLogIndex(0) }
 
 /** The state of a replica that starts for the very first time. */
@@ -101,6 +103,22 @@ class PartitionLoader {
   hasStart = false
   readonly logRecords: Array<{ readonly first: LogIndex, readonly entries: readonly LogEntry[], readonly bytes: number }> = []
   readonly sessions: Session[] = []
+  readonly #partition: PartitionId
+
+  constructor (partition: PartitionId) {
+    this.#partition = partition
+  }
+
+  /** See `GroupBoot.releasedIndex`. */
+  get #releasedIndex (): LogIndex {
+    return this.installing === undefined && releasesEntries(this.#partition) ? this.appliedIndex : toLogIndex(0)
+  }
+
+  /** Keeps only the payloads that the group needs in memory. The records of the state come before those of the log. */
+  addLogRecord (first: LogIndex, entries: readonly LogEntry[], bytes: number): void {
+    const isReleased = ({ index, kind }: LogEntry): boolean => index <= this.#releasedIndex && kind !== 'configuration'
+    this.logRecords.push({ first, entries: entries.map((entry) => isReleased(entry) ? { ...entry, payload: noPayload } : entry), bytes })
+  }
 
   /**
    * Puts the log together from its records, in order. Each record replaces all earlier entries from the record's first index on, because the log may
@@ -119,7 +137,7 @@ class PartitionLoader {
     const { index, term, configuration } = this.logStart
     const group: PartitionBoot['group'] = {
       hardState: this.hardState, logStart: { index, term }, entries, appliedIndex: this.appliedIndex, installing: this.installing !== undefined,
-      configuration, voteFloor: this.retired?.index ?? toLogIndex(0)
+      releasedIndex: this.#releasedIndex, configuration, voteFloor: this.retired?.index ?? toLogIndex(0)
     }
     const isRetired = this.retired !== undefined && !this.hasStart
     const range = isRetired ? this.retired?.range : this.installing?.range
@@ -143,6 +161,27 @@ class PartitionLoader {
   }
 }
 
+/** The loaders of all partitions. */
+class PartitionLoaders extends Map<PartitionId, PartitionLoader> {
+  load (meta: MetaKey & { partition: PartitionId }, { key, value }: DiskEntry): void {
+    const loader = this.get(meta.partition) ?? new PartitionLoader(meta.partition)
+    this.set(meta.partition, loader)
+    try {
+      loadPartitionRecord(loader, meta, key, value)
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error
+      loader.failure ??= error.message
+    }
+  }
+}
+
+/** A `BootState` that can still take records of the logs. */
+export interface BootLoader {
+  /** Takes the next records of the logs, in the order of their keys. @throws {DiskError} code `corrupt` if a key is damaged */
+  addLogs (records: readonly DiskEntry[]): void
+  finish (): BootState
+}
+
 /**
  * Reads all records except clients' keys and values. A damaged record of one replica keeps only that replica from running (`PartitionBoot.failure`).
  * A damaged record of the node itself keeps the node from starting.
@@ -150,8 +189,13 @@ class PartitionLoader {
  * @throws {DiskError} code `corrupt`, also if the disk requires a higher level
  */
 export function loadBoot (records: readonly DiskEntry[], knownLevel: number = COMMAND_LEVEL_KNOWN): BootState {
+  return beginBoot(records, knownLevel).finish()
+}
+
+/** Like `loadBoot`, but the logs may follow in pieces, so that they are never in memory as a whole. */
+export function beginBoot (records: readonly DiskEntry[], knownLevel: number = COMMAND_LEVEL_KNOWN): BootLoader {
   const level = requiredLevel(records, knownLevel)
-  const loaders = new Map<PartitionId, PartitionLoader>()
+  const loaders = new PartitionLoaders()
   const knownPeers = new Map<PeerId, KnownPeerRecord>()
   let node: NodeRecord | undefined
   let founding: FoundingRecord = { proposed: undefined, accepted: undefined, contender: undefined }
@@ -162,14 +206,6 @@ export function loadBoot (records: readonly DiskEntry[], knownLevel: number = CO
   let sides = ALL_FRONT
   const drafts = new Map<PartitionId, BucketRange>()
   const history = new HistoryBoot()
-  const loader = (partition: PartitionId): PartitionLoader => {
-    let found = loaders.get(partition)
-    if (found === undefined) {
-      found = new PartitionLoader()
-      loaders.set(partition, found)
-    }
-    return found
-  }
   for (const record of records) {
     const { key, value } = record
     const meta = metaKey(record)
@@ -178,12 +214,7 @@ export function loadBoot (records: readonly DiskEntry[], knownLevel: number = CO
       continue
     }
     if ('partition' in meta) {
-      try {
-        loadPartitionRecord(loader(meta.partition), meta, key, value)
-      } catch (error) {
-        if (!(error instanceof DecodeError)) throw error
-        loader(meta.partition).failure ??= error.message
-      }
+      loaders.load(meta, record)
       continue
     }
     try {
@@ -209,9 +240,20 @@ export function loadBoot (records: readonly DiskEntry[], knownLevel: number = CO
     if (map === undefined || loaders.get(SYSTEM_PARTITION)?.revision !== toRevision(map.epoch)) throw systemMapFailure.error
     systemMap = map
   }
-  const partitions = new Map<PartitionId, PartitionBoot>()
-  for (const [partition, each] of loaders) partitions.set(partition, each.finish(partition === SYSTEM_PARTITION ? systemMap : undefined))
-  return { generation: toGeneration((node?.generation ?? 0) + 1), durableBatch, node, founding, level, map, knownPeers, partitions, sides, drafts, history }
+  return {
+    addLogs (logRecords) {
+      for (const record of logRecords) {
+        const meta = metaKey(record)
+        assert(meta.kind === 'log', 'only records of the logs come later')
+        loaders.load(meta, record)
+      }
+    },
+    finish () {
+      const partitions = new Map<PartitionId, PartitionBoot>()
+      for (const [partition, each] of loaders) partitions.set(partition, each.finish(partition === SYSTEM_PARTITION ? systemMap : undefined))
+      return { generation: toGeneration((node?.generation ?? 0) + 1), durableBatch, node, founding, level, map, knownPeers, partitions, sides, drafts, history }
+    }
+  }
 }
 
 /** Checks the level before any other record, because a disk with a higher level may have records that this version would call damaged. */
@@ -297,11 +339,7 @@ function loadPartitionRecord (into: PartitionLoader, meta: MetaKey & { partition
     case 'retired': into.retired = decodeRetired(meta.partition, value); return
     case 'installing': into.installing = decodeInstalling(meta.partition, value); return
     case 'session': into.sessions.push(decodeSession(meta.peer, verifiedPayload(key, value))); return
-    case 'log': {
-      const payload = verifiedPayload(key, value)
-      into.logRecords.push({ first: meta.firstIndex, entries: payload.length === 0 ? [] : decodeLogEntries(payload), bytes: value.length })
-      return
-    }
+    case 'log': into.addLogRecord(meta.firstIndex, decodeLogRecord(key, value), value.length); return
     case 'replica-state': {
       const state = decodeReplicaState(meta.partition, value)
       into.appliedIndex = state.appliedIndex

@@ -1,9 +1,11 @@
-import { toLogIndex } from '../../base/index.js'
-import type { LogIndex, MemberId, PartitionId, Term } from '../../base/index.js'
-import { encodeInParts, encodeLogStart, hardStateKey, logKey, logStartKey, withChecksum } from '../../disk-format/index.js'
-import type { GroupEffects } from '../../replication/index.js'
-import { encodeHardState, writeLogEntries } from '../../../protocols/replication/index.js'
-import type { HardState } from '../../../protocols/replication/index.js'
+import { assert, DecodeError, SYSTEM_PARTITION, toLogIndex } from '../../base/index.js'
+import type { Logger, LogIndex, MemberId, PartitionId, Term } from '../../base/index.js'
+import { encodeInParts, encodeLogStart, hardStateKey, logKey, logStartKey, verifiedPayload, withChecksum } from '../../disk-format/index.js'
+import { DiskError } from '../../ports/index.js'
+import type { DiskReader } from '../../ports/index.js'
+import type { GroupEffects, LogReader } from '../../replication/index.js'
+import { decodeLogEntries, encodeHardState, writeLogEntries } from '../../../protocols/replication/index.js'
+import type { HardState, LogEntry } from '../../../protocols/replication/index.js'
 import type { GroupCommit } from './group-commit.js'
 
 /** The payload of a record that only marks where the log was truncated. */
@@ -21,6 +23,15 @@ export interface LogRecordSpan {
   readonly last: LogIndex
   readonly bytes: number
 }
+
+/** The entries of a log record, with payloads that are views of `value`. @throws {DecodeError} */
+export function decodeLogRecord (key: Uint8Array, value: Uint8Array): LogEntry[] {
+  const payload = verifiedPayload(key, value)
+  return payload.length === 0 ? [] : decodeLogEntries(payload)
+}
+
+/** The few entries of the system partition stay in memory, so that a master whose disk cannot be read can still get a quorum for the map. */
+export const releasesEntries = (partition: PartitionId): boolean => partition !== SYSTEM_PARTITION
 
 const costOf = ({ bytes }: LogRecordSpan): number => bytes + RECORD_OVERHEAD_BYTES
 
@@ -82,6 +93,35 @@ export class LogRecords {
     return isUrgent
   }
 
+  /** Returns the function with which the group reads durable entries. It logs a record that is missing, damaged or unreadable. */
+  reader ({ disk, log }: { readonly disk: Pick<DiskReader, 'get'>, readonly log: Logger }): LogReader {
+    return (from) => {
+      const { first, last } = this.#spanOf(from)
+      const key = logKey(this.#partition, first)
+      try {
+        const value = disk.get(key)
+        if (value === undefined) throw new DiskError('corrupt', 'the record is missing')
+        return { lastIndex: last, entries: decodeLogRecord(key, value).slice(from - first, last - first + 1) }
+      } catch (error) {
+        if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error
+        log.warn('a record of the log cannot be read: a slave that needs it gets a snapshot', { partition: this.#partition, index: first, reason: error.message })
+        return { lastIndex: last, entries: undefined }
+      }
+    }
+  }
+
+  #spanOf (index: LogIndex): LogRecordSpan {
+    let low = 0
+    for (let high = this.#spans.length - 1; low < high;) {
+      const middle = Math.ceil((low + high) / 2)
+      if ((this.#spans[middle] as LogRecordSpan).first <= index) low = middle
+      else high = middle - 1
+    }
+    const span = this.#spans[low]
+    assert(span !== undefined && span.first <= index && index <= span.last, 'a durable entry is in a record')
+    return span
+  }
+
   /** Bytes of the records that would be left if the log were compacted up to `index`. */
   bytesAfter (index: LogIndex): number {
     let bytes = this.#bytes
@@ -94,14 +134,10 @@ export class LogRecords {
 
   /** The index up to which entries have to be removed so that the log's records take at most `bytesMax`, or undefined if they already fit. */
   compactable (bytesMax: number): LogIndex | undefined {
-    let bytes = this.#bytes
-    let index: LogIndex | undefined
-    for (const span of this.#spans) {
-      if (bytes <= bytesMax) break
-      bytes -= costOf(span)
-      index = span.last
-    }
-    return index
+    if (this.#bytes <= bytesMax) return undefined
+    let bytes = 0
+    // From the end, because the part that is kept for a slave can be far longer than `bytesMax`.
+    return this.#spans.findLast((span) => (bytes += costOf(span)) > bytesMax)?.last
   }
 
   /**

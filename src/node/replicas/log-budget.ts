@@ -1,7 +1,7 @@
 import type { MemberId } from '../../base/index.js'
 import type { NodeTuning } from '../../ports/index.js'
 
-type LogTuning = Pick<NodeTuning, 'logRetainBytes' | 'logBytesMin' | 'logBytesMax'>
+type LogTuning = Pick<NodeTuning, 'logRetainBytes' | 'logMemoryBytes' | 'logBytesMin' | 'logBytesMax'>
 
 /**
  * All logs together may exceed their space (`logRetainBytes`) by this fraction. The extra space only keeps entries for slaves (Raft followers) that
@@ -21,10 +21,20 @@ export class LogBudget {
     this.#replicas = replicas
   }
 
+  /** The bytes that are divided into shares. A share may be in memory, so the rest of `logRetainBytes` is only for entries that slaves need. */
+  get #sharedBytes (): number {
+    return Math.min(this.#tuning.logRetainBytes, this.#tuning.logMemoryBytes)
+  }
+
+  /** Whether all logs together are too long to be in memory. */
+  get exceedsMemory (): boolean {
+    return this.#replicas.logBytes >= this.#sharedBytes
+  }
+
   /** One replica's share, in bytes. */
   get shareBytes (): number {
-    const { logRetainBytes, logBytesMin, logBytesMax } = this.#tuning
-    return Math.min(logBytesMax, Math.max(logBytesMin, logRetainBytes / Math.max(1, this.#replicas.all.length)))
+    const { logBytesMin, logBytesMax } = this.#tuning
+    return Math.min(logBytesMax, Math.max(logBytesMin, this.#sharedBytes / Math.max(1, this.#replicas.all.length)))
   }
 
   /**
@@ -34,7 +44,7 @@ export class LogBudget {
    */
   get spareBytes (): number {
     const { shareBytes } = this
-    return Math.min(shareBytes, Math.max(shareBytes, this.#tuning.logRetainBytes / Math.max(1, this.#replicas.all.length)) / 2)
+    return Math.min(shareBytes, Math.max(shareBytes, this.#sharedBytes / Math.max(1, this.#replicas.all.length)) / 2)
   }
 
   /** How much all logs together can still grow, in bytes. A busy partition may use space that idle partitions do not need. */

@@ -38,9 +38,9 @@ export class LogRetention {
     return this.#records.bytes > URGENT_LOG_FACTOR * this.#budget.shareBytes
   }
 
-  /** Whether the log has outgrown its space: it exceeds `SNAPSHOT_LOG_FACTOR` times its share, and the node's log budget is used up. */
+  /** Whether a replica without a state, whose new entries all stay in memory, has to stop taking them. */
   get isFull (): boolean {
-    return this.#records.bytes > SNAPSHOT_LOG_FACTOR * this.#budget.shareBytes && this.#budget.roomBytes <= 0
+    return this.#records.bytes > SNAPSHOT_LOG_FACTOR * this.#budget.shareBytes && this.#budget.exceedsMemory
   }
 
   /** The state has to be stored once the applied changes that are only in the log exceed this many bytes. */
@@ -103,6 +103,15 @@ export class LogRetention {
       } else upTo = this.#leaving(keptBytes, applied)
     }
     return upTo < group.firstIndex ? undefined : upTo
+  }
+
+  /**
+   * The index up to which entries can leave memory. Of those that slaves still need, the newest stay, so that a slave that is a moment behind causes
+   * no reads.
+   * @param applied the last entry that the state on the disk contains
+   */
+  releasable (applied: LogIndex, { neededIndex }: Pick<ReplicationGroup, 'neededIndex'>): LogIndex {
+    return neededIndex >= applied ? applied : toLogIndex(Math.max(neededIndex, this.#leaving(this.#budget.spareBytes, applied)))
   }
 
   /** The last entry that has to be removed to leave at most `bytesMax` bytes. The result is capped at `applied`. */

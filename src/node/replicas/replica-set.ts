@@ -366,7 +366,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     this.retired.returned(partition)
     if (boot.group.configuration === undefined && boot.failure === undefined) commit.put(logStartKey(partition), encodeLogStart(partition, { ...boot.group.logStart, configuration }))
     const records = new LogRecords(partition, commit, boot.records)
-    const replica = new Replica(this.#replicaParts, listener, machine, records, tuning.lazyFlushMs, options, { ...boot.group, configuration, initialLeader, promisedMs }, nowMs)
+    const replica = new Replica(this.#replicaParts, listener, machine, records, tuning.lazyFlushMs, options, { ...boot.group, configuration, reader: records.reader(this.#parts), initialLeader, promisedMs }, nowMs)
     if (boot.failure !== undefined) replica.stopDamaged(boot.failure)
     else if (this.#fitness !== 'fit') replica.setFitness(this.#fitness, nowMs)
     this.#room.started(replica, nowMs)

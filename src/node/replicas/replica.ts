@@ -7,7 +7,7 @@ import type { SnapshotHeader } from '../../../protocols/snapshot/index.js'
 import { DiskError, type DiskRoom } from '../../ports/index.js'
 import type { SnapshotProgress } from './log-pace.js'
 import { LogRetention } from './log-retention.js'
-import type { LogRecords } from '../persistence/log-records.js'
+import { releasesEntries, type LogRecords } from '../persistence/log-records.js'
 import type { AppliedPosition, Machine } from '../state-machines/machine.js'
 import { UndecodableEntry } from '../state-machines/undecodable-entry.js'
 import { canBeRefilled, Refills, REREAD_EVERY_MS } from './refills.js'
@@ -419,12 +419,11 @@ export class Replica {
   }
 
   #storeState (applied: AppliedPosition): void {
-    const { commit } = this.#parts
     this.machine.store(applied)
-    this.#stateBatch = commit.gathering
-    commit.afterNextFlush(() => {
+    this.#stateBatch = this.#parts.commit.gathering
+    this.#parts.commit.afterNextFlush(() => {
       this.#durableApplied = applied.index
-      this.#compact()
+      if (this.#failure === undefined && !this.#group.isInstalling) this.#compact()
     })
   }
 
@@ -494,7 +493,8 @@ export class Replica {
   }
 
   #compact (): void {
-    const upTo = this.#failure !== undefined || this.#group.isInstalling ? undefined : this.#retention.compactable(this.#durableApplied, this.#group)
+    if (releasesEntries(this.partition)) this.#group.release(this.#retention.releasable(this.#durableApplied, this.#group))
+    const upTo = this.#retention.compactable(this.#durableApplied, this.#group)
     if (upTo !== undefined) this.#touch().compact(upTo)
   }
 }
