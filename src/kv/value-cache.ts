@@ -9,8 +9,8 @@ const LOOPED_BYTES_MAX = 32
 const SLAB_BYTES_MAX = 64 * 1024
 const SLAB_COUNT_MIN = 4
 
-/** An entry is key length(2) ‖ value length(2) ‖ revision(8) ‖ expiry(8) ‖ key ‖ value. These are the offsets. */
-const [VALUE_LENGTH, REVISION, EXPIRY, KEY] = [2, 4, 12, 20]
+/** An entry is key length(2) ‖ value length(2) ‖ revision(8) ‖ expiry(8) ‖ is replaced(1) ‖ key ‖ value. These are the offsets. */
+const [VALUE_LENGTH, REVISION, EXPIRY, IS_REPLACED, KEY] = [2, 4, 12, 20, 21]
 /** The value length of a key that does not exist, and the expiry of one that does not end. */
 const MISSING = 0xffff
 const NO_EXPIRY = -1
@@ -22,6 +22,8 @@ const SET_BYTES = SET_LENGTH * Float64Array.BYTES_PER_ELEMENT
 /** The index takes at most this share of the memory. */
 const INDEX_SHARE = 1 / 3
 const RENEWAL_COUNT_MAX = 1024
+/** The oldest slab is emptied early while more than this share of the log is replaced entries. A lower share saves memory and copies more. */
+const REPLACED_SHARE_MAX = 2 / 3
 
 /** A cached key; an undefined `value` means that there is no such key. */
 export interface CachedValue {
@@ -33,6 +35,9 @@ const NO_SUCH_KEY: CachedValue = { value: undefined }
 interface Slab {
   readonly bytes: Buffer
   readonly view: DataView
+  usedBytes: number
+  /** Bytes of the entries whose keys have a newer one. */
+  replacedBytes: number
 }
 
 /** FNV-1a, with its high bits mixed into the low ones. Keys that collide on purpose only push each other out of the cache. */
@@ -48,7 +53,8 @@ function hashOf (text: string): number {
  *
  * The entries are bytes, not objects: objects would take several times the memory of a small value, and the garbage collector would have to copy and
  * mark each one. They form a log, whose oldest slab is dropped when it is full. An entry's address is its position in that log, so it is never used
- * again. A hit in the oldest quarter may append the entry anew. Written bytes never change, so a value that was handed out stays as it is.
+ * again. A hit in the oldest quarter may append the entry anew. A value's bytes never change, so one that was handed out stays as it is.
+ * Keys that are written again and again do not fill the memory: see `REPLACED_SHARE_MAX`.
  *
  * A key has at most one slot in the index, and `put` always replaces or empties it. So an older value of the key cannot be found.
  */
@@ -65,6 +71,8 @@ export class ValueCache {
   #addedCount = 0
   /** How many entries may be appended anew. Each `put` into a full cache allows one, so reads alone never push anything out. */
   #renewalCount = 0
+  /** The sum over all slabs. */
+  #replacedBytes = 0
 
   /** @param sizeBytesMax the memory limit; 0 disables the cache */
   constructor (sizeBytesMax: number) {
@@ -96,6 +104,7 @@ export class ValueCache {
   put (text: string, value: StoredValue | undefined): void {
     const hash = hashOf(text)
     const known = this.#slotOf(text, hash)
+    if (known >= 0) this.#markReplaced(this.#index[known + 1] as number)
     const valueBytes = value?.value.length ?? 0
     if (valueBytes > CACHED_VALUE_BYTES_MAX || KEY + text.length + valueBytes > this.#slabBytes) {
       if (known >= 0) this.#index[known + 1] = 0
@@ -105,6 +114,7 @@ export class ValueCache {
     this.#index[slot] = hash
     this.#index[slot + 1] = this.#append(text, value)
     if (this.#renewalCount < RENEWAL_COUNT_MAX && this.sizeBytes + this.#slabBytes > this.#bytesMax) this.#renewalCount++
+    if (this.#slabs.length > SLAB_COUNT_MIN && this.#replacedBytes > REPLACED_SHARE_MAX * (this.#end - this.#start)) this.#emptyOldest()
   }
 
   clear (): void {
@@ -112,6 +122,36 @@ export class ValueCache {
     this.#start = this.#end = this.#slabBytes
     this.#index = new Float64Array(SET_LENGTH)
     this.#addedCount = 0
+    this.#replacedBytes = 0
+  }
+
+  #markReplaced (address: number): void {
+    const offset = address - this.#start
+    const slab = this.#slabs[Math.floor(offset / this.#slabBytes)] as Slab
+    const start = offset % this.#slabBytes
+    const bytes = entryBytesAt(slab, start)
+    slab.bytes[start + IS_REPLACED] = 1
+    slab.replacedBytes += bytes
+    this.#replacedBytes += bytes
+  }
+
+  /** Drops the oldest slab, and appends those of its entries anew that the index still refers to. */
+  #emptyOldest (): void {
+    const slab = this.#slabs[0] as Slab
+    const address = this.#start
+    this.#dropOldest()
+    for (let start = 0; start < slab.usedBytes; start += entryBytesAt(slab, start)) {
+      if (slab.bytes[start + IS_REPLACED] === 1) continue
+      const text = slab.bytes.toString('latin1', start + KEY, start + KEY + slab.view.getUint16(start, true))
+      for (let slot = this.#setOf(hashOf(text)), end = slot + SET_LENGTH; slot < end; slot += 2) {
+        if (this.#index[slot + 1] === address + start) this.#index[slot + 1] = this.#append(text, decode(slab, start))
+      }
+    }
+  }
+
+  #dropOldest (): void {
+    this.#replacedBytes -= (this.#slabs.shift() as Slab).replacedBytes
+    this.#start += this.#slabBytes
   }
 
   #setOf (hash: number): number {
@@ -164,20 +204,27 @@ export class ValueCache {
     if (this.#end + entryBytes > this.#start + this.#slabs.length * this.#slabBytes) this.#addSlab()
     const address = this.#end
     this.#end += entryBytes
-    encode(this.#slabs.at(-1) as Slab, address - this.#start - (this.#slabs.length - 1) * this.#slabBytes, text, stored)
+    const slab = this.#slabs.at(-1) as Slab
+    encode(slab, slab.usedBytes, text, stored)
+    slab.usedBytes += entryBytes
     return address
   }
 
   #addSlab (): void {
     this.#end = this.#start + this.#slabs.length * this.#slabBytes
     const bytes = Buffer.allocUnsafeSlow(this.#slabBytes)
-    this.#slabs.push({ bytes, view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length) })
+    this.#slabs.push({ bytes, view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length), usedBytes: 0, replacedBytes: 0 })
     this.#trim()
   }
 
   #trim (): void {
-    for (; this.sizeBytes > this.#bytesMax && this.#slabs.length > 1; this.#start += this.#slabBytes) this.#slabs.shift()
+    while (this.sizeBytes > this.#bytesMax && this.#slabs.length > 1) this.#dropOldest()
   }
+}
+
+function entryBytesAt ({ view }: Slab, start: number): number {
+  const valueBytes = view.getUint16(start + VALUE_LENGTH, true)
+  return KEY + view.getUint16(start, true) + (valueBytes === MISSING ? 0 : valueBytes)
 }
 
 function hasKey ({ bytes, view }: Slab, start: number, text: string): boolean {
@@ -188,6 +235,7 @@ function hasKey ({ bytes, view }: Slab, start: number, text: string): boolean {
 
 function encode ({ bytes, view }: Slab, start: number, text: string, stored: StoredValue | undefined): void {
   view.setUint16(start, text.length, true)
+  bytes[start + IS_REPLACED] = 0
   view.setUint16(start + VALUE_LENGTH, stored?.value.length ?? MISSING, true)
   for (let at = 0; at < text.length; at++) bytes[start + KEY + at] = text.charCodeAt(at)
   if (stored === undefined) return

@@ -56,6 +56,21 @@ suite('cache of values', ({ test }) => {
     }
   })
 
+  test('stays small if the same keys are written again and again, and keeps the newest value of each, also of those that rest', () => {
+    const random = new Prng('overwrites')
+    const cache = new ValueCache(24 * 1024 * 1024)
+    const keys = Array.from({ length: 1000 }, (_, i) => `\xffkey ${i}`)
+    const newest = new Map<string, StoredValue | undefined>()
+    for (let i = 1; i < 20_000; i++) {
+      const text = keys[random.below(i < 10_000 ? 1000 : 500)]!
+      newest.set(text, random.chance(1, 5) ? undefined : value(`${i}`.repeat(random.below(60)), i))
+      cache.put(text, newest.get(text))
+    }
+    const cached = keys.filter((text) => cache.get(text) !== undefined)
+    for (const text of cached) expect.equal(cache.get(text)?.value, newest.get(text))
+    expect.ok(cached.length > 980 && cache.sizeBytes < 1024 * 1024, `${cached.length} keys in ${cache.sizeBytes} bytes`)
+  })
+
   test('holds 100,000 small keys in its usual 24 MiB', () => {
     const cache = new ValueCache(24 * 1024 * 1024)
     const keys = Array.from({ length: 100_000 }, (_, i) => `key:${String(i).padStart(12, '0')}`)
