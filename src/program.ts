@@ -10,7 +10,7 @@ import { chooseMemory, formatProblem } from './config/index.js'
 import { openRelay } from './lab/index.js'
 import { DEPARTED_MS, liveBytesMaxOf, memoryBudgetsOf } from './ports/index.js'
 import type { MemoryGauge } from './ports/index.js'
-import { containerMemoryBytes, createLogger, guardMemory, nowMs, stderrStream } from './runtime/index.js'
+import { containerMemoryBytes, createLogger, guardMemory, limitYoungGeneration, nowMs, stderrStream } from './runtime/index.js'
 import { leavingCheck } from './leaving-check.js'
 import { VERSION } from './version.js'
 
@@ -170,6 +170,7 @@ function limitMemory (settings: StartSettings, log: Logger): StartSettings & { r
   }
   if (memory.warning !== undefined) log.warn(memory.warning)
   const budgets = memoryBudgetsOf(memory.bytes)
+  limitYoungGeneration(budgets?.heapBytesMax ?? Infinity)
   if (budgets === undefined) return { ...settings, memoryBytes: Infinity }
   log.info('caches, buffers and queues are sized for a memory limit', { limitBytes: memory.bytes, setBy: settings.memoryBytes === undefined ? 'container' : '--memory or storage.memory' })
   return { ...settings, memoryBytes: memory.bytes, memory: guardMemory({ budgetBytes: budgets.heapBytesMax, liveBytesMax: liveBytesMaxOf(memory.bytes) }) }

@@ -15,8 +15,6 @@ const CHECK_MS_MAX = 1000
 const GROWTH_SHARE_MIN = 1 / 5
 /** While memory is short (`isShort`), a full collection runs at least once in this many ms, to find out whether the shortage is over. */
 const SHORT_COLLECT_MS = 500
-/** If the heap's budget is below this, V8's young generation is kept at its initial size. It would otherwise grow to 32 MiB. */
-const YOUNG_GROWS_FROM_BYTES = 128 * MIB
 
 /** The bytes of memory that the container (the cgroup) of this process allows, or Infinity if it sets no limit. */
 export function containerMemoryBytes (): number {
@@ -97,8 +95,6 @@ export class MemoryGuard implements MemoryGauge {
 export function guardMemory (limits: HeapLimits): MemoryGauge {
   setFlagsFromString('--expose-gc')
   setFlagsFromString('--no-concurrent-array-buffer-sweeping') // otherwise dead buffers are still counted when a collection returns
-  // V8 reads the young generation's size limit only at startup. So a growth factor of 1 is used instead to keep the young generation small.
-  if (limits.budgetBytes < YOUNG_GROWS_FROM_BYTES) setFlagsFromString('--semi-space-growth-factor=1')
   const collect = runInNewContext('gc') as (options?: { readonly type: 'minor' }) => void
   const guard = new MemoryGuard({
     usedBytes: () => {
