@@ -74,7 +74,8 @@ export async function runLocal (options: Options, main: string, { containerBytes
  * messages of the fault lab.
  */
 function spawnNode (main: string, node: LocalNode, { onOutput, onLog, onExit }: ChildEvents, lab: Lab): Child {
-  const child = spawn(process.execPath, [main, ...node.args], { detached: true, stdio: ['ignore', 'pipe', 'pipe', 'ipc'] })
+  const env = { MALLOC_ARENA_MAX: '1', ...process.env } // `docs/measured.md`, "Memory settings"
+  const child = spawn(process.execPath, [main, ...node.args], { env, detached: true, stdio: ['ignore', 'pipe', 'pipe', 'ipc'] })
   const streams = [{ stream: child.stdout, onLine: onOutput }, { stream: child.stderr, onLine: onLog }]
   for (const { stream, onLine } of streams) {
     const lines = new LineSplitter(onLine)

@@ -16,7 +16,7 @@ export const MEMORY_BYTES_AMPLE = 1536 * MIB
  */
 export const MEMORY_BUDGETS = {
   /** The next budgets are for `LevelDiskOptions`. There are two write buffers. */
-  writeBufferBytes: { least: 3 * MIB, most: 24 * MIB },
+  writeBufferBytes: { least: 3 * MIB, most: 8 * MIB },
   blockCacheBytes: { least: MIB, most: 8 * MIB },
   openTablesMax: { least: 128, most: 1000 },
   /** The next budgets are for `NodeTuning`. */

@@ -6,7 +6,7 @@ const MEBIBYTE = 1024 * 1024
 /**
  * The sizes that determine a database's memory and disk space. LevelDB uses at most two write buffers, the cache, and about 70 KiB of index and
  * filter for each open table (SSTable file) of 4 MiB. Open tables are also memory-mapped; those pages count as resident but can be reclaimed. With
- * the defaults, a process that did nothing but load or read 100,000 keys (22-byte keys, 100-byte values) took at most 94 MiB. With 1,000,000 keys it
+ * buffers of 24 MiB, a process that did nothing but load or read 100,000 keys (22-byte keys, 100-byte values) took at most 94 MiB. With 1,000,000 keys it
  * took 226 MiB, of which 160 MiB were mapped files. (Node.js alone takes 51 MiB.)
  */
 export interface LevelDiskOptions {
@@ -16,10 +16,8 @@ export interface LevelDiskOptions {
    */
   readonly cacheBytes: number
   /**
-   * This many bytes are collected in memory and in one log file before they are written to a table. With a higher value, there are fewer compactions,
-   * and short-lived records, such as Raft log entries, are deleted before they reach a table. (Going from 8 to 24 MiB gave a sixth more writes per
-   * second with values of 1 KiB, and a quarter more with 4 KiB.) With a lower value, LevelDB's two write buffers take less memory, and a start after
-   * a crash is faster.
+   * This many bytes are collected in memory and in one log file before they are written to a table. With a higher value, there are fewer compactions.
+   * With a lower value, LevelDB's two write buffers take less memory, and a start after a crash is faster (`docs/measured.md`, "Memory settings").
    */
   readonly writeBufferBytes: number
   /**
@@ -80,7 +78,7 @@ export const BALLAST_SHARE = 0.4
 export function defaultLevelDiskOptions (capacityBytes: number): LevelDiskOptions {
   const options = {
     cacheBytes: 8 * MEBIBYTE,
-    writeBufferBytes: clamp(Math.floor(capacityBytes / BUFFERS_PER_DISK), MEBIBYTE, 24 * MEBIBYTE),
+    writeBufferBytes: clamp(Math.floor(capacityBytes / BUFFERS_PER_DISK), MEBIBYTE, 8 * MEBIBYTE),
     tableBytes: clamp(Math.floor(capacityBytes / TABLES_PER_DISK), MEBIBYTE, 4 * MEBIBYTE),
     openFilesMax: 1000, // 4 GB of data
     reserveBytes: 0,
