@@ -36,16 +36,9 @@ export const BUNDLED_PATH = at('../bundle/.tsbuildinfo')
 
 /** Milliseconds from the start of the process until `optimizeEarly` is called. */
 const STARTED_AFTER_MS = 10_000
-/**
- * By how much the heap may grow before the next full garbage collection, in percent of its size after the previous one. A higher value saves
- * processor time, a lower value saves memory. Compared with V8's own choice, 150 takes a tenth less processor time per write, but 14 MiB more memory
- * (318 MiB in total with a million keys).
- */
-const HEAP_GROWTH_PERCENT = 150
 
 /** Sets V8 flags for a server. Call this after `openBundle`, because V8 accepts a code cache only with the flags that the cache was made with. */
 export function tuneEngine (): void {
-  setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_PERCENT}`)
   setTimeout(optimizeEarly, STARTED_AFTER_MS).unref() // without the delay, three nodes on two cores would take 10 % longer to start
 }
 

@@ -8,9 +8,9 @@ import type { Access, Command, Options, Outcome, ScaleAction, StartSettings, Sto
 import type { Logger } from './base/index.js'
 import { chooseMemory, formatProblem } from './config/index.js'
 import { openRelay } from './lab/index.js'
-import { DEPARTED_MS, liveBytesMaxOf, memoryBudgetsOf } from './ports/index.js'
+import { DEPARTED_MS, liveBytesMaxOf, MEMORY_BYTES_AMPLE, memoryBudgetsOf } from './ports/index.js'
 import type { MemoryGauge } from './ports/index.js'
-import { containerMemoryBytes, createLogger, guardMemory, limitYoungGeneration, nowMs, stderrStream } from './runtime/index.js'
+import { adaptHeapGrowth, containerMemoryBytes, createLogger, guardMemory, limitYoungGeneration, nowMs, setHeapGrowth, stderrStream } from './runtime/index.js'
 import { leavingCheck } from './leaving-check.js'
 import { VERSION } from './version.js'
 
@@ -26,6 +26,7 @@ type ClientCommand = Exclude<Extract<Command, { readonly url: string } | { reado
  * @param main the file that Node.js runs, `dist/src/main.js`. The command `local` starts its nodes with this file
  */
 export async function run (main: string): Promise<void> {
+  setHeapGrowth()
   const command = parseCommandLine(process.argv.slice(2), process.env)
   switch (command.kind) {
     case 'usage-error':
@@ -170,6 +171,7 @@ function limitMemory (settings: StartSettings, log: Logger): StartSettings & { r
   }
   if (memory.warning !== undefined) log.warn(memory.warning)
   const budgets = memoryBudgetsOf(memory.bytes)
+  if (memory.bytes >= MEMORY_BYTES_AMPLE) adaptHeapGrowth()
   limitYoungGeneration(budgets?.heapBytesMax ?? Infinity)
   if (budgets === undefined) return { ...settings, memoryBytes: Infinity }
   log.info('caches, buffers and queues are sized for a memory limit', { limitBytes: memory.bytes, setBy: settings.memoryBytes === undefined ? 'container' : '--memory or storage.memory' })

@@ -1,0 +1,59 @@
+import { constants, PerformanceObserver } from 'node:perf_hooks'
+import type { NodeGCPerformanceDetail, PerformanceEntry } from 'node:perf_hooks'
+import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
+
+/**
+ * By how much the heap may grow before the next full garbage collection, in percent of its size after the previous one. A higher value saves
+ * processor time, a lower value saves memory: 50 takes up to a tenth more time per write (`docs/measured.md`, "Memory settings").
+ */
+const GROWTH_PERCENT = 150
+/** The growth that is allowed while buffers cause the collections. At 64 MiB of new buffers, V8 starts a full one in any case. */
+const BUFFERS_GROWTH_BYTES = 68 * 1024 * 1024
+/** A full collection is put down to buffers if it comes within this many ms of the previous one, and old objects have grown by less than half. */
+const SOON_MS = 5000
+const OBJECTS_GROWTH_FACTOR = 1.5
+
+/**
+ * Chooses how far the heap may grow. V8 counts new buffers as growth, but collects the young generation for their sake only at 32 MiB. So while large
+ * values pass through a small heap, it would run one full collection after another, for buffers that a young collection frees just as well.
+ */
+export class HeapGrowth {
+  #collectedMs = -Infinity
+  /** The most that old objects have taken since the last full collection. */
+  #peakBytes = 0
+  /** How many full collections in a row were put down to buffers. */
+  #forBuffersCount = 0
+
+  /** @param oldBytes what the old generation's objects take after the collection */
+  collectedYoung (oldBytes: number): void {
+    this.#peakBytes = Math.max(this.#peakBytes, oldBytes)
+  }
+
+  /** @returns the growth in percent from now on */
+  collectedAll (oldBytes: number, nowMs: number): number {
+    const isForBuffers = nowMs - this.#collectedMs < SOON_MS && this.#peakBytes < OBJECTS_GROWTH_FACTOR * oldBytes
+    this.#forBuffersCount = isForBuffers ? this.#forBuffersCount + 1 : 0
+    this.#collectedMs = nowMs
+    this.#peakBytes = 0
+    // V8 also collects two or three times in a row when a process becomes idle.
+    return this.#forBuffersCount < 3 ? GROWTH_PERCENT : Math.max(GROWTH_PERCENT, Math.round(100 * BUFFERS_GROWTH_BYTES / oldBytes))
+  }
+}
+
+/** This changes V8's flags, so only the owner of the process may call it. */
+export function setHeapGrowth (percent = GROWTH_PERCENT): void {
+  setFlagsFromString(`--heap-growing-percent=${percent}`)
+}
+
+/** Runs a `HeapGrowth` until the process ends. */
+export function adaptHeapGrowth (): void {
+  const growth = new HeapGrowth()
+  new PerformanceObserver((list) => {
+    const oldBytes = getHeapSpaceStatistics().reduce((sum, space) => space.space_name.startsWith('new_') ? sum : sum + space.space_used_size, 0)
+    const full = list.getEntries().find(isFullCollection)
+    if (full === undefined) growth.collectedYoung(oldBytes)
+    else setHeapGrowth(growth.collectedAll(oldBytes, full.startTime))
+  }).observe({ type: 'gc' })
+}
+
+const isFullCollection = ({ detail }: PerformanceEntry): boolean => (detail as NodeGCPerformanceDetail).kind === constants.NODE_PERFORMANCE_GC_MAJOR

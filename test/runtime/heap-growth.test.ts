@@ -1,0 +1,24 @@
+import { HeapGrowth } from '../../src/runtime/heap-growth.js'
+import { expect, suite } from '../harness.js'
+
+const MIB = 1024 * 1024
+
+/** The percentages after full collections that come every `everyMs`, and leave `liveMib` of each peak. */
+function percents (liveMib: number, everyMs: number, peaksMib: readonly number[]): number[] {
+  const growth = new HeapGrowth()
+  return peaksMib.map((peakMib, at) => {
+    growth.collectedYoung(peakMib * MIB)
+    return growth.collectedAll(liveMib * MIB, at * everyMs)
+  })
+}
+
+suite('the growth of the heap', ({ test }) => {
+  test('is higher only while buffers cause one full collection after another', () => {
+    expect.equal(percents(17, 500, [18, 18, 18, 18, 18, 40]), [150, 150, 150, 400, 400, 150])
+  })
+
+  test('stays as it is if collections are rare, or the heap is large', () => {
+    expect.equal(percents(17, 9000, [18, 18, 18, 18]), [150, 150, 150, 150])
+    expect.equal(percents(200, 500, [201, 201, 201, 201]), [150, 150, 150, 150])
+  })
+})
