@@ -64,6 +64,7 @@ export class Outcomes {
   }
 
   get (sequence: number): KeptResult | undefined {
+    if (this.#isNewest(sequence)) return undefined
     const position = this.#positionOf(sequence)
     if (this.#sequences[position] !== sequence) return undefined
     const answer = this.answer(sequence)
@@ -112,8 +113,7 @@ export class Outcomes {
 
   /** @param sequence must not have a result yet */
   add (sequence: number, kind: OutcomeKind, revision: number): void {
-    const last = this.count === 0 ? -1 : this.sequenceAt(this.count - 1)
-    if (sequence > last) {
+    if (this.#isNewest(sequence)) {
       this.#sequences.push(sequence)
       this.#revisions.push(revision)
       this.#kinds.push(kind)
@@ -138,6 +138,10 @@ export class Outcomes {
     this.#sequences.splice(0, count)
     this.#revisions.splice(0, count)
     this.#kinds.splice(0, count)
+  }
+
+  #isNewest (sequence: number): boolean {
+    return this.count === 0 || sequence > this.sequenceAt(this.count - 1)
   }
 
   /** The position of the first sequence number that is not lower than `sequence`. */

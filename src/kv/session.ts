@@ -83,13 +83,13 @@ export class Session {
   }
 
   raiseFloor (floor: number): void {
-    assert(floor > this.#floor, `the floor ${this.#floor} cannot be raised to ${floor}`)
+    assert(floor > this.#floor, 'the floor of a session only rises')
     this.#floor = floor
     this.#outcomes.dropBelow(floor)
   }
 
   record (sequence: number, result: KeptResult): void {
-    assert(sequence >= this.#floor && sequence <= SEQUENCE_MAX, `sequence ${sequence} is outside the session`)
+    assert(sequence >= this.#floor && sequence <= SEQUENCE_MAX, 'a result is recorded only for a sequence number inside the session')
     this.#outcomes.record(sequence, result)
   }
 

@@ -1,4 +1,4 @@
-import { assert, DecodeError, isPeerId, toPeerId } from '../base/index.js'
+import { AssertionError, DecodeError, isPeerId, toPeerId } from '../base/index.js'
 import type { NodeRecord } from '../disk-format/index.js'
 import { decodeClusterFrame } from '../../protocols/cluster/index.js'
 import { decodeKvFrame } from '../../protocols/kv/index.js'
@@ -64,7 +64,7 @@ export class NodeDriver extends LocalApi implements Turn {
 
   /** One turn at monotonic time `nowMs`. */
   turn (nowMs: number): void {
-    assert(nowMs >= this.nowMs, `time went back from ${this.nowMs} to ${nowMs}`)
+    if (!(nowMs >= this.nowMs)) throw new AssertionError(`time went back from ${this.nowMs} to ${nowMs}`)
     this.nowMs = nowMs
     if (this.#failed !== undefined) return
     this.parts.fitnessMonitor.turn(this.parts.commit.flushDueMs, nowMs)

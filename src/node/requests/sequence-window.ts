@@ -26,7 +26,7 @@ export class SequenceWindow<Item extends { readonly sequence: number }> {
   }
 
   open (item: Item): void {
-    assert(item.sequence === this.#next, `sequence ${item.sequence} opened, ${this.#next} is next`)
+    assert(item.sequence === this.#next, 'items are opened in the order of their numbers')
     if (this.#next - this.#floor === this.#ring.length) this.#grow()
     this.#ring[this.#next % this.#ring.length] = item
     this.#next++
@@ -37,7 +37,7 @@ export class SequenceWindow<Item extends { readonly sequence: number }> {
   }
 
   close (sequence: number): void {
-    assert(this.find(sequence) !== undefined, `sequence ${sequence} is not open`)
+    assert(this.find(sequence) !== undefined, 'an item that is not open cannot be closed')
     this.#ring[sequence % this.#ring.length] = undefined
     while (this.#floor < this.#next && this.#ring[this.#floor % this.#ring.length] === undefined) this.#floor++
   }
