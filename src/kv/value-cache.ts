@@ -1,4 +1,5 @@
-import type { Revision } from '../base/index.js'
+import { viewOf, type Revision } from '../base/index.js'
+import { textHash } from './key-text.js'
 import type { StoredValue } from './types.js'
 
 /** Longer values are not cached: copying them costs more time than reading them from the database. */
@@ -33,19 +34,12 @@ export interface CachedValue {
 const NO_SUCH_KEY: CachedValue = { value: undefined }
 
 interface Slab {
+  readonly memory: ArrayBufferLike
   readonly bytes: Buffer
   readonly view: DataView
   usedBytes: number
   /** Bytes of the entries whose keys have a newer one. */
   replacedBytes: number
-}
-
-/** FNV-1a, with its high bits mixed into the low ones. Keys that collide on purpose only push each other out of the cache. */
-function hashOf (text: string): number {
-  let hash = 0x811c9dc5 | 0
-  for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193)
-  hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b)
-  return (hash ^ (hash >>> 13)) >>> 2
 }
 
 /**
@@ -56,7 +50,7 @@ function hashOf (text: string): number {
  * again. A hit in the oldest quarter may append the entry anew. A value's bytes never change, so one that was handed out stays as it is.
  * Keys that are written again and again do not fill the memory: see `REPLACED_SHARE_MAX`.
  *
- * A key has at most one slot in the index, and `put` always replaces or empties it. So an older value of the key cannot be found.
+ * A hash has at most one slot in the index, and `put` always replaces or empties it. So an older value of a key cannot be found.
  */
 export class ValueCache {
   readonly #bytesMax: number
@@ -88,11 +82,14 @@ export class ValueCache {
 
   /** Returns undefined if nothing is cached for the key. @param text the key, with one character for each byte */
   get (text: string): CachedValue | undefined {
-    const slot = this.#slotOf(text, hashOf(text))
+    const slot = this.#slotOf(textHash(text))
     if (slot < 0) return undefined
     const offset = (this.#index[slot + 1] as number) - this.#start
     const number = Math.floor(offset / this.#slabBytes)
-    const value = decode(this.#slabs[number] as Slab, offset - number * this.#slabBytes)
+    const slab = this.#slabs[number] as Slab
+    const start = offset - number * this.#slabBytes
+    if (!hasKey(slab, start, text)) return undefined
+    const value = decode(slab, start)
     if (4 * number < this.#slabs.length && this.#renewalCount > 0) {
       this.#renewalCount--
       this.#index[slot + 1] = this.#append(text, value)
@@ -102,8 +99,8 @@ export class ValueCache {
 
   /** Caches the key's current value. An undefined `value` records that there is no such key. */
   put (text: string, value: StoredValue | undefined): void {
-    const hash = hashOf(text)
-    const known = this.#slotOf(text, hash)
+    const hash = textHash(text)
+    const known = this.#slotOf(hash)
     if (known >= 0) this.#markReplaced(this.#index[known + 1] as number)
     const valueBytes = value?.value.length ?? 0
     if (valueBytes > CACHED_VALUE_BYTES_MAX || KEY + text.length + valueBytes > this.#slabBytes) {
@@ -143,7 +140,7 @@ export class ValueCache {
     for (let start = 0; start < slab.usedBytes; start += entryBytesAt(slab, start)) {
       if (slab.bytes[start + IS_REPLACED] === 1) continue
       const text = slab.bytes.toString('latin1', start + KEY, start + KEY + slab.view.getUint16(start, true))
-      for (let slot = this.#setOf(hashOf(text)), end = slot + SET_LENGTH; slot < end; slot += 2) {
+      for (let slot = this.#setOf(textHash(text)), end = slot + SET_LENGTH; slot < end; slot += 2) {
         if (this.#index[slot + 1] === address + start) this.#index[slot + 1] = this.#append(text, decode(slab, start))
       }
     }
@@ -158,15 +155,10 @@ export class ValueCache {
     return (hash & (this.#index.length / SET_LENGTH - 1)) * SET_LENGTH
   }
 
-  /** Where the key is in the index, or -1. */
-  #slotOf (text: string, hash: number): number {
+  /** Where the hash is in the index, or -1. */
+  #slotOf (hash: number): number {
     const index = this.#index
-    for (let slot = this.#setOf(hash), end = slot + SET_LENGTH; slot < end; slot += 2) {
-      const offset = (index[slot + 1] as number) - this.#start
-      if (index[slot] !== hash || offset < 0) continue
-      const number = Math.floor(offset / this.#slabBytes)
-      if (hasKey(this.#slabs[number] as Slab, offset - number * this.#slabBytes, text)) return slot
-    }
+    for (let slot = this.#setOf(hash), end = slot + SET_LENGTH; slot < end; slot += 2) if (index[slot] === hash && (index[slot + 1] as number) >= this.#start) return slot
     return -1
   }
 
@@ -213,7 +205,7 @@ export class ValueCache {
   #addSlab (): void {
     this.#end = this.#start + this.#slabs.length * this.#slabBytes
     const bytes = Buffer.allocUnsafeSlow(this.#slabBytes)
-    this.#slabs.push({ bytes, view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length), usedBytes: 0, replacedBytes: 0 })
+    this.#slabs.push({ memory: bytes.buffer, bytes, view: new DataView(bytes.buffer), usedBytes: 0, replacedBytes: 0 })
     this.#trim()
   }
 
@@ -227,9 +219,9 @@ function entryBytesAt ({ view }: Slab, start: number): number {
   return KEY + view.getUint16(start, true) + (valueBytes === MISSING ? 0 : valueBytes)
 }
 
-function hasKey ({ bytes, view }: Slab, start: number, text: string): boolean {
+function hasKey ({ view }: Slab, start: number, text: string): boolean {
   if (view.getUint16(start, true) !== text.length) return false
-  for (let at = 0; at < text.length; at++) if (bytes[start + KEY + at] !== text.charCodeAt(at)) return false
+  for (let at = 0; at < text.length; at++) if (view.getUint8(start + KEY + at) !== text.charCodeAt(at)) return false
   return true
 }
 
@@ -247,11 +239,11 @@ function encode ({ bytes, view }: Slab, start: number, text: string, stored: Sto
   else for (let at = 0; at < value.length; at++) bytes[valueStart + at] = value[at] as number
 }
 
-function decode ({ bytes, view }: Slab, start: number): StoredValue | undefined {
+function decode ({ memory, view }: Slab, start: number): StoredValue | undefined {
   const length = view.getUint16(start + VALUE_LENGTH, true)
   if (length === MISSING) return undefined
   const valueStart = start + KEY + view.getUint16(start, true)
-  const value = bytes.subarray(valueStart, valueStart + length)
+  const value = viewOf(memory, valueStart, length)
   const stored = view.getFloat64(start + REVISION, true)
   // V8 would otherwise keep the revision as a float, and then box the field in every object of this shape.
   const revision = ((stored | 0) === stored ? stored | 0 : stored) as Revision
