@@ -1,14 +1,14 @@
 import { DecodeError, toBucket, toRevision } from '../base/index.js'
 import type { Bucket, Revision } from '../base/index.js'
 import { TIME_MS_MAX, withExpiry } from '../../protocols/kv/index.js'
-import type { CommandResult, LoggedWrite, Removal, StoreResult, Transaction, WriteOperation } from '../../protocols/kv/index.js'
+import type { CommandResult, LoggedWrite, Removal, StoreResult, Transaction } from '../../protocols/kv/index.js'
 import type { Counts } from './counts.js'
 import { Evaluation, isChanged } from './evaluation.js'
 import { encodeFirstResult, fingerprintOf, IDEMPOTENCY_MS, repeatedResult } from './idempotency.js'
 import { idempotencyRecordKey, isExpiryRecord, parseRecordKey, recordText } from './record-keys.js'
 import { hasEnded, placeOf, Records, valueBytesOf } from './records.js'
 import type { Place } from './records.js'
-import type { KvChange, KvWrite, StoredValue, ValueReader } from './types.js'
+import type { KvChange, KvWrite, SizeReader, StoredValue, ValueReader } from './types.js'
 
 const NO_KEY = new Uint8Array(0)
 /** The changes of one entry list at most this many bytes of previous values. An entry of short deletes could otherwise hold a GiB of them. */
@@ -20,6 +20,7 @@ export interface EntryOptions {
   readonly aheadMs: number
   readonly listsChanges: boolean
   readonly idempotencyBytesMax: number
+  readonly sizeOf: SizeReader
 }
 
 /** Carries out the commands and removals of one log entry. Whether a command may take effect at all is decided before, by `KvState`. */
@@ -48,22 +49,28 @@ export class EntryChanges {
   /** @param bucket the bucket of the write, which the partition owns */
   run (write: LoggedWrite, bucket: Bucket): Exclude<CommandResult, { readonly kind: 'expired' }> {
     switch (write.op) {
-      case 'set':
-      case 'delete': return this.#runPlain(write, bucket)
+      case 'set': return this.#set(placeOf(this.#counts, bucket, 0, write.key), write.value)
+      case 'delete': return this.#delete(placeOf(this.#counts, bucket, 0, write.key))
       case 'transaction': return this.#runOnce(write.transaction, bucket)
       case 'clear': return this.#clear(write)
       case 'time': return { kind: 'time-logged' }
     }
   }
 
-  /** Does what `#transact` would do with one operation and no check, without the lists and the Map that several operations need. */
-  #runPlain (write: WriteOperation, bucket: Bucket): CommandResult & { readonly kind: 'set' | 'delete' } {
-    const place = placeOf(this.#counts, bucket, 0, write.key)
-    const stored = this.#records.read(bucket, place.record, place.text)
-    if (write.op === 'delete' && stored === undefined) return { kind: 'delete', deleted: false, revision: this.revision }
+  /** This and `#delete` do what `#transact` would do with one operation and no check, without the lists and the Map that several operations need. */
+  #set (place: Place, value: Uint8Array): CommandResult & { readonly kind: 'set' } {
+    const after = { value, revision: this.#nextRevision() }
+    const isDone = this.changes === undefined && this.#records.overwrite(place, after, this.#options.sizeOf) // watchers get the previous value
+    if (!isDone) this.#change(place, this.#records.read(place.bucket, place.record, place.text), after)
+    return { kind: 'set', revision: after.revision }
+  }
+
+  #delete (place: Place): CommandResult & { readonly kind: 'delete' } {
+    const stored = this.#records.read(place.bucket, place.record, place.text)
+    if (stored === undefined) return { kind: 'delete', deleted: false, revision: this.revision }
     const revision = this.#nextRevision()
-    this.#change(place, stored, write.op === 'set' ? { value: write.value, revision } : undefined)
-    return write.op === 'set' ? { kind: 'set', revision } : { kind: 'delete', deleted: stored !== undefined && !hasEnded(stored, this.#counts.timeMs), revision }
+    this.#change(place, stored, undefined)
+    return { kind: 'delete', deleted: !hasEnded(stored, this.#counts.timeMs), revision }
   }
 
   /** Runs a transaction, unless its idempotency key has a result already. The result is stored in the same step as the changes. */

@@ -1,8 +1,12 @@
 import { assert, type BatchNumber, type BucketRange } from '../base/index.js'
 import { keyText } from './key-text.js'
 import { isExpiryRecord } from './record-keys.js'
-import type { KvWrite, StoredValue } from './types.js'
+import { SizeCache } from './size-cache.js'
+import type { KvWrite, SizeReader, StoredValue } from './types.js'
 import { type CachedValue, ValueCache } from './value-cache.js'
+
+/** The cache of sizes may take this share of the memory for the cache of values, in addition. */
+const SIZES_SHARE = 1 / 4
 
 /** The newest write of a key, if it is not in the database yet. */
 export interface UnflushedWrite extends KvWrite {
@@ -28,6 +32,7 @@ export class ValueOverlay {
   /** The writes of each storage batch, oldest batch first. A key that was written again later occurs several times. */
   readonly #batches: Array<{ readonly batch: BatchNumber, readonly writes: readonly UnflushedWrite[] }> = []
   readonly #cache: ValueCache
+  readonly #sizes: SizeCache
   readonly #observer: OverlayObserver | undefined
   #sizeBytes = 0
 
@@ -35,6 +40,7 @@ export class ValueOverlay {
   constructor (cacheBytesMax = 0, observer?: OverlayObserver) {
     this.#observer = observer
     this.#cache = new ValueCache(cacheBytesMax)
+    this.#sizes = new SizeCache(SIZES_SHARE * cacheBytesMax)
   }
 
   /** Bytes of the keys and values that are not in the database yet. */
@@ -53,6 +59,7 @@ export class ValueOverlay {
   put (given: KvWrite): UnflushedWrite | undefined {
     const { bucket, key, text, value } = given
     this.#observer?.written(given)
+    if (!isExpiryRecord(key)) this.#sizes.put(text, value?.expiresAtMs === undefined ? value?.value.length : undefined)
     const before = this.#writes.get(text)
     if (before === undefined) {
       const write: UnflushedWrite = { bucket, key, text, value, batch: undefined }
@@ -81,6 +88,7 @@ export class ValueOverlay {
    */
   drop (writes: readonly UnflushedWrite[]): void {
     for (const write of writes) this.#remove(write)
+    this.#sizes.clear()
   }
 
   /** Removes all values of these hash buckets, even those that are in a batch. Called when the buckets' data in the database has been replaced. */
@@ -94,6 +102,8 @@ export class ValueOverlay {
     return this.#writes.get(text) ?? this.#cache.get(text)
   }
 
+  readonly sizeOf: SizeReader = (text) => this.#sizes.get(text)
+
   /** All writes that are not in the database yet, in no order. A later write of the same key changes these objects. */
   get unflushed (): Iterable<KvWrite> {
     return this.#writes.values()
@@ -104,9 +114,10 @@ export class ValueOverlay {
     this.#cache.put(text, value)
   }
 
-  /** Empties the cache, because a change to the database bypassed `put`: a snapshot was installed, or a former replica's data was deleted. */
+  /** Empties the caches, because a change to the database bypassed `put`: a snapshot was installed, or a former replica's data was deleted. */
   forget (): void {
     this.#cache.clear()
+    this.#sizes.clear()
     this.#observer?.forget()
   }
 

@@ -2,7 +2,7 @@ import { DecodeError, toRevision } from '../base/index.js'
 import type { Bucket, Revision } from '../base/index.js'
 import type { Counts } from './counts.js'
 import { expiryRecordKey, recordText, valueRecordKey } from './record-keys.js'
-import type { KvWrite, StoredValue, ValueReader } from './types.js'
+import type { KvWrite, SizeReader, StoredValue, ValueReader } from './types.js'
 
 /** Where a client's key is stored. */
 export interface Place {
@@ -72,12 +72,27 @@ export class Records {
   }
 
   /** The newest value of a record, even if it has ended. */
-  readonly read: ValueReader = (bucket, record, text) => {
+  readonly read: ValueReader = (bucket, record, text) => this.#isWritten(text) ? this.#written.get(text) : this.#read(bucket, record, text)
+
+  #isWritten (text: string): boolean {
     for (; this.#enteredCount < this.writes.length; this.#enteredCount++) {
       const write = this.writes[this.#enteredCount] as KvWrite
       this.#written.set(write.text, write.value)
     }
-    return this.#written.has(text) ? this.#written.get(text) : this.#read(bucket, record, text)
+    return this.#written.has(text)
+  }
+
+  /**
+   * Does what `replace` does, without reading the record.
+   * @param sizeOf knows records as they were before the entry
+   * @returns false, and does nothing, if the record has to be read
+   */
+  overwrite ({ bucket, database, generation, record, text }: Place, after: StoredValue, sizeOf: SizeReader): boolean {
+    const beforeBytes = sizeOf(text)
+    if (beforeBytes === undefined || this.#isWritten(text)) return false
+    this.#counts.count(bucket, database, generation, 0, after.value.length - beforeBytes)
+    this.#write(bucket, record, text, undefined, after)
+    return true
   }
 
   /** Writes or deletes a client's key. @param before what `read` returns for it */

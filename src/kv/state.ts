@@ -5,7 +5,7 @@ import { EntryChanges } from './entry-changes.js'
 import { Evaluation } from './evaluation.js'
 import type { Session } from './session.js'
 import { SessionTable } from './session-table.js'
-import { SESSION_LIMITS, type AppliedCommand, type AppliedCommands, type AppliedResult, type SessionLimits, type ValueReader } from './types.js'
+import { SESSION_LIMITS, type AppliedCommand, type AppliedCommands, type AppliedResult, type SessionLimits, type SizeReader, type ValueReader } from './types.js'
 import { writeBucket, type BucketOf } from './write-bucket.js'
 
 /** Once the records of a partition's idempotency keys take this many bytes, transactions with new keys are refused until some records have ended. */
@@ -13,6 +13,7 @@ const IDEMPOTENCY_BYTES_MAX = 64 * 1024 * 1024
 
 const EXPIRED: AppliedResult = { kind: 'expired' }
 const MISROUTED: AppliedResult = { kind: 'misrouted' }
+const NO_SIZES: SizeReader = () => undefined
 
 /** The initial state of a partition: either loaded from its stored records, or empty. */
 export interface KvBoot {
@@ -105,13 +106,14 @@ export class KvState {
    * - The partition does not own the key's bucket, or is sealed (closed for a merge): `misrouted`, which is not recorded in the session.
    * @param read reads values as they were before this call
    * @param listsChanges whether the result lists the changes for watchers
+   * @param sizeOf spares calls of `read`. What it knows makes no difference to the outcome
    * @throws what `read` throws, and {DecodeError} if the counters contradict the data; the state is then inconsistent and must be discarded
    */
-  apply ({ origins, timeMs, aheadMs = 0, removals }: CommandEntry, read: ValueReader, listsChanges = false): AppliedCommands {
+  apply ({ origins, timeMs, aheadMs = 0, removals }: CommandEntry, read: ValueReader, listsChanges = false, sizeOf = NO_SIZES): AppliedCommands {
     const results: AppliedCommand[] = []
     const changedSessions = new Set<PeerId>()
     const { counts } = this
-    const entry = new EntryChanges(counts, read, { revision: this.#revision, aheadMs, listsChanges, idempotencyBytesMax: this.#idempotencyBytesMax })
+    const entry = new EntryChanges(counts, read, { revision: this.#revision, aheadMs, listsChanges, sizeOf, idempotencyBytesMax: this.#idempotencyBytesMax })
     if (timeMs !== undefined && timeMs > counts.timeMs && this.#sealed === undefined) counts.timeMs = timeMs
     for (const removal of removals ?? []) if (this.owns(removal.bucket)) entry.remove(removal)
     for (const origin of origins) {

@@ -19,6 +19,12 @@ export interface ValueReader {
   (bucket: Bucket, key: Uint8Array, text: string): StoredValue | undefined
 }
 
+/**
+ * The bytes of a record's newest applied value, if it is known without reading that the record exists and does not end. Otherwise undefined.
+ * @param text `recordText` of the record
+ */
+export type SizeReader = (text: string) => number | undefined
+
 /** One change of a record; an undefined `value` deletes it. */
 export interface KvWrite {
   readonly bucket: Bucket

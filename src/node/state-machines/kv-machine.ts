@@ -255,8 +255,8 @@ export class KvMachine implements Machine {
   #applyCommands (commands: CommandEntry): void {
     const { revision: after, counts } = this.#state
     const listener = this.#parts.results.changes
-    const applied = this.#state.apply(commands, this.#read, listener?.wantsChanges(counts) === true)
     const { overlay } = this.#parts
+    const applied = this.#state.apply(commands, this.#read, listener?.wantsChanges(counts) === true, overlay.sizeOf)
     for (const write of applied.writes) {
       const unstored = overlay.put(write)
       if (unstored !== undefined) this.#unstored.push(unstored)
