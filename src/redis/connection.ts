@@ -4,6 +4,7 @@ import { Incoming, restOfWriteBytes, writeDirectly } from '../sockets/index.js'
 import { Dispatcher } from './dispatcher.js'
 import { TOO_MANY_CLIENTS } from './errors.js'
 import { BURST_COUNT_MAX } from './execution/get-burst.js'
+import { SET_BURST_COUNT_MAX } from './execution/set-burst.js'
 import { ReadAhead } from './read-ahead.js'
 import { ReplyQueue } from './reply-queue.js'
 import type { ReplyListener } from './reply-queue.js'
@@ -251,16 +252,27 @@ export class Connection implements ReplyListener {
         break
       }
       if (this.#replies.unansweredCount === 0 || this.#issuer.lapse === undefined) this.#issuer = this.#session.principal
-      const run = this.#dispatcher.takesBurst ? this.#reader.nextGets(BURST_COUNT_MAX) : undefined
-      needsInput = run === undefined ? this.#takeCommand(nowMs) : this.#takeBurst(run, nowMs)
+      needsInput = this.#dispatcher.takesBurst ? this.#takeRun(nowMs) : this.#takeCommand(nowMs)
       nowMs = slice.spend(nowMs)
     }
     return needsInput
   }
 
+  /** Takes a run of `GET`s or `SET`s, or else one command. @returns whether the input is used up */
+  #takeRun (nowMs: number): boolean {
+    const gets = this.#reader.nextGets(BURST_COUNT_MAX)
+    if (gets !== undefined) return this.#takeGets(gets, nowMs)
+    const maySet = this.#replies.length === 0 && this.#session.database === 0 && this.#session.principal !== ANONYMOUS
+    const sets = maySet ? this.#reader.nextSets(SET_BURST_COUNT_MAX, this.#hasRoomFor) : undefined
+    if (sets === undefined) return this.#takeCommand(nowMs)
+    const shareBytes = Math.ceil(sets.sizeBytes / sets.keys.length)
+    this.#dispatcher.takeSets(sets, sets.keys.map(() => this.#replies.open(nowMs, shareBytes)))
+    return true
+  }
+
   /** @returns whether the input is used up */
-  #takeBurst ({ keys, sizeBytes }: GetRun, nowMs: number): boolean {
-    if (keys.length > 0) this.#dispatcher.takeBurst(keys, this.#replies.open(nowMs, sizeBytes, keys.length))
+  #takeGets ({ keys, sizeBytes }: GetRun, nowMs: number): boolean {
+    if (keys.length > 0) this.#dispatcher.takeGets(keys, this.#replies.open(nowMs, sizeBytes, keys.length))
     return keys.length === 0 || !this.#reader.hasUnread
   }
 
@@ -280,15 +292,21 @@ export class Connection implements ReplyListener {
 
   /** Whenever this is false, something is under way that calls `changed` in the end. */
   get #hasRoom (): boolean {
-    const [replies, server] = [this.#replies, this.#server]
+    const replies = this.#replies
     if (this.#isWaiting || this.#dispatcher.isBlocked) return false
     if (replies.length === 0 && this.isDrained) return true
-    const { principal, slot: { client } } = this.#session
+    const { principal } = this.#session
     if (principal === ANONYMOUS && (replies.length >= OUTSIDER_COUNT_MAX || !this.isDrained)) return false
     if (principal !== this.#issuer && this.#issuer.lapse !== undefined && replies.unansweredCount > 0) return false
     if (replies.length >= PIPELINE_COUNT_MAX || replies.unansweredBytes >= PIPELINE_BYTES_MAX || !replies.room.admits(replies.nextOrder, 0)) return false
-    if (replies.unansweredCount === 0) return true
-    return server.gate.limits.requests.hasRoom(client, 1, server.options.commandsMax) && server.commandBytes.hasRoom(client, 1, server.commandBytes.max / 2)
+    return replies.unansweredCount === 0 || this.#hasRoomFor(1, 1)
+  }
+
+  /** Whether the node has room for more commands than the one that a connection may always have. */
+  readonly #hasRoomFor = (count: number, sizeBytes: number): boolean => {
+    const { gate, options, commandBytes } = this.#server
+    const { client } = this.#session.slot
+    return gate.limits.requests.hasRoom(client, count, options.commandsMax) && commandBytes.hasRoom(client, sizeBytes, commandBytes.max / 2)
   }
 
   #take (input: Input, nowMs: number): void {

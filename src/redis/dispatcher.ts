@@ -15,7 +15,7 @@ import { Lanes } from './execution/lanes.js'
 import { WINDOW_KEY_COUNT } from './execution/spread.js'
 import type { PendingCommand, ReplyQueue } from './reply-queue.js'
 import { KEPT_ARGUMENT_COUNT_MAX } from './resp/command-reader.js'
-import type { SkipReason } from './resp/command-reader.js'
+import type { SetRun, SkipReason } from './resp/command-reader.js'
 import { copies } from './resp/copies.js'
 import { ErrorReply, isList, Status } from './resp/reply.js'
 import type { Reply } from './resp/reply.js'
@@ -24,6 +24,7 @@ import type { Queued, Session } from './session.js'
 
 const GET = COMMANDS.get('get') as Command & { readonly kind: 'keyed' }
 const GET_WORD = Buffer.from('get')
+const SET_WORD = Buffer.from('set')
 const QUEUED = new Status('QUEUED')
 const NOT_IN_TRANSACTION = 'ERR Command not allowed inside a transaction'
 /** More than this cannot become one transaction. The commands are counted with what they take in memory. */
@@ -87,14 +88,14 @@ export class Dispatcher implements Context {
     this.#lanes.start()
   }
 
-  /** Whether a run of `GET`s may be given to `takeBurst` now. */
+  /** Whether a run may be given to `takeGets` or `takeSets` now. */
   get takesBurst (): boolean {
     const isCounted = this.server.accessLog !== undefined || this.server.gate.limits.hasRates
     return this.session.queued === undefined && !isCounted && this.#lanes.isIdle && this.#replies.room.admits(Infinity, BURST_BYTES_MAX)
   }
 
   /** @param whole stands for all the `GET`s */
-  takeBurst (keys: readonly Buffer[], whole: PendingCommand): void {
+  takeGets (keys: readonly Buffer[], whole: PendingCommand): void {
     const { session } = this
     if ((session.admissionProblem() ?? rightsProblem(session.principal, 'read', session.database, keys)) !== undefined) {
       for (const [at, pending] of this.#replies.divide(whole, keys.length).entries()) this.take([GET_WORD, keys[at] as Buffer], pending)
@@ -103,6 +104,14 @@ export class Dispatcher implements Context {
     whole.name = GET.name
     this.#burst = new GetBurst(this.#burstHost, whole, this.session.database, keys)
     this.#burst.begin(this.server.node)
+  }
+
+  /** Only in database 0. @param commands one for each `SET` */
+  takeSets ({ keys, values }: SetRun, commands: readonly PendingCommand[]): void {
+    const { session } = this
+    for (const pending of commands) pending.name = 'set'
+    if ((session.admissionProblem() ?? rightsProblem(session.principal, 'write', 0, keys)) === undefined && this.#lanes.beginSets(keys, values, commands)) return
+    for (const [at, pending] of commands.entries()) this.take([SET_WORD, keys[at] as Buffer, values[at] as Buffer], pending)
   }
 
   /** Gives this reply to all commands that have none. */

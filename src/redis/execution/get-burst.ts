@@ -1,6 +1,6 @@
 import type { NearbyValue } from '../../ports/index.js'
 import type { RedisNode } from '../options.js'
-import { encodedSize, encodeValues } from '../resp/get-run.js'
+import { encodedSize, encodeValues } from '../resp/runs.js'
 import { EncodedReply } from '../resp/reply.js'
 import type { Protocol } from '../resp/reply.js'
 import type { Job } from './batch.js'

@@ -58,6 +58,11 @@ export class Lane {
     if (!this.#host.intercepts(this, jobs)) new Batch(this.#host, this.database, jobs, (attempt) => { this.#ended(jobs, attempt) }).begin()
   }
 
+  /** Goes on after a failure in this bucket. @param count how many of the lane's jobs it is the reply to */
+  resumeAfter (failure: ErrorReply, count: number): void {
+    this.#fail(count, failure, isTransient(failure) ? OVERDUE : undefined)
+  }
+
   #batchCount (): number {
     const jobs = this.#jobs
     const first = jobs[0] as Job
@@ -93,7 +98,7 @@ export class Lane {
         if (typeof this.id === 'number') this.#countMax = Math.max(1, jobs.length >> 1)
         return this.resume()
       case 'too-large': return this.#spread(first)
-      case 'failed': return this.#fail(jobs.length, outcome.reply, isTransient(outcome.reply) ? OVERDUE : undefined)
+      case 'failed': return this.resumeAfter(outcome.reply, jobs.length)
     }
   }
 

@@ -14,6 +14,7 @@ import type { LaneHost } from './lane.js'
 import type { PatientStore } from './patient-store.js'
 import { ReadWindow } from './read-window.js'
 import type { ReplyRoom } from './reply-room.js'
+import { independentBuckets, SetBurst } from './set-burst.js'
 import { spreadJobs } from './spread.js'
 import type { WholeJob } from './spread.js'
 import { WriteWindow } from './write-window.js'
@@ -32,6 +33,7 @@ export class Lanes implements LaneHost {
   readonly #window = new ReadWindow()
   readonly #writes: WriteWindow
   #unstarted: Lane[] = []
+  #burst: SetBurst | undefined
 
   constructor (hotKeys: HotKeys, room: ReplyRoom, writes: WriteBudget) {
     this.#writes = new WriteWindow(writes)
@@ -67,14 +69,27 @@ export class Lanes implements LaneHost {
   }
 
   get isIdle (): boolean {
-    return this.#lanes.size === 0
+    return this.#lanes.size === 0 && this.#burst === undefined
+  }
+
+  /** Begins plain `SET`s in database 0 as a `SetBurst`. Only while `isIdle`. @returns false if they have to go through lanes instead */
+  beginSets (keys: readonly Buffer[], values: readonly Buffer[], jobs: readonly WholeJob[]): boolean {
+    const buckets = this.#writes.admitsAll(keys.length) ? independentBuckets(keys) : undefined
+    if (buckets === undefined) return false
+    const write = this.#writes.open(keys.length)
+    this.#burst = new SetBurst(buckets, (failure) => {
+      this.#burst = undefined
+      this.#writes.close(write, failure === undefined, failure)
+    })
+    this.#burst.begin(this.store, keys, values, jobs)
+    return true
   }
 
   start (): void {
     const lanes = this.#unstarted
     if (lanes.length === 0) return
     this.#unstarted = []
-    for (const lane of lanes) lane.resume()
+    for (const lane of lanes) if (this.#burst?.holdsBack(lane) !== true) lane.resume()
   }
 
   intercepts (lane: Lane, jobs: readonly WholeJob[]): boolean {
@@ -122,7 +137,7 @@ export class Lanes implements LaneHost {
 
   emptied (lane: Lane): void {
     this.#lanes.delete(lane.id)
-    if (this.isIdle) this.#window.forget()
+    if (this.#lanes.size === 0) this.#window.forget()
   }
 }
 

@@ -1,7 +1,7 @@
 import { toRevision } from '../../base/index.js'
 import { isTextKey } from '../../ports/index.js'
 import type { ClearAnswer, ClearRequest, CountAnswer, Failed, KvAnswer, ScanAnswer, ScanRequest, TransactionAnswer } from '../../ports/index.js'
-import type { OperationResult, Transaction } from '../../../protocols/kv/index.js'
+import type { OperationResult, Transaction, WriteOperation } from '../../../protocols/kv/index.js'
 import type { RedisNode } from '../options.js'
 
 /** A refused call is repeated after this many ms, and then after twice as many each time, up to the maximum. */
@@ -33,6 +33,11 @@ export class PatientStore {
     this.#call(this.#transact, transaction, answer)
   }
 
+  /** The key must be text. */
+  write (operation: WriteOperation, answer: (answer: KvAnswer) => void): void {
+    this.#call(this.#write, operation, answer)
+  }
+
   scan (request: ScanRequest, answer: (answer: ScanAnswer) => void): void {
     this.#call((asked, told) => { this.#node.store.scan(asked, this.#options, told) }, request, answer)
   }
@@ -44,6 +49,8 @@ export class PatientStore {
   count (database: number, answer: (answer: CountAnswer) => void): void {
     this.#call((asked, told) => { this.#node.store.count(asked, this.#options, told) }, database, answer)
   }
+
+  readonly #write = (operation: WriteOperation, answer: (answer: KvAnswer) => void): void => { this.#node.write(operation, this.#options, answer) }
 
   /** A plain get, set or delete takes the node's short way. Its answer has no use for the revision, nor for whether the key is new. */
   readonly #transact = (transaction: Transaction, answer: (answer: TransactionAnswer) => void): void => {

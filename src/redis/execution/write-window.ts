@@ -3,6 +3,7 @@
  * that waits here loses nothing. Writes are measured by their cost, which is about the number of their keys.
  */
 import { isTransient } from '../errors.js'
+import type { ErrorReply } from '../resp/reply.js'
 import type { Job, Outcome } from './batch.js'
 
 /** The limit at first, and the lowest. */
@@ -37,9 +38,11 @@ export class WriteBudget {
    * Whether a connection may begin another write. It may always have one. Below its share it may also exceed the limit, or a deep pipeline would keep
    * all that it has got.
    * @param ownCost what it has under way
+   * @param plannedCost the part of that for which `begin` has not been called yet
    */
-  admits (ownCost: number): boolean {
-    return ownCost === 0 || this.#cost < this.#costMax || (this.#cost < 2 * this.#costMax && ownCost * this.writerCount < this.#costMax)
+  admits (ownCost: number, plannedCost = 0): boolean {
+    const cost = this.#cost + plannedCost
+    return ownCost === 0 || cost < this.#costMax || (cost < 2 * this.#costMax && ownCost * this.writerCount < this.#costMax)
   }
 
   begin (cost: number, nowMs: number): Write {
@@ -82,23 +85,37 @@ export class WriteWindow {
     return isOpen
   }
 
-  /** `ended` must follow. */
-  begin (writer: Writer, jobs: readonly Job[]): void {
-    if (this.#underWay.size === 0) this.#budget.writerCount++
-    const write = this.#budget.begin(costOf(jobs), performance.now())
-    this.#underWay.set(writer, write)
-    this.#cost += write.cost
+  /** Whether a connection with nothing under way may begin this many writes of one key each. */
+  admitsAll (count: number): boolean {
+    return this.#budget.admits(count - 1, count - 1)
   }
 
-  /** Ignores a writer that has not begun. After a failure all that wait begin: without a quorum, they must not wait for their timeouts a few at a time. */
+  /** `ended` must follow. */
+  begin (writer: Writer, jobs: readonly Job[]): void {
+    this.#underWay.set(writer, this.open(costOf(jobs)))
+  }
+
+  /** Ignores a writer that has not begun. */
   ended (writer: Writer, outcome: Outcome): void {
     const write = this.#underWay.get(writer)
     if (write === undefined) return
     this.#underWay.delete(writer)
-    if (this.#underWay.size === 0) this.#budget.writerCount--
+    this.close(write, outcome.kind === 'replies', outcome.kind === 'failed' ? outcome.reply : undefined)
+  }
+
+  /** Counts a write until it is given to `close`. @param cost at least 1 */
+  open (cost: number): Write {
+    if (this.#cost === 0) this.#budget.writerCount++
+    this.#cost += cost
+    return this.#budget.begin(cost, performance.now())
+  }
+
+  /** After a failure all that wait begin: without a quorum, they must not wait for their timeouts a few at a time. */
+  close (write: Write, isAnswered: boolean, failure: ErrorReply | undefined): void {
     this.#cost -= write.cost
-    this.#budget.end(write, outcome.kind === 'replies', performance.now())
-    this.#isReleasing ||= outcome.kind === 'failed' && isTransient(outcome.reply)
+    if (this.#cost === 0) this.#budget.writerCount--
+    this.#budget.end(write, isAnswered, performance.now())
+    this.#isReleasing ||= failure !== undefined && isTransient(failure)
     if (this.#isWaking) return
     this.#isWaking = true
     while (this.#waiting.length > 0 && this.#isOpen) this.#waiting.shift()?.resume()

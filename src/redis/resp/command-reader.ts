@@ -1,7 +1,7 @@
 import { VALUE_BYTES_MAX } from '../../ports/index.js'
 import { copies } from './copies.js'
-import { scanGets } from './get-run.js'
 import { isHttpLine, splitInline } from './inline-command.js'
+import { scanGets, scanSets } from './runs.js'
 
 const [TAB, LF, CR, SPACE, DOLLAR, STAR, MINUS, ZERO, DELETE] = [0x09, 0x0a, 0x0d, 0x20, 0x24, 0x2a, 0x2d, 0x30, 0x7f]
 const NOTHING = Buffer.alloc(0)
@@ -33,6 +33,11 @@ export type Input =
 export interface GetRun {
   readonly keys: readonly Buffer[]
   readonly sizeBytes: number
+}
+
+/** The same for `SET`s, with one value for each key. */
+export interface SetRun extends GetRun {
+  readonly values: readonly Buffer[]
 }
 
 /** One argument is larger than a value may be, there are too many, or `CommandRoom` has refused the command. */
@@ -126,6 +131,18 @@ export class CommandReader {
     return run
   }
 
+  /** Consumes all input if it is up to `countMax` plain `SET`s, for which there is room. Otherwise returns undefined, and consumes nothing. */
+  nextSets (countMax: number, hasRoom: (count: number, sizeBytes: number) => boolean): SetRun | undefined {
+    const sets = this.#hasBegun ? undefined : scanSets(this.#bytes, this.#at, countMax)
+    if (sets === undefined) return undefined
+    const { keys, values } = sets
+    const sizeBytes = this.#bytes.length - this.#at + 3 * keys.length * ARGUMENT_OVERHEAD_BYTES
+    if (this.#isChunkTooLargeFor(sizeBytes) || !hasRoom(keys.length, sizeBytes)) return undefined
+    this.#bytes = NOTHING
+    this.#at = 0
+    return { keys, values, sizeBytes }
+  }
+
   #isChunkTooLargeFor (commandBytes: number): boolean {
     return this.#bytes.buffer.byteLength > Math.max(SMALL_CHUNK_BYTES_MAX, 4 * commandBytes)
   }
@@ -139,6 +156,7 @@ export class CommandReader {
 
   /** Copies the arguments of the present command if they would keep far more input alive than they are counted with. */
   #releaseChunk (): void {
+    if (this.#args.length === 0) return
     const [args, { buffer }] = [this.#args, this.#bytes]
     let [from, bytes] = [args.length, 0]
     while (args[from - 1]?.buffer === buffer && bytes < buffer.byteLength / 4) bytes += (args[--from] as Buffer).length + ARGUMENT_OVERHEAD_BYTES
