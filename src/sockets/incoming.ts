@@ -18,7 +18,11 @@ let slab = Buffer.alloc(0)
 let slabUsed = 0
 
 function copyOf (buffer: Buffer, size: number): Buffer {
-  if (size > SLAB_BYTES / 4) return Buffer.copyBytesFrom(buffer, 0, size)
+  if (size > SLAB_BYTES / 4) {
+    const copy = Buffer.allocUnsafeSlow(size) // `Buffer.copyBytesFrom` would copy twice
+    buffer.copy(copy, 0, 0, size)
+    return copy
+  }
   if (slabUsed + size > slab.length) {
     slab = Buffer.allocUnsafeSlow(SLAB_BYTES)
     slabUsed = 0

@@ -8,6 +8,8 @@ import type { OtherProtocol } from '../../sockets/index.js'
 import { asLatin1 } from './answer-text.js'
 import type { HeadWriter } from './answer-text.js'
 import type { HeadReader } from './head.js'
+import { LargeRequest } from './large-request.js'
+import type { LargeRequestRoom } from './large-request.js'
 import { assert } from '../../base/index.js'
 import { parseSet, parseSetQuery } from '../data-requests.js'
 import { getValue, setValue } from '../hot-routes.js'
@@ -27,6 +29,7 @@ export interface FastConnections {
   readonly shared: HttpShared
   readonly headReader: HeadReader
   readonly headWriter: HeadWriter
+  readonly largeRequests: LargeRequestRoom
   readonly other: OtherProtocol | undefined
   forget (connection: FastConnection): void
   /** Hands a connection over to node:http, with the input that was not processed. */
@@ -46,6 +49,8 @@ export class FastConnection {
   readonly #exchanges: FastExchange[] = []
   /** Input that is not processed yet: an unfinished request or, if `#paused`, any number of requests. */
   #unread: Buffer | undefined
+  /** Set while `#unread` is the beginning of a large request that is being collected. */
+  #large: LargeRequest | undefined
   /** Reading is paused until answers are sent, or until the next time slice. */
   #paused = false
   /**
@@ -119,7 +124,9 @@ export class FastConnection {
   readonly #onData = (chunk: Buffer): void => {
     if (this.record.closing || this.#isCloseRequested) return
     this.record.activeAtMs = performance.now()
-    this.#read(this.#unread === undefined ? chunk : Buffer.concat([this.#unread, chunk]), this.record.activeAtMs)
+    const bytes = this.#large?.add(chunk) ?? (this.#unread === undefined ? chunk : Buffer.concat([this.#unread, chunk]))
+    if (this.#large?.isComplete === false) this.#unread = bytes
+    else this.#read(bytes, this.record.activeAtMs)
   }
 
   readonly #onDrain = (): void => { if (this.#paused) this.#resume() }
@@ -136,12 +143,14 @@ export class FastConnection {
 
   readonly #onClose = (): void => {
     this.#unread = undefined
+    this.#endLarge()
     this.#front.forget(this)
   }
 
   /** Handles the requests in `bytes`, now or in a later time slice. `bytes` must not start in the middle of a request. */
   #read (bytes: Buffer, nowMs = performance.now()): void {
     const { slice } = this.#front.shared.gate.limits
+    this.#endLarge()
     if (slice.isOver && bytes.length > 0) {
       this.record.slot.awaitSlice(this.#onSlice, 'shed')
       return this.#pause(bytes)
@@ -162,12 +171,7 @@ export class FastConnection {
     for (let at = afterLineEnds(bytes, 0); at < bytes.length && this.open && !this.record.closing; at = next) {
       if (this.#exchanges.length === PIPELINED_REQUESTS_MAX || this.#socket.writableNeedDrain) return this.#pause(bytes.subarray(at))
       const found = headReader.read(bytes, at)
-      if (found === 'unfinished' && !this.#wasUnfinished) {
-        this.#wasUnfinished = true
-        this.#unread = bytes.subarray(at)
-        return
-      }
-      if (found !== 'plain') return this.#handOver(bytes.subarray(at))
+      if (found !== 'plain') return this.#awaitRest(bytes.subarray(at), found === 'unfinished', headReader.bodyEnd - at)
       next = afterLineEnds(bytes, headReader.bodyEnd)
       this.#wasUnfinished = false
       this.#isFollowed = next < bytes.length && !headReader.isLast
@@ -175,6 +179,24 @@ export class FastConnection {
       this.#begin(bytes)
       if (this.#isCloseRequested) return
     }
+  }
+
+  /**
+   * Waits, once, for the rest of a request, or leaves it to node:http.
+   * @param sizeBytes the size of the whole request. Not positive unless its head is complete and supported
+   */
+  #awaitRest (begun: Buffer, isSmall: boolean, sizeBytes: number): void {
+    const room = this.#front.largeRequests
+    const isLarge = !isSmall && sizeBytes > begun.length && !this.#isHalfClosed && LargeRequest.fits(room, sizeBytes)
+    if (this.#wasUnfinished || !(isSmall || isLarge)) return this.#handOver(begun)
+    this.#wasUnfinished = true
+    if (isLarge) this.#large = new LargeRequest(room, sizeBytes, () => { this.#read(this.#unread ?? NOTHING) })
+    this.#unread = this.#large?.add(begun) ?? begun
+  }
+
+  #endLarge (): void {
+    this.#large?.end()
+    this.#large = undefined
   }
 
   /** Looks at the connection's first bytes. If it returns false, they are kept until more come, or the other protocol has taken the connection. */

@@ -8,12 +8,15 @@ import { FastConnection } from './connection.js'
 import type { FastConnections } from './connection.js'
 import { HeadWriter } from './answer-text.js'
 import { HeadReader } from './head.js'
+import type { LargeRequestRoom } from './large-request.js'
 
 /**
  * How long a client has to read its pending small answers, as a multiple of the timeout for one large answer. Up to 128 small answers can be
  * pending, with 2 MiB in total, whereas a large answer has at most 1 MiB.
  */
 const SMALL_ANSWERS_TIMEOUT_FACTOR = 2
+/** Requests that are being collected may take this share of the memory for bodies, in addition. None are on a node whose bodies take turns. */
+const LARGE_REQUESTS_SHARE = 1 / 8
 
 /**
  * Answers simple requests for one key, and batches, directly, to save the 20 µs that node:http needs per request. Every connection starts here. At
@@ -23,6 +26,7 @@ export class FastFront implements FastConnections {
   readonly shared: HttpShared
   readonly headReader: HeadReader
   readonly headWriter: HeadWriter
+  readonly largeRequests: LargeRequestRoom
   readonly other: OtherProtocol | undefined
   readonly #connections = new Set<FastConnection>()
   readonly #toNodeHttp: (socket: Socket) => void
@@ -32,6 +36,7 @@ export class FastFront implements FastConnections {
   constructor (shared: HttpShared, other: OtherProtocol | undefined, toNodeHttp: (socket: Socket) => void) {
     this.shared = shared
     this.other = other
+    this.largeRequests = { freeBytes: shared.bodyQueue === undefined ? LARGE_REQUESTS_SHARE * shared.bodies.max : 0 }
     this.#toNodeHttp = toNodeHttp
     this.headReader = new HeadReader(shared.options.headersBytesMax)
     this.headWriter = new HeadWriter(shared.options.keepAliveTimeoutMs)

@@ -130,7 +130,7 @@ for (const [index, [name, meaning]] of Object.entries(meanings).entries()) (know
 
 /**
  * If a request of up to this size is incomplete, it is worth waiting for the rest (`unfinished`): many clients send the head and a small body
- * separately. A larger incomplete request is left to node:http (`unsupported`), which has timeouts for slow clients.
+ * separately. A larger incomplete request is `unsupported`. If only its body is missing, `bodyEnd` is set, and it may become a `LargeRequest`.
  */
 const UNFINISHED_BYTES_MAX = 4096
 

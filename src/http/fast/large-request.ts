@@ -1,0 +1,48 @@
+/** Larger requests are left to node:http. Every route that is parsed here allows a body of this size. */
+const REQUEST_BYTES_MAX = 256 * 1024
+/** A request that takes longer than this many ms to arrive is left to node:http, which can refuse it by its head, and has timeouts. */
+const ARRIVAL_MS_MAX = 50
+
+/** The memory that is left for the `LargeRequest`s of a server. Nobody has admitted them yet, so they take nothing from the clients' budgets. */
+export interface LargeRequestRoom {
+  freeBytes: number
+}
+
+/** Collects a request that takes several reads, in one buffer of its announced size. */
+export class LargeRequest {
+  readonly #room: LargeRequestRoom
+  readonly #bytes: Buffer
+  readonly #timer: NodeJS.Timeout
+  #immediate: NodeJS.Immediate | undefined
+  #length = 0
+
+  static fits (room: LargeRequestRoom, sizeBytes: number): boolean {
+    return sizeBytes <= Math.min(REQUEST_BYTES_MAX, room.freeBytes)
+  }
+
+  /** `end` must follow. @param onSlow is called if it does not in time */
+  constructor (room: LargeRequestRoom, sizeBytes: number, onSlow: () => void) {
+    this.#room = room
+    room.freeBytes -= sizeBytes
+    this.#bytes = Buffer.allocUnsafeSlow(sizeBytes)
+    // The sockets are read once more, so that a client does not seem slow because this process was busy.
+    this.#timer = setTimeout(() => { this.#immediate = setImmediate(onSlow) }, ARRIVAL_MS_MAX)
+  }
+
+  get isComplete (): boolean {
+    return this.#length === this.#bytes.length
+  }
+
+  /** @returns all input so far, with whatever follows the request */
+  add (chunk: Buffer): Buffer {
+    const copiedBytes = chunk.copy(this.#bytes, this.#length)
+    this.#length += copiedBytes
+    return copiedBytes === chunk.length ? this.#bytes.subarray(0, this.#length) : Buffer.concat([this.#bytes, chunk.subarray(copiedBytes)])
+  }
+
+  end (): void {
+    clearTimeout(this.#timer)
+    clearImmediate(this.#immediate)
+    this.#room.freeBytes += this.#bytes.length
+  }
+}
