@@ -62,6 +62,19 @@ suite('yamux frames', ({ test }) => {
     }
   })
 
+  test('window updates wait while the socket is full', async () => {
+    const connection = new Connection()
+    connection.isFull = true
+    for (let round = 0; round < 2; round++) {
+      connection.joiner.grant(1, 65_536)
+      await nextPass()
+    }
+    connection.isFull = false
+    connection.joiner.drained()
+    await nextPass()
+    expect.equal(connection.sent, [update(1, 2 * 65_536)])
+  })
+
   test('an update that opens or ends a stream is never delayed', async () => {
     const { joiner, sent } = new Connection()
     joiner.send({ type: TYPE.windowUpdate, flags: FLAG.syn, streamId: 9, length: 0 })

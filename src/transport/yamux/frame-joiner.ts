@@ -62,11 +62,17 @@ export class FrameJoiner {
   grant (streamId: number, bytes: number): void {
     this.#grants.set(streamId, (this.#grants.get(streamId) ?? 0) + bytes)
     this.#grantedBytes += bytes
-    if (this.#grantedBytes >= HELD_WINDOW_BYTES_MAX) this.#grantsFlush ??= setImmediate(this.flush)
+    this.#scheduleGrants()
+  }
+
+  /** Not while the socket is full: the updates for a peer that never reads would pile up there. */
+  #scheduleGrants (): void {
+    if (this.#grantedBytes >= HELD_WINDOW_BYTES_MAX && !this.#sink.isFull) this.#grantsFlush ??= setImmediate(this.flush)
   }
 
   drained (): void {
     this.#framesWhileFull = 0
+    this.#scheduleGrants()
   }
 
   /** Writes everything now. Never throws. */
