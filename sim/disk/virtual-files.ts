@@ -7,7 +7,7 @@ import type { DiskDone, SegmentFiles, SegmentRead } from '../../src/ports/index.
 const SECTOR_BYTES = 64
 
 /** What a disk may do wrong without reporting it. The first two happen to the next write. */
-export const FILE_DAMAGES = ['lost-write', 'misdirected-write', 'flipped-bit', 'cut-file', 'missing-file'] as const
+export const FILE_DAMAGES = ['lost-write', 'misdirected-write', 'stray-write', 'flipped-bit', 'cut-file', 'missing-file'] as const
 export type FileDamage = typeof FILE_DAMAGES[number]
 
 class VirtualFile {
@@ -58,6 +58,7 @@ export class VirtualFiles implements SegmentFiles {
   #unsynced: Array<() => void> = []
   #nextDamage: FileDamage | undefined
   #lastWrite: { readonly segment: number, readonly offset: number, readonly bytes: Buffer } | undefined
+  #bytesBefore: Buffer = Buffer.alloc(0)
   #isWriting = false
   #session = 0
 
@@ -114,6 +115,7 @@ export class VirtualFiles implements SegmentFiles {
         if (failure === undefined) {
           if (damage === undefined) file?.put(offset, bytes, true)
           if (damage === 'misdirected-write') this.#misdirect(bytes)
+          this.#bytesBefore = this.#lastWrite?.bytes ?? bytes
           this.#lastWrite = { segment, offset, bytes }
           this.counts.writtenBytes += bytes.length
         }
@@ -174,7 +176,14 @@ export class VirtualFiles implements SegmentFiles {
     if (damage === 'missing-file') this.#files.delete(segment)
     else if (damage === 'cut-file') file.cut(at)
     else if (damage === 'flipped-bit') file.put(at, Buffer.of((file.cached[at] ?? 0) ^ (1 << this.#random.below(8))), true)
+    else if (damage === 'stray-write') this.#stray()
     else this.#nextDamage = damage
+  }
+
+  /** An earlier record lands once more, where the next one belongs. */
+  #stray (): void {
+    const last = this.#lastWrite
+    if (last !== undefined) this.#files.get(last.segment)?.put(last.offset + last.bytes.length, this.#bytesBefore, true)
   }
 
   /** Whether the last acknowledged write is not as it was written, although its file is there. Nothing on this disk tells that from a torn write. */
