@@ -1,6 +1,6 @@
 /** The memory and data of one node at a moment when there is only a steady load. */
 export interface Figures {
-  /** MiB of the heap, without the partitions' logs: they grow up to a limit that a short run does not reach. */
+  /** MiB of the heap and its buffers. */
   readonly heapMib: number
   readonly timers: number
   readonly descriptors: number

@@ -133,9 +133,9 @@ export async function measure (nodes: JoinedNodes, name: string, lostCount: numb
   const base = nodes.at(name)
   const { heapMib, timers } = await holdingsOf(nodes, name)
   const map = await ask(base, 'GET', '/v1/cluster/map')
-  const { remembered, storage } = await json(base, '/status') as { remembered: { peers: number }, storage: { logBytes: number } }
+  const { remembered } = await json(base, '/status') as { remembered: { peers: number } }
   return {
-    heapMib: heapMib - storage.logBytes / 1024 ** 2, timers, descriptors: readdirSync(`/proc/${child.pid}/fd`).length, peers: remembered.peers - lostCount,
+    heapMib, timers, descriptors: readdirSync(`/proc/${child.pid}/fd`).length, peers: remembered.peers - lostCount,
     members: (JSON.parse(map.body) as MapAnswer).members.length, mapBytes: map.body.length
   }
 }
