@@ -21,7 +21,7 @@ const LIVE_SHARE_MAX = { busy: 1 / 3, quiet: 1 / 2, short: 3 / 4, full: 31 / 32 
 const SURVEYS = { segment: 8, tick: 4, shortTick: 64 } as const
 /** A survey looks up this many keys. Its estimate has a standard error of at most 6 % of the listed bytes. */
 const SAMPLE_COUNT = 64
-/** A step of emptying looks up at most this many keys, which blocks the event loop for 2 or 3 ms. */
+/** A step of emptying looks up at most this many keys, because each lookup blocks the event loop. */
 const LOOKUPS_MAX = 512
 /** The log is quiet once no segment was filled for this many ticks. */
 const QUIET_TICKS = 10

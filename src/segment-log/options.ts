@@ -10,7 +10,7 @@ export interface SegmentLogOptions {
   readonly largeValueBytes: number
   /** The same for records of Raft logs and histories, which are rarely read, and for each part of a value. Below it, a reference saves too little. */
   readonly extentBytesMin: number
-  /** A checkpoint begins when the changes that wait for it take this many bytes of memory. Handing 1 MiB to LevelDB blocks the event loop for 5 ms. */
+  /** A checkpoint begins when the changes that wait for it take this many bytes of memory. Larger ones block the event loop for longer. */
   readonly checkpointBytes: number
   /** Writes wait while the changes take this many bytes. With a higher value, a longer stall of the database goes unnoticed. */
   readonly overlayBytesMax: number

@@ -1,6 +1,6 @@
 import { closeSync, openSync } from 'node:fs'
 
-/** How many files stay open while nothing reads them. Opening one again takes about 5 µs. */
+/** How many files stay open while nothing reads them. Others are opened again for each read. */
 const IDLE_COUNT_MAX = 16
 
 export interface OpenFile {

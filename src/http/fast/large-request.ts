@@ -3,7 +3,7 @@ const REQUEST_BYTES_MAX = 256 * 1024
 /** A request that takes longer than this many ms to arrive is left to node:http, which can refuse it by its head, and has timeouts. */
 const ARRIVAL_MS_MAX = 50
 
-/** The memory that is left for the `LargeRequest`s of a server. Nobody has admitted them yet, so they take nothing from the clients' budgets. */
+/** A server's memory budget for `LargeRequest`s. It is separate from the per-client budgets, because these requests are not authenticated yet. */
 export interface LargeRequestRoom {
   freeBytes: number
 }
