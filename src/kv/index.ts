@@ -5,7 +5,6 @@
 export { Counts, type Amount } from './counts.js'
 export type { Evaluation } from './evaluation.js'
 export { fingerprintOf, repeatedResult } from './idempotency.js'
-export { keyText } from './key-text.js'
 export { ValueOverlay, type OverlayObserver, type UnflushedWrite } from './overlay.js'
 export {
   EXPIRY_ORDER_END, expiryRecordKey, generationRange, idempotencyRecordKey, isValueRecord, parseRecordKey, recordText, valueRecordKey,

@@ -1,5 +1,4 @@
-import { assert, type BatchNumber, type BucketRange } from '../base/index.js'
-import { keyText } from './key-text.js'
+import { assert, keyText, type BatchNumber, type BucketRange } from '../base/index.js'
 import { isExpiryRecord } from './record-keys.js'
 import { SizeCache } from './size-cache.js'
 import type { KvWrite, SizeReader, StoredValue } from './types.js'

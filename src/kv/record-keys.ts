@@ -8,9 +8,8 @@
  *     FF 02 ‖ expiry(6) ‖ record key           the order by expiry. The value is the size of the other record's value (4)
  *     FF 03 ‖ database(2) ‖ idempotency key    the first result of a transaction
  */
-import { DecodeError, type Bucket } from '../base/index.js'
+import { DecodeError, keyText, type Bucket } from '../base/index.js'
 import type { KeySpan } from '../../protocols/kv/index.js'
-import { keyText } from './key-text.js'
 
 const ESCAPE = 0xff
 const KIND = { escaped: 0, database: 1, expiry: 2, idempotency: 3 } as const

@@ -1,4 +1,4 @@
-import { textHash } from './key-text.js'
+import { textHash } from '../base/index.js'
 
 /** An entry is size(4) ‖ key length(2) ‖ key. These are the offsets. */
 const [KEY_LENGTH, KEY] = [4, 6]

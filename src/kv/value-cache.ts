@@ -1,5 +1,4 @@
-import { viewOf, type Revision } from '../base/index.js'
-import { textHash } from './key-text.js'
+import { textHash, viewOf, type Revision } from '../base/index.js'
 import type { StoredValue } from './types.js'
 
 /** Longer values are not cached: copying them costs more time than reading them from the database. */

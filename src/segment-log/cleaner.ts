@@ -1,10 +1,10 @@
+import { keyText } from '../base/index.js'
 import type { Logger } from '../base/index.js'
 import { DiskError } from '../ports/index.js'
 import type { Disk, DiskDone, DiskEntry, RangeRead, SegmentFiles } from '../ports/index.js'
 import { decodeReferrers, referrersRange, segmentOfList } from './checkpoint-records.js'
 import type { Referrer } from './checkpoint-records.js'
 import type { SegmentLogOptions } from './options.js'
-import { textOf } from './overlay.js'
 import type { RecordBuilder } from './record-builder.js'
 import { attempt, isExtent, Loader, piecesOf, sizeOf } from './reference.js'
 import type { Extent, Piece } from './reference.js'
@@ -143,7 +143,7 @@ export class Cleaner {
         const referrers = lists.flatMap(decodeReferrers)
         if (!segments.isSettled(segment, checkpoint) || (hasFile && !this.#isWorthEmptying(segment, referrers))) return false
         segments.emptying = segment
-        const keys = [...new Map(referrers.map(({ key }) => [textOf(key), key])).values()].reverse()
+        const keys = [...new Map(referrers.map(({ key }) => [keyText(key), key])).values()].reverse()
         return this.#step({ segment, lists, keys, appendedBytes: this.#writer.appendedBytes, hasMoved: false })
       })
     })

@@ -1,11 +1,9 @@
+import { keyText } from '../base/index.js'
 import type { DiskEntry, DiskOperation, KeyRange } from '../ports/index.js'
 import { isOwnKey } from './checkpoint-records.js'
 
 /** What a change costs besides its key and value, counted in bytes. */
 const CHANGE_OVERHEAD_BYTES = 64
-
-/** A key as text with one character for each byte, which has the same order. */
-export const textOf = (key: Uint8Array): string => (key instanceof Buffer ? key : Buffer.from(key.buffer, key.byteOffset, key.length)).toString('latin1')
 
 /** The changes that are durable in the log, but may not be in the database yet: the newest one of each key. */
 export class Overlay {
@@ -21,13 +19,13 @@ export class Overlay {
 
   add (operations: readonly DiskOperation[]): void {
     for (const operation of operations) {
-      this.#waiting.set(textOf(operation.key), operation)
+      this.#waiting.set(keyText(operation.key), operation)
       this.#waitingBytes += CHANGE_OVERHEAD_BYTES + operation.key.length + (operation.kind === 'put' ? operation.value.length : 0)
     }
   }
 
   get (key: Uint8Array): DiskOperation | undefined {
-    const text = textOf(key)
+    const text = keyText(key)
     return this.#waiting.get(text) ?? this.#taken.get(text)
   }
 
@@ -45,7 +43,7 @@ export class Overlay {
 
   /** @param range only these keys will be read; default: all */
   freeze (range?: KeyRange): FrozenOverlay {
-    const [from, to] = range === undefined ? ['', '\u0100'] : [textOf(range.from), textOf(range.to)]
+    const [from, to] = range === undefined ? ['', '\u0100'] : [keyText(range.from), keyText(range.to)]
     const changes = new Map<string, DiskOperation>()
     for (const layer of [this.#taken, this.#waiting]) layer.forEach((operation, text) => { if (text >= from && text < to) changes.set(text, operation) })
     return new FrozenOverlay(changes)
@@ -62,14 +60,14 @@ export class FrozenOverlay {
   }
 
   get (key: Uint8Array): DiskOperation | undefined {
-    return this.#changes.get(textOf(key))
+    return this.#changes.get(keyText(key))
   }
 
   /** The changes of a range, in ascending order. */
   within ({ from, to }: KeyRange): DiskOperation[] {
     if (this.#changes.size === 0) return []
     const order = this.#order ??= [...this.#changes.keys()].sort()
-    return order.slice(countBelow(order, textOf(from)), countBelow(order, textOf(to))).map((text) => this.#changes.get(text) as DiskOperation)
+    return order.slice(countBelow(order, keyText(from)), countBelow(order, keyText(to))).map((text) => this.#changes.get(text) as DiskOperation)
   }
 
   /** The entries of a range as readers get them. @param stored all that the database has in it, in ascending order, or with `reverse` descending */

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
-import { toBucket, toRevision } from '../../src/base/index.js'
-import { keyText, ValueOverlay } from '../../src/kv/index.js'
+import { keyText, toBucket, toRevision } from '../../src/base/index.js'
+import { ValueOverlay } from '../../src/kv/index.js'
 import type { UnflushedWrite, ValueReader } from '../../src/kv/index.js'
 import { SizeCache } from '../../src/kv/size-cache.js'
 import type { LoggedWrite } from '../../protocols/kv/index.js'

@@ -1,6 +1,6 @@
-import { toRevision } from '../../base/index.js'
+import { keyText, toRevision } from '../../base/index.js'
 import type { Bucket } from '../../base/index.js'
-import { keyText, parseRecordKey } from '../../kv/index.js'
+import { parseRecordKey } from '../../kv/index.js'
 import type { KvWrite, OverlayObserver } from '../../kv/index.js'
 import { foundBytes, foundKey } from '../../../protocols/kv/index.js'
 import type { FoundKey } from '../../../protocols/kv/index.js'

@@ -1,4 +1,4 @@
-import { keyText } from '../../kv/index.js'
+import { keyText } from '../../base/index.js'
 import type { KeyChange, WatchEvent, WatchReader } from '../../ports/index.js'
 
 /** About the bytes of memory that an event or a change takes beside keys and values, and those of a place in a queue. */
