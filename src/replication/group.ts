@@ -67,12 +67,15 @@ export class ReplicationGroup extends GroupView {
     return this.#roles.current.nextDeadlineMs
   }
 
-  /** Appends an entry to the log, if this replica leads. */
-  propose (kind: EntryKind, payload: Uint8Array): Proposal {
+  /**
+   * Appends an entry to the log, if this replica leads.
+   * @param mayLag whether voters that are not needed to commit it may get it up to half a heartbeat later, because nothing there waits for it
+   */
+  propose (kind: EntryKind, payload: Uint8Array, mayLag = false): Proposal {
     const role = this.#roles.current
     if (role.role !== 'leader') return { kind: 'refused', reason: 'not_leader' }
     if (role.handover.isUnderWay) return { kind: 'refused', reason: 'transferring' }
-    const index = role.propose(kind, payload)
+    const index = role.propose(kind, payload, mayLag)
     if (index === undefined) return { kind: 'refused', reason: 'overloaded' }
     this.#hasEffects = true
     return { kind: 'accepted', term: this.#state.term, index }

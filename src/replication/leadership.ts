@@ -217,10 +217,11 @@ export class Leadership {
     return (Math.floor(nowMs / heartbeatMs) + 1) * heartbeatMs
   }
 
-  #append (kind: EntryKind, payload: Uint8Array): LogIndex {
+  #append (kind: EntryKind, payload: Uint8Array, mayLag = false): LogIndex {
     const { log, term } = this.#state
     const entry = { term, index: toLogIndex(log.lastIndex + 1), kind, payload }
     this.#state.append(entry)
+    this.#thriftyQuorum.appended(payload.length, mayLag)
     this.#uncommittedBytes += entryBytes(entry)
     return entry.index
   }
@@ -271,12 +272,12 @@ export class Leadership {
   }
 
   /** Returns the new entry's index, or undefined if too many bytes are uncommitted. */
-  propose (kind: EntryKind, payload: Uint8Array): LogIndex | undefined {
+  propose (kind: EntryKind, payload: Uint8Array, mayLag = false): LogIndex | undefined {
     assert(!this.handover.isUnderWay, 'a leader that hands over takes no proposals')
     this.wake()
     const { uncommittedBytesMax } = this.#state.options
     if (this.#uncommittedBytes > 0 && this.#uncommittedBytes + payload.length > uncommittedBytesMax) return undefined
-    const index = this.#append(kind, payload)
+    const index = this.#append(kind, payload, mayLag)
     if (kind === 'configuration') this.#updateFollowers()
     return index
   }
@@ -365,6 +366,7 @@ export class Leadership {
   }
 
   onReadRequest (from: MemberId, request: ReadRequest): void {
+    this.#thriftyQuorum.hurry()
     this.reads.addRequest(from, request.id, this.isReady)
   }
 
@@ -458,6 +460,7 @@ export class Leadership {
     this.#sender.quorumContactMs = this.#mustSend && this.isReady ? this.quorumContactMs : undefined
     this.#sender.skipsFull = this.#room.canSkipFull
     this.#deferredEntriesMs = Infinity
+    if (this.handover.isUnderWay) this.#thriftyQuorum.hurry()
     for (const progress of this.#progress.values()) {
       const isOptional = mustAsk && this.#thriftyQuorum.isOptional(progress)
       if (isOptional && this.#askAllMs === Infinity) this.#askAllMs = nowMs + options.thriftyDelayMs

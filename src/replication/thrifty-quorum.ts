@@ -6,6 +6,10 @@ import type { ReplicaState } from './replica-state.js'
  * reply time do not affect which followers are chosen, and all Raft groups that a node leads usually choose the same ones.
  */
 const ALIKE_MS = 2
+/** Entries that may lag are sent this often in each heartbeat interval, at the same moments by all groups of a node. Commit notices come as often. */
+const SENDINGS_PER_BEAT = 2
+/** Larger entries never lag: an append costs little beside their bytes. */
+const LAGGING_BYTES_MAX = 16 * 1024
 
 /**
  * Chooses the followers that get new entries immediately, and that are asked first to confirm reads. A quorum is enough for both. The other followers
@@ -16,6 +20,11 @@ export class ThriftyQuorum {
   readonly #state: ReplicaState
   /** The quickest followers that form a quorum with this leader. If the list is empty, all followers get everything immediately. */
   #quorum: readonly Progress[] = []
+  /** The entries up to this index must not lag. */
+  #promptIndex = 0
+  /** One entry after another is timed until it is committed, to notice that the quick quorum is late. */
+  #timedIndex = 0
+  #timedSinceMs = Infinity
 
   constructor (state: ReplicaState) {
     this.#state = state
@@ -38,6 +47,16 @@ export class ThriftyQuorum {
     this.#quorum = fit.slice(0, needed)
   }
 
+  /** The log has a new last entry. @param mayLag see `ReplicationGroup.propose` */
+  appended (sizeBytes: number, mayLag: boolean): void {
+    if (!mayLag || sizeBytes > LAGGING_BYTES_MAX) this.hurry()
+  }
+
+  /** A follower needs the present entries, so they are held back for `thriftyDelayMs` at most. */
+  hurry (): void {
+    this.#promptIndex = this.#state.log.lastIndex
+  }
+
   /** Whether this follower's answer is not needed at the moment, because the quick quorum is expected to answer. */
   isOptional (progress: Progress): boolean {
     return this.#quorum.length > 0 && !this.#quorum.includes(progress) && this.#quorum.every(({ mode }) => mode === 'replicate')
@@ -48,9 +67,23 @@ export class ThriftyQuorum {
    * must be sent now.
    */
   waitsUntilMs (progress: Progress): number {
-    const { log, nowMs, options } = this.#state
+    const { log, nowMs, options, voters } = this.#state
     if (progress.nextIndex > log.lastIndex || progress.mode !== 'replicate' || !this.isOptional(progress)) return -Infinity
     if (progress.heldBackSinceMs === Infinity) progress.heldBackSinceMs = nowMs
-    return progress.heldBackSinceMs + options.thriftyDelayMs
+    const soonMs = progress.heldBackSinceMs + options.thriftyDelayMs
+    if (progress.nextIndex <= this.#promptIndex || !voters.includes(progress.member)) return soonMs
+    const periodMs = options.heartbeatMs / SENDINGS_PER_BEAT
+    const sendingMs = (Math.floor(progress.heldBackSinceMs / periodMs) + 1) * periodMs
+    return Math.min(sendingMs, Math.max(soonMs, this.#uncommittedSinceMs() + options.thriftyDelayMs))
+  }
+
+  /** Infinity if everything is committed. */
+  #uncommittedSinceMs (): number {
+    const { log, commitIndex, nowMs } = this.#state
+    if (commitIndex >= this.#timedIndex) {
+      this.#timedIndex = log.lastIndex
+      this.#timedSinceMs = commitIndex < log.lastIndex ? nowMs : Infinity
+    }
+    return this.#timedSinceMs
   }
 }

@@ -181,8 +181,8 @@ export class Bench {
     return this
   }
 
-  propose (size = 1): LogIndex {
-    const proposal = this.group.propose('commands', new Uint8Array(size))
+  propose (size = 1, mayLag = false): LogIndex {
+    const proposal = this.group.propose('commands', new Uint8Array(size), mayLag)
     if (proposal.kind !== 'accepted') throw new Error(`refused: ${proposal.reason}`)
     this.take()
     return proposal.index

@@ -190,7 +190,7 @@ export class Cluster implements SnapshotCluster {
   /** Proposes a write and returns its number, or undefined if the node refuses. */
   write (node: Node): number | undefined {
     const id = this.#nextId++
-    const proposal = node.group?.propose('commands', payloadOf(id))
+    const proposal = node.group?.propose('commands', payloadOf(id), id % 8 !== 0)
     if (proposal?.kind !== 'accepted') return undefined
     const pending = node.writes.get(proposal.index) ?? []
     pending.push({ id, term: proposal.term })

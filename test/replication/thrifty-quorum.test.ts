@@ -1,5 +1,6 @@
+import { toMemberId } from '../../src/base/index.js'
 import { expect, suite } from '../harness.js'
-import { accepted, Bench } from './bench.js'
+import { accepted, Bench, partition } from './bench.js'
 import type { BenchOptions } from './bench.js'
 
 const DELAY_MS = 10
@@ -116,4 +117,51 @@ suite('followers that are not needed for a commit', ({ test }) => {
     }
     expect.equal(sentTo(bench, 3), [])
   })
+})
+
+suite('entries that may lag', ({ test }) => {
+  /** Proposes an entry, which the quick follower confirms after 1 ms. */
+  function commit (bench: Bench, size = 1, mayLag = true): void {
+    bench.group.tick(bench.nowMs)
+    bench.propose(size, mayLag)
+    bench.pass(1)
+    bench.flush()
+    bench.step(2, accepted(bench.group.term, bench.group.lastIndex))
+  }
+
+  test('reach the other followers in one append, halfway between two heartbeats', () => {
+    const bench = leading()
+    while (bench.nowMs % 100 < 49) commit(bench)
+    expect.equal(sentTo(bench, 3), [])
+    bench.pass(1)
+    expect.equal(sentTo(bench, 3), [48])
+  })
+
+  test('reach them after the short delay if the quick follower stops answering', () => {
+    const bench = leading()
+    for (let count = 0; count < 15; count++) commit(bench)
+    bench.propose(1, true)
+    bench.pass(DELAY_MS - 1)
+    expect.equal(sentTo(bench, 3), [])
+    bench.pass(1)
+    expect.equal(sentTo(bench, 3), [16])
+  })
+
+  const reasons: Readonly<Record<string, (bench: Bench) => void>> = {
+    'an entry that may not lag': (bench) => { commit(bench, 1, false) },
+    'a large entry': (bench) => { commit(bench, 20_000) },
+    'a read at a follower': (bench) => { bench.step(3, { kind: 'read-request', partition, term: bench.group.term, id: 1 }) },
+    'a handover': (bench) => {
+      bench.group.transferLeadership(toMemberId(3), bench.nowMs)
+      bench.take()
+    }
+  }
+  for (const [name, happen] of Object.entries(reasons)) {
+    test(`do not hold up ${name}`, () => {
+      const bench = leading()
+      for (let count = 0; count < 15; count++) commit(bench)
+      happen(bench)
+      expect.is(bench.peekSent('append', 3).at(0)?.entries.at(-1)?.index, bench.group.lastIndex)
+    })
+  }
 })

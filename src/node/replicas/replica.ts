@@ -147,10 +147,10 @@ export class Replica {
     if (this.#failure === undefined) this.#touch().woken(wakeUp, nowMs)
   }
 
-  propose (kind: EntryKind, payload: Uint8Array): ReturnType<ReplicationGroup['propose']> {
+  propose (kind: EntryKind, payload: Uint8Array, mayLag = false): ReturnType<ReplicationGroup['propose']> {
     assert(this.#failure === undefined, 'a stopped replica proposes nothing')
     this.#retention.proposed()
-    return this.#touch().propose(kind, payload)
+    return this.#touch().propose(kind, payload, mayLag)
   }
 
   /** Begins one step of a membership change, if this replica is the group's master. */

@@ -157,7 +157,7 @@ export class WriteProposer {
       }
     }
     if (taken.length > 0) {
-      const proposal = replica.propose('commands', this.#encode([...origins.values()], stamp, nowMs))
+      const proposal = replica.propose('commands', this.#encode([...origins.values()], stamp, nowMs), !this.#queue.machine.isWatched)
       if (proposal.kind === 'refused') {
         if (proposal.reason === 'transferring') {
           this.#writes = [...taken, ...this.#writes.slice(used)]

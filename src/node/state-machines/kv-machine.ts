@@ -167,6 +167,11 @@ export class KvMachine implements Machine {
     return this.#state.sealed
   }
 
+  /** Whether any node has recently had a watch on these buckets. */
+  get isWatched (): boolean {
+    return this.#parts.results.changes?.wantsChanges(this.counts) === true
+  }
+
   get sliceVersion (): number {
     return this.#sliceVersion
   }
@@ -256,7 +261,7 @@ export class KvMachine implements Machine {
     const { revision: after, counts } = this.#state
     const listener = this.#parts.results.changes
     const { overlay } = this.#parts
-    const applied = this.#state.apply(commands, this.#read, listener?.wantsChanges(counts) === true, overlay.sizeOf)
+    const applied = this.#state.apply(commands, this.#read, this.isWatched, overlay.sizeOf)
     for (const write of applied.writes) {
       const unstored = overlay.put(write)
       if (unstored !== undefined) this.#unstored.push(unstored)
