@@ -1,5 +1,5 @@
 import { DecodeError } from '../base/index.js'
-import { crc32 } from './crc32.js'
+import { crc32, crc32OfPart } from './crc32.js'
 import { KEY_PREFIX } from './key-layout.js'
 import { describeKey } from './key-parser.js'
 
@@ -31,9 +31,9 @@ export function fillInChecksum (key: Uint8Array, record: Buffer): Buffer {
   return record
 }
 
-/** Makes the checksum of a record cover further parts of its payload. @returns all parts */
+/** Makes the checksum of a record cover further parts of its payload, which must never change. @returns all parts */
 export function extendChecksum (record: Buffer, more: readonly Uint8Array[]): Uint8Array[] {
-  record.writeUInt32BE(more.reduce((crc, part) => crc32(part, crc), record.readUInt32BE(0)), 0)
+  record.writeUInt32BE(more.reduce((crc, part) => crc32OfPart(part, crc), record.readUInt32BE(0)), 0)
   return [record, ...more]
 }
 

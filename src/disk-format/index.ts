@@ -3,7 +3,7 @@
  * `verifiedPayload` checks it. The code that encodes payloads is in protocols/ for log entries, hard states and cluster maps, in src/kv for sessions,
  * and in this folder for all other records.
  */
-export { crc32 } from './crc32.js'
+export { crc32, crc32OfPart } from './crc32.js'
 export {
   ALL_BUCKETS, ALL_FRONT, DATA_KEY_OVERHEAD_BYTES, KEY_PREFIX, batchKey, dataKey, dataKeyOn, dataRange, draftKey, foundingKey, hardStateKey, installingKey, isDataKey, levelKey, logKey, logRange, logStartKey, mapKey,
   allLogsRange, metaRange, nodeKey, recordRanges, peerKey, replicaStateKey, retiredKey, sessionKey, sessionRange, sidesKey, systemMapKey, systemMapRange, type KeyRange, type Sides

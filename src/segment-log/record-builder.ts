@@ -1,4 +1,4 @@
-import { crc32, KEY_PREFIX } from '../disk-format/index.js'
+import { crc32OfPart, KEY_PREFIX } from '../disk-format/index.js'
 import { PutOfParts } from '../ports/index.js'
 import type { DiskOperation } from '../ports/index.js'
 import type { SegmentLogOptions } from './options.js'
@@ -69,6 +69,6 @@ export class RecordBuilder {
       this.#offset += bytes.length
       if (isLarge && key[0] === KEY_PREFIX.log) this.#written.add(bytes, at)
     }
-    return { segment: at.segment, offset: at.offset, length: bytes.length, crc: crc32(bytes) }
+    return { segment: at.segment, offset: at.offset, length: bytes.length, crc: crc32OfPart(bytes) }
   }
 }

@@ -5,7 +5,7 @@ import {
   toIncarnation, toLogIndex, toMemberId, toNodeName, toPartitionId, toPeerId, toRevision, toTerm, type BucketRange, type Multiaddr
 } from '../../src/base/index.js'
 import {
-  KNOWN_ADDRESS_COUNT_MAX, batchKey, crc32, dataKey, decodeBatchNumber, decodeFoundingRecord, decodeInstalling, decodeKnownPeer,
+  KNOWN_ADDRESS_COUNT_MAX, batchKey, crc32, crc32OfPart, dataKey, decodeBatchNumber, decodeFoundingRecord, decodeInstalling, decodeKnownPeer,
   decodeLogStart, decodeNodeRecord, decodeReplicaState, decodeRetired, decodeValueRecord, encodeBatchNumber,
   encodeFoundingRecord, encodeInstalling, encodeKnownPeer, encodeLogStart, encodeNodeRecord,
   encodeReplicaState, encodeRetired, encodeValueRecord, hardStateKey, installingKey, logStartKey, nodeKey, peerKey, replicaStateKey, retiredKey, verifiedPayload, withChecksum
@@ -47,6 +47,14 @@ suite('crc32', ({ test }) => {
       const [start, end] = [Math.min(left, right, bytes.length), Math.min(Math.max(left, right), bytes.length)]
       expect.is(crc32(bytes, 0, start, end), zlibCrc32(bytes.subarray(start, end)))
       expect.is(crc32(bytes, crc32(bytes, 0, 0, start), start), zlibCrc32(bytes))
+    }))
+  })
+
+  test('agrees with zlib on large parts, the first time and from memory, after any other bytes', () => {
+    const bytes = Buffer.alloc(1 << 21).map((_, at) => Math.imul(at, at) >>> 7)
+    fc.assert(fc.property(fc.oneof(fc.nat(40_000), fc.nat(bytes.length - 1)), fc.integer({ min: 0, max: 2 ** 32 - 1 }), (size, before) => {
+      const part = bytes.subarray(1, 1 + size)
+      for (const crc of [before, 0, before]) expect.is(crc32OfPart(part, crc), zlibCrc32(part, crc))
     }))
   })
 })
