@@ -8,14 +8,13 @@ import type { Database } from './level-entries.js'
 import { isDatabaseGone, writeMarker } from './marker.js'
 import type { OpenedDirectory } from './opened-directory.js'
 import type { Reopening } from './reopening.js'
+import { ReusedBatch } from './reused-batch.js'
 import type { WriteTarget } from './write-queue.js'
 
 /**
  * The `level` package accepts a batch either as chained `put` and `del` calls or as an array. Chained calls are used if the operations have at most
- * this many bytes on average. Chained calls take 0.5–3 µs per operation on the main thread, and an array takes 7–14 µs. But the native memory of
- * chained calls is only freed by the garbage collector, which does not know how large this memory is: after 600 batches of 1 MB, 549 MB were resident
- * with chained calls, but only 98 MB with arrays. At 4 KiB per operation, the two methods differ by less than 10 MB (measured on two cores, ext4,
- * `sync: true`).
+ * this many bytes on average. Chained calls take 0.5–3 µs per operation on the main thread, and an array takes 7–14 µs. But the native memory of a large
+ * chained batch, which is not reused, is only freed by the garbage collector, which does not know its size.
  */
 const CHAINED_BYTES_PER_OPERATION_MAX = 4096
 
@@ -34,6 +33,7 @@ const EXISTENCE_CHECK_MS = 1000
 export class LevelTarget implements WriteTarget {
   readonly #opened: OpenedDirectory
   readonly #database: Database
+  readonly #chained: ReusedBatch
   /** Whether the marker file exists. That file records that the database contains data. */
   #marked: boolean
   #checkAtMs = -Infinity
@@ -45,6 +45,7 @@ export class LevelTarget implements WriteTarget {
   constructor (opened: OpenedDirectory) {
     this.#opened = opened
     this.#database = opened.database
+    this.#chained = new ReusedBatch(opened.database)
     this.#marked = opened.marked
   }
 
@@ -90,7 +91,7 @@ export class LevelTarget implements WriteTarget {
     if (performance.now() >= this.#checkAtMs) await this.#checkExistence()
     // Usually nothing is awaited here: an `await` would delay the write until the current pass of the node's main loop is over.
     if (!isRepeated && this.#opened.free.isShort) await this.#awaitRoom(sizeBytes)
-    if (sizeBytes <= operations.length * CHAINED_BYTES_PER_OPERATION_MAX) await this.#writeChained(operations)
+    if (sizeBytes <= operations.length * CHAINED_BYTES_PER_OPERATION_MAX) await this.#chained.write(operations, sizeBytes)
     else await this.#writeArray(operations)
     if (!this.#marked && operations.length > 0) {
       await writeMarker(this.#opened.directory)
@@ -110,15 +111,6 @@ export class LevelTarget implements WriteTarget {
       if (await free.has(compactionBytes + 2 * writtenBytes) || !isShrinking || writtenBytes < SMALL_BYTES) return
       await this.#database.del(LAST_KEY) // throws if the compaction has failed
     }
-  }
-
-  #writeChained (operations: readonly DiskOperation[]): Promise<void> {
-    const batch = this.#database.batch()
-    for (const operation of operations) {
-      if (operation.kind === 'put') batch.put(operation.key, operation.value)
-      else batch.del(operation.key)
-    }
-    return batch.write({ sync: true })
   }
 
   #writeArray (operations: readonly DiskOperation[]): Promise<void> {

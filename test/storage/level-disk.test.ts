@@ -94,7 +94,7 @@ async function batchOptions (action: () => Promise<void>): Promise<unknown[]> {
   }
   const restore = watched(ClassicLevel.prototype, 'batch', (parameters, result) => {
     if (parameters.length > 0) options.push(parameters[1])
-    else if (typeof result === 'object' && result !== null) watched(result, 'write', ([each]) => { options.push(each) })
+    else if (typeof result === 'object' && result !== null) watched(result, '_write', ([each]) => { options.push(each) })
   })
   try {
     await action()
@@ -420,6 +420,14 @@ suite('LevelDisk', ({ test, beforeEach, afterEach }) => {
       await clear(disk, ALL)
     })
     expect.equal(options, [{ sync: true }, { sync: true }, { sync: true }])
+  })
+
+  test('a small batch does not write the one before it again', async () => {
+    const disk = await opened()
+    await write(disk, put('a', 'old'))
+    await write(disk, put('a', Buffer.alloc(100_000))) // too large for the batch that is reused
+    await write(disk, put('b', '1'))
+    expect.is(disk.get(Buffer.from('a'))?.length, 100_000)
   })
 
   test('close waits for earlier calls, and refuses later ones', async () => {
