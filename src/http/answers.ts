@@ -1,15 +1,26 @@
 import { isUtf8 } from 'node:buffer'
-import { assert } from '../base/index.js'
+import { assert, keyText } from '../base/index.js'
 import type { KvAnswer } from '../ports/index.js'
 import { JsonWriter } from './json-writer.js'
 import { CommonHeaders, readJsonHeaders } from './reply.js'
 import type { Header, Reply } from './reply.js'
 
+const [QUOTE, BACKSLASH, ASCII_MAX] = [0x22, 0x5c, 0x7f]
+
 /** Sends the node's answer to a set. */
 export function answerSet (reply: Reply, key: Buffer, answer: KvAnswer): void {
   if (answer.kind === 'failed') return reply.fail(answer.detail)
   assert(answer.kind === 'set', `the node answered a set with "${answer.kind}"`)
-  reply.succeedJson(`{"key":${JSON.stringify(key.toString())},"revision":${answer.revision}}`)
+  reply.succeedJson(`{"key":${quotedKey(key)},"revision":${answer.revision}}`)
+}
+
+/** A key as a JSON string. Most keys are short and need no escapes, and so no call into C++ either. */
+function quotedKey (key: Buffer): string {
+  for (let at = 0; at < key.length; at++) {
+    const byte = key[at] as number
+    if (byte <= QUOTE || byte === BACKSLASH || byte > ASCII_MAX) return JSON.stringify(key.toString())
+  }
+  return `"${keyText(key)}"`
 }
 
 /** Sends the node's answer to a delete. Deleting a key that does not exist succeeds with `"deleted":false`. */

@@ -21,6 +21,7 @@ export interface Answer {
   readonly common: CommonHeaders
   readonly headers: Header[]
   readonly body: string | Uint8Array
+  readonly bodyBytes: number
   /** Undefined if the body is small. */
   readonly large: LargeAnswer | undefined
 }
@@ -249,20 +250,22 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
       large = awaitLargeAnswer(connection, this.client, sizeBytes, shared)
     }
     this.outcome = 'done'
-    this.#settle(status, sizeBytes, { status, common, headers: [...more, 'Content-Length', sizeBytes], body, large })
+    const headers = more.length === 0 ? ['Content-Length', sizeBytes] : [...more, 'Content-Length', sizeBytes]
+    this.#settle(status, sizeBytes, { status, common, headers, body, bodyBytes: sizeBytes, large })
   }
 
   succeedEmpty (headers: Header[], status = 204): void {
     if (this.#settled) return
     this.outcome = 'done'
-    this.#settle(status, 0, { status, common: noHeaders, headers, body: '', large: undefined })
+    this.#settle(status, 0, { status, common: noHeaders, headers, body: '', bodyBytes: 0, large: undefined })
   }
 
   fail (detail: KvErrorDetail, { text = errorText(detail), more }: FailOptions = {}): void {
     if (this.#settled) return
     const status = statusByCode[detail.code]
     this.outcome = detail.code
-    this.#settle(status, Buffer.byteLength(text), { status, common: noHeaders, headers: errorHeaders(detail, text, more), body: text, large: undefined })
+    const bodyBytes = Buffer.byteLength(text)
+    this.#settle(status, bodyBytes, { status, common: noHeaders, headers: errorHeaders(detail, text, more), body: text, bodyBytes, large: undefined })
   }
 
   /** Ends the exchange and sends nothing. Either the client has disconnected, or the caller writes an answer with this `status` itself. */

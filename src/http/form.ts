@@ -1,3 +1,4 @@
+import { viewOf } from '../base/index.js'
 import { Refusal, badRequest } from './refusal.js'
 
 /**
@@ -14,6 +15,8 @@ const PLUS = 0x2b
 const SPACE = 0x20
 /** Up to this many bytes, a plain loop searches faster than one call of `Buffer.indexOf`. */
 const SEARCHED_BYTES_MAX = 32
+/** The same for a loop that saves three such calls. */
+const PLAIN_BYTES_MAX = 256
 
 const NO_DIGIT = 0xff
 
@@ -46,8 +49,10 @@ export function parseForm (form: Buffer, fields: FormFields, takeRepeatable?: (n
   const values: Array<Buffer | undefined> = []
   for (let index = 0; index < fields.names.length; index++) values.push(undefined)
   let end = 0
+  let memory: ArrayBufferLike | undefined
   for (let start = 0; start < form.length; start = end + 1) {
-    end = indexOf(form, AMPERSAND, start)
+    const plainEnd = endOfPlain(form, start)
+    end = indexOf(form, AMPERSAND, plainEnd)
     if (end < 0) end = form.length
     if (end === start) continue
     const equals = indexOf(form, EQUALS, start)
@@ -56,11 +61,20 @@ export function parseForm (form: Buffer, fields: FormFields, takeRepeatable?: (n
     if (index instanceof Refusal) return index
     const name = fields.names[index] as string
     if (values[index] !== undefined) return badRequest(name, 'comes twice')
-    const value = unescapeForm(form.subarray(equals + 1, end), name)
+    const raw = viewOf(memory ??= form.buffer, form.byteOffset + equals + 1, end - equals - 1)
+    const value = plainEnd === end ? raw : unescapeForm(raw, name)
     if (value instanceof Refusal) return value
     if (takeRepeatable?.(name, value) !== true) values[index] = value
   }
   return values
+}
+
+/** A position up to which there is no `&`, `%` or `+`. For most short fields, that is their end. */
+function endOfPlain (form: Buffer, start: number): number {
+  const end = Math.min(form.length, start + PLAIN_BYTES_MAX)
+  let at = start
+  while (at < end && (form[at] as number) > PLUS) at++ // the highest of the three
+  return at
 }
 
 function findField (form: Buffer, start: number, end: number, fields: FormFields): number | Refusal {

@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net'
+import { viewOf } from '../base/index.js'
 import { inputHandleOf, keepStreamMethods, plainHandleOf } from './handle.js'
 
 /** Size of the buffer for reading. libuv reads at most 64 KiB at a time. */
@@ -15,6 +16,7 @@ let shared: Buffer | undefined
 const SLAB_BYTES = 16 * 1024
 /** Small inputs are copied here from `shared`. */
 let slab = Buffer.alloc(0)
+let slabMemory = slab.buffer
 let slabUsed = 0
 
 function copyOf (buffer: Buffer, size: number): Buffer {
@@ -25,11 +27,13 @@ function copyOf (buffer: Buffer, size: number): Buffer {
   }
   if (slabUsed + size > slab.length) {
     slab = Buffer.allocUnsafeSlow(SLAB_BYTES)
+    slabMemory = slab.buffer
     slabUsed = 0
   }
-  buffer.copy(slab, slabUsed, 0, size)
+  const copy = viewOf(slabMemory, slabUsed, size)
+  buffer.copy(copy, 0, 0, size)
   slabUsed += size
-  return slab.subarray(slabUsed - size, slabUsed)
+  return copy
 }
 
 /**

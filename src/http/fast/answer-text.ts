@@ -32,7 +32,7 @@ export class HeadWriter {
 }
 
 /** Returns the body's bytes as a Latin-1 string, so that head and body can be written as one string, which is faster than writing two buffers. */
-export function asLatin1 (body: string | Uint8Array): string {
+export function asLatin1 (body: string | Uint8Array, sizeBytes: number): string {
   if (typeof body !== 'string') return (Buffer.isBuffer(body) ? body : Buffer.from(body.buffer, body.byteOffset, body.length)).toString('latin1')
-  return Buffer.byteLength(body) === body.length ? body : Buffer.from(body).toString('latin1')
+  return sizeBytes === body.length ? body : Buffer.from(body).toString('latin1')
 }

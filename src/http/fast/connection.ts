@@ -285,7 +285,7 @@ export class FastConnection {
     const text = this.#front.headWriter.write(answer, closing, this.record.activeAtMs)
     if ((more || large !== undefined) && !this.#corked) this.#cork()
     if (large === undefined) {
-      writeDirectly(socket, text + asLatin1(body))
+      writeDirectly(socket, text + asLatin1(body, answer.bodyBytes))
     } else {
       large.onWriteStart()
       socket.write(text, 'latin1')
