@@ -3,7 +3,7 @@
  * receiver handles. The functions of protocols/types (`toTerm`, `toPeerId`) are not used for input. They check with assertions, so invalid input from
  * a peer would crash this process.
  */
-import { assert, BUCKET_COUNT, DecodeError, isClusterId, isNodeName, isPeerId, PARTITION_ID_MAX, toBucket } from './types/index.js'
+import { assert, BUCKET_COUNT, DecodeError, decodeUtf8, isClusterId, isNodeName, isPeerId, PARTITION_ID_MAX, toBucket } from './types/index.js'
 import type { BatchNumber, Bucket, ClusterId, Epoch, Generation, Incarnation, LogIndex, MemberId, Multiaddr, NodeName, PartitionId, PeerId, Reader, Revision, Term, Writer } from './types/index.js'
 import {
   CLUSTER_ID_SIZE_BYTES, HTTP_SIZE_BYTES_MAX, MULTIADDR_COUNT_MAX, MULTIADDR_SIZE_BYTES_MAX, NODE_NAME_SIZE_BYTES_MAX,
@@ -84,10 +84,22 @@ export const optionalMemberFrom = (uint: number): MemberId | undefined => uint =
 /** Like `epochFrom`, but returns undefined for 0, which stands for no epoch. */
 export const optionalEpochFrom = (uint: number): Epoch | undefined => uint === 0 ? undefined : epochFrom(uint)
 
+/** Nearly every log entry and forwarded request names a peer, and most name the same one as the one before. */
+let lastPeer: PeerId | undefined
+
 export function readPeerId (reader: Reader): PeerId {
-  const text = reader.string(PEER_ID_SIZE_BYTES_MAX)
+  const bytes = reader.bytes(PEER_ID_SIZE_BYTES_MAX)
+  if (lastPeer !== undefined && spells(bytes, lastPeer)) return lastPeer
+  const text = decodeUtf8(bytes)
   if (!isPeerId(text)) throw new DecodeError('malformed peer id')
-  return text as PeerId
+  lastPeer = text as PeerId
+  return lastPeer
+}
+
+function spells (bytes: Uint8Array, ascii: string): boolean {
+  if (bytes.length !== ascii.length) return false
+  for (let at = bytes.length - 1; at >= 0; at--) if (bytes[at] !== ascii.charCodeAt(at)) return false
+  return true
 }
 
 export function readNodeName (reader: Reader): NodeName {

@@ -1,6 +1,7 @@
 import { isUtf8 } from 'node:buffer'
 import { assert } from './assert.js'
 import type { Bytes } from './bytes.js'
+import { viewOf } from './views.js'
 
 /**
  * The protobuf wire format (protobuf.dev, "Encoding"), hand-written: encoding is three times and decoding seven times as fast as with a generated
@@ -221,6 +222,8 @@ export class Reader {
   #at: number
   readonly #end: number
   #wireType = WIRE_VARINT
+  /** The memory of `#bytes`, if that is a `Buffer`. It is looked up once for all sub-messages (see `viewOf`). */
+  #memory: ArrayBufferLike | undefined
 
   constructor (bytes: Uint8Array, start = 0, end = bytes.length) {
     this.#bytes = bytes
@@ -291,7 +294,7 @@ export class Reader {
   /** Returns a view of the input buffer, not a copy. Copy the bytes if they must outlive that buffer. */
   bytes (sizeMax = Number.MAX_SAFE_INTEGER): Uint8Array {
     const start = this.#span(sizeMax)
-    return this.#bytes.subarray(start, this.#at)
+    return this.#memory === undefined ? this.#bytes.subarray(start, this.#at) : viewOf(this.#memory, this.#bytes.byteOffset + start, this.#at - start)
   }
 
   /** Like `bytes`, but checks that the bytes are valid UTF-8. Use it for text that is only compared and stored, and so need not be decoded. */
@@ -309,7 +312,9 @@ export class Reader {
   /** A reader for the sub-message. */
   message (): Reader {
     const start = this.#span(Number.MAX_SAFE_INTEGER)
-    return new Reader(this.#bytes, start, this.#at)
+    const inner = new Reader(this.#bytes, start, this.#at)
+    inner.#memory = this.#memory ??= this.#bytes instanceof Buffer ? this.#bytes.buffer : undefined
+    return inner
   }
 
   /** Skips the value of a field that this version does not know. */
