@@ -56,7 +56,7 @@ export class LoopScheduler implements Scheduler {
    * microtasks. A `nextTick` callback that is queued from within a microtask runs only after all of them.
    */
   whenSent (call: () => void): void {
-    queueMicrotask(() => { process.nextTick(call) })
+    void Promise.resolve().then(() => { process.nextTick(call) }) // `queueMicrotask` would make an `AsyncResource`
   }
 
   /**

@@ -1,4 +1,5 @@
 import { assert } from '../base/index.js'
+import { inMicrotask } from './microtask.js'
 
 /** A source of bytes for one peer. */
 export interface Writer {
@@ -40,7 +41,7 @@ export class WriteScheduler {
   request (): void {
     if (this.#requested) return
     this.#requested = true
-    queueMicrotask(() => { this.run() })
+    inMicrotask(() => { this.run() })
   }
 
   /** Writes now, until the streams accept no more. */

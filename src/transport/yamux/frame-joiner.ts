@@ -1,4 +1,5 @@
 import { toError } from '../errors.js'
+import { inMicrotask } from '../microtask.js'
 import { encodeHeader, FLAG, HEADER_BYTES, TYPE } from './frames.js'
 import type { Header } from './frames.js'
 
@@ -48,7 +49,7 @@ export class FrameJoiner {
       this.#sink.abort(new Error('the other side sends requests, and does not read the answers'))
       return
     }
-    if (this.#bytes === 0) queueMicrotask(this.flush)
+    if (this.#bytes === 0) inMicrotask(this.flush)
     this.#parts.push(encodeHeader(header))
     this.#bytes += HEADER_BYTES
     if (content !== undefined) {
