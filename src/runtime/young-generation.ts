@@ -18,6 +18,7 @@ const GROWS_FROM_BUDGET_BYTES = 128 * MIB
  */
 export function limitYoungGeneration (heapBudgetBytes: number): void {
   if (/semi.space.size/.test([...process.execArgv, process.env['NODE_OPTIONS']].join(' '))) return
+  setFlagsFromString('--no-parallel-scavenge') // for so few objects, waking other threads costs more than their help saves
   let factor = 2
   const setFactor = (wanted: number): void => {
     if (wanted !== factor) setFlagsFromString(`--semi-space-growth-factor=${wanted}`)

@@ -14,11 +14,11 @@ function percents (liveMib: number, everyMs: number, peaksMib: readonly number[]
 
 suite('the growth of the heap', ({ test }) => {
   test('is higher only while buffers cause one full collection after another', () => {
-    expect.equal(percents(17, 500, [18, 18, 18, 18, 18, 40]), [150, 150, 150, 400, 400, 150])
+    expect.equal(percents(17, 500, [18, 18, 18, 18, 18, 40]), [100, 100, 100, 400, 400, 100])
   })
 
   test('stays as it is if collections are rare, or the heap is large', () => {
-    expect.equal(percents(17, 9000, [18, 18, 18, 18]), [150, 150, 150, 150])
-    expect.equal(percents(200, 500, [201, 201, 201, 201]), [150, 150, 150, 150])
+    expect.equal(percents(17, 9000, [18, 18, 18, 18]), [100, 100, 100, 100])
+    expect.equal(percents(200, 500, [201, 201, 201, 201]), [100, 100, 100, 100])
   })
 })
