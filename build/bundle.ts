@@ -5,7 +5,7 @@
 import { copyFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { build } from 'esbuild'
+import { build, transform } from 'esbuild'
 import { BUNDLE_PATH, BUNDLED_PATH, COMPILED_PATH } from '../src/bundle.js'
 import { linkChunks } from './link-chunks.js'
 import { bundlePage } from './page.js'
@@ -26,9 +26,12 @@ const { outputFiles } = await build({
   external: ['classic-level'], // loads its native addon from its own package directory
   logLevel: 'warning'
 })
-mkdirSync(dirname(BUNDLE_PATH))
 // `src/bundle.ts` loads a script (`vm.Script`), not an ES module, so that it can have a code cache.
-writeFileSync(BUNDLE_PATH, linkChunks(new Map(outputFiles.map(({ path, text }) => [`./${basename(path)}`, text])), './program.js'))
+const script = linkChunks(new Map(outputFiles.map(({ path, text }) => [`./${basename(path)}`, text])), './program.js')
+// Every process keeps the text in memory, and nearly half of it is comments and indentation. Names stay, for stack traces.
+const { code } = await transform(script, { minifyWhitespace: true, lineLimit: 160 })
+mkdirSync(dirname(BUNDLE_PATH))
+writeFileSync(BUNDLE_PATH, code)
 copyFileSync(COMPILED_PATH, BUNDLED_PATH)
 try {
   await trainCodeCache()
