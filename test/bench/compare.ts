@@ -1,8 +1,9 @@
+import { tmpdir } from 'node:os'
 import type { Contender, Load } from './contender.js'
 import type { Result } from './load.js'
 import { median, summarise } from './statistics.js'
 import type { Summary } from './statistics.js'
-import { proportionalMib, residentMib, sum, usageOf, usedSince } from './usage.js'
+import { deviceBytesOf, proportionalMib, residentMib, sum, usageOf, usedSince } from './usage.js'
 import type { Usage } from './usage.js'
 
 export interface Effort {
@@ -22,6 +23,8 @@ export interface Measurement extends Load {
   readonly failures: number
   /** The resources that all server processes used, per request. */
   readonly used: Usage
+  /** What the disk itself was given per request, by any program, or NaN. `Usage.diskBytes` counts a whole folio of the page cache for each append to it. */
+  readonly deviceBytes: number
   /** The resident memory of each server process after the last round. */
   readonly residentMib: readonly number[]
   /** The PSS of each server process at the end of its rounds. */
@@ -40,16 +43,18 @@ export async function compare (load: Load, contenders: readonly Contender[], { r
     return refusal === undefined
   })
   for (const contender of able) await contender.run(load, warmUpSeconds)
-  const results = able.map((contender) => ({ contender, rounds: [] as Result[], used: [] as Usage[], memory: [] as number[][] }))
+  const results = able.map((contender) => ({ contender, rounds: [] as Result[], used: [] as Usage[], device: [] as number[], memory: [] as number[][] }))
   for (let round = 0; round < rounds; round++) {
-    for (const { contender, rounds: done, used, memory } of results) {
+    for (const { contender, rounds: done, used, device, memory } of results) {
       const before = usageOf(contender.pids)
+      const deviceBefore = deviceBytesOf(tmpdir())
       done.push(await contender.run(load, seconds))
+      device.push(deviceBytesOf(tmpdir()) - deviceBefore)
       used.push(usedSince(before, usageOf(contender.pids)))
       memory.push(contender.pids.map(proportionalMib))
     }
   }
-  return results.map(({ contender, rounds: done, used, memory }) => {
+  return results.map(({ contender, rounds: done, used, device, memory }) => {
     const requests = done.reduce((total, result) => total + result.requests, 0)
     const { cpuSeconds, writtenBytes, diskBytes } = sum(used)
     return {
@@ -60,6 +65,7 @@ export async function compare (load: Load, contenders: readonly Contender[], { r
       p99Ms: median(done.map(({ p99Ms }) => p99Ms)),
       failures: done.reduce((total, { failures }) => total + failures, 0),
       used: { cpuSeconds: cpuSeconds / requests, writtenBytes: writtenBytes / requests, diskBytes: diskBytes / requests },
+      deviceBytes: device.reduce((total, bytes) => total + bytes, 0) / requests,
       residentMib: contender.pids.map(residentMib),
       proportionalMib: contender.pids.map((_, at) => median(memory.map((round) => round[at] ?? NaN)))
     }

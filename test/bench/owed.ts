@@ -61,7 +61,7 @@ const IDLE = { partitions: 64, seconds: 30, percentMax: 2 } as const
 
 /** `npm run bench -- owed`: measures the performance targets that are named, or else all. Returns whether they were reached. */
 export async function measureOwed (options: Options, say: Say): Promise<boolean> {
-  const effort = effortOf(options, 5, 3, 10) // 10 s of warm-up, because V8 optimizes code for that long
+  const effort = effortOf(options, 9, 2, 25) // on two cores, V8 is busy optimizing three nodes for some 20 s
   const copy = options.text('--json')
   const main = options.text('--main')
   const named = options.words()
@@ -132,7 +132,7 @@ function memoryRow (pair: readonly Measurement[], ratioMax: number): Row {
 }
 
 function diskRow ({ valueBytes }: Setup, pair: readonly Measurement[], perByteMax: number): Row {
-  const [own = NaN, peer = NaN] = pair.map(({ used }) => used.diskBytes / LAYOUT_DEFAULT.nodes / valueBytes)
+  const [own = NaN, peer = NaN] = pair.map(({ used, deviceBytes }) => (Number.isNaN(deviceBytes) ? used.diskBytes : deviceBytes) / LAYOUT_DEFAULT.nodes / valueBytes)
   // Less than half a byte per byte means that the file system does not count writes, as with tmpfs.
   const isMeasured = pair[0]?.failures === 0 && own > 0.5
   return { work: `bytes that a node writes to disk per byte of a value of ${valueBytes} B`, own: own.toFixed(2), peer: peer.toFixed(2), ratio: '', owed: `≤ ${perByteMax}`, isReached: isMeasured && own <= perByteMax }

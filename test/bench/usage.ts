@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync, statSync } from 'node:fs'
 
 /** `/proc/PID/stat` counts CPU time in clock ticks. Their rate is the same on every current Linux. */
 const TICKS_PER_SECOND = 100
@@ -22,6 +22,13 @@ export function usageOf (pids: readonly number[]): Usage {
     return { cpuSeconds: (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND, writtenBytes: bytes('wchar'), diskBytes: bytes('write_bytes') }
   })
   return sum(all)
+}
+
+/** Bytes that anyone has written to the block device of a path. NaN if its file system has no device of its own. */
+export function deviceBytesOf (path: string): number {
+  const { dev } = statSync(path)
+  const counters = `/sys/dev/block/${dev >>> 8 & 0xfff}:${dev & 0xff | dev >>> 12 & 0xfff00}/stat`
+  return existsSync(counters) ? 512 * Number(readFileSync(counters, 'utf8').trim().split(/\s+/)[6]) : NaN
 }
 
 /** The usage between two measurements. */
