@@ -33,6 +33,10 @@ suite('set, get and delete', ({ test, before, after, beforeEach }) => {
     }
   })
 
+  test('a key with one unusual character comes back as valid JSON', async () => {
+    for (const key of ['a"', 'a\\', 'a\t', 'a\x7f', 'aä', 'a#', 'a'.repeat(40)]) expect.is((await (await form(key, 'v')).json() as { key: string }).key, key)
+  })
+
   test('every byte value survives a form', async () => {
     const value = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte))
     const escaped = Array.from(value, (byte) => `%${byte.toString(16).padStart(2, '0')}`).join('')
