@@ -2,8 +2,8 @@
 import { decodeWithChecksum, encodeWithChecksum, KEY_PREFIX } from '../disk-format/index.js'
 import { DiskError } from '../ports/index.js'
 import type { Disk, DiskEntry, DiskOperation, KeyRange } from '../ports/index.js'
+import { decodeOrCorrupt } from './errors.js'
 import { extentsOf } from './record.js'
-import { decodeOrCorrupt } from './reference.js'
 import type { Position } from './reference.js'
 
 /** The database has every batch before this position. */

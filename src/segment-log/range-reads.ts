@@ -1,7 +1,8 @@
 import { DiskError, RANGE_READS_BYTES_MAX } from '../ports/index.js'
 import type { DiskEntry, KeyRange, RangeRead, RangeResult } from '../ports/index.js'
+import { attempt } from './errors.js'
 import type { FrozenOverlay } from './overlay.js'
-import { attempt, loadedSizeOf } from './reference.js'
+import { loadedSizeOf } from './reference.js'
 
 export type RangesDone = (outcome: readonly RangeResult[] | DiskError) => void
 

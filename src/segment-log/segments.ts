@@ -1,6 +1,7 @@
 import type { DiskDone, SegmentFiles } from '../ports/index.js'
+import { attempt } from './errors.js'
 import type { SegmentLogOptions } from './options.js'
-import { attempt, isBefore } from './reference.js'
+import { isBefore } from './reference.js'
 import type { Position } from './reference.js'
 
 /** A file is only recycled if a large last record has not made it longer than this share. Its old end would count as garbage for ever. */

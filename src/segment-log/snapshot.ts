@@ -1,9 +1,11 @@
 import { DiskError } from '../ports/index.js'
 import type { Disk, DiskDone, DiskEntry, DiskSnapshot, KeyRange, RangeRead, SegmentFiles } from '../ports/index.js'
+import { attempt } from './errors.js'
+import { Loader } from './loader.js'
 import type { FrozenOverlay } from './overlay.js'
 import { divideAfter, readMerged } from './range-reads.js'
 import type { RangesDone } from './range-reads.js'
-import { attempt, isReference, loadedSizeOf, Loader } from './reference.js'
+import { isReference, loadedSizeOf } from './reference.js'
 
 /** What is stored for a key: its value or a reference. @throws {DiskError} */
 export function storedValue (overlay: Pick<FrozenOverlay, 'get'>, database: Pick<Disk, 'get'>, key: Uint8Array): Uint8Array | undefined {

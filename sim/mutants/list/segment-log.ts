@@ -15,7 +15,7 @@ export const segmentLogMutants: readonly Mutant[] = [
   mutant('torn-extent-replayed', 'A record counts as complete without its large values.', DURABLE, 'record', '&& offset > at.offset)', '&& offset > end)'),
   mutant('damage-taken-for-torn-tail', 'The log is cut at a damaged record although later ones follow.', HONEST, 'replay', 'hasRecordAfter(salt, file, end) || ', ''),
   mutant('next-segment-not-searched', 'Damage at the end of a segment is taken for the end of the log.', HONEST, 'replay', '(segment) => segment > end.segment)', '(segment) => segment < 0)'),
-  mutant('damaged-extent-served', 'A large value is not checked when it is read.', HONEST, 'reference', 'crc32(into) !== crc', 'crc32(into) === -crc'),
+  mutant('damaged-extent-served', 'A large value is not checked when it is read.', HONEST, 'loader', 'crc32(into) !== crc', 'crc32(into) === -crc'),
   mutant('cached-record-trusted', 'A record that a killed process left in the page cache is not made durable.', DURABLE, 'writer', 'files.write(record.at.segment, record.at.offset, record.parts, done) }', 'files.readLater([], done) }'),
   mutant('checkpoint-before-first-file', 'A database is taken over before the log has a file.', DURABLE, 'writer', 'this.#preparations.shift()', 'this.#preparations.pop()'),
   mutant('checkpoint-claims-later-batches', 'Batches that were appended during a checkpoint count as a part of it.', DURABLE, 'writer', 'segments.checkpoint = end', 'segments.checkpoint = segments.end'),
