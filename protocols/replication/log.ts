@@ -60,12 +60,7 @@ export function readEntry (reader: Reader, index: number, prevTerm: number): Log
   }
 }
 
-/** Encodes one or more consecutive entries (a run) as one record for the disk. */
-export function encodeLogEntries (entries: readonly LogEntry[]): Buffer {
-  return writeLogEntries(new Writer(entriesSizeGuess(entries) + 16), entries).finish()
-}
-
-/** Writes the fields of such a record. */
+/** Writes one or more consecutive entries (a run) as one record for the disk. */
 export function writeLogEntries (writer: Writer, entries: readonly LogEntry[]): Writer {
   const first = entries[0]
   assert(first !== undefined && first.index >= 1, 'a run of log entries begins at index 1 or later')
@@ -75,7 +70,7 @@ export function writeLogEntries (writer: Writer, entries: readonly LogEntry[]): 
   return writer
 }
 
-/** Decodes a record that `encodeLogEntries` wrote. The payloads are views of the record. @throws {DecodeError} */
+/** Decodes a record that `writeLogEntries` wrote. The payloads are views of the record. @throws {DecodeError} */
 export function decodeLogEntries (record: Uint8Array): LogEntry[] {
   const reader = new Reader(record)
   const entries: LogEntry[] = []

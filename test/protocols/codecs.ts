@@ -3,13 +3,14 @@ import type { Arbitrary } from 'fast-check'
 import {
   decodeClusterFrame, decodeClusterMap, decodeHardState, decodeKvFrame, decodeLogEntries, decodeMapCommand,
   decodeMembershipFrame, decodeCommandEntry, decodeReplicationFrame, decodeSliceCommand, decodeSnapshotFrame, encodeClusterFrame,
-  encodeClusterMap, encodeHardState, encodeKvFrame, encodeLogEntries, encodeMapCommand, encodeMembershipFrame,
+  encodeClusterMap, encodeHardState, encodeKvFrame, encodeMapCommand, encodeMembershipFrame,
   encodeCommandEntry, encodeReplicationFrame, encodeSliceCommand, encodeSnapshotFrame
 } from '../../protocols/index.js'
 import {
   clusterMap, clusterMessage, hardState, kvMessage, logEntries, mapCommand, membershipMessage, commandEntry,
   replicationMessage, sliceCommand, snapshotFrame
 } from './arbitraries.js'
+import { encodeLogEntries } from './log-entries.js'
 import {
   clusterMapPlain, clusterPlain, hardStatePlain, kvPlain, logRunPlain, mapCommandPlain, membershipPlain,
   commandEntryPlain, replicationPlain, schemaType, sliceCommandPlain, snapshotPlain

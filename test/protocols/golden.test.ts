@@ -2,7 +2,7 @@ import { toBucket, toEpoch, toGeneration, toLogIndex, toMemberId, toPartitionId,
 import {
   CLUSTER_PROTOCOL, decodeClusterFrame, decodeClusterMap, decodeHardState, decodeKvFrame, decodeLogEntries, decodeMapCommand,
   decodeMembershipFrame, decodeReplicationFrame, decodeSliceCommand, decodeSnapshotFrame, encodeClusterFrame,
-  encodeClusterMap, encodeHardState, encodeKvFrame, encodeLogEntries, encodeMapCommand, encodeMembershipFrame,
+  encodeClusterMap, encodeHardState, encodeKvFrame, encodeMapCommand, encodeMembershipFrame,
   encodeReplicationFrame, encodeSliceCommand, encodeSnapshotFrame, KV_PROTOCOL, KV_VALUES_PROTOCOL, MEMBERSHIP_PROTOCOL, REPLICATION_PROTOCOL, URGENT_REPLICATION_PROTOCOL,
   SNAPSHOT_PROTOCOL
 } from '../../protocols/index.js'
@@ -10,6 +10,7 @@ import { decodeOriginCommands, encodeOriginCommands } from './origins.js'
 import type { KvMessage, ScalePlan } from '../../protocols/index.js'
 import { expect, suite } from '../harness.js'
 import { goldenBytes } from './golden.js'
+import { encodeLogEntries } from './log-entries.js'
 import { expectSame } from './same.js'
 import {
   clusterSamples, entries, kvSamples, map, mapCommands, membershipSamples, origins, replicationSamples, scalingMap, sliceCommands, snapshotSamples
