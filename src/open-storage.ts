@@ -62,6 +62,7 @@ export async function openDataDirectory (directory: string, claim: DirectoryClai
     const { boot, operations } = claimDisk(loaded, { peer: identity.peer, name, configuration: claim.configuration(configurationBefore) }, randomMark(), claim.tuning)
     await makeFirstWrite(disk, operations, directory, log)
     await identity.makePermanent()
+    disk.reportMissingFiles() // in the background, because its time grows with the data
     return { disk, identity, name, boot, configurationBefore }
   } catch (error) {
     await disk.close()

@@ -1,8 +1,10 @@
 import type { Logger } from '../base/index.js'
+import { describeKey } from '../disk-format/index.js'
 import { DiskError } from '../ports/index.js'
 import type { Disk, DiskDone, DiskEntry, DiskOperation, DiskRoom, DiskSnapshot, KeyRange, RangeRead, SegmentFiles, ValueHead } from '../ports/index.js'
 import { Cleaner } from './cleaner.js'
 import { attempt } from './errors.js'
+import { findMissingFiles } from './missing-files.js'
 import type { SegmentLogOptions } from './options.js'
 import type { RangesDone } from './range-reads.js'
 import { isExtent, isReference, piecesOf, sizeOf } from './reference.js'
@@ -93,6 +95,17 @@ export class SegmentLog implements Disk {
     if (loaded.code !== 'corrupt') throw loaded
     this.#parts.log.error('a record in the log is damaged', { reason: loaded.message })
     return { key, value: UNREADABLE }
+  }
+
+  /** Logs an error for each file that is needed and was missing at the start. To be called after the first write; other work may go on meanwhile. */
+  reportMissingFiles (done = (): void => {}): void {
+    const { database, files, log } = this.#parts
+    findMissingFiles(this.#writer, database, (segment, key) => {
+      log.error('a file of the log is missing, so its values cannot be read here: put it back, or replace this node', { file: files.nameOf(segment), neededBy: describeKey(key) })
+    }, (error) => {
+      if (error !== undefined) log.warn('the search for missing files of the log has failed', { reason: error.message })
+      done()
+    })
   }
 
   freeBytes (pendingBytes = 0): number {

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, statfsSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { silentLogger } from '../../src/base/index.js'
 import { DiskError } from '../../src/ports/index.js'
 import { downgradeDirectory, openLevelDisk, openNodeDisk } from '../../src/storage/index.js'
 import type { NodeDisk } from '../../src/storage/index.js'
@@ -66,6 +67,25 @@ suite('the log in real files', ({ test }) => {
     expect.match(await refusal(open(directory)), /^corrupt: .*0000000001\.segment has no intact record at byte \d+.*move the data directory away/)
     rmSync(join(directory, 'log'), { recursive: true })
     expect.match(await refusal(open(directory)), /^corrupt: .*0000000001\.segment is missing/)
+  })
+
+  test('a missing old file is reported by name before anybody reads it, but only if a key needs it', async () => {
+    const directory = temporaryDirectory()
+    const before = await openNodeDisk(directory, { segmentBytes: 64 * 1024 })
+    let count = 0
+    await eventually('there are six files', async () => {
+      await write(before, put(String(count++), large('x')))
+      return readdirSync(join(directory, 'log')).length >= 6
+    }, undefined, 0)
+    await before.close()
+    for (const segment of [1, 3]) rmSync(join(directory, 'log', `000000000${segment}.segment`))
+    const files: unknown[] = []
+    const disk = await openNodeDisk(directory, { log: { ...silentLogger, error: (_, fields) => { files.push(fields?.['file']) } } })
+    await write(disk, ...Array.from({ length: count }, (_, key) => remove(String(key + 2))))
+    const report = (): Promise<void> => new Promise((resolve) => { disk.reportMissingFiles(resolve) })
+    await report()
+    expect.equal(files, [firstSegment(directory)])
+    await Promise.all([report(), disk.close()])
   })
 
   test('a damaged value is reported by name, and the others are still served', async () => {
