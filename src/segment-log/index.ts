@@ -2,5 +2,6 @@
 export { handBackSteps, REFERRERS_RANGE } from './checkpoint-records.js'
 export { segmentLogOptions } from './options.js'
 export type { SegmentLogOptions } from './options.js'
+export { beginsSegment, HEADER_BYTES } from './record.js'
 export { isReference } from './reference.js'
 export { SegmentLog } from './segment-log.js'

@@ -92,3 +92,9 @@ export function hasRecordAfter (salt: number, file: Buffer, end: Position): bool
   }
   return false
 }
+
+/** Whether these `HEADER_BYTES` are the intact first header of a segment, in any log. */
+export function beginsSegment (header: Buffer, segment: number): boolean {
+  const claimed = claimedPosition(header.readUInt32BE(SALT), header, 0)
+  return claimed?.segment === segment && claimed.offset === 0
+}

@@ -4,7 +4,9 @@ import { dirname, join } from 'node:path'
 import { livingHolder } from './claim.js'
 import { describeCause, hasCode } from './disk-errors.js'
 import { measureRoom } from './free-space.js'
-import { databaseDirectory, inspectDirectory } from './marker.js'
+import { examineLog } from './log-examination.js'
+import type { LogExamination } from './log-examination.js'
+import { databaseDirectory, inspectDirectory, logDirectory } from './marker.js'
 import { defaultLevelDiskOptions } from './options.js'
 
 /** The probe makes this many small durable writes, but starts none after `PROBE_MS_MAX`. */
@@ -21,6 +23,8 @@ export type Examination = { readonly unusable: string } | {
   readonly holder: number | undefined
   /** It once had a database, which is gone. */
   readonly isLost: boolean
+  /** Undefined without a database that was written to. */
+  readonly log: LogExamination | undefined
   /** Other users can read the node's private key. */
   readonly isKeyExposed: boolean
   readonly availableBytes: number
@@ -44,6 +48,8 @@ export async function examineDirectory (directory: string, keyFile: string): Pro
     await access(existing, constants.R_OK | constants.W_OK | constants.X_OK)
     const { marked, current, remains } = await inspectDirectory(directory)
     if (current) await access(databaseDirectory(directory), constants.W_OK)
+    const log = await examineLog(directory)
+    if (log.fileCount > 0) await access(logDirectory(directory), constants.W_OK)
     const key = await stat(join(directory, keyFile)).catch(() => undefined)
     if (key !== undefined) await access(join(directory, keyFile), constants.R_OK)
     const room = await measureRoom(existing)
@@ -52,7 +58,8 @@ export async function examineDirectory (directory: string, keyFile: string): Pro
     return {
       ...room, exists, reserveBytes,
       holder: await livingHolder(directory),
-      isLost: !current && (marked || remains || key !== undefined),
+      isLost: !current && (marked || remains || key !== undefined || log.fileCount > 0),
+      log: current && marked ? log : undefined,
       isKeyExposed: process.platform !== 'win32' && key !== undefined && (key.mode & 0o004) !== 0,
       fileSystem: process.platform === 'linux' ? FILE_SYSTEMS.get((await statfs(existing)).type >>> 0) : undefined,
       syncMs: room.availableBytes < reserveBytes ? [] : await timeSyncs(existing)

@@ -1,14 +1,16 @@
-import { chmodSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
+import { chmodSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Machine, parseCommandLine, runDoctor } from '../../src/cli/index.js'
 import { thisMachine } from '../../src/examined-machine.js'
+import { openNodeDisk } from '../../src/storage/index.js'
 import { expect, suite } from '../harness.js'
 import { freePorts, temporaryDirectory } from '../process/processes.js'
+import { put, write } from '../storage/conformance.js'
 import { addressOf, startTestNode, stopTestNodes } from '../transport/transport-helpers.js'
 import { answering } from './answering.js'
 
 const real = thisMachine(() => Promise.resolve({}))
-const DISK = { exists: false, holder: undefined, isLost: false, isKeyExposed: false, availableBytes: 5e10, capacityBytes: 1e11, reserveBytes: 1e9, fileSystem: undefined, syncMs: [1] }
+const DISK = { exists: false, holder: undefined, isLost: false, log: undefined, isKeyExposed: false, availableBytes: 5e10, capacityBytes: 1e11, reserveBytes: 1e9, fileSystem: undefined, syncMs: [1] }
 const withDisk = (change: object): Partial<Machine> => ({ examine: () => Promise.resolve({ ...DISK, ...change }) })
 
 /** The exit code and the codes of the problems, except for that of NTP, which depends on the machine. */
@@ -74,7 +76,8 @@ suite('gokeydb doctor, before a node starts', ({ test }) => {
 
   for (const [change, expected] of [
     [{ availableBytes: 9e8 }, 'critical no_room'], [{ availableBytes: 5e9 }, 'warning little_room'], [{ syncMs: [1, 40, 50] }, 'warning fsync_slow'], [{ syncMs: [1, 2, 500] }, ''],
-    [{ fileSystem: 'memory' }, 'warning disk_in_memory'], [{ fileSystem: 'network' }, 'warning disk_on_network'], [{ holder: 1 }, 'critical directory_in_use']
+    [{ fileSystem: 'memory' }, 'warning disk_in_memory'], [{ fileSystem: 'network' }, 'warning disk_on_network'], [{ holder: 1 }, 'critical directory_in_use'],
+    [{ log: { fileCount: 1, damaged: [], isElsewhere: true } }, 'warning log_elsewhere']
   ] as const) {
     test(`finds "${expected}" on a disk with ${JSON.stringify(change)}`, async () => { expect.is(await problemsOf(ANY_PORTS, withDisk(change)), expected) })
   }
@@ -84,6 +87,19 @@ suite('gokeydb doctor, before a node starts', ({ test }) => {
     const facts = await real.examine(join(parent, 'a/b'))
     expect.ok('syncMs' in facts && facts.syncMs.length > 0 && !facts.exists && !facts.isLost)
     expect.equal(readdirSync(parent), [])
+  })
+
+  test('finds a log that was emptied or deleted as if it held messages', async () => {
+    const directory = temporaryDirectory()
+    const disk = await openNodeDisk(directory, { segmentBytes: 8192 })
+    await write(disk, put('a', Buffer.alloc(5000))) // more than half, so the next file is made
+    await disk.close()
+    const found = async (): Promise<string | undefined> => /log_\w+/.exec(await problemsOf([...ANY_PORTS, '--data', directory], {}))?.[0]
+    expect.is(await found(), undefined)
+    writeFileSync(join(directory, 'log', '0000000001.segment'), '')
+    expect.is(await found(), 'log_damaged')
+    rmSync(join(directory, 'log'), { recursive: true })
+    expect.is(await found(), 'log_missing')
   })
 
   test('finds a lost database, a readable key, and a file in the directory\'s place', async () => {

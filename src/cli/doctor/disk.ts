@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { sizeText } from '../text.js'
 import { type Diagnosis, diagnosesOf } from './diagnosis.js'
-import type { DirectoryFacts, Machine } from './machine.js'
+import type { DirectoryFacts, LogFacts, Machine } from './machine.js'
 
 const { ok, warning, critical } = diagnosesOf('disk')
 
@@ -29,6 +29,7 @@ export function * diskDiagnoses (directory: string, facts: DirectoryFacts | unde
   const { exists, isLost, isKeyExposed, fileSystem, availableBytes, capacityBytes, reserveBytes, syncMs } = facts
   if (isLost) yield critical('data_lost', `${directory} belonged to a node, but its database is gone.`, 'Mount the right disk, or remove the whole directory and start as a new node (docs/when-a-machine-is-lost.md).')
   else yield ok('directory', exists ? `${directory} can be written.` : `${directory} does not exist yet, and can be created.`)
+  if (facts.log !== undefined) yield * logDiagnoses(`${directory}/log`, facts.log)
   if (isKeyExposed) yield warning('key_exposed', 'Other users can read the node\'s key, which makes them administrators.', `chmod 600 ${directory}/identity.key`)
   if (fileSystem === 'memory') yield warning('disk_in_memory', `${directory} is in memory, so a reboot loses its data.`, 'Choose a directory on a disk with --data.')
   if (fileSystem === 'network') yield warning('disk_on_network', `${directory} is on a network file system, whose locks and fsync may not be reliable.`, 'Use a local disk or a block device.')
@@ -40,4 +41,12 @@ export function * diskDiagnoses (directory: string, facts: DirectoryFacts | unde
   if (medianMs === undefined) return
   const times = `An fsync takes ${medianMs.toFixed(1)} ms; the slowest of ${syncMs.length} took ${syncMs.at(-1)?.toFixed(1)} ms.`
   yield medianMs < SYNC_SLOW_MS ? ok('fsync', times) : warning('fsync_slow', times, 'Every write waits that long. Use an SSD, and keep other heavy writers off it.')
+}
+
+/** These are only warnings, because it takes the database to tell whether a file is needed. */
+function * logDiagnoses (folder: string, { fileCount, damaged: [damaged, ...others], isElsewhere }: LogFacts): Iterable<Diagnosis> {
+  const replace = 'replace this node (docs/when-a-machine-is-lost.md).'
+  if (fileCount === 0) yield warning('log_missing', `${folder} is missing or empty. It holds data, not messages.`, `Before an upgrade from a version without it, or after a downgrade, that is right. Otherwise put it back, or ${replace}`)
+  if (damaged !== undefined) yield warning('log_damaged', `${damaged} is damaged at its beginning${others.length > 0 ? `, like ${others.length} more` : ''}.`, `Check the disk. If the node reports damage too, ${replace}`)
+  if (isElsewhere) yield warning('log_elsewhere', `${folder} is on a file system of its own, whose free space the node does not watch.`, 'Stop the node, and move the whole data directory to one file system.')
 }

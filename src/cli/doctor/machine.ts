@@ -1,11 +1,19 @@
 import type { WithToken } from '../ask-node.js'
 import type { ReadFile, StartSettings } from '../resolve-start.js'
 
+/** What `examineLog` of the storage room finds. It documents the fields. */
+export interface LogFacts {
+  readonly fileCount: number
+  readonly damaged: readonly string[]
+  readonly isElsewhere: boolean
+}
+
 /** What `examineDirectory` of the storage room finds. It documents the fields. */
 export type DirectoryFacts = { readonly unusable: string } | {
   readonly exists: boolean
   readonly holder: number | undefined
   readonly isLost: boolean
+  readonly log: LogFacts | undefined
   readonly isKeyExposed: boolean
   readonly availableBytes: number
   readonly capacityBytes: number
