@@ -57,6 +57,11 @@ export class Segments {
     return this.#newest > this.end.segment ? this.#options.segmentBytes : Infinity
   }
 
+  /** Whether the segment cannot end, and is as long as a start may have to read. A file system without free inodes would let it outgrow its offsets. */
+  get isOverlong (): boolean {
+    return this.endsAt === Infinity && this.end.offset >= this.#options.replayedSegmentsMax * this.#options.segmentBytes
+  }
+
   /** The record at `end` is durable. */
   advance (next: Position): void {
     if (next.segment !== this.end.segment) this.#inUse.set(next.segment, undefined)

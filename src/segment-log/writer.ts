@@ -49,6 +49,8 @@ export class LogWriter {
   #hasBegun = false
   #isAppending = false
   #isCheckpointing = false
+  /** Whether the next batch waits until the next file exists. */
+  #awaitsFile = false
   #failure: DiskError | undefined
   #whenClosed: DiskDone | undefined
   /** The answer to all further jobs. */
@@ -71,7 +73,10 @@ export class LogWriter {
     const isNew = stored === undefined || stored.segment === NO_SEGMENT
     const checkpoint = isNew ? { salt: freshSalt, segment: (files.list().at(-1) ?? 0) + 1, offset: 0 } : stored
     this.#salt = checkpoint.salt
-    this.segments = new Segments(files, checkpoint, options, (error) => { if (error !== undefined) this.#fail(error) })
+    this.segments = new Segments(files, checkpoint, options, (error) => {
+      if (error !== undefined) this.#fail(error)
+      if (this.#awaitsFile) this.#proceed()
+    })
     if (isNew) this.#preparations.push((done) => { files.create(checkpoint.segment, undefined, done) })
     for (const record of isNew ? [] : replay(files, checkpoint)) {
       this.#apply(record)
@@ -137,6 +142,8 @@ export class LogWriter {
     while (this.#jobs[0]?.kind === 'clear') this.#clears.set(this.#jobs.shift() as Clear, segments.end)
     const job = this.#jobs[0]
     if (job === undefined || this.#isTooFarAhead || (job.kind === 'write' && this.#meetsClear(job.operations))) return
+    this.#awaitsFile = segments.isOverlong
+    if (this.#awaitsFile) return segments.prepareNext()
     const builder = new RecordBuilder(segments, this.#written, this.#options)
     if (job.kind === 'move') job.build(builder)
     else for (const operation of job.operations) builder.add(operation)

@@ -157,6 +157,21 @@ suite('the log in segments', ({ test, beforeEach }) => {
     }
   })
 
+  test('a segment does not grow without end while the next file cannot be made', () => {
+    write()
+    const create = log.files.create.bind(log.files)
+    let resume = (): void => {}
+    log.files.create = (...call) => { resume = () => { create(...call) } }
+    let count = 0
+    while (count < 100 && write(put('key', Buffer.alloc(log.options.segmentBytes)))) count++
+    expect.is(count, log.options.replayedSegmentsMax)
+    log.restart()
+    expect.not.ok(write(put('key', 'new')))
+    resume()
+    settle()
+    expect.is(text(log.disk.get(Buffer.from('key'))), 'new')
+  })
+
   test('a disk that is only read is not taken over', () => {
     pass(20, true)
     expect.equal([log.files.list(), log.database.size], [[], 0])
