@@ -66,6 +66,16 @@ suite('the snapshot of a backup', ({ test }) => {
     expect.match(await read(world, id), 'is getting full')
   })
 
+  test('can begin in the reserve of a disk, and is given up when that is used up', async () => {
+    const world = await worldWithKey()
+    world.node('b').disk.availableBytes = 0
+    const id = await hold(world)
+    expect.is(await read(world, id), 'old')
+    world.node('b').disk.availableBytes = -1
+    expect.match(await read(world, id), 'is getting full')
+    expect.is(await read(world, await hold(world)), 'old')
+  })
+
   test('says by how much its time is ahead of clocks that were set back', async () => {
     const world = await worldWithKey()
     const aheadHours = async (): Promise<unknown> => {

@@ -8,6 +8,7 @@ import { DiskError, snapshotLimits } from '../../ports/index.js'
 import type { DiskReader, DiskSnapshot, Effects, Turn } from '../../ports/index.js'
 import { isMember } from '../../replication/index.js'
 import type { ClusterView } from '../cluster/cluster-view.js'
+import { watchFilling } from '../persistence/filling-disk.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import type { Replica } from '../replicas/replica.js'
 import type { ReplicaSet } from '../replicas/replica-set.js'
@@ -151,11 +152,10 @@ export class SnapshotSender {
     this.#receivers.set(partition, receivers.add(to))
     const transfer = ++this.#lastTransfer
     this.#transfers.set(transfer, { replica, to, peer })
-    const { freeBytes } = commit
+    const isDiskFilling = watchFilling(commit)
     const problem = (): string | undefined => {
       if (replica.failure !== undefined || !isMember(replica.group.configuration, to)) return 'its receiver was removed from the group'
-      // While a database snapshot is open, the database cannot free overwritten and deleted records, and may take several times its usual space.
-      return commit.freeBytes < freeBytes / 2 ? 'this node\'s disk is getting full' : undefined
+      return isDiskFilling() ? 'this node\'s disk is getting full' : undefined
     }
     const frames = snapshotFrames(() => disk.snapshot(), { clusterId, partition, term: replica.group.term }, (index) => replica.group.configurationAt(index), problem, (reason) => {
       turn.input({ kind: 'work-done', completion: { kind: 'snapshot-unreadable', partition, reason } })

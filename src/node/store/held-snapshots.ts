@@ -7,6 +7,7 @@ import { encodeSavedKeys } from '../../../protocols/kv/index.js'
 import type { HeldQuery, HoldResult, SavedKey } from '../../../protocols/kv/index.js'
 import type { Turn } from '../../ports/index.js'
 import type { ClusterView } from '../cluster/cluster-view.js'
+import { watchFilling } from '../persistence/filling-disk.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import type { BucketRead, BucketResult, FrozenState, RangeReader } from '../persistence/range-reader.js'
 import { failed } from '../replicas/pending-request.js'
@@ -35,7 +36,7 @@ export interface HeldSnapshotsParts {
   readonly cluster: Pick<ClusterView, 'selfMember'>
   readonly ranges: Pick<RangeReader, 'read' | 'freeze'>
   readonly replicas: Pick<ReplicaSet, 'queueAt'>
-  readonly commit: Pick<GroupCommit, 'freeBytes'>
+  readonly commit: Pick<GroupCommit, 'freeBytes' | 'room'>
   readonly turn: Pick<Turn, 'nowMs'>
 }
 
@@ -44,7 +45,7 @@ interface Held {
   readonly buckets: BucketRange
   /** A copy: the logged time, the generations and the numbers of keys at the snapshot's moment. */
   readonly counts: Counts
-  readonly freeBytes: number
+  readonly isDiskFilling: () => boolean
   /** Has the replica get a new state, if it still has the damaged one. The next snapshot then comes from another replica. */
   readonly onDamage: (reason: string) => void
   releaseAtMs: number
@@ -87,14 +88,14 @@ export class HeldSnapshots {
     const onDamage = (reason: string): void => {
       if (replicas.queueAt(buckets.first) === queue && replica.serves && machine.sliceVersion === sliceVersion) replica.readFailed(reason)
     }
-    this.#held.set(snapshot, { state: ranges.freeze(buckets), buckets, counts, freeBytes: commit.freeBytes, onDamage, releaseAtMs: turn.nowMs + UNREAD_MS_MAX })
+    this.#held.set(snapshot, { state: ranges.freeze(buckets), buckets, counts, isDiskFilling: watchFilling(commit), onDamage, releaseAtMs: turn.nowMs + UNREAD_MS_MAX })
     const point = { partition: machine.partition, index: replica.group.appliedIndex, revision: machine.revision, timeMs: queue.timeMs }
     work.settle({ kind: 'query', result: { kind: 'hold', member: selfMember, snapshot, buckets, ...point, ...contentsOf(counts, buckets) }, ageMsMax: 0 })
   }
 
   /** Calls `settle` once, now or later. A failure other than `overloaded` means that the snapshot cannot be read any more. */
   answer ({ snapshot, cursor, isRelease }: HeldQuery, settle: (result: RequestResult) => void): void {
-    const { ranges, commit, turn } = this.#parts
+    const { ranges, turn } = this.#parts
     const held = this.#held.get(snapshot)
     const end = (result: RequestResult): void => {
       this.#release(snapshot)
@@ -102,7 +103,7 @@ export class HeldSnapshots {
     }
     if (isRelease) return end(pageOf([], undefined))
     if (held === undefined) return settle(gone(`its node has restarted, or it was released or not read for ${HELD_IDLE_MS_MAX / 1000} s`))
-    if (commit.freeBytes < held.freeBytes / 2) return end(gone('the disk of its node is getting full'))
+    if (held.isDiskFilling()) return end(gone('the disk of its node is getting full'))
     const place = placeOf(cursor, held.buckets)
     if (place === undefined) return settle(gone('the cursor is not one of this snapshot'))
     held.releaseAtMs = turn.nowMs + HELD_IDLE_MS_MAX
