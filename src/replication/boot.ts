@@ -14,7 +14,7 @@ export interface GroupBoot {
   readonly configuration: LoggedConfiguration
   /** The log after `logStart`, without gaps. */
   readonly entries: readonly LogEntry[]
-  /** The `entries` up to this index are applied, and lack their payloads unless they are configurations. Undefined if all are complete. */
+  /** The `entries` up to this index will not be applied again, and lack their payloads unless they are configurations. Undefined if all are complete. */
   readonly releasedIndex?: LogIndex | undefined
   /** Reads entries that are not in memory. Needed with `releasedIndex`, and for `ReplicationGroup.release`. */
   readonly reader?: LogReader | undefined

@@ -1,5 +1,6 @@
 import { toPartitionId } from '../../src/base/index.js'
-import { logRange } from '../../src/disk-format/index.js'
+import { ALL_BUCKETS, encodeInstalling, installingKey, logRange } from '../../src/disk-format/index.js'
+import { DiskError } from '../../src/ports/index.js'
 import { namedOrigin } from '../../sim/world/identities.js'
 import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
@@ -61,5 +62,37 @@ suite('the entries that an absent slave needs', ({ test }) => {
     disk.corrupt(disk.entries(logRange(PARTITION))[20]!.key, 100)
     expect.is(await catchUp(world), 1)
     expect.is(groupOf(world, 'a').role, 'leader')
+  })
+
+  test('stay on the disk of a replica that restarts in the middle of a snapshot', async () => {
+    const world = await withAbsentSlave('installing')
+    const { lastIndex: index, term } = groupOf(world, 'a')
+    world.crash('a')
+    world.node('a').disk.write([{ kind: 'put', key: installingKey(PARTITION), value: encodeInstalling(PARTITION, { index, term, range: ALL_BUCKETS }) }], () => {})
+    await world.run(100)
+    world.start('a')
+    await world.run(100)
+    expect.equal([groupOf(world, 'a').isInstalling, groupOf(world, 'a').logBytes], [true, 0])
+    await catchUp(world)
+    expect.not.ok(groupOf(world, 'a').isInstalling)
+  })
+
+  test('are replaced by the snapshot of a new master if the old one can read nothing', async () => {
+    const world = await withAbsentSlave('unreadable')
+    world.node('a').disk.failReads(new DiskError('read_failed', 'EIO'))
+    const { term } = groupOf(world, 'a')
+    await catchUp(world)
+    expect.ok(groupOf(world, 'c').term > term)
+  })
+
+  test('are waited for if only a master that can read nothing has them', async () => {
+    const world = await withAbsentSlave('only copy')
+    world.node('a').disk.failReads(new DiskError('read_failed', 'EIO'))
+    world.crash('b')
+    world.start('c')
+    await world.run(3000)
+    world.node('a').disk.failReads(undefined)
+    await world.run(10_000)
+    expect.is((await world.set('c', 'key', 'value')).kind, 'set')
   })
 })

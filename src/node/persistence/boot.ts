@@ -109,9 +109,10 @@ class PartitionLoader {
     this.#partition = partition
   }
 
-  /** See `GroupBoot.releasedIndex`. */
+  /** See `GroupBoot.releasedIndex`. A replica without a state will not apply what the interrupted snapshot contained. */
   get #releasedIndex (): LogIndex {
-    return this.installing === undefined && releasesEntries(this.#partition) ? this.appliedIndex : toLogIndex(0)
+    if (!releasesEntries(this.#partition)) return toLogIndex(0)
+    return this.installing === undefined ? this.appliedIndex : toLogIndex(Math.min(this.installing.index, this.hardState.commitIndex))
   }
 
   /** Keeps only the payloads that the group needs in memory. The records of the state come before those of the log. */
