@@ -1,4 +1,4 @@
-/** The first wait between two checks of whether the node is ready, in ms. Each further wait is 1.5 times the previous one. */
+/** The first wait between two checks of whether the node is ready, in ms. Each further wait is longer by a twentieth of the time waited so far. */
 const CHECK_MS_MIN = 10
 /**
  * The longest wait between two checks, in ms. The waits grow because each check looks at all partitions, and a node can wait hours for other nodes.
@@ -20,13 +20,18 @@ export interface StartLinesIo {
   after (ms: number, body: () => void): void
 }
 
-/** Prints the line `listening …` at once, and the line `ready …` with the same fields when the node is ready for the first time. */
-export function printStartLines (node: ListeningNode, io: StartLinesIo): void {
+/** Prints the line `listening …` at once, and the line `ready …` with the same fields when the node is ready for the first time. Then calls `ready`. */
+export function printStartLines (node: ListeningNode, io: StartLinesIo, ready: () => void): void {
   const fields = `${node.name} ${node.http} ${node.multiaddrs[0] ?? ''}`
-  const check = (waitMs: number): void => {
-    if (node.isReady()) io.say(`ready ${fields}`)
-    else io.after(waitMs, () => { check(Math.min(CHECK_MS_MAX, Math.ceil(waitMs * 1.5))) })
+  const check = (waitedMs: number): void => {
+    if (node.isReady()) {
+      io.say(`ready ${fields}`)
+      ready()
+      return
+    }
+    const waitMs = Math.min(CHECK_MS_MAX, CHECK_MS_MIN + Math.floor(waitedMs / 20))
+    io.after(waitMs, () => { check(waitedMs + waitMs) })
   }
   io.say(`listening ${fields}`)
-  check(CHECK_MS_MIN)
+  check(0)
 }
