@@ -18,8 +18,11 @@ export const PIECE_BYTES = 65_519 - 12
 export const UNSENT_BYTES_MAX = 64 * 1024
 /** A reader pauses its stream once it has buffered more than this many bytes. */
 const READ_HIGH_BYTES = 256 * 1024
-/** A reader resumes its paused stream once its buffer has shrunk to this many bytes. */
+/** It also pauses at this many chunks, because even a chunk of one byte takes some 300 bytes of memory. */
+const READ_HIGH_CHUNKS = 256
+/** A reader resumes its paused stream once its buffer has shrunk to this many bytes and chunks. */
 const READ_LOW_BYTES = 64 * 1024
+const READ_LOW_CHUNKS = 4
 
 /**
  * Whether a writer should wait for the stream's `drain` event before sending more. A writer that passes 0 as `unsentBytesMax` should wait for the
@@ -62,7 +65,7 @@ export class StreamSource implements AsyncIterable<Chunks> {
       for (let chunk = this.#chunks.shift(); chunk !== undefined; chunk = this.#chunks.shift()) {
         this.#bytes -= chunk.byteLength
         yield chunk
-        if (this.#bytes <= READ_LOW_BYTES && stream.readStatus === 'paused') this.#resume()
+        if (this.#bytes <= READ_LOW_BYTES && this.#chunks.length <= READ_LOW_CHUNKS && stream.readStatus === 'paused') this.#resume()
       }
       if (stream.readStatus === 'paused') {
         this.#resume()
@@ -93,7 +96,7 @@ export class StreamSource implements AsyncIterable<Chunks> {
   }
 
   #pauseIfFull (): void {
-    if (this.#bytes > READ_HIGH_BYTES && this.#stream.readStatus === 'readable') this.#stream.pause()
+    if ((this.#bytes > READ_HIGH_BYTES || this.#chunks.length >= READ_HIGH_CHUNKS) && this.#stream.readStatus === 'readable') this.#stream.pause()
   }
 
   /** `resume` delivers buffered data during the call, so pausing has to wait until it returns. */

@@ -75,6 +75,16 @@ suite('yamux frames', ({ test }) => {
     expect.equal(connection.sent, [update(1, 2 * 65_536)])
   })
 
+  test('a peer that sends on without waiting for window updates loses its connection, before their sum overflows a header', () => {
+    const connection = new Connection()
+    connection.isFull = true
+    connection.joiner.grant(1, WINDOW_BYTES)
+    expect.is(connection.errors.length, 0)
+    for (let bytes = WINDOW_BYTES; bytes < 2 ** 32 && connection.errors.length === 0; bytes += WINDOW_BYTES) connection.joiner.grant(1, WINDOW_BYTES)
+    connection.joiner.flush()
+    expect.is(connection.errors.length, 1)
+  })
+
   test('an update that opens or ends a stream is never delayed', async () => {
     const { joiner, sent } = new Connection()
     joiner.send({ type: TYPE.windowUpdate, flags: FLAG.syn, streamId: 9, length: 0 })

@@ -108,6 +108,21 @@ suite('our yamux', ({ test, afterEach }) => {
     expect.equal([STREAMS_MAX - 1, STREAMS_MAX, STREAMS_MAX + 1].map(answerTo), [FLAG.ack, FLAG.reset, FLAG.ack])
   })
 
+  test('a peer that says goodbye but leaves its socket open does not stay connected', async () => {
+    const node = await startTestNode()
+    for (const code of [0, 1]) {
+      const { raw, isClosed } = await connectRaw(node)
+      raw.send(header(TYPE.goAway, FLAG.none, 0, code))
+      await until('it is closed', isClosed)
+    }
+  })
+
+  test('a peer that keeps opening streams and resetting them loses its connection', async () => {
+    const { raw, isClosed } = await connectRaw(await startTestNode())
+    raw.send(Buffer.concat(Array.from({ length: 1000 }, (_, index) => header(TYPE.windowUpdate, FLAG.syn | FLAG.reset, 2 * index + 1))))
+    await until('it is closed', isClosed)
+  })
+
   test('frames wait while the socket is full, and all arrive once the peer reads again', async () => {
     const node = await startTestNode()
     let raw: MessageStream | undefined

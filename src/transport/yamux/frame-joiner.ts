@@ -1,6 +1,6 @@
 import { toError } from '../errors.js'
 import { inMicrotask } from '../microtask.js'
-import { encodeHeader, FLAG, HEADER_BYTES, TYPE } from './frames.js'
+import { encodeHeader, FLAG, HEADER_BYTES, TYPE, WINDOW_BYTES } from './frames.js'
 import type { Header } from './frames.js'
 
 /** Frames are written as soon as they add up to this many bytes, so that the streams learn in time that the socket is full. */
@@ -59,9 +59,17 @@ export class FrameJoiner {
     if (this.#bytes >= JOINED_BYTES_MAX) this.flush()
   }
 
-  /** Allows the peer to send `bytes` more on a stream. All that is read in one pass of the event loop shares one update. */
+  /**
+   * Allows the peer to send `bytes` more on a stream. All that is read in one pass of the event loop shares one update. If that update would exceed
+   * the window, the peer has not waited for it, and the connection is reset.
+   */
   grant (streamId: number, bytes: number): void {
-    this.#grants.set(streamId, (this.#grants.get(streamId) ?? 0) + bytes)
+    const heldBytes = (this.#grants.get(streamId) ?? 0) + bytes
+    if (heldBytes > WINDOW_BYTES) {
+      this.#sink.abort(new Error('the other side sent more than its window allows'))
+      return
+    }
+    this.#grants.set(streamId, heldBytes)
     this.#grantedBytes += bytes
     this.#scheduleGrants()
   }

@@ -16,6 +16,13 @@ export const STREAMS_MAX = 128
 const PING_INTERVAL_MS = 30_000
 /** The code of a `goAway` frame that reports no error. */
 const NORMAL_END = 0
+/** After such a frame, the peer has this many ms to close the socket. Until then it counts as connected, although no stream can be opened. */
+const GOODBYE_MS = 500
+/**
+ * How many of a peer's streams may end before their protocol is agreed, per `PING_INTERVAL_MS`. `STREAMS_MAX` does not limit streams that are reset
+ * at once, yet libp2p starts a negotiation and a timer for each. Our channels retry with a backoff, and together reach a quarter of this number.
+ */
+const UNUSED_STREAMS_MAX = 512
 
 /** The stream muxer for libp2p's options. It only works on TCP connections that are encrypted with noise. */
 export function yamux (cable: Cable | undefined): () => StreamMuxerFactory {
@@ -32,6 +39,7 @@ class YamuxMuxer extends AbstractStreamMuxer<YamuxStream> implements StreamHost 
   readonly #socket: NoiseSocket
   readonly #streams = new Map<number, YamuxStream>()
   readonly #counts = { inbound: 0, outbound: 0 }
+  #unusedStreams = 0
   /** The side that has dialled uses the odd ids. */
   #nextStreamId: number
   /** The stream of the frame that is being read. Frames of closed streams are skipped. */
@@ -60,7 +68,10 @@ class YamuxMuxer extends AbstractStreamMuxer<YamuxStream> implements StreamHost 
     })
     this.frames = new FrameJoiner(this.#socket)
     this.#socket.start()
-    const pings = setInterval(() => { this.#ping() }, PING_INTERVAL_MS).unref()
+    const pings = setInterval(() => {
+      this.#unusedStreams = 0
+      this.#ping()
+    }, PING_INTERVAL_MS).unref()
     connection.addEventListener('close', () => { clearInterval(pings) })
     this.#ping()
   }
@@ -105,6 +116,7 @@ class YamuxMuxer extends AbstractStreamMuxer<YamuxStream> implements StreamHost 
     stream.addEventListener('close', () => {
       this.#streams.delete(streamId)
       this.#counts[direction]--
+      if (direction === 'inbound' && stream.protocol === '') this.#unusedStreams++
     }, { once: true })
     return stream
   }
@@ -120,7 +132,7 @@ class YamuxMuxer extends AbstractStreamMuxer<YamuxStream> implements StreamHost 
     const stream = this.#receiver
     this.#receiver = undefined
     if (type === TYPE.ping) this.#onPing(header)
-    else if (type === TYPE.goAway) this.onTransportClosed(length === NORMAL_END ? undefined : new Error(`the other side ended with the error code ${length}`))
+    else if (type === TYPE.goAway) this.#onGoAway(length)
     else if (stream?.status === 'open') {
       if (type === TYPE.windowUpdate && length > 0) stream.granted(length)
       if ((flags & FLAG.reset) !== 0) stream.onRemoteReset()
@@ -128,9 +140,18 @@ class YamuxMuxer extends AbstractStreamMuxer<YamuxStream> implements StreamHost 
     }
   }
 
+  #onGoAway (code: number): void {
+    if (code !== NORMAL_END) throw new Error(`the other side ended with the error code ${code}`)
+    if (this.status === 'closed') return
+    this.onTransportClosed()
+    const timer = setTimeout(() => { this.abort(new Error('the other side said goodbye, and did not close the connection')) }, GOODBYE_MS).unref()
+    this.maConn.addEventListener('close', () => { clearTimeout(timer) })
+  }
+
   #accept (streamId: number): void {
     if (streamId % 2 === this.#nextStreamId % 2) throw new Error('the other side opened a stream with an id of this side')
     if (this.#streams.has(streamId)) return
+    if (this.#unusedStreams >= UNUSED_STREAMS_MAX) throw new Error('the other side keeps opening streams that it does not use')
     if (this.status === 'open' && this.#counts.inbound < STREAMS_MAX) this.onRemoteStream(this.#addStream(streamId, 'inbound'))
     else this.frames.send({ type: TYPE.windowUpdate, flags: FLAG.reset, streamId, length: 0 })
   }

@@ -14,6 +14,8 @@ import { WireLimit } from './wire-limit.js'
  * would be reset (`docs/measured.md`, "A paused reader").
  */
 const READ_BUFFER_BYTES_MAX = 2 * WINDOW_BYTES
+/** Unread pieces are joined when there are this many. Each costs some 200 bytes, and a peer could fill the window with pieces of one byte. */
+const UNREAD_PIECES_MAX = 256
 /** This is larger than any of our queues. Our writers wait for `drain`, so they can reach this limit only because of a bug. */
 const WRITE_BUFFER_BYTES_MAX = 16 * 1024 * 1024
 
@@ -33,8 +35,9 @@ export class YamuxStream extends AbstractStream {
   readonly #wire = new WireLimit(WINDOW_BYTES)
   readonly #allowance = new ServiceAllowance(this)
   #sendWindowBytes = WINDOW_BYTES
-  /** Bytes that have arrived, and were not granted again because the reader is paused. */
+  /** Bytes that have arrived, and were not granted again because the reader is paused, or there is none yet. */
   #ungrantedBytes = 0
+  #unreadPieces = 0
   #reader: ((bytes: Uint8Array) => void) | undefined
 
   constructor (host: StreamHost, streamId: number, direction: MessageStreamDirection, log: Logger) {
@@ -75,10 +78,10 @@ export class YamuxStream extends AbstractStream {
 
   /** Takes a piece of a data frame, which is only valid during the call. */
   received (bytes: Uint8Array): void {
-    if (this.readStatus === 'closed') return
+    if (this.readStatus === 'closed' || this.remoteWriteStatus === 'closed') return
     this.#ungrantedBytes += bytes.length
     if (this.#reader !== undefined) this.#reader(bytes)
-    else if (!this.#allowance.applies || this.#allowance.take(bytes.length)) this.onData(copyOf(bytes))
+    else if (!this.#allowance.applies || this.#allowance.take(bytes.length)) this.#buffer(bytes)
     else this.abort(new Error('too many bytes were sent to a service'))
     this.#grant()
   }
@@ -120,6 +123,21 @@ export class YamuxStream extends AbstractStream {
     this.#host.frames.send({ type: TYPE.windowUpdate, flags, streamId: this.#streamId, length: 0 })
   }
 
+  protected override dispatchReadBuffer (): void {
+    super.dispatchReadBuffer()
+    this.#grant()
+  }
+
+  #buffer (bytes: Uint8Array): void {
+    if (this.readBufferLength === 0) this.#unreadPieces = 0
+    if (++this.#unreadPieces % UNREAD_PIECES_MAX === 0) {
+      const joined = this.readBuffer.subarray()
+      this.readBuffer.consume(joined.length)
+      this.readBuffer.append(joined)
+    }
+    this.onData(copyOf(bytes))
+  }
+
   #sendFrame (content: Iterable<Uint8Array>, length: number): void {
     this.#sendWindowBytes -= length
     this.#wire.sent(length)
@@ -127,7 +145,7 @@ export class YamuxStream extends AbstractStream {
   }
 
   #grant (): void {
-    if (this.readStatus === 'paused' || this.#ungrantedBytes === 0) return
+    if (this.readStatus === 'paused' || this.readBufferLength > 0 || this.#ungrantedBytes === 0) return
     this.#host.frames.grant(this.#streamId, this.#ungrantedBytes)
     this.#ungrantedBytes = 0
   }
