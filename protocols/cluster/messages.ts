@@ -370,6 +370,8 @@ export type ClusterMessage =
     readonly askedMs?: number
     /** Present if the sender has joined with an invite, or wants to. */
     readonly invite?: InviteProof
+    /** Whether the sender knows `InquiryMessage`. Absent in older versions. */
+    readonly answersInquiries?: boolean
   }
   /** The sender has accepted the receiver's identity. */
   | { readonly kind: 'welcome', readonly clock?: ClockReading }

@@ -3,6 +3,7 @@ import type { Bytes } from '../types/index.js'
 import { decodeFrame, encodeFrame, encodeFrameParts, encodeFrames } from '../frames.js'
 import type { FrameCodec } from '../frames.js'
 import { commandSizeGuess } from './commands.js'
+import { readInquiry, readInquiryReply, writeInquiryMessage } from './inquiries.js'
 import { KV_FRAME_SIZE_BYTES_MAX, KV_FRAME_SIZE_BYTES_TARGET } from './limits.js'
 import type { KvMessage } from './messages.js'
 import { queryResultSizeGuess, querySizeGuess } from './queries.js'
@@ -24,11 +25,11 @@ const FAILED = 8
 const STORE_RESULT = 9
 const QUERY = 10
 const QUERY_RESULT = 11
-const WATCH_FIELDS = { pull: 12, pulled: 13, 'pull-refused': 14, 'keep-history': 15 } as const
+const OTHER_FIELDS = { pull: 12, pulled: 13, 'pull-refused': 14, 'keep-history': 15, inquiry: 16, 'inquiry-reply': 17 } as const
 
 function kindField (message: KvMessage): number {
   if (message.kind === 'request') return message.request.op === 'get' ? GET : message.request.op === 'write' ? WRITE : QUERY
-  if (message.kind !== 'response') return WATCH_FIELDS[message.kind]
+  if (message.kind !== 'response') return OTHER_FIELDS[message.kind]
   const { response } = message
   switch (response.kind) {
     case 'value': return VALUE
@@ -52,7 +53,7 @@ export function kvMessageSizeGuess (message: KvMessage): number {
     const { request } = message
     return 48 + (request.op === 'get' ? request.key.length : request.op === 'write' ? commandSizeGuess(request.command) : querySizeGuess(request.query))
   }
-  if (message.kind !== 'response') return watchMessageSizeGuess(message)
+  if (message.kind !== 'response') return message.kind === 'inquiry' || message.kind === 'inquiry-reply' ? 4 + 8 * message.ids.length : watchMessageSizeGuess(message)
   const { response } = message
   switch (response.kind) {
     case 'value': return 40 + response.value.length
@@ -73,12 +74,13 @@ const codec: FrameCodec<KvMessage> = {
   write: (writer, message) => {
     if (message.kind === 'request') writeRequest(writer, message.request)
     else if (message.kind === 'response') writeResponse(writer, message.response)
+    else if (message.kind === 'inquiry' || message.kind === 'inquiry-reply') writeInquiryMessage(writer, message)
     else writeWatchMessage(writer, message)
   },
   kindField,
   decoders: [
     undefined, readGet, readWrite, readSetResult, readDeleteResult, readExpired, readValueResponse, readMissing, readFailed,
-    readStoreResponse, readQueryRequest, readQueryResponse, readPull, readPulled, readPullRefused, readKeepHistory
+    readStoreResponse, readQueryRequest, readQueryResponse, readPull, readPulled, readPullRefused, readKeepHistory, readInquiry, readInquiryReply
   ]
 }
 

@@ -1,5 +1,6 @@
 import type { Bucket, Epoch, Generation, LogIndex, MemberId, PartitionId, PeerId, Revision, Term } from '../types/index.js'
 import type { Command } from './commands.js'
+import type { InquiryMessage } from './inquiries.js'
 import type { Query, QueryResult } from './queries.js'
 import type { ReplicaTrace } from './trace.js'
 import type { StoreResult } from './transaction.js'
@@ -104,4 +105,5 @@ export type KvResponseMessage = { readonly id: number, readonly trace?: ReplicaT
 export type KvMessage =
   | { readonly kind: 'request', readonly request: KvRequestMessage }
   | { readonly kind: 'response', readonly response: KvResponseMessage }
+  | InquiryMessage
   | WatchMessage

@@ -104,6 +104,7 @@ function describeKv (message: KvMessage): string {
     const what = describeWrite(write)
     return `${write.op} ${place} ${what} sequence ${request.generation}/${sequence} within ${request.timeoutMs} ms`
   }
+  if (message.kind === 'inquiry' || message.kind === 'inquiry-reply') return [message.kind, ...message.ids].join(' #')
   if (message.kind !== 'response') return describeWatch(message)
   const { response } = message
   switch (response.kind) {

@@ -220,8 +220,10 @@ export class NodeDriver extends LocalApi implements Turn {
           if (!this.parts.cluster.entry.isTrusted(peer)) return
           for (const message of decodeKvFrame(payload)) {
             if (message.kind === 'request') this.parts.receivedRequests.request(peer, message.request, nowMs)
-            else if (message.kind !== 'response') this.parts.changes.step(peer, message)
-            else this.parts.takeResponse(peer, message.response)
+            else if (message.kind === 'response') this.parts.takeResponse(peer, message.response)
+            else if (message.kind === 'inquiry') this.parts.receivedRequests.inquiry(peer, message.ids)
+            else if (message.kind === 'inquiry-reply') this.parts.gateway.inquiryReply(peer, channel, message.ids, nowMs)
+            else this.parts.changes.step(peer, message)
           }
       }
     } catch (error) {

@@ -26,6 +26,8 @@ class Asked {
   readonly requests: KvRequestMessage[] = []
   readonly targets: PeerId[] = []
   arrivedBytes = 0
+  /** False if the other node runs an older version. */
+  answersInquiries = false
   readonly #outbox: Outbox
 
   /** @param queue the requests that wait for the replica on this node; undefined if this node has no replica */
@@ -42,7 +44,7 @@ class Asked {
       }
     })
     this.gateway = new Gateway({
-      outbox: this.#outbox, transport,
+      outbox: this.#outbox, transport, levels: { answersInquiries: () => this.answersInquiries },
       cluster: { map: MAP, epoch: toEpoch(1), peerOf: (member) => member === masterId ? MASTER : OTHER },
       replicas: { queueAt: () => queue },
       locations: { peersOf: () => [OTHER], positionOf: (partition) => partition, absentNamesOf: () => ['other'] }
@@ -148,7 +150,7 @@ suite('a gateway', ({ test }) => {
     [0, 1000, 'after a second if nothing arrives'], [500, undefined, 'not while its value may be arriving'], [8000, 4000, 'once more has arrived than can be in front of its value']
   ] as const) {
     // The session at the master does not keep a large value, so a transaction that is sent again gets no results.
-    for (const what of ['read', 'transaction that reads and writes']) test(`sends an unanswered ${what} again: ${when}`, () => {
+    for (const what of ['read', 'transaction that reads and writes']) test(`sends an unanswered ${what} again to an older version: ${when}`, () => {
       const asked = new Asked(1)
       if (what === 'read') asked.get()
       else asked.getAndDelete()
@@ -161,6 +163,18 @@ suite('a gateway', ({ test }) => {
       expect.is(asked.requests.length === 1 ? undefined : nowMs, resentMs)
     })
   }
+
+  test('takes a read for lost only when its receiver has said so on both streams, and then sends it once', () => {
+    const asked = new Asked(1)
+    asked.answersInquiries = true
+    const { id } = asked.get().request
+    const counts = ([[OTHER, 'kv'], [OTHER, 'kv'], [MASTER, 'values'], [OTHER, 'values'], [OTHER, 'values']] as const).map(([from, channel], index) => {
+      asked.gateway.inquiryReply(from, channel, [id, id], 1000 * index)
+      asked.route(1000 * index)
+      return asked.requests.length
+    })
+    expect.equal(counts, [1, 1, 1, 2, 2])
+  })
 
   test('asks a slave to forward a write if the gateway cannot reach the master that the slave names', () => {
     const asked = new Asked(1)

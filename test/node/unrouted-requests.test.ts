@@ -30,7 +30,7 @@ class Halved {
   constructor (requestsMax: number) {
     const transport = { isConnected: () => true, arrivedValueBytes: () => 0 }
     this.#gateway = new Gateway({
-      outbox: new Outbox(transport, { ask () {} }), transport,
+      outbox: new Outbox(transport, { ask () {} }), transport, levels: { answersInquiries: () => false },
       cluster: { map: MAP, epoch: toEpoch(1), peerOf: () => OTHER },
       replicas: { queueAt: () => { this.lookups++; return undefined } },
       locations: { peersOf: (partition) => partition === LOST && !this.isFound ? [] : [OTHER], positionOf: (partition) => partition, absentNamesOf: () => [] }

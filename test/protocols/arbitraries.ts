@@ -212,6 +212,7 @@ export const kvMessage: fc.Arbitrary<KvMessage> = fc.oneof(
     .chain((request) => fc.constantFrom(request, { ...request, isTraced: true as const }))
     .map((request) => ({ kind: 'request' as const, request })),
   response.map((response) => ({ kind: 'response' as const, response })),
+  fc.record({ kind: fc.constantFrom('inquiry', 'inquiry-reply'), ids: fc.array(count, { maxLength: 40, size: 'max' }) }),
   watchMessage
 )
 
@@ -413,7 +414,8 @@ const forwardable: fc.Arbitrary<ForwardableMessage> = fc.oneof(
 export const clusterMessage: fc.Arbitrary<ClusterMessage> = fc.oneof(
   fc.record({
     kind: fc.constant('hello' as const), version: count, clusterName: text(60), clusterId: maybeClusterId, name: nodeName,
-    generation, multiaddrs, http, epoch, durableBatch: batchNumber, heardBatch: batchNumber, lineage, level: count, askedMs: count, invite: inviteProof
+    generation, multiaddrs, http, epoch, durableBatch: batchNumber, heardBatch: batchNumber, lineage, level: count, askedMs: count, invite: inviteProof,
+    answersInquiries: fc.boolean()
   }, { requiredKeys: ['kind', 'version', 'clusterName', 'clusterId', 'name', 'generation', 'multiaddrs', 'http', 'epoch', 'durableBatch', 'heardBatch'] }),
   fc.record({ kind: fc.constant('welcome' as const), clock }, { requiredKeys: ['kind'] }),
   fc.record({ kind: fc.constant('mark' as const), peer, mark: fc.record({ position: fc.integer({ min: 1, max: 1e6 }), mark: fc.nat(2 ** 31 - 1) }) }),

@@ -167,6 +167,8 @@ export function kvPlain (messages: readonly KvMessage[]): Plain {
       if (request.op === 'query') return { query: { ...fields, consistency: request.consistency === 'local' ? 2 : 1, query: queryPlain(request.query) } }
       return { write: { ...fields, command: commandPlain(request.command) } }
     }
+    if (message.kind === 'inquiry') return { inquiry: repeated('ids', message.ids) }
+    if (message.kind === 'inquiry-reply') return { inquiryReply: repeated('ids', message.ids) }
     if (message.kind !== 'response') return watchPlain(message)
     const { response } = message
     const { id } = response

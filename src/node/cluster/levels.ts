@@ -1,4 +1,4 @@
-import type { MemberId } from '../../base/index.js'
+import type { MemberId, PeerId } from '../../base/index.js'
 import { levelOf } from '../../cluster-map/index.js'
 import { encodeLevel, levelKey } from '../../disk-format/index.js'
 import type { LevelHolder, LevelReport } from '../../ports/index.js'
@@ -36,6 +36,11 @@ export class Levels {
     this.known = levels.known
     this.#required = levels.stored
     this.#promised = levels.stored
+  }
+
+  /** Whether a peer is connected, and its version replies to inquiries about forwarded requests. This does not depend on the cluster's level. */
+  answersInquiries (peer: PeerId): boolean {
+    return this.#parts.handshakes.helloOf(peer)?.answersInquiries === true
   }
 
   /** The highest level that was passed to `promise`, whether or not it is durable yet. This node helps to admit no peer that knows less. */

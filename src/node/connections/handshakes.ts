@@ -428,6 +428,7 @@ export class Handshakes {
       name: this.#options.name,
       multiaddrs: transport.multiaddrs().map(withoutPeer),
       http: this.#options.http,
+      answersInquiries: true,
       heardBatch: this.heardBatch(peer)
     }
   }

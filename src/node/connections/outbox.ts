@@ -19,6 +19,9 @@ const WAITING_REPLICATION_MAX = 32
 /** Requests and answers whose value is longer than this use a separate stream, so that other requests and answers do not wait behind them. */
 export const SMALL_VALUE_BYTES_MAX = 16 * 1024
 
+/** The two streams that carry requests and their answers. */
+export type RequestChannel = Extract<ChannelName, 'kv' | 'values'>
+
 /** Tells which peers must not get everything (`EntryCheck`). */
 interface Audience {
   isTrusted (peer: PeerId): boolean
@@ -33,7 +36,7 @@ class PeerBox {
   readonly replication: Array<ReplicationMessage | NodeHeartbeat> = []
   readonly urgent: Array<ReplicationMessage | NodeHeartbeat> = []
   readonly kv: KvMessage[] = []
-  /** Messages whose value is longer than `SMALL_VALUE_BYTES_MAX`. Undefined if there are none, which is the usual case. */
+  /** Messages whose value is longer than `SMALL_VALUE_BYTES_MAX`, and those that must not overtake them. Usually undefined. */
   values: KvMessage[] | undefined
 
   /** Whether the box holds only answers to membership probes (`ack` or `nack`), to which the peer need not reply. */
@@ -87,10 +90,12 @@ export class Outbox {
     this.#box(to).urgent.push(message)
   }
 
-  kv (to: PeerId, message: KvMessage): void {
+  /** @returns the stream that the message takes */
+  kv (to: PeerId, message: KvMessage, channel = channelOf(message)): RequestChannel {
     const box = this.#box(to)
-    if (valueBytesOf(message) <= SMALL_VALUE_BYTES_MAX) box.kv.push(message)
+    if (channel === 'kv') box.kv.push(message)
     else (box.values ??= []).push(message)
+    return channel
   }
 
   /** Hands every frame to the transport. */
@@ -124,6 +129,11 @@ export class Outbox {
     }
     return box
   }
+}
+
+/** The stream that suits the size of a message. */
+function channelOf (message: KvMessage): RequestChannel {
+  return valueBytesOf(message) <= SMALL_VALUE_BYTES_MAX ? 'kv' : 'values'
 }
 
 function valueBytesOf (message: KvMessage): number {

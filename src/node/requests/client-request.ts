@@ -3,6 +3,7 @@ import type { Bucket, Generation, PartitionId, PeerId } from '../../base/index.j
 import { querySizeGuess, withExpiry, writeValueBytes } from '../../../protocols/kv/index.js'
 import type { CommandResult, Consistency, LoggedWrite, Query, QueryResult, ReplicaTrace, StoreResult } from '../../../protocols/kv/index.js'
 import type { Failed, KvAnswer, StoreOptions } from '../../ports/index.js'
+import type { RequestChannel } from '../connections/outbox.js'
 import type { PendingRead, RequestResult, PendingWrite } from '../replicas/pending-request.js'
 
 /** How long a request waits for a master to be found before it is sent through another node, in ms. Longer than an election takes. */
@@ -63,8 +64,12 @@ export class ClientRequest implements PendingRead, PendingWrite {
   /** The forwarded message's id and receiver. */
   id = 0
   target: PeerId | undefined
+  /** The stream on which it was sent. */
+  channel: RequestChannel = 'kv'
+  /** The stream on which `target` has first replied that the request does not wait there, if it has. */
+  absentOn: RequestChannel | undefined
   sentAtMs = 0
-  /** The time at which the forwarded request is routed again if it has no answer by then. */
+  /** The time at which the forwarded request is overdue (`ForwardedRequests.forEachOverdue`). */
   resendAtMs = 0
   /**
    * While a forwarded read has no answer, this node checks from time to time whether large values are still arriving from `target`. These are the

@@ -1,11 +1,21 @@
 import type { PeerId } from '../../base/index.js'
 import { channelLimits } from '../../ports/index.js'
-import type { TransportReader } from '../../ports/index.js'
+import { INQUIRY_ID_COUNT_MAX } from '../../../protocols/kv/index.js'
 import { SMALL_VALUE_BYTES_MAX } from '../connections/outbox.js'
+import type { RequestChannel } from '../connections/outbox.js'
 import type { ClientRequest } from './client-request.js'
+import type { GatewayParts } from './gateway-parts.js'
 
-/** If a forwarded request gets no answer for this many ms, it is sent again: its frame may have been dropped on the way. */
+/** A request without an answer for this many ms is named in inquiries. With a lower value, losses are found sooner, and busy nodes are asked more. */
+const INQUIRE_AFTER_MS = 400
+/** Milliseconds between two rounds of inquiries. They are repeated, because they and their replies can be dropped like any frame. */
+const INQUIRE_EVERY_MS = 200
+/** A peer is silent if it has replied to no inquiry for this many ms, which is more than two rounds. */
+const SILENT_AFTER_MS = 500
+/** A forwarded request without an answer for this many ms is overdue. */
 const RESEND_AFTER_MS = 1000
+/** An overdue request that goes on waiting is checked again after this many ms. */
+const STAY_MS = 100
 /** A read without an answer is checked at intervals of this many ms. So the second check is the first one that can send it again. */
 const READ_CHECK_MS = RESEND_AFTER_MS / 2
 /** A scan may wait for other scans and for the disk. So each attempt waits this many ms longer than the one before, and is not repeated in vain. */
@@ -33,17 +43,20 @@ const COPY_AFTER_REQUESTS = 64
 /** A transaction with a `get` counts as a read here. If it is sent again, its results come from the session, which keeps no large values. */
 const fetchesValues = ({ write }: ClientRequest): boolean => write === undefined || (write.op === 'transaction' && write.transaction.operations.some(({ op }) => op === 'get'))
 
-/** The requests that this node has sent to other nodes and that have no answer yet, by the id of the message. */
+/** The requests that this node has sent to other nodes and that have no answer yet, by message id (`../DESIGN.md`, "When a request is sent again"). */
 export class ForwardedRequests {
   /** In the order in which they were sent. */
   #requests = new Map<number, ClientRequest>()
   #addedSinceCopy = 0
   /** The total size of the values in these requests, for each receiver that has any. */
   readonly #bytes = new Map<PeerId, number>()
-  readonly #transport: Pick<TransportReader, 'arrivedValueBytes'>
+  /** When each peer last replied to an inquiry. Silent peers are removed. */
+  readonly #repliedMs = new Map<PeerId, number>()
+  #inquireAtMs = 0
+  readonly #parts: GatewayParts
 
-  constructor (transport: Pick<TransportReader, 'arrivedValueBytes'>) {
-    this.#transport = transport
+  constructor (parts: GatewayParts) {
+    this.#parts = parts
   }
 
   get size (): number {
@@ -74,6 +87,7 @@ export class ForwardedRequests {
     request.resendAtMs = nowMs + (fetchesValues(request) ? READ_CHECK_MS : RESEND_AFTER_MS) + Math.floor(bytes / RESEND_BYTES_PER_MS)
     if (request.query?.kind === 'scan') request.resendAtMs += request.attempts * SCAN_PATIENCE_MS
     request.arrived = undefined
+    request.absentOn = undefined
     this.#requests.set(id, request)
     if (++this.#addedSinceCopy < COPY_AFTER_REQUESTS + 4 * this.#requests.size) return
     this.#requests = new Map(this.#requests)
@@ -88,14 +102,77 @@ export class ForwardedRequests {
     else this.#bytes.delete(target)
   }
 
-  /** Calls `resend` for each request whose answer is overdue. `resend` has to remove the request, and must not add one. */
+  /** Asks the receivers of requests that have waited for a while whether they have them. To be called at least every `INQUIRE_EVERY_MS`. */
+  inquire (nowMs: number): void {
+    for (const [peer, repliedMs] of this.#repliedMs) if (nowMs - repliedMs >= SILENT_AFTER_MS) this.#repliedMs.delete(peer)
+    if (nowMs < this.#inquireAtMs) return
+    const idsByPeer = new Map<PeerId, Record<RequestChannel, number[]>>()
+    for (const { id, target, channel, sentAtMs } of this.#requests.values()) {
+      if (nowMs - sentAtMs < INQUIRE_AFTER_MS) break
+      if (target === undefined || !this.#parts.levels.answersInquiries(target)) continue
+      const ids = idsByPeer.get(target) ?? { kv: [], values: [] }
+      ids[channel].push(id)
+      idsByPeer.set(target, ids)
+    }
+    if (idsByPeer.size > 0) this.#inquireAtMs = nowMs + INQUIRE_EVERY_MS
+    for (const [peer, ids] of idsByPeer) {
+      for (const channel of ['kv', 'values'] as const) {
+        while (ids[channel].length > 0) this.#parts.outbox.kv(peer, { kind: 'inquiry', ids: ids[channel].splice(0, INQUIRY_ID_COUNT_MAX) }, channel)
+      }
+    }
+  }
+
+  /**
+   * Takes a peer's reply that the requests with these ids do not wait there. A request is lost once that reply has come on each stream that its
+   * answer could have taken.
+   * @returns the lost requests, which the caller has to remove
+   */
+  takeReply (from: PeerId, channel: RequestChannel, ids: readonly number[], nowMs: number): ReadonlySet<ClientRequest> {
+    this.#repliedMs.set(from, nowMs)
+    const lost = new Set<ClientRequest>()
+    for (const id of ids) {
+      const request = this.#requests.get(id)
+      if (request?.target !== from) continue
+      request.absentOn ??= channel
+      if (fetchesValues(request) ? request.absentOn !== channel : channel === 'kv') lost.add(request)
+    }
+    return lost
+  }
+
+  /**
+   * Whether the node to which the request was forwarded is no longer the master, as far as this node's own replica knows. The former master may
+   * have stopped, and would then never answer.
+   */
+  waitsAtFormerMaster (request: ClientRequest): boolean {
+    const master = this.#masterOf(request)
+    return master !== undefined && master !== request.target
+  }
+
+  #masterOf ({ bucket }: ClientRequest): PeerId | undefined {
+    const master = this.#parts.replicas.queueAt(bucket)?.replica.master
+    return master === undefined ? undefined : this.#parts.cluster.peerOf(master)
+  }
+
+  /** Calls `resend` for each overdue request that another attempt could help. `resend` has to remove the request, and must not add one. */
   forEachOverdue (nowMs: number, resend: (request: ClientRequest) => void): void {
     for (const request of this.#requests.values()) {
       if (request.sentAtMs > nowMs - READ_CHECK_MS) break
       if (request.resendAtMs > nowMs) continue
       if (fetchesValues(request) && this.#checkArrivals(request)) request.resendAtMs = nowMs + READ_CHECK_MS
+      else if (this.#stays(request)) request.resendAtMs = nowMs + STAY_MS
       else resend(request)
     }
+  }
+
+  /** Whether an overdue request goes on waiting: an inquiry would reveal its loss, and another attempt would only lead to the same node. */
+  #stays (request: ClientRequest): boolean {
+    const { target, write, bucket, partition, consistency, isDetour } = request
+    const { levels, replicas, locations } = this.#parts
+    if (target === undefined || isDetour || !levels.answersInquiries(target)) return false
+    if (write !== undefined && this.#repliedMs.has(target)) return true // only a master lets a write wait
+    const replica = replicas.queueAt(bucket)?.replica
+    if (replica !== undefined) return replica.serves && replica.group.isMember && consistency !== 'local' && this.#masterOf(request) === target
+    return locations.peersOf(partition).every((peer) => peer === target)
   }
 
   /**
@@ -105,7 +182,7 @@ export class ForwardedRequests {
    */
   #checkArrivals (request: ClientRequest): boolean {
     const { target, arrived } = request
-    const bytes = target === undefined ? 0 : this.#transport.arrivedValueBytes(target)
+    const bytes = target === undefined ? 0 : this.#parts.transport.arrivedValueBytes(target)
     request.arrived = { firstBytes: arrived?.firstBytes ?? bytes, lastBytes: bytes }
     return arrived === undefined || (bytes > arrived.lastBytes && bytes - arrived.firstBytes <= AHEAD_BYTES_MAX)
   }

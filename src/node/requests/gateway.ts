@@ -5,6 +5,7 @@ import type { AppliedCommand } from '../../kv/index.js'
 import { bucketOf } from '../../placement/index.js'
 import type { Consistency, KvRequestMessage, KvResponseMessage, LoggedWrite, Query, WriteOperation } from '../../../protocols/kv/index.js'
 import type { AnswerCallback } from '../../ports/index.js'
+import type { RequestChannel } from '../connections/outbox.js'
 import { answers, ClientRequest, toAnswer } from './client-request.js'
 import type { CommandAnswer, GatewayAnswer, QueryAnswer, RequestContent, RequestOptions, RequestOwner } from './client-request.js'
 import { Deadlines } from './deadlines.js'
@@ -76,7 +77,7 @@ export class Gateway implements RequestOwner {
   constructor (parts: GatewayParts, options: GatewayOptions, nowMs: number) {
     this.#parts = parts
     this.#options = options
-    this.#forwarded = new ForwardedRequests(parts.transport)
+    this.#forwarded = new ForwardedRequests(parts)
     this.#unrouted = new UnroutedRequests(options.unroutedBytesMax)
     this.#nowMs = nowMs
     this.#checkAtMs = nowMs
@@ -300,7 +301,7 @@ export class Gateway implements RequestOwner {
     request.wasSent = this.#parts.transport.isConnected(peer)
     this.#forwarded.add(request, this.nextId(), peer, nowMs)
     const message = this.#messageFor(request, nowMs)
-    this.#parts.outbox.kv(peer, { kind: 'request', request: request.tracer === undefined ? message : { ...message, isTraced: true } })
+    request.channel = this.#parts.outbox.kv(peer, { kind: 'request', request: request.tracer === undefined ? message : { ...message, isTraced: true } })
     return true
   }
 
@@ -318,18 +319,14 @@ export class Gateway implements RequestOwner {
     if (nowMs < this.#checkAtMs) return
     this.#checkAtMs = nowMs + CHECK_EVERY_MS
     for (const request of this.#forwarded.all()) {
-      if (this.#waitsAtFormerMaster(request)) this.#abandon(request, 'the partition has another master now')
+      if (this.#forwarded.waitsAtFormerMaster(request)) this.#abandon(request, 'the partition has another master now')
     }
+    this.#forwarded.inquire(nowMs)
   }
 
-  /**
-   * Whether the node to which the request was forwarded is no longer the master, as far as this node's own replica knows. The former master may
-   * have stopped, and would then never answer.
-   */
-  #waitsAtFormerMaster ({ bucket, target }: ClientRequest): boolean {
-    const master = this.#parts.replicas.queueAt(bucket)?.replica.master
-    const peer = master === undefined ? undefined : this.#parts.cluster.peerOf(master)
-    return peer !== undefined && peer !== target
+  /** A peer's reply to an inquiry: the requests with these ids do not wait there. */
+  inquiryReply (from: PeerId, channel: RequestChannel, ids: readonly number[], nowMs: number): void {
+    for (const request of this.#forwarded.takeReply(from, channel, ids, nowMs)) this.#abandon(request, 'the request or its answer was lost')
   }
 
   /** Stops waiting for the answer to a forwarded request, and routes the request again. Whether the abandoned attempt took effect is unknown. */

@@ -11,6 +11,7 @@ import type { RequestLimits } from '../connections/request-limits.js'
 import type { Gateway } from './gateway.js'
 import { RelayedWrites } from './relayed-writes.js'
 import { traceOf } from './request-tracer.js'
+import { WaitingIds } from './waiting-ids.js'
 import type { ReplicaSet } from '../replicas/replica-set.js'
 import { failed, NO_KEY } from '../replicas/pending-request.js'
 import type { PendingRead, RequestResult, PendingWrite } from '../replicas/pending-request.js'
@@ -38,7 +39,7 @@ export class ReceivedRequests {
   readonly #parts: ReceivedRequestsParts
   readonly requestsMax: number
   readonly #relayed: RelayedWrites
-  #waiting = 0
+  readonly #waiting = new WaitingIds()
 
   /** @param requestsMax how many forwarded requests may wait at once; further ones are refused */
   constructor (parts: ReceivedRequestsParts, requestsMax: number) {
@@ -62,21 +63,28 @@ export class ReceivedRequests {
 
   /** Number of forwarded requests that have no answer yet. */
   get waiting (): number {
-    return this.#waiting
+    return this.#waiting.count
+  }
+
+  /** Tells a peer which of these requests do not wait here. Their answers may be on either stream, so such a reply follows them on both. */
+  inquiry (from: PeerId, ids: readonly number[]): void {
+    const reply = { kind: 'inquiry-reply', ids: this.#waiting.absent(from, ids) } as const
+    this.#parts.outbox.kv(from, reply, 'kv')
+    if (reply.ids.length > 0) this.#parts.outbox.kv(from, reply, 'values')
   }
 
   request (from: PeerId, request: KvRequestMessage, nowMs: number): void {
     const { id } = request
-    this.#waiting++
+    const slot = this.#waiting.add(from, id)
     let isSettled = false
     const settle = (result: RequestResult): void => {
       assert(!isSettled, 'a forwarded request is answered once')
       isSettled = true
-      this.#waiting--
+      this.#waiting.remove(slot)
       this.#parts.outbox.kv(from, { kind: 'response', response: request.isTraced === true ? this.#traced(request, result, nowMs) : toResponse(id, result) })
     }
-    if (this.#waiting > this.requestsMax) {
-      settle(failed('overloaded', `${this.#waiting} forwarded requests are waiting`))
+    if (this.waiting > this.requestsMax) {
+      settle(failed('overloaded', `${this.waiting} forwarded requests are waiting`))
       return
     }
     if (request.op === 'query' && request.query.kind === 'place') {
