@@ -1,10 +1,10 @@
 import { spawnSync } from 'node:child_process'
-import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { CODE_CACHE_PATH } from '../../src/bundle.js'
-import { expect, suite } from '../harness.js'
+import { BUNDLE_PATH, CODE_CACHE_PATH } from '../../src/bundle.js'
+import { expect, skipped, suite } from '../harness.js'
 
 const COMPILED = fileURLToPath(new URL('../../src/', import.meta.url))
 const BUNDLE = "(function (require, module, moduleUrl) { module.exports = { run: (main) => { console.log('bundle', require('node:path').basename(main), moduleUrl.endsWith('/src/bundle.js')) } } })"
@@ -38,4 +38,12 @@ suite('main.js', ({ test }) => {
   ]) {
     test(name, () => { expect.is(runAmong(files, ...options), ran) })
   }
+})
+
+suite('the code cache of this build', ({ test }) => {
+  test('is accepted, although the node that made it had changed flags of V8', () => {
+    if (!existsSync(CODE_CACHE_PATH)) return skipped('the build made no code cache for this Node.js')
+    const code = 'new vm.Script(fs.readFileSync(process.argv[1], "latin1"), { cachedData: fs.readFileSync(process.argv[2]) }).cachedDataRejected'
+    expect.is(spawnSync(process.execPath, ['-p', code, BUNDLE_PATH, CODE_CACHE_PATH], { encoding: 'utf8', env: {} }).stdout.trim(), 'false')
+  })
 })
