@@ -313,7 +313,7 @@ export class Reader {
   message (): Reader {
     const start = this.#span(Number.MAX_SAFE_INTEGER)
     const inner = new Reader(this.#bytes, start, this.#at)
-    inner.#memory = this.#memory ??= this.#bytes instanceof Buffer ? this.#bytes.buffer : undefined
+    inner.#memory = this.#memory ??= Buffer.isBuffer(this.#bytes) ? this.#bytes.buffer : undefined
     return inner
   }
 
