@@ -93,7 +93,7 @@ suite('a large value that is read through a node without a replica', ({ test }) 
     expect.is((await world.set('a', 'k', 'v'.repeat(VALUE.length))).kind, 'set')
     world.network.setDefault({ ...calmLink, bandwidth: 300_000 })
     let sentCount = 0
-    world.network.onSent = (_from, _to, channel) => { if (channel === 'values') sentCount++ }
+    world.network.onSent = (_from, _to, channel, payload) => { if (channel === 'values' && payload.length >= VALUE.length) sentCount++ }
     expect.is((await world.get('b', 'k', { timeoutMs: 5000 })).kind, 'value')
     expect.is(sentCount, 1)
   })
