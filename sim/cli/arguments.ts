@@ -20,6 +20,8 @@ export interface SimArguments {
   /** Run this many seeds derived from the commit, and as many derived from the date. */
   readonly fresh: number | undefined
   readonly scenarioKind: ScenarioKind
+  /** Run the nodes on the real log. */
+  readonly segments: boolean
   /** Write new failures to sim/seeds. */
   readonly keep: boolean
   readonly progress: boolean | undefined
@@ -45,6 +47,7 @@ What to run
   --access             nodes are invited and revoked, and tokens added and revoked, among the faults of --losses
   --store [KIND]       clients of the store, checked against a model; all kinds in each seed, or one of them:
                        ${WORKLOADS.join(', ')}
+  --segments           with any of these: nodes run the real log in tiny segments, and some values are long
   --time 30s           how long faults are injected, in virtual time (default 10s)
   --nodes N --ops N    nodes, and operations a second, instead of random numbers
   --list               lists the scenario files
@@ -105,6 +108,7 @@ export function parseArguments (args: readonly string[]): SimArguments | { reado
     kept: flags.has('--kept'),
     fresh: whole('--fresh', 1, 1_000_000),
     scenarioKind: workload !== undefined ? `store=${workload}` : store !== undefined ? 'store' : FLAGGED_KINDS.find((kind) => flags.has(`--${kind}`)) ?? 'drawn',
+    segments: flags.has('--segments'),
     keep: flags.has('--keep'),
     progress: flags.has('--progress') ? true : flags.has('--no-progress') ? false : undefined,
     operationsPerSecond: whole('--ops', 0, 100_000),
@@ -117,7 +121,7 @@ export function parseArguments (args: readonly string[]): SimArguments | { reado
 }
 
 const FLAGGED_KINDS = ['steady', 'lies', 'moving', 'scaling', 'leases', 'losses', 'edits', 'access'] as const
-const FLAGS: ReadonlySet<string> = new Set(['--list', '--trace', '--first-failure', '--kept', '--steady', '--lies', '--moving', '--scaling', '--leases', '--losses', '--edits', '--access', '--keep', '--progress', '--no-progress', '--help'])
+const FLAGS: ReadonlySet<string> = new Set(['--list', '--trace', '--first-failure', '--kept', '--steady', '--lies', '--moving', '--scaling', '--leases', '--losses', '--edits', '--access', '--segments', '--keep', '--progress', '--no-progress', '--help'])
 const VALUES: ReadonlySet<string> = new Set(['--seed', '--seeds', '--from', '--time', '--scenario', '--report', '--shrink', '--jobs', '--fresh', '--ops', '--nodes'])
 
 /**

@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { TraceHash } from '../kernel/trace-hash.js'
+import { segmentsProblem } from '../scenario/index.js'
 import { Totals } from '../store/index.js'
 import { parseArguments, USAGE } from './arguments.js'
 import type { SimArguments } from './arguments.js'
@@ -50,11 +51,13 @@ function list (): number {
 
 /** Returns the simulation runs that the arguments ask for or, if the given scenario file cannot be loaded, its errors. */
 export function jobsOf (args: SimArguments): { readonly jobs: readonly Job[] } | { readonly problems: readonly string[] } {
-  const options = { timeUs: args.timeUs, operationsPerSecond: args.operationsPerSecond, nodes: args.nodes }
+  const options = { timeUs: args.timeUs, operationsPerSecond: args.operationsPerSecond, nodes: args.nodes, segments: args.segments }
   const jobs: Job[] = []
   if (args.scenario !== undefined) {
     const loaded = loadScenario(args.scenario)
     if ('problems' in loaded) return loaded
+    const unsupported = args.segments ? segmentsProblem(loaded.scenario) : undefined
+    if (unsupported !== undefined) return { problems: [`--segments: ${unsupported}`] }
     for (const seed of args.seeds.length > 0 ? args.seeds : [loaded.scenario.seed ?? '1']) jobs.push({ ...options, seed, file: args.scenario, scenarioKind: 'drawn' })
     return { jobs }
   }

@@ -1,5 +1,5 @@
 import { SYSTEM_PARTITION } from '../../src/base/index.js'
-import { accessScenario, drawScenario, editingScenario, leasingScenario, losingScenario, lyingScenario, movingScenario, scalingScenario, steadyScenario, storeScenario } from '../nemesis/index.js'
+import { accessScenario, drawScenario, editingScenario, leasingScenario, losingScenario, lyingScenario, movingScenario, onSegments, scalingScenario, steadyScenario, storeScenario } from '../nemesis/index.js'
 import type { Violation } from '../observe/index.js'
 import { runScenario } from '../run/index.js'
 import type { RunOptions, RunResult, RunSink } from '../run/index.js'
@@ -34,6 +34,8 @@ export interface Job {
   readonly file: string | undefined
   /** The kind of random scenario, if there is no file. */
   readonly scenarioKind: ScenarioKind
+  /** Whether the nodes run the real log, even if the scenario does not ask for that. */
+  readonly segments: boolean
   readonly timeUs: number | undefined
   readonly operationsPerSecond: number | undefined
   readonly nodes: number | undefined
@@ -47,7 +49,7 @@ export interface JobResult {
   readonly traceHash: string
   readonly virtualUs: number
   readonly operations: number
-  /** What the store's clients did, and how often. Empty if the scenario has none. */
+  /** What the store's clients and the real logs did, and how often. Empty if the scenario has neither. */
   readonly totals: Readonly<Record<string, number>>
   /** The scenario's options as JSON, with the list of steps replaced by its length. */
   readonly options: string
@@ -56,6 +58,11 @@ export interface JobResult {
 }
 
 export function scenarioOf (job: Job): Scenario {
+  const scenario = loadOrDraw(job)
+  return job.segments ? onSegments(job.seed, scenario) : scenario
+}
+
+function loadOrDraw (job: Job): Scenario {
   if (job.file !== undefined) {
     const loaded = loadScenario(job.file)
     if ('problems' in loaded) throw new Error(loaded.problems.join('\n'))
@@ -93,12 +100,13 @@ export async function runOnce (job: Job, scenario: Scenario, options: Omit<RunOp
 export const violationText = ({ invariant, atUs, node, partition, text }: Violation): string =>
   `${invariant}: at ${atUs / 1000} ms${node === undefined ? '' : ` on ${node}`}${partition === undefined ? '' : ` (${partition === SYSTEM_PARTITION ? 'system' : `partition ${partition}`})`}: ${text}`
 
-function optionsText ({ nodes, partitions, replicas, groups, tuning, network, disk, turnUs, clocks, slowness, clients, store, durationUs, late, steps }: Scenario): string {
-  return JSON.stringify({ nodes, partitions, replicas, groups, tuning, network, disk, turnUs, clocks, slowness, clients, store, durationUs, late, steps: steps.length })
+function optionsText ({ nodes, partitions, replicas, groups, tuning, network, disk, segments, turnUs, clocks, slowness, clients, store, durationUs, late, steps }: Scenario): string {
+  return JSON.stringify({ nodes, partitions, replicas, groups, tuning, network, disk, segments, turnUs, clocks, slowness, clients, store, durationUs, late, steps: steps.length })
 }
 
-export function again ({ seed, file, scenarioKind, timeUs, operationsPerSecond, nodes }: Job): string {
+export function again ({ seed, file, scenarioKind, segments, timeUs, operationsPerSecond, nodes }: Job): string {
   const parts = ['npm run sim --', ...(file === undefined ? [] : ['--scenario', file]), ...(scenarioKind === 'drawn' ? [] : [`--${scenarioKind}`]), '--seed', seed]
+  if (segments) parts.push('--segments')
   if (timeUs !== undefined) parts.push('--time', `${timeUs / 1000}ms`)
   if (operationsPerSecond !== undefined) parts.push('--ops', String(operationsPerSecond))
   if (nodes !== undefined) parts.push('--nodes', String(nodes))

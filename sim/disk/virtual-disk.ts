@@ -38,6 +38,9 @@ export const AVAILABLE_BYTES = 1024 ** 3
 /** The content of a disk at one moment, for `restore`: an old backup, or another node's disk. */
 export type DiskImage = ByteImage
 
+/** A disk as one process has it. */
+export type OpenDisk = Disk & Pick<VirtualDisk, 'entries'>
+
 /**
  * An in-memory disk that outlives its node's process. It has neither timers nor randomness of its own. It behaves like `LevelDisk`, the disk of real
  * nodes (test/storage/conformance.ts). Batches are written one at a time, and become visible when they are durable. Then their callbacks are called.
@@ -65,7 +68,12 @@ export class VirtualDisk implements Disk {
     this.#timer = options.defer === undefined ? undefined : new StepTimer(options.defer, this.#runStep)
     this.#defer = options.defer
     this.#medium = new Medium(options)
-    this.#pending = new PendingQueue(options.clearKeysMax ?? 64, (range) => this.contents(range).map(({ key }) => key))
+    this.#pending = new PendingQueue(options.clearKeysMax ?? 64, (range) => this.#medium.visible.entries(range).map(({ key }) => key))
+  }
+
+  /** To be called when a process starts. @throws {DiskError} */
+  open (): OpenDisk {
+    return this
   }
 
   get (key: Uint8Array): Uint8Array | undefined {
@@ -171,8 +179,7 @@ export class VirtualDisk implements Disk {
 
   /** Ends the process and deletes everything: the node starts again with an empty data directory. */
   wipe (): void {
-    this.crash()
-    this.#medium.replace(new ByteMap())
+    this.restore(new ByteMap())
   }
 
   /** The current content. Later writes do not change the image: the table of entries is copy-on-write, and the values are shared. */

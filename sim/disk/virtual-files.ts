@@ -51,7 +51,7 @@ export class VirtualFiles implements SegmentFiles {
   /** The error of the next write. Its bytes can be read, but never become durable by themselves. */
   nextWriteFailure: DiskError | undefined
   readonly counts = { writtenBytes: 0, created: 0, recycled: 0, removed: 0 }
-  readonly #defer: (step: () => void) => void
+  readonly #defer: (step: () => void, isRead: boolean) => void
   readonly #random: Prng
   readonly #files = new Map<number, VirtualFile>()
   /** Each takes back a change of a name that is not durable yet. */
@@ -60,10 +60,12 @@ export class VirtualFiles implements SegmentFiles {
   #lastWrite: { readonly segment: number, readonly offset: number, readonly bytes: Buffer } | undefined
   #bytesBefore: Buffer = Buffer.alloc(0)
   #isWriting = false
+  /** The first step of the write in progress, until it is taken. */
+  #toCache: (() => void) | undefined
   #session = 0
 
   /** @param defer runs a step later, in any order */
-  constructor (defer: (step: () => void) => void, random: Prng) {
+  constructor (defer: (step: () => void, isRead: boolean) => void, random: Prng) {
     this.#defer = defer
     this.#random = random
   }
@@ -99,7 +101,7 @@ export class VirtualFiles implements SegmentFiles {
   }
 
   readLater (reads: readonly SegmentRead[], done: DiskDone): void {
-    this.#later(() => { done(reads.map((read) => this.#read(read)).find((error) => error !== undefined)) })
+    this.#later(() => { done(reads.map((read) => this.#read(read)).find((error) => error !== undefined)) }, true)
   }
 
   write (segment: number, offset: number, parts: readonly Uint8Array[], done: DiskDone): void {
@@ -108,8 +110,9 @@ export class VirtualFiles implements SegmentFiles {
     const [bytes, damage, file] = [Buffer.concat(parts), this.#nextDamage, this.#files.get(segment)]
     const failure = file === undefined ? this.#missing(segment) : this.nextWriteFailure
     this.#nextDamage = this.nextWriteFailure = undefined
+    if (damage === undefined) this.#toCache = () => { file?.put(offset, this.#random.chance(2, 3) ? bytes : bytes.subarray(0, this.#random.below(bytes.length)), false) }
     this.#withSpace(() => {
-      if (damage === undefined) file?.put(offset, this.#random.chance(2, 3) ? bytes : bytes.subarray(0, this.#random.below(bytes.length)), false)
+      this.cacheWrite()
       this.#withSpace(() => {
         this.#isWriting = false
         if (failure === undefined) {
@@ -122,6 +125,12 @@ export class VirtualFiles implements SegmentFiles {
         done(failure)
       })
     })
+  }
+
+  /** Lets the write in progress, or a part of it, reach the cache now, unless it has. */
+  cacheWrite (): void {
+    this.#toCache?.()
+    this.#toCache = undefined
   }
 
   /** Half of the time onto the previous record, where it looks most like the right one. */
@@ -163,11 +172,16 @@ export class VirtualFiles implements SegmentFiles {
   crash (how: 'killed' | 'without power'): void {
     this.#session++
     this.#isWriting = false
-    this.nextWriteFailure = undefined
+    this.nextWriteFailure = this.#toCache = undefined
     const unsynced = this.#unsynced.splice(0) // a process syncs the directory when it starts
     if (how === 'killed') return
     for (const takeBack of unsynced.reverse()) if (this.#random.chance(1, 2)) takeBack()
     for (const file of this.#files.values()) file.losePower(this.#random)
+  }
+
+  /** Deletes all files. No process may be running. */
+  wipe (): void {
+    this.#files.clear()
   }
 
   damage (damage: FileDamage): void {
@@ -201,9 +215,9 @@ export class VirtualFiles implements SegmentFiles {
     return head ?? all[this.#random.below(Math.max(1, all.length))] ?? [0, new VirtualFile()]
   }
 
-  #later (step: () => void): void {
+  #later (step: () => void, isRead = false): void {
     const session = this.#session
-    this.#defer(() => { if (session === this.#session) step() })
+    this.#defer(() => { if (session === this.#session) step() }, isRead)
   }
 
   #withSpace (step: () => void): void {

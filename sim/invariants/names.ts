@@ -90,6 +90,8 @@ export const RUN_PROMISES = {
   'all-stored': 'applied values reach the disk, or are dropped',
   /** No request is still in progress, and a node keeps per-peer state only for the peers that it knows. */
   'counted-out': 'an idle node keeps no data of finished requests',
+  /** Only with `segments`. Checked at every read and every crash, by `sim/disk/segment-disk.ts`. */
+  'disk-contract': 'the real log gives back what it has acknowledged, and fails only after a fault',
   'no-crash': 'no process stops by itself',
   determinism: 'a run depends only on its scenario and seed',
   'client-contract': 'clients get only answers that the API allows'

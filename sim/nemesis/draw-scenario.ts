@@ -39,6 +39,7 @@ export function drawScenario (seed: string, options: DrawOptions): Scenario {
     addresses: 1,
     network: drawNetwork(random),
     disk: { flushUsMin: 50, flushUsMax: pick(random, [200, 500, 500, 2000, 20_000]) },
+    segments: undefined,
     turnUs: pick(random, [5, 20, 20, 100, 500, 1000]),
     clocks: random.chance(1, 3) ? Object.fromEntries(names.map((name) => [name, drawClock(random)])) : {},
     slowness: random.chance(1, 6) ? { [pick(random, names)]: pick(random, [2, 5, 20, 100]) } : {},
@@ -157,7 +158,7 @@ export function steadyScenario (durationUs: number): Scenario {
     name: 'steady', about: 'Five nodes, four partitions, 200 operations a second, nothing breaks.', nodes: 5, partitions: 4,
     groups: overlapping(['node1', 'node2', 'node3', 'node4', 'node5']), replicas: 0, tuning: {}, addresses: 1, network: calmLink, disk: { flushUsMin: 100, flushUsMax: 400 }, turnUs: 20,
     clocks: {}, slowness: {}, late: [], joiners: [], clients: { operationsPerSecond: 200, keys: 50, sets: 4, deletes: 1, gets: 5, timeoutUsMin: 1_000_000, timeoutUsMax: 4_000_000, retries: 1 },
-    store: undefined, durationUs, steps: [], expect: { violated: [], ended: {}, lost: [], heals: true, acknowledgedMin: 1, masterChangesMax: undefined }
+    segments: undefined, store: undefined, durationUs, steps: [], expect: { violated: [], ended: {}, lost: [], heals: true, acknowledgedMin: 1, masterChangesMax: undefined }
   }
 }
 

@@ -36,7 +36,7 @@ export function editingScenario (seed: string, { durationUs, operationsPerSecond
     groups: undefined, replicas: hasGroups && random.chance(1, 2) ? 0 : random.between(1, 3), joiners: [], late: [], store: undefined,
     tuning: { heartbeatMs: 100, electionTimeoutMsMin: 500, electionTimeoutMsMax: 1000, probeIntervalMs: 500, probeTimeoutMs: 200, reconnectIntervalMs: 2000 },
     addresses: 1, network: { ...calmLink, delayUs: random.between(20, 500), jitterUs: pick(random, [20, 200, 1000]) },
-    disk: { flushUsMin: 50, flushUsMax: pick(random, [500, 5000]) }, turnUs: pick(random, [20, 200]), clocks: {}, slowness: {},
+    disk: { flushUsMin: 50, flushUsMax: pick(random, [500, 5000]) }, segments: undefined, turnUs: pick(random, [20, 200]), clocks: {}, slowness: {},
     clients: {
       operationsPerSecond: operationsPerSecond ?? 5, keys: 8, sets: 4, deletes: 1, gets: 3, timeoutUsMin: 200 * US_PER_MS, timeoutUsMax: 3000 * US_PER_MS, retries: 0
     },

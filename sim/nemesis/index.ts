@@ -3,5 +3,6 @@ export { drawScenario, leasingScenario, lyingScenario, movingScenario, scalingSc
 export type { DrawOptions } from './draw-scenario.js'
 export { accessScenario } from './access.js'
 export { editingScenario } from './edits.js'
+export { onSegments } from './segments.js'
 export { storeScenario } from './store.js'
 export { losingScenario } from './losses.js'

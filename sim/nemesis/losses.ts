@@ -102,7 +102,7 @@ export function losingScenario (seed: string, { durationUs, operationsPerSecond 
       ...(isLarge ? { smallPartitionBytes: 1 } : {})
     },
     addresses: 1, network: { ...calmLink, delayUs: random.between(20, 500), jitterUs: pick(random, [20, 200, 1000]), cutNoticedUs: pick(random, [1, 100, 2000]) * US_PER_MS },
-    disk: { flushUsMin: 50, flushUsMax: pick(random, [500, 5000]) }, turnUs: pick(random, [20, 200]), clocks: {}, slowness: {},
+    disk: { flushUsMin: 50, flushUsMax: pick(random, [500, 5000]) }, segments: undefined, turnUs: pick(random, [20, 200]), clocks: {}, slowness: {},
     clients: {
       operationsPerSecond: operationsPerSecond ?? pick(random, [10, 20, 40]), keys: pick(random, [3, 12, 40]), sets: 4, deletes: 1, gets: 3,
       timeoutUsMin: 200 * US_PER_MS, timeoutUsMax: pick(random, [500, 3000]) * US_PER_MS, retries: random.below(2)

@@ -26,6 +26,7 @@ export function optionRows (scenario: Scenario): Array<readonly [string, string]
     )
   }
   if (scenario.store !== undefined) rows.push(['store', `${scenario.store.workloads.join(', ')} at ${scenario.store.operationsPerSecond}/s`])
+  if (scenario.segments !== undefined) rows.push(['segments', `${scenario.segments.segmentBytes} B`])
   if (late.length > 0) rows.push(['late', late.join(' ')])
   if (expect.violated.length > 0) rows.push(['must be violated', expect.violated.join(', ')])
   if (expect.lost.length > 0) rows.push(['may be lost', expect.lost.join(' ')])

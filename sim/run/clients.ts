@@ -1,5 +1,6 @@
 import { Prng } from '../../src/base/index.js'
 import type { KvAnswer } from '../../src/ports/index.js'
+import { padded, unpadded } from '../scenario/index.js'
 import type { ClientLoad } from '../scenario/scenario.js'
 import type { VirtualNode, World } from '../world/world.js'
 import { answerText, History } from './history.js'
@@ -33,10 +34,13 @@ export class Clients {
   readonly #world: World
   readonly #seed: string
   readonly #listener: ClientsListener
+  readonly #paddedOneIn: number
   readonly #waiting = new Map<number, Waiting>()
   #isActive = true
 
-  constructor (world: World, seed: string, listener: ClientsListener) {
+  /** @param paddedOneIn see `SegmentSetup`. Only the nodes see the padding: requests, answers and the history have the short values */
+  constructor (world: World, seed: string, listener: ClientsListener, paddedOneIn = 0) {
+    this.#paddedOneIn = paddedOneIn
     this.#world = world
     this.#seed = seed
     this.#listener = listener
@@ -94,7 +98,8 @@ export class Clients {
     const { events } = this.#world
     const number = this.history.call(request, events.nowUs)
     this.#waiting.set(number, { node, processNumber: node.processNumber, over })
-    const answer = (result: KvAnswer): void => {
+    const answer = (given: KvAnswer): void => {
+      const result = given.kind === 'value' ? { ...given, value: Buffer.from(unpadded(Buffer.from(given.value).toString(), this.#paddedOneIn)) } : given
       if (!this.#waiting.delete(number)) {
         this.#listener.broken(`operation ${number} was answered twice, now with ${answerText(result)}`)
         return
@@ -109,7 +114,7 @@ export class Clients {
     const isNearby = request.consistency === 'linearizable' && number % NEARBY_READ_EVERY === 0 && timeoutMs >= NEARBY_TIMEOUT_MS_MIN
     const isSent = request.kind === 'get'
       ? isNearby ? node.getNearby([Buffer.from(`other-${number}`), key], timeoutMs, answer) : node.get(key, { consistency: request.consistency, timeoutMs }, answer)
-      : node.write(request.kind === 'set' ? { op: 'set', key, value: Buffer.from(request.value ?? '') } : { op: 'delete', key }, { timeoutMs }, answer)
+      : node.write(request.kind === 'set' ? { op: 'set', key, value: Buffer.from(padded(request.value ?? '', this.#paddedOneIn)) } : { op: 'delete', key }, { timeoutMs }, answer)
     if (!isSent) this.#lose(number)
   }
 

@@ -2,13 +2,14 @@ import { silentLogger, SYSTEM_PARTITION } from '../../src/base/index.js'
 import type { Logger, Multiaddr } from '../../src/base/index.js'
 import { DEPARTED_MS } from '../../src/ports/index.js'
 import type { NodeOrigin } from '../../src/ports/index.js'
+import { SegmentDisk } from '../disk/segment-disk.js'
 import { TraceHash } from '../kernel/trace-hash.js'
 import { LeakError } from '../kernel/guards.js'
 import { calmLink } from '../network/link-options.js'
 import { Observer } from '../observe/index.js'
 import type { Fact, Violation } from '../observe/index.js'
 import type { Scenario } from '../scenario/scenario.js'
-import { StoreRun } from '../store/index.js'
+import { StoreRun, Totals } from '../store/index.js'
 import { addressAt, namedOrigin } from '../world/identities.js'
 import { World } from '../world/world.js'
 import type { VirtualNode } from '../world/world.js'
@@ -44,7 +45,7 @@ export interface RunResult {
   readonly acknowledged: number
   /** How many of the scenario's steps were carried out, for each kind of action. */
   readonly faults: ReadonlyMap<string, number>
-  /** What the store's clients did, and how often. Empty if the scenario has none. */
+  /** What the store's clients and the real logs did, and how often. Empty if the scenario has neither. */
   readonly totals: Readonly<Record<string, number>>
   readonly history: History
   readonly linearizations: Linearizations
@@ -97,6 +98,7 @@ class Run {
     this.#names = Array.from({ length: scenario.nodes }, (_, i) => `node${i + 1}`)
     this.#world = new World({
       seed, addresses: scenario.addresses, network: scenario.network, flushUsMin: scenario.disk.flushUsMin, flushUsMax: scenario.disk.flushUsMax, turnUs: scenario.turnUs, tuning: scenario.tuning,
+      segments: scenario.segments,
       log: (node) => tappedLogger(options.log?.(node) ?? silentLogger, (fields) => { this.#commands.settings.logged(node, fields) })
     })
     const world = this.#world
@@ -113,7 +115,7 @@ class Run {
     this.#clients = new Clients(world, seed, {
       acknowledged: (node) => { this.#occurred({ event: 'answered', node, partition: undefined }) },
       broken: (text) => { this.#violate('client-contract', text) }
-    })
+    }, scenario.segments?.paddedOneIn)
     this.#commands = new Commands(world, seed)
     this.#actions = new Actions({
       world, seed, scenario, clients: this.#clients, observer: this.#observer, commands: this.#commands,
@@ -126,6 +128,7 @@ class Run {
     })
     this.#triggers = new Triggers(scenario.steps, (step, node, delayUs) => { world.events.after(delayUs, () => { if (this.#isChaos) this.#actions.carryOut(step, node) }) })
     world.onEnd = (node) => { this.#ended(node) }
+    world.onBrokenDisk = (name, text) => { this.#violate('disk-contract', text, name) }
     world.onDeparted = ({ name, processNumber }) => {
       this.#departed.add(name)
       this.#actions.lost.add(name)
@@ -156,6 +159,7 @@ class Run {
           violate: (invariant, text, node) => { this.#violate(invariant, text, node) }
         })
         this.#store?.checkDisks()
+        this.#cutPower()
       }
     } catch (error) {
       if (error instanceof LeakError) this.#violate('determinism', error.message)
@@ -165,13 +169,28 @@ class Run {
     for (const record of this.#clients.history.records()) this.#options.sink?.operation(record)
     return {
       seed: this.#options.seed, scenario, violations: this.#violations, traceHash: this.#hash.digest(), virtualUs: world.events.nowUs,
-      totals: this.#store?.totals.counts ?? {}, operations: this.#clients.history.count, acknowledged: this.#clients.history.acknowledgedCount, faults: this.#actions.counts,
+      totals: this.#totals(), operations: this.#clients.history.count, acknowledged: this.#clients.history.acknowledgedCount, faults: this.#actions.counts,
       history: this.#clients.history, linearizations, warmUpEndUs, healedUs
     }
   }
 
+  /** The real log is compared with its model at every crash. This last one shows the loss of something that nobody has read. */
+  #cutPower (): void {
+    for (const { disk } of this.#world.nodes.values()) if (disk instanceof SegmentDisk) disk.crash()
+  }
+
+  #totals (): RunResult['totals'] {
+    const totals = new Totals()
+    totals.addAll(this.#store?.totals.counts ?? {})
+    for (const { disk } of this.#world.nodes.values()) {
+      if (disk instanceof SegmentDisk) for (const [thing, count] of Object.entries(disk.counts)) totals.add(`segments: ${thing}`, count)
+    }
+    return totals.counts
+  }
+
+  /** A broken disk always ends the run, because its nodes would repair their replicas again and again until every time limit has passed. */
   get #isOver (): boolean {
-    return this.#options.stopAtFirst === true && this.#violations.length > 0
+    return this.#violations.some(({ invariant }) => this.#options.stopAtFirst === true || invariant === 'disk-contract')
   }
 
   /** How a node is started: with addresses to join, as the only node of a new cluster, or with a config file that lists the initial nodes. */

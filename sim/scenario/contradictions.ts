@@ -8,6 +8,12 @@ import type { Scenario } from './scenario.js'
 import { tuningProblems } from './setup-forms.js'
 import type { LocatedStep } from './step-form.js'
 
+/** Why a scenario cannot run on the real log, or undefined if it can. */
+export function segmentsProblem ({ steps }: Scenario): string | undefined {
+  const fault = steps.flatMap(({ action }) => action.do === 'disk' ? action.fault : []).find((each) => each === 'lies' || each.startsWith('bit-rot'))
+  return fault && `the disk fault "${fault}" is not simulated with segments`
+}
+
 /** Reports values that are valid on their own, but contradict each other. */
 export function findContradictions (scenario: Scenario, steps: readonly LocatedStep[], file: Mapping, report: Report): void {
   const { groups, nodes, clients, durationUs } = scenario
@@ -24,6 +30,8 @@ export function findContradictions (scenario: Scenario, steps: readonly LocatedS
   for (const problem of tuningProblems(scenario.tuning)) report(at('tuning'), `tuning: ${problem}`)
   if (clients !== undefined && clients.sets + clients.deletes + clients.gets === 0) report(at('clients'), 'clients have no operations: give sets, deletes or gets a weight above 0')
   if (clients !== undefined && scenario.store?.workloads.includes('clears') === true) report(at('store'), 'the workload "clears" would delete the keys of the other clients')
+  const unsupported = scenario.segments && segmentsProblem(scenario)
+  if (unsupported !== undefined) report(at('segments'), unsupported)
   const images = new Set(steps.map(({ step: { action } }) => action.do === 'image' ? action.as : undefined))
   for (const { step: { when, action }, at: stepAt } of steps) {
     const fromUs = when.kind === 'at' ? when.atUs : when.fromUs

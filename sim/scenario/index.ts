@@ -1,5 +1,7 @@
 /** Scenarios for the simulator, as data and as YAML files. */
+export { segmentsProblem } from './contradictions.js'
 export { lateMax } from './late.js'
+export { padded, unpadded } from './padding.js'
 export { formatProblem, readScenario } from './read.js'
 export type { Problem } from './read.js'
 export type { Action, AnswerExpectation, Check, CrashLoss, DiskFault, NodeSelector } from './actions.js'

@@ -9,7 +9,7 @@ import { gatherProblems } from './problem.js'
 import type { Problem, Report } from './problem.js'
 import type { Scenario } from './scenario.js'
 import { nodeName } from './selector.js'
-import { clientLoad, clock, defaultDisk, defaultExpectation, diskSpeed, expectation, linkFields, storeLoad, TURN_US_DEFAULT, tuningFields } from './setup-forms.js'
+import { clientLoad, clock, defaultDisk, defaultExpectation, diskSpeed, expectation, linkFields, segmentSetup, storeLoad, TURN_US_DEFAULT, tuningFields } from './setup-forms.js'
 import { endOf, readSteps, scaledTo } from './step-form.js'
 import type { LocatedStep } from './step-form.js'
 import { readTree } from './yaml-tree.js'
@@ -43,6 +43,7 @@ export const setupFields: Fields<Setup> = {
   addresses: defaulted('addresses', count(1, MULTIADDR_COUNT_MAX), 1),
   network: defaulted('network', form(linkFields), calmLink),
   disk: defaulted('disk', diskSpeed, defaultDisk),
+  segments: defaulted('segments', optional(segmentSetup), undefined),
   turnUs: defaulted('turn', period, TURN_US_DEFAULT),
   clocks: defaulted('clocks', perNode(nodeName, clock), {}),
   slowness: defaulted('slowness', perNode(nodeName, count(1, SLOWNESS_MAX)), {}),

@@ -1,4 +1,5 @@
 import type { NodeTuning } from '../../src/ports/index.js'
+import type { SegmentLogOptions } from '../../src/segment-log/index.js'
 import type { LinkOptions } from '../network/link-options.js'
 import type { CommandName, CommandStage } from '../observe/facts.js'
 import type { Action } from './actions.js'
@@ -34,6 +35,8 @@ export interface Scenario {
   /** The behaviour of all links, unless a step changes it. */
   readonly network: LinkOptions
   readonly disk: DiskSpeed
+  /** Makes the nodes run the real log (`src/segment-log`) on virtual files. If undefined, they run on a model of `Disk`. */
+  readonly segments: SegmentSetup | undefined
   /** A node's turn (a pass of its main loop) begins this many µs after it was requested. It also handles the inputs that arrive in the meantime. */
   readonly turnUs: number
   /** The offset and drift of each node's clock. A node that is missing here has an exact clock. */
@@ -61,6 +64,15 @@ export interface Scenario {
 export interface DiskSpeed {
   readonly flushUsMin: number
   readonly flushUsMax: number
+}
+
+export interface SegmentSetup extends Pick<SegmentLogOptions, 'segmentBytes' | 'checkpointBytes' | 'youngCount'> {
+  /** The time between two ticks of the log, which is a second in production. */
+  readonly tickUs: number
+  /** One in this many of the clients' values is padded to between 200 B and 8 KiB; none with 0. */
+  readonly paddedOneIn: number
+  /** The nodes whose first process is of a version without segments. Their next one takes the database over. */
+  readonly takeover: readonly string[]
 }
 
 export interface Clock {

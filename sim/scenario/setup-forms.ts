@@ -6,10 +6,10 @@ import { calmLink } from '../network/link-options.js'
 import type { LinkOptions } from '../network/link-options.js'
 import { defaulted, form, perNode, required } from './form.js'
 import type { Fields } from './form.js'
-import { bandwidth, bytes, count, duration, durationRange, listOf, mapped, milliseconds, oneIn, oneOf, optional, ppm, rate, text, yesNo } from './kinds.js'
+import { bandwidth, bytes, count, duration, durationRange, listOf, mapped, milliseconds, oneIn, oneOf, optional, period, ppm, rate, text, yesNo } from './kinds.js'
 import type { Kind } from './kinds.js'
 import { WORKLOADS } from './scenario.js'
-import type { ClientLoad, Clock, DiskSpeed, Expectation, StoreLoad } from './scenario.js'
+import type { ClientLoad, Clock, DiskSpeed, Expectation, SegmentSetup, StoreLoad } from './scenario.js'
 import { nodeName } from './selector.js'
 
 const COUNT_MAX = 1_000_000
@@ -126,6 +126,15 @@ export const storeLoad: Kind<StoreLoad> = mapped(
 const NODES_MAX = 16
 const NAMES_MAX = 100
 const TEXT_SIZE_MAX = 1000
+
+export const segmentSetup: Kind<SegmentSetup> = form<SegmentSetup>({
+  segmentBytes: defaulted('bytes', count(1024, 2 ** 30), 16_384),
+  checkpointBytes: defaulted('checkpoint-bytes', count(1, 2 ** 30), 8192),
+  youngCount: defaulted('young', count(0, COUNT_MAX), 1),
+  tickUs: defaulted('tick', period, 1_000_000),
+  paddedOneIn: defaulted('padded', oneIn, 2),
+  takeover: defaulted('takeover', listOf(nodeName, 0, NODES_MAX), [])
+})
 
 /** What is expected of a run if its scenario file does not say otherwise. */
 export const defaultExpectation: Expectation = { violated: [], ended: {}, lost: [], heals: true, acknowledgedMin: 0, masterChangesMax: undefined }

@@ -106,6 +106,7 @@ const simplifications: ReadonlyArray<(scenario: Scenario) => Scenario | undefine
   ...WORKLOADS.map((workload) => ({ store, ...scenario }: Scenario) =>
     store === undefined || store.workloads.length < 2 || !store.workloads.includes(workload) ? undefined : { ...scenario, store: { ...store, workloads: store.workloads.filter((name) => name !== workload) } }),
   ({ store, ...scenario }) => store === undefined || store.operationsPerSecond < 10 ? undefined : { ...scenario, store: { ...store, operationsPerSecond: Math.floor(store.operationsPerSecond / 2) } },
+  (scenario) => scenario.segments === undefined ? undefined : { ...scenario, segments: undefined },
   (scenario) => Object.keys(scenario.clocks).length === 0 ? undefined : { ...scenario, clocks: {} },
   (scenario) => scenario.late.length === 0 ? undefined : { ...scenario, late: [] },
   (scenario) => Object.keys(scenario.slowness).length === 0 ? undefined : { ...scenario, slowness: {} },
@@ -124,4 +125,4 @@ const withoutLastNode = (scenario: Scenario): Scenario =>
 
 const isCalm = ({ network }: Scenario): boolean => JSON.stringify(network) === JSON.stringify(calmLink)
 
-const mentions = ({ steps, clocks, slowness, late, expect }: Scenario, name: string): boolean => JSON.stringify([steps, clocks, slowness, late, expect]).includes(`"${name}"`)
+const mentions = ({ steps, clocks, slowness, late, segments, expect }: Scenario, name: string): boolean => JSON.stringify([steps, clocks, slowness, late, segments, expect]).includes(`"${name}"`)

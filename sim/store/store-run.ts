@@ -66,7 +66,7 @@ export class StoreRun {
   constructor (context: StoreContext) {
     const { world, seed, scenario, load, observer } = context
     this.#context = context
-    this.#stage = { world, seed, load, clients: new StoreClients(world, this.#broken), totals: this.totals, isClosing: false, busyCount: 0 }
+    this.#stage = { world, seed, load, paddedOneIn: scenario.segments?.paddedOneIn ?? 0, clients: new StoreClients(world, this.#broken), totals: this.totals, isClosing: false, busyCount: 0 }
     this.#logs = new Logs((partition, index) => observer.committedTerm(partition, index))
     this.#model = new Model(this.#logs, scenario.partitions, this.totals)
     // A node that starts late is of the present version, because an older one could not join after the upgrade.

@@ -1,5 +1,5 @@
 import type { Bytes, Multiaddr, PeerId } from '../../src/base/index.js'
-import type { ChannelName, Disk, DiskError, DiskOperation, DiskRoom, DiskSnapshot, KeyRange, RangeRead, RangeResult, Transport } from '../../src/ports/index.js'
+import type { ChannelName, Disk, DiskError, DiskOperation, DiskRoom, DiskSnapshot, KeyRange, RangeRead, RangeResult, Transport, ValueHead } from '../../src/ports/index.js'
 
 /**
  * Counts the effects of a process (disk batches, frames, streams, answers to clients), and ends the process after a given number of them. This allows
@@ -53,6 +53,10 @@ export class ProcessDisk implements Disk {
 
   get (key: Uint8Array): Uint8Array | undefined {
     return this.#disk.get(key)
+  }
+
+  peek (key: Uint8Array): Uint8Array | ValueHead | undefined {
+    return this.#disk.peek === undefined ? this.#disk.get(key) : this.#disk.peek(key)
   }
 
   write (operations: readonly DiskOperation[], done: (error: DiskError | undefined) => void): void {

@@ -3,7 +3,7 @@ import type { Logger, Multiaddr, PeerId } from '../../src/base/index.js'
 import { metaRange } from '../../src/disk-format/index.js'
 import { claimDisk, loadBoot, NodeDriver, Shutdown, SHUTDOWN_CHECK_MS } from '../../src/node/index.js'
 import { defaultTuning, DiskError, EffectRunner } from '../../src/ports/index.js'
-import type { AnswerCallback, NodeOptions, NodeOrigin, NodeTuning, StoreApi } from '../../src/ports/index.js'
+import type { AnswerCallback, Disk, NodeOptions, NodeOrigin, NodeTuning, StoreApi } from '../../src/ports/index.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import type { VirtualDisk } from '../disk/virtual-disk.js'
 import type { EventQueue } from '../kernel/event-queue.js'
@@ -137,7 +137,8 @@ export class VirtualNode implements Machine {
     const name = toNodeName(this.name)
     try {
       this.#surroundings.watcher?.started(events.nowUs, this.name, this.peer, (range) => this.disk.contents(range))
-      const loaded = loadBoot(this.disk.entries(metaRange()), this.commandLevel)
+      const disk = this.disk.open()
+      const loaded = loadBoot(disk.entries(metaRange()), this.commandLevel)
       const figures = { ...defaultTuning, valueCacheBytes: 0, ...tuning }
       const { boot, operations } = claimDisk(loaded, { peer: this.peer, name, configuration: this.origin.kind === 'named' ? this.origin.configuration : '' }, new Prng(`${seed}/${this.name}/${processNumber}/mark`).uint32(), figures)
       const options: NodeOptions = {
@@ -146,10 +147,10 @@ export class VirtualNode implements Machine {
         freshClusterId: toClusterId(hex32(new Prng(`${seed}/${this.name}/${processNumber}/id`)))
       }
       this.#surroundings.watcher?.submitted(events.nowUs, this.name, operations)
-      this.disk.write(operations, (error) => {
+      disk.write(operations, (error) => {
         if (this.processNumber !== processNumber) return
         if (error !== undefined) this.#end(error.message)
-        else this.#attempt(() => { this.#run(options, boot, logger) })
+        else this.#attempt(() => { this.#run(options, boot, disk, logger) })
       })
     } catch (error) {
       if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error
@@ -163,7 +164,7 @@ export class VirtualNode implements Machine {
     this.#surroundings.events.after(0, () => { if (this.processNumber === processNumber) this.#surroundings.ended(this) })
   }
 
-  #run (options: NodeOptions, boot: ConstructorParameters<typeof NodeDriver>[1], log: Logger): void {
+  #run (options: NodeOptions, boot: ConstructorParameters<typeof NodeDriver>[1], disk: Disk, log: Logger): void {
     const { events, network } = this.#surroundings
     const processNumber = this.processNumber
     let running: Process | undefined
@@ -172,7 +173,7 @@ export class VirtualNode implements Machine {
     const transport = new VirtualTransport(network, this.peer, this.address, (input) => { if (!isOver()) running?.driver.input(input) }, this.unreachable)
     const timing = new ProcessTiming(events, this, this.#surroundings.turnUs, (nowMs) => { if (!isOver()) this.#turn(nowMs) })
     const adapters = {
-      disk: new ProcessDisk(this.disk, budget, (operations) => { this.#surroundings.watcher?.submitted(events.nowUs, this.name, operations) }),
+      disk: new ProcessDisk(disk, budget, (operations) => { this.#surroundings.watcher?.submitted(events.nowUs, this.name, operations) }),
       transport: new ProcessTransport(transport, budget)
     }
     const driver: NodeDriver = new this.Driver(options, boot, {

@@ -1,6 +1,8 @@
 import { assert, Prng, silentLogger } from '../../src/base/index.js'
 import type { Logger, Multiaddr, PeerId, Signatures } from '../../src/base/index.js'
 import type { AnswerCallback, KvAnswer, NodeOrigin, NodeTuning } from '../../src/ports/index.js'
+import type { MediumHooks } from '../disk/medium.js'
+import { SegmentDisk } from '../disk/segment-disk.js'
 import { VirtualDisk } from '../disk/virtual-disk.js'
 import type { DiskImage } from '../disk/virtual-disk.js'
 import type { DeferStep } from '../disk/step-timer.js'
@@ -10,7 +12,7 @@ import { calmLink } from '../network/link-options.js'
 import type { LinkOptions } from '../network/link-options.js'
 import { VirtualNetwork } from '../network/virtual-network.js'
 import type { CrashLoss } from '../scenario/actions.js'
-import type { Clock } from '../scenario/scenario.js'
+import type { Clock, SegmentSetup } from '../scenario/scenario.js'
 import { addressAt, isStrangerAddress, newAddressAt, unreachableAddressesAt } from './identities.js'
 import { NodeClock } from './node-clock.js'
 import { simulatedSignatures } from './signatures.js'
@@ -37,6 +39,8 @@ export interface WorldOptions {
   /** A flush takes between `flushUsMin` and `flushUsMax` µs, uniformly distributed. */
   readonly flushUsMin?: number
   readonly flushUsMax?: number
+  /** If given, nodes run the real log on virtual files, instead of a model of `Disk`. */
+  readonly segments?: SegmentSetup | undefined
   readonly turnUs?: number
   readonly tuning?: Partial<NodeTuning>
   readonly log?: (node: string) => Logger
@@ -58,6 +62,8 @@ export class World {
   onEnd: (node: VirtualNode) => void = () => {}
   /** Called when a node has left its cluster, so that its process can be shut down permanently. */
   onDeparted: (node: VirtualNode) => void = () => {}
+  /** Called when the real log of a node or a copy has broken the contract of `Disk`. */
+  onBrokenDisk: (name: string, text: string) => void = (name, text) => { throw new Error(`the disk of ${name}: ${text}`) }
   readonly #options: WorldOptions
   readonly #surroundings: NodeSurroundings
   /** Node names by address and by peer id. */
@@ -103,8 +109,7 @@ export class World {
 
   /** Adds a node that is not running yet. */
   add (name: string, origin: NodeOrigin, join: readonly Multiaddr[] = [], clock: Clock = { offsetUs: 0, driftPpm: 0 }): VirtualNode {
-    const disk = new VirtualDisk({
-      defer: this.#diskSpeed(name),
+    const disk = this.#newDisk(name, {
       onDurable: (operations) => { this.#surroundings.watcher?.durable(this.events.nowUs, name, operations) },
       onCleared: (keys) => { this.#surroundings.watcher?.cleared(this.events.nowUs, name, keys) }
     })
@@ -115,6 +120,15 @@ export class World {
     this.nodes.set(name, node)
     this.#names.set(address, name)
     return node
+  }
+
+  #newDisk (name: string, hooks: MediumHooks): VirtualDisk {
+    const { segments: setup, seed } = this.#options
+    const options = { ...hooks, defer: this.#diskSpeed(name) }
+    if (setup === undefined) return new VirtualDisk(options)
+    return new SegmentDisk({
+      ...options, setup, beginsOld: setup.takeover.includes(name), events: this.events, random: new Prng(`${seed}/${name}/segments`), broken: (text) => { this.onBrokenDisk(name, text) }
+    })
   }
 
   #diskSpeed (name: string): DeferStep {
@@ -133,7 +147,7 @@ export class World {
     const { peer, origin, join } = this.node(name)
     const number = this.copies.length + 1
     const seed = `${this.#options.seed}/copy ${number}`
-    const disk = new VirtualDisk({ defer: this.#diskSpeed(`copy ${number}`) })
+    const disk = this.#newDisk(`copy ${number}`, {})
     disk.restore(image)
     const acquainted = new Set(this.running().map((node) => node.peer).filter((other) => other !== peer))
     const isKnown = (): boolean => this.running().some((node) => acquainted.has(node.peer) && !node.hasDeparted)

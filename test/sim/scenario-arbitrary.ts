@@ -1,5 +1,5 @@
 import fc from 'fast-check'
-import { EVENTS, lateMax, WORKLOADS } from '../../sim/scenario/index.js'
+import { EVENTS, lateMax, segmentsProblem, WORKLOADS } from '../../sim/scenario/index.js'
 import type { Action, Check, Scenario, Step, When } from '../../sim/scenario/index.js'
 
 const us = (max: number): fc.Arbitrary<number> => fc.oneof(fc.nat({ max }), fc.nat({ max: Math.floor(max / 1_000_000) }).map((s) => s * 1_000_000))
@@ -140,6 +140,9 @@ export const scenarios: fc.Arbitrary<Scenario> = sizesOf.chain((sizes) => {
     }, { requiredKeys: [] }),
     network: fc.record(linkOptions),
     disk: range.map(([flushUsMin, flushUsMax]) => ({ flushUsMin, flushUsMax })),
+    segments: maybe(fc.record({
+      segmentBytes: fc.integer({ min: 1024, max: 100_000 }), checkpointBytes: fc.integer({ min: 1, max: 100_000 }), youngCount: fc.nat(9), tickUs: periodUs, paddedOneIn: fc.nat(9), takeover: fc.subarray(names)
+    })),
     turnUs: periodUs,
     clocks: perNode(fc.record({ offsetUs: us(1_000_000_000), driftPpm: fc.integer({ min: -900_000, max: 9_000_000 }) })),
     slowness: perNode(fc.integer({ min: 1, max: 100 })),
@@ -159,5 +162,6 @@ export const scenarios: fc.Arbitrary<Scenario> = sizesOf.chain((sizes) => {
       violated: fc.array(anyText(1), { maxLength: 3 }), ended: perNode(anyText(0)), lost: fc.uniqueArray(fc.constantFrom(...names)), heals: fc.boolean(),
       acknowledgedMin: fc.nat({ max: 1000 }), masterChangesMax: maybe(fc.nat({ max: 100 }))
     })
-  }).map((scenario) => structuredClone(scenario)) // fast-check's records have no prototype
+  }).map((scenario) => segmentsProblem(scenario) === undefined ? scenario : { ...scenario, segments: undefined })
+    .map((scenario) => structuredClone(scenario)) // fast-check's records have no prototype
 })

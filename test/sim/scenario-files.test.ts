@@ -109,7 +109,7 @@ suite('reading a scenario file', ({ test }) => {
       name: 'failover', about: 'Given three nodes, when the master dies, then another one takes over.', nodes: 3, partitions: 1, groups: undefined, replicas: 0, tuning: {},
       network: { delayUs: 100, jitterUs: 150, tailOneIn: 0, tailUs: 0, lossOneIn: 0, dropOneIn: 0, duplicateOneIn: 0, reorderOneIn: 0, corruptOneIn: 0, bandwidth: 0, cutNoticedUs: 3_000_000 },
       disk: { flushUsMin: 100, flushUsMax: 400 }, turnUs: 20, clocks: {}, slowness: {},
-      clients: { operationsPerSecond: 50, keys: 8, sets: 5, deletes: 1, gets: 4, retries: 0, timeoutUsMin: 500_000, timeoutUsMax: 4_000_000 }, store: undefined,
+      clients: { operationsPerSecond: 50, keys: 8, sets: 5, deletes: 1, gets: 4, retries: 0, timeoutUsMin: 500_000, timeoutUsMax: 4_000_000 }, store: undefined, segments: undefined,
       durationUs: 10_000_000, late: [], joiners: [], addresses: 1,
       steps: [
         { id: 1, when: { kind: 'at', atUs: 2_000_000 }, action: { do: 'crash', node: 'master of 0', loses: 'tail', restartUs: undefined, effects: 0 } },

@@ -12,7 +12,7 @@ const LOSING: Scenario = {
   name: 'lying disks', about: 'Given disks that lie, when all nodes lose their power, then acknowledged writes are lost.',
   nodes: 4, partitions: 2, groups: undefined, replicas: 0, tuning: { lazyFlushMs: 1 }, network: { ...calmLink, jitterUs: 500 }, disk: { flushUsMin: 100, flushUsMax: 900 }, turnUs: 100,
   clocks: { node2: { offsetUs: 1000, driftPpm: 50 } }, slowness: {},
-  clients: { operationsPerSecond: 100, keys: 5, sets: 3, deletes: 0, gets: 3, timeoutUsMin: 300_000, timeoutUsMax: 900_000, retries: 1 }, store: undefined,
+  clients: { operationsPerSecond: 100, keys: 5, sets: 3, deletes: 0, gets: 3, timeoutUsMin: 300_000, timeoutUsMax: 900_000, retries: 1 }, store: undefined, segments: undefined,
   durationUs: 3_000_000, late: [], joiners: ['node4'], addresses: 1,
   steps: [
     ...[1, 2, 3].map((node, id): Step => ({ id, when: { kind: 'at', atUs: 500_000 }, action: { do: 'disk', node: `node${node}`, fault: 'lies', forUs: undefined, factor: undefined, ifSpared: false } })),

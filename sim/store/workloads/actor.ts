@@ -1,6 +1,7 @@
 import { Prng } from '../../../src/base/index.js'
 import type { StoreOptions } from '../../../src/ports/index.js'
 import type { Transaction } from '../../../protocols/kv/index.js'
+import { padded } from '../../scenario/index.js'
 import type { StoreLoad } from '../../scenario/scenario.js'
 import type { VirtualNode, World } from '../../world/world.js'
 import type { StoreClients, TransactionCall } from '../clients.js'
@@ -11,6 +12,8 @@ export interface Stage {
   readonly world: World
   readonly seed: string
   readonly load: StoreLoad
+  /** See `SegmentSetup`. */
+  readonly paddedOneIn: number
   readonly clients: StoreClients
   readonly totals: Totals
   /** Set when the faults end. Clients then finish what they have begun, and begin nothing new. */
@@ -42,6 +45,11 @@ export class Actor {
   /** A text that occurs only once in the run. */
   unique (): string {
     return `${this.name}.${this.#uniqueCount++}`
+  }
+
+  /** Like `unique`, but long if the scenario pads values. */
+  uniqueValue (): string {
+    return padded(this.unique(), this.stage.paddedOneIn)
   }
 
   /** Some timeouts are very short, so that outcomes are unknown even without a fault. */

@@ -56,7 +56,7 @@ function drawScan (actor: Actor): ScanRequest {
 
 export function runScans (stage: Stage, scans: Scan[]): void {
   const filler = new Actor(stage, 'standing')
-  const set = (key: string): Operation => ({ op: 'set', key: bytesOf(key), value: bytesOf(filler.unique()) })
+  const set = (key: string): Operation => ({ op: 'set', key: bytesOf(key), value: bytesOf(filler.uniqueValue()) })
   const fill = (database: number, keys: readonly string[]): void => {
     filler.after(200_000, () => { filler.transact({ database, checks: [], operations: keys.map(set), onFailure: 'abort' }, () => {}) })
   }

@@ -94,7 +94,7 @@ class Writer extends Actor {
       case 9:
       case 10: return { op: 'expire', key, expiry: this.#expiry() }
       case 11: return { op: 'persist', key }
-      default: return { op: 'set', key, value: bytesOf(this.unique()), ...expiry }
+      default: return { op: 'set', key, value: bytesOf(this.uniqueValue()), ...expiry }
     }
   }
 
@@ -116,7 +116,7 @@ class Writer extends Actor {
     }
     if (request.idempotencyKey === undefined || this.stage.isClosing || this.random.chance(1, 2)) return
     // The same request again, or now and then another one with the same idempotency key.
-    const other: Operation = { op: 'set', key: (request.operations[0] as Operation).key, value: bytesOf(this.unique()) }
+    const other: Operation = { op: 'set', key: (request.operations[0] as Operation).key, value: bytesOf(this.uniqueValue()) }
     const next = this.random.chance(1, 5) ? { ...request, operations: [other] } : request
     this.after(100_000, () => { if (!this.stage.isClosing) this.transact(next, (call) => { this.#answered(call) }, through) })
   }

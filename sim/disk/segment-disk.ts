@@ -1,0 +1,215 @@
+import { assert, silentLogger } from '../../src/base/index.js'
+import type { Prng } from '../../src/base/index.js'
+import { DiskError } from '../../src/ports/index.js'
+import type { DiskEntry, KeyRange, RangeResult } from '../../src/ports/index.js'
+import { SegmentLog, segmentLogOptions } from '../../src/segment-log/index.js'
+import type { EventQueue } from '../kernel/event-queue.js'
+import type { CrashLoss } from '../scenario/actions.js'
+import type { SegmentSetup } from '../scenario/scenario.js'
+import type { ByteMap } from './byte-map.js'
+import { CheckedLog, difference } from './checked-log.js'
+import type { Batch } from './checked-log.js'
+import type { MediumHooks } from './medium.js'
+import { EVERYTHING } from './record-class.js'
+import type { DeferStep, StepKind } from './step-timer.js'
+import type { CrashOutcome } from './survival.js'
+import { AVAILABLE_BYTES, VirtualDisk } from './virtual-disk.js'
+import type { DiskImage, OpenDisk } from './virtual-disk.js'
+import { VirtualFiles } from './virtual-files.js'
+
+/** One in four steps of the database takes up to this many µs longer, so that batches are appended during checkpoints and surveys. */
+const DATABASE_LAG_US_MAX = 30_000
+const NO_LIMIT = 2 ** 30
+
+export interface SegmentDiskOptions extends MediumHooks {
+  readonly setup: SegmentSetup
+  /** Whether the first process is of a version without segments, and writes to the database itself. */
+  readonly beginsOld: boolean
+  readonly defer: DeferStep
+  readonly events: EventQueue
+  readonly random: Prng
+  /** The log has broken the contract of `Disk`. */
+  readonly broken: (text: string) => void
+}
+
+/**
+ * A disk on which processes run the real `SegmentLog`. What it inherits is that log's database, beside which it has the files. The hooks, `contents`
+ * and `image` show a model of what the node has stored, without references. `lie`, and damage to records, are not supported.
+ */
+export class SegmentDisk extends VirtualDisk {
+  readonly #options: SegmentDiskOptions
+  readonly #files: VirtualFiles
+  readonly #counts: Record<string, number> = {}
+  /** The errors that faults have asked for. */
+  readonly #planted = new Set<DiskError | undefined>()
+  /** Undefined until a log has taken the database over. */
+  #model: ByteMap | undefined
+  #process: CheckedLog | undefined
+  #isNextOld: boolean
+  /** The steps of the files that wait for the end of a stall; undefined if there is no stall. */
+  #stalled: Array<() => void> | undefined
+  /** While true, reads call back at once. */
+  #isScanning = false
+  /** Whether the model has a batch that may be only in the page cache, until the next process has written it again. */
+  #hasCachedBatch = false
+
+  constructor (options: SegmentDiskOptions) {
+    super({
+      defer: (step, kind, factor) => { this.#deferDatabase(step, kind, factor) },
+      onDurable: (operations) => { if (this.#model === undefined) options.onDurable?.(operations) },
+      onCleared: (keys) => {
+        this.#model?.apply(keys.map((key) => ({ kind: 'delete', key })))
+        options.onCleared?.(keys)
+      }
+    })
+    this.#options = options
+    this.#isNextOld = options.beginsOld
+    this.#files = new VirtualFiles((step, isRead) => { this.#deferFiles(step, isRead) }, options.random)
+  }
+
+  /** What has happened, and how often. */
+  get counts (): Readonly<Record<string, number>> {
+    const { created, recycled, removed } = this.#files.counts
+    return { ...this.#counts, 'files made': created, 'files recycled': recycled, 'files removed': removed }
+  }
+
+  readonly #count = (thing: string): void => { this.#counts[thing] = (this.#counts[thing] ?? 0) + 1 }
+
+  override open (): OpenDisk {
+    if (this.#isNextOld) {
+      this.#isNextOld = false
+      return this
+    }
+    const { events, setup, broken } = this.#options
+    const log = this.#openLog()
+    if (this.#model === undefined && this.size > 0) this.#count('takeovers')
+    const process = this.#process = new CheckedLog(log, {
+      model: this.#model ??= super.image().fork(), broken, count: this.#count,
+      scan: (range) => this.#scan(log, range),
+      acknowledged: (batch) => { this.#store(batch, false) },
+      failed: (error) => { if (error.code !== 'closed' && !this.#planted.has(error)) broken(`it fails without a fault: ${error.message}`) }
+    })
+    const tick = (): void => {
+      if (this.#process !== process) return
+      log.tick(this.room() !== 'ample')
+      events.after(setup.tickUs, tick)
+    }
+    events.after(setup.tickUs, tick)
+    return process
+  }
+
+  /** The sizes from which bytes stay in a segment are those of production, because nodes divide their records by them. @throws {DiskError} */
+  #openLog (): SegmentLog {
+    const { setup: { segmentBytes, checkpointBytes, youngCount }, random } = this.#options
+    return new SegmentLog({ database: this, files: this.#files, log: silentLogger, freshSalt: random.uint32() }, {
+      ...segmentLogOptions(AVAILABLE_BYTES, this.batchBytesMax),
+      segmentBytes, checkpointBytes, youngCount, overlayBytesMax: 8 * checkpointBytes, replayedSegmentsMax: 4, spareCountMax: 2, moveBytes: segmentBytes / 8
+    })
+  }
+
+  #scan (log: SegmentLog, range: KeyRange): DiskEntry[] {
+    const outcomes: Array<readonly RangeResult[] | DiskError> = []
+    this.#isScanning = true
+    log.readRanges([{ ...range, reverse: false, countMax: NO_LIMIT, bytesMax: NO_LIMIT }], (outcome) => { outcomes.push(outcome) })
+    this.#isScanning = false
+    const [outcome] = outcomes
+    assert(outcome !== undefined, 'a scan has waited for something')
+    if (outcome instanceof DiskError) throw outcome
+    return outcome.flatMap(({ entries }) => entries)
+  }
+
+  #store ({ operations, copy }: Batch, isCached: boolean): void {
+    this.#hasCachedBatch = isCached
+    this.#model?.apply(copy)
+    this.#options.onDurable?.(operations)
+  }
+
+  override contents (range: KeyRange): DiskEntry[] {
+    return this.#model?.entries(range) ?? super.contents(range)
+  }
+
+  /** The database as `gokeydb downgrade` would leave it. So the start after `restore` is a takeover. */
+  override image (): DiskImage {
+    return this.#model?.fork() ?? super.image()
+  }
+
+  override restore (image: DiskImage): void {
+    super.restore(image)
+    this.#files.wipe()
+    this.#model = undefined
+  }
+
+  /**
+   * `nothing` kills the process, `everything` cuts the power, and the others do either. In each case, the append in progress may survive or tear.
+   * The power stays on while a batch that the hooks have reported is only cached, because they cannot take it back (`../segment-log` has that case).
+   * @returns the outcome for the database
+   */
+  override crash (loses: CrashLoss = 'everything'): CrashOutcome {
+    const { random } = this.#options
+    const isKilled = this.#hasCachedBatch || loses === 'nothing' || (loses !== 'everything' && random.chance(1, 4))
+    const unfinished = this.#process?.end()
+    this.#process = undefined
+    if (loses !== 'everything') this.#files.cacheWrite()
+    this.#files.crash(isKilled ? 'killed' : 'without power')
+    const outcome = super.crash(loses === 'subset' ? 'tail' : loses, random)
+    if (this.#model !== undefined) this.#examine(unfinished, isKilled)
+    return outcome
+  }
+
+  /** Checks that a start would find all acknowledged batches, and the unfinished one completely or not at all. */
+  #examine (unfinished: Batch | undefined, isKilled: boolean): void {
+    const { readFailure } = this.#files
+    this.failReads(undefined)
+    try {
+      const found = this.#scan(this.#openLog(), EVERYTHING)
+      let wrong = difference(found, this.contents(EVERYTHING))
+      if (unfinished !== undefined) this.#count(wrong === undefined ? 'unfinished batches lost' : 'unfinished batches kept')
+      if (unfinished !== undefined && wrong !== undefined) {
+        this.#store(unfinished, isKilled)
+        wrong = difference(found, this.contents(EVERYTHING))
+      }
+      if (wrong !== undefined) this.#options.broken(`a crash leaves ${wrong}`)
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+      this.#options.broken(`after a crash, ${error.message}`)
+    }
+    this.failReads(readFailure)
+  }
+
+  override stall (on: boolean): void {
+    super.stall(on)
+    const steps = this.#stalled ?? []
+    this.#stalled = on ? [] : undefined
+    for (const step of steps) this.#deferFiles(step, false)
+  }
+
+  /** Fails the next append and the next write of the database. Whether that append survives is up to the crash that follows. */
+  override failNextWrite (error: DiskError, options: { readonly reachesDisk?: boolean } = {}): void {
+    super.failNextWrite(error, options)
+    this.#files.nextWriteFailure = error
+    this.#planted.add(error)
+  }
+
+  override failReads (error: DiskError | undefined): void {
+    super.failReads(error)
+    this.#files.readFailure = error
+    this.#planted.add(error)
+  }
+
+  #deferDatabase (step: () => void, kind: StepKind, factor: number): void {
+    const { defer, events, random } = this.#options
+    if (this.#isScanning) step()
+    else if (this.#model === undefined || kind === 'notify' || random.chance(3, 4)) defer(step, kind, factor)
+    else defer(() => { events.after(random.below(DATABASE_LAG_US_MAX), step) }, kind, factor)
+  }
+
+  /** An append has two steps, which together take as long as a flush. */
+  #deferFiles (step: () => void, isRead: boolean): void {
+    const unlessStalled = (): void => {
+      if (isRead || this.#stalled === undefined) step()
+      else this.#stalled.push(step)
+    }
+    if (this.#isScanning) step()
+    else this.#options.defer(unlessStalled, isRead ? 'read' : 'flush', this.flushFactor / 2)
+  }
+}

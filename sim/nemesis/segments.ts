@@ -1,0 +1,28 @@
+import { Prng } from '../../src/base/index.js'
+import type { Scenario, Step } from '../scenario/index.js'
+
+const KIB = 1024
+/** Padded values make frames about this many times larger. On links as narrow as before, one frame could outlast the time for healing. */
+const BANDWIDTH_FACTOR = 20
+
+/** The same scenario on the real log, with sizes drawn from the seed. A scenario that has its own sizes is left as it is. */
+export function onSegments (seed: string, scenario: Scenario): Scenario {
+  if (scenario.segments !== undefined) return scenario
+  const random = new Prng(`${seed}/segments`)
+  const names = Array.from({ length: scenario.nodes }, (_, i) => `node${i + 1}`)
+  return {
+    ...scenario,
+    segments: {
+      segmentBytes: (4 * KIB) << random.below(5), checkpointBytes: KIB << random.below(7), youngCount: random.below(4), tickUs: 125_000 << random.below(4),
+      paddedOneIn: 1 << random.below(4), takeover: random.chance(1, 3) ? names.filter(() => random.chance(1, 2)) : []
+    },
+    network: { ...scenario.network, bandwidth: BANDWIDTH_FACTOR * scenario.network.bandwidth },
+    steps: scenario.steps.map(widened)
+  }
+}
+
+function widened (step: Step): Step {
+  const { action } = step
+  if (action.do !== 'link' || action.set.bandwidth === undefined) return step
+  return { ...step, action: { ...action, set: { ...action.set, bandwidth: BANDWIDTH_FACTOR * action.set.bandwidth } } }
+}

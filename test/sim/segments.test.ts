@@ -1,0 +1,75 @@
+import { parseArguments } from '../../sim/cli/arguments.js'
+import { jobsOf } from '../../sim/cli/command.js'
+import { again, scenarioOf } from '../../sim/cli/jobs.js'
+import { SegmentDisk } from '../../sim/disk/segment-disk.js'
+import { EventQueue } from '../../sim/kernel/event-queue.js'
+import { runScenario } from '../../sim/run/index.js'
+import { padded, readScenario, unpadded, writeScenario } from '../../sim/scenario/index.js'
+import type { Scenario } from '../../sim/scenario/index.js'
+import { Prng } from '../../src/base/index.js'
+import { expect, suite } from '../harness.js'
+
+const SCENARIO = `
+segments: {bytes: 32768, tick: 100ms, padded: 1/1, takeover: [node3]}
+tuning: {heartbeat: 50ms, election-timeout-min: 150ms, election-timeout-max: 300ms, log-retain: 1B, log-min: 1B, lazy-flush: 1ms}
+clients: {rate: 100/s, keys: 12}
+duration: 2s
+steps:
+  - at: 200ms
+    crash: node3
+  - at: 1s
+    start: node3
+  - on: appended
+    from: 1500ms
+    crash-all: {loses: tail, restart: 10ms}
+`
+
+function read (text: string): Scenario {
+  const found = readScenario(text, 'segments.yaml')
+  if ('problems' in found) throw new Error(JSON.stringify(found.problems))
+  return found.scenario
+}
+
+function jobsFor (args: string): ReturnType<typeof jobsOf> {
+  const parsed = parseArguments(args.split(' '))
+  return 'problem' in parsed ? { problems: [parsed.problem] } : jobsOf(parsed)
+}
+
+suite('simulated clusters on the real log', ({ test }) => {
+  test('take a database over, send a snapshot, recycle files and lose power, twice in the same way', async () => {
+    const [first, second] = [await runScenario(read(SCENARIO), { seed: '1' }), await runScenario(read(SCENARIO), { seed: '1' })]
+    expect.equal(first.violations, [])
+    expect.equal(['takeovers', 'snapshots', 'files recycled', 'heads of values read'].filter((thing) => (first.totals[`segments: ${thing}`] ?? 0) === 0), [])
+    expect.equal([second.traceHash, second.totals], [first.traceHash, first.totals])
+  }, { limitMs: 60_000 })
+
+  test('notice memory that is changed after it was given to the disk', () => {
+    const [events, key, value, broken] = [new EventQueue(), Buffer.from('key'), Buffer.from('value'), [] as string[]]
+    const disk = new SegmentDisk({
+      setup: read(SCENARIO).segments!, beginsOld: false, events, random: new Prng('1'), defer: (step) => { events.after(1, step) }, broken: (text) => { broken.push(text) }
+    })
+    const open = disk.open()
+    open.write([{ kind: 'put', key, value }], () => { value.fill(0) })
+    while (events.step(1_000_000));
+    open.get(key)
+    disk.crash()
+    expect.match(broken.join('\n'), /^a read gives a wrong value.*\na crash leaves a wrong value.*$/)
+  })
+
+  test('take padding off only if it is intact', () => {
+    const long = padded('v1', 1)
+    expect.equal([long.length >= 200, unpadded(long, 1), unpadded(long.slice(0, -1), 1), padded('v1', 0)], [true, 'v1', long.slice(0, -1), 'v1'])
+  })
+
+  test('are asked for with --segments beside a family, which a repeated or kept run remembers', () => {
+    const found = jobsFor('--segments --scaling --seed 7')
+    const job = ('jobs' in found ? found.jobs[0] : undefined)!
+    expect.is(again(job), 'npm run sim -- --scaling --seed 7 --segments')
+    expect.ok(scenarioOf(job).segments !== undefined)
+    expect.equal(read(writeScenario(scenarioOf(job))).segments, scenarioOf(job).segments)
+  })
+
+  test('refuse faults that they do not simulate', () => {
+    expect.equal(jobsFor('--segments --scenario sim/scenarios/lying-disk.yaml'), { problems: ['--segments: the disk fault "lies" is not simulated with segments'] })
+  })
+})
