@@ -99,7 +99,7 @@ async function search (mutant: Mutant, simulator: string, { checkout, control, s
   let group = GROUP_SEEDS_MIN
   for (let from = 1; from <= seeds; group = Math.min(group * 2, GROUP_SEEDS_MAX)) {
     const count = Math.min(group, seeds - from + 1)
-    const found = await searchRange(mutant, simulator, control, { scenario: undefined, scenarioKind: mutant.scenarioKind, from, count })
+    const found = await searchRange(mutant, simulator, control, { scenario: undefined, scenarioKind: mutant.scenarioKind, segments: mutant.segments, from, count })
     if (found !== undefined) return found
     from += count
     survived(mutant, from - 1)
@@ -135,6 +135,6 @@ async function compareTraces (simulator: string, control: Control, runs: Runs, t
 const rangeOf = ({ from, count }: Runs): string => `${from} … ${from + count - 1}`
 
 /** A run's name in the table of results: its seed, or its scenario and seed. */
-function nameOf ({ scenario, scenarioKind }: Runs, seed: number): string {
-  return scenario === undefined ? `${scenarioKind === undefined ? '' : `${scenarioKind} `}${seed}` : `${/([^/\\]+)\.yaml$/.exec(scenario)?.[1] ?? scenario} (${seed})`
+function nameOf ({ scenario, scenarioKind, segments }: Runs, seed: number): string {
+  return scenario === undefined ? `${segments === true ? 'segments ' : ''}${scenarioKind === undefined ? '' : `${scenarioKind} `}${seed}` : `${/([^/\\]+)\.yaml$/.exec(scenario)?.[1] ?? scenario} (${seed})`
 }

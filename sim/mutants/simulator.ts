@@ -7,6 +7,7 @@ export interface Runs {
   readonly scenario: string | undefined
   /** The kind of random scenarios, or undefined for the default kind. */
   readonly scenarioKind?: Mutant['scenarioKind'] | undefined
+  readonly segments?: boolean | undefined
   readonly from: number
   readonly count: number
 }
@@ -28,9 +29,10 @@ const children = new Set<{ kill (signal: 'SIGKILL'): unknown }>()
 process.on('exit', () => { for (const child of children) child.kill('SIGKILL') })
 
 /** Runs a compiled simulator in a separate process until the first failure. Only this function depends on the simulator's command line. */
-export async function simulate (simulator: string, { scenario, scenarioKind, from, count }: Runs): Promise<Verdict> {
+export async function simulate (simulator: string, { scenario, scenarioKind, segments, from, count }: Runs): Promise<Verdict> {
   const seeds = ['--seeds', String(count), '--from', String(from)]
   const kind = scenario !== undefined ? ['--scenario', scenario] : scenarioKind === undefined ? [] : [`--${scenarioKind}`]
+  if (segments === true) kind.push('--segments')
   const args = scenarioKind === 'segment-log' ? [simulator, scenarioKind, ...seeds] : [simulator, ...seeds, '--first-failure', '--no-progress', '--jobs', '1', ...kind]
   const child = spawn(process.execPath, ['--max-semi-space-size=32', ...args], { stdio: ['ignore', 'pipe', 'pipe'] })
   children.add(child)

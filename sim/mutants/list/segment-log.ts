@@ -8,6 +8,10 @@ const SPACE = 'the space of dead values is freed'
 const mutant = (id: string, about: string, breaks: string, file: string, find: string, replace: string): Mutant =>
   ({ id, area: 'storage', scenarioKind: 'segment-log', seedsMax: 1000, about, breaks, file: `src/segment-log/${file}.ts`, find, replace })
 
+/** One that whole clusters must show, with `--segments`. */
+const inCluster = (id: string, about: string, breaks: string, file: string, find: string, replace: string): Mutant =>
+  ({ id, area: 'storage', segments: true, seedsMax: 200, about, breaks, file: `src/segment-log/${file}.ts`, find, replace })
+
 export const segmentLogMutants: readonly Mutant[] = [
   mutant('recycled-record-replayed', 'A record from the earlier use of a file is taken for a new one.', DURABLE, 'record', ' || claimed.segment !== at.segment', ''),
   mutant('misplaced-record-replayed', 'A record is accepted at another offset than its own.', HONEST, 'record', ' || claimed.offset !== at.offset', ''),
@@ -36,5 +40,11 @@ export const segmentLogMutants: readonly Mutant[] = [
   mutant('orphaned-lists-kept', 'Lists of referrers stay for ever if a crash came after their segment was freed.', SPACE, 'cleaner', 'this.#previous + 1 < segment', 'this.#previous > segment'),
   mutant('range-read-holds-segments', 'A range read never lets go of its segments.', SPACE, 'segment-log', 'if (given === undefined) snapshot.close()', ''),
   mutant('clear-waits-for-ever', 'A clear does not ask for the checkpoint that it waits for.', 'every request is answered', 'writer', 'for (const after of this.#clears.values()) if (after !== undefined) return true', ''),
-  mutant('value-taken-for-reference', 'A small value that looks like a reference is stored as it is.', READS, 'record-builder', '|| isReference(value)', '|| isReference(key)')
+  mutant('value-taken-for-reference', 'A small value that looks like a reference is stored as it is.', READS, 'record-builder', '|| isReference(value)', '|| isReference(key)'),
+  inCluster('head-counted-in-rest', 'The size of a value that is not loaded includes its head.', READS, 'segment-log', 'sizeOf(rest)', 'sizeOf([head, ...rest])'),
+  inCluster('reference-to-start-of-entry', 'A value refers to the start of its Raft entry instead of its own bytes.', READS, 'record-builder', ' + byteOffset - place.start', ''),
+  inCluster('stream-omits-newest-keys', 'A snapshot for a slave lacks the keys after the last one that the database has.', READS, 'snapshot', 'yield this.#overlay.layOver([], rest)', ''),
+  inCluster('move-drops-head', 'A moved value loses its first part.', READS, 'cleaner', 'record.addReference(key, pieces)', 'record.addReference(key, pieces.slice(-1))'),
+  inCluster('torn-tail-refuses-start', 'The header of a torn record is taken for that of a later one.', DURABLE, 'record', 'isBefore(end, claimed)', '!isBefore(claimed, end)'),
+  { ...inCluster('readers-hold-nothing', 'Segments are recycled while a backup still reads them.', READS, 'segments', 'this.#readers.add(reader)', ''), scenarioKind: 'store=backups' }
 ]
