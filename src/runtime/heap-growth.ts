@@ -9,9 +9,9 @@ import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
 const GROWTH_PERCENT = 100
 /** The growth that is allowed while buffers cause the collections. At 64 MiB of new buffers, V8 starts a full one in any case. */
 const BUFFERS_GROWTH_BYTES = 68 * 1024 * 1024
-/** A full collection is put down to buffers if it comes within this many ms of the previous one, and old objects have grown by less than half. */
+/** A full collection is put down to buffers if it comes within this many ms of the previous one, and old objects have grown by under a fifth. */
 const SOON_MS = 5000
-const OBJECTS_GROWTH_FACTOR = 1.5
+const OBJECTS_GROWTH_FACTOR = 1.2
 
 /**
  * Chooses how far the heap may grow. V8 counts new buffers as growth, but collects the young generation for their sake only at 32 MiB. So while large

@@ -17,7 +17,8 @@ suite('the growth of the heap', ({ test }) => {
     expect.equal(percents(17, 500, [18, 18, 18, 18, 18, 40]), [100, 100, 100, 400, 400, 100])
   })
 
-  test('stays as it is if collections are rare, or the heap is large', () => {
+  test('stays as it is if objects grow too, collections are rare, or the heap is large', () => {
+    expect.equal(percents(17, 500, [23, 23, 23, 23]), [100, 100, 100, 100])
     expect.equal(percents(17, 9000, [18, 18, 18, 18]), [100, 100, 100, 100])
     expect.equal(percents(200, 500, [201, 201, 201, 201]), [100, 100, 100, 100])
   })
