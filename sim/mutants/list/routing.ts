@@ -85,7 +85,7 @@ export const routingMutants: readonly Mutant[] = [
     breaks: 'linearizable reads',
     file: 'src/node/replicas/request-queue.ts',
     find: "work.settle(failed('read_timeout', 'the master confirmed no read index in time'))",
-    replace: 'this.#answer(work, 0)',
+    replace: 'this.#answer(work, LINEARIZABLE)',
     seedsMax: 200
   },
   {

@@ -25,7 +25,7 @@ export const scalingMutants: readonly Mutant[] = [
     breaks: 'the revision of a key never falls',
     file: 'src/kv/state.ts',
     find: 'if (right.#revision > this.#revision) this.#revision = right.#revision',
-    replace: 'if (right.#revision < this.#revision) this.#revision = toRevision(this.#revision)',
+    replace: 'if (right.#revision < this.#revision) this.#revision = this.revision',
     scenario: 'scale-up-and-down',
     scenarioKind: 'scaling',
     seedsMax: 100

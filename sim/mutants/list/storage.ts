@@ -81,11 +81,11 @@ export const storageMutants: readonly Mutant[] = [
   {
     id: 'overlay-not-consulted',
     area: 'storage',
-    about: 'Reads and conditions only use the database, not the applied values that are not stored yet.',
+    about: 'Reads only use the database, not the applied values that are not stored yet.',
     breaks: 'linearizable reads',
     file: 'src/node/state-machines/kv-machine.ts',
-    find: 'if (known !== undefined) return known.value',
-    replace: 'if (known !== undefined && key.length === 0) return known.value',
+    find: 'if (known !== undefined) return this.#unlessEnded(known.value)',
+    replace: 'if (known !== undefined && key.length === 0) return this.#unlessEnded(known.value)',
     seedsMax: 20
   },
   {
@@ -136,7 +136,7 @@ export const storageMutants: readonly Mutant[] = [
     breaks: 'a failed read never means "missing"',
     file: 'src/node/replicas/request-queue.ts',
     find: lines('failUnreadable(work, error, this.replica)', '    }'),
-    replace: lines("work.settle({ kind: 'missing', revision: this.machine.revision, ageMsMax })", '    }'),
+    replace: lines("work.settle({ kind: 'missing', revision: this.machine.revision, ageMsMax: moment.ageMsMax })", '    }'),
     scenario: 'read-error',
     seedsMax: 50
   },
