@@ -174,7 +174,7 @@ class Run {
     }
   }
 
-  /** The real log is compared with its model at every crash. This last one shows the loss of something that nobody has read. */
+  /** The real log is compared with its model at every crash. A final crash also checks the records that were never read. */
   #cutPower (): void {
     for (const { disk } of this.#world.nodes.values()) if (disk instanceof SegmentDisk) disk.crash()
   }

@@ -1,8 +1,8 @@
 import { crc32 as nativeCrc32 } from 'node:zlib'
 
-/** From this input size on, zlib's CRC is faster than the tables below. Calling it needs a view of the bytes, and a call into C++. */
+/** From this input size on, zlib computes the CRC, which needs a view of the bytes and a call into C++. Both thresholds are estimates. */
 const NATIVE_SIZE_MIN = 256
-/** From this size on, remembering a part's CRC costs less than computing it again. */
+/** From this size on, the CRC of a part is cached. */
 const REMEMBERED_SIZE_MIN = 16 * 1024
 
 /** Polynomials over GF(2) have the coefficient of x^0 in their highest bit. */
