@@ -133,7 +133,7 @@ export class Progress {
     this.wantsSnapshot = snapshotWanted
     this.hasLog = index > 0
     this.isUnfit = unfit || room !== 'ample'
-    if (room === 'ample' && this.room !== 'ample') this.snapshots.retry()
+    if (room !== this.room && (room === 'ample' || this.room === 'none')) this.snapshots.retry() // it has more room than before
     this.room = room
     this.isLogFull = logFull
   }

@@ -10,6 +10,8 @@ export class SnapshotSchedule {
   #isUnderWay = false
   #notBeforeMs = -Infinity
   #failureCount = 0
+  /** Whether `retry` was called during the attempt that is under way. That may still fail for the old cause, and must then be repeated soon. */
+  #isOutdated = false
   #needsLogUntilMs = -Infinity
   /**
    * The index at which the leader's log started when the snapshot was requested. The snapshot contains everything up to there. Undefined if the
@@ -66,7 +68,9 @@ export class SnapshotSchedule {
     const isRead = outcome === 'read'
     this.#isUnderWay = false
     this.#failureCount = isRead ? 0 : this.#failureCount + 1
-    const delayMs = outcome === 'failed' ? electionTimeoutMsMin * 2 ** (this.#failureCount - 1) : snapshotTimeoutMs
+    const isRepeatedSoon = outcome === 'failed' || (outcome === 'no-room' && this.#isOutdated)
+    this.#isOutdated = false
+    const delayMs = isRepeatedSoon ? electionTimeoutMsMin * 2 ** (this.#failureCount - 1) : snapshotTimeoutMs
     this.#notBeforeMs = nowMs + Math.min(delayMs, snapshotTimeoutMs)
     this.#needsLogUntilMs = isRead ? nowMs + CATCH_UP_MS : -Infinity
     this.#readRound = isRead ? newestRound : Infinity
@@ -75,7 +79,8 @@ export class SnapshotSchedule {
   /** To be called when the cause of failed snapshots may be gone. The next attempt then does not have to wait. */
   retry (): void {
     if (!this.#isUnderWay && this.#failureCount > 0) this.#notBeforeMs = -Infinity
-    this.#failureCount = 0 // an attempt that is under way may still fail for the old cause, and must then be repeated soon
+    this.#failureCount = 0
+    this.#isOutdated = this.#isUnderWay
   }
 
   /**

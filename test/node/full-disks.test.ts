@@ -40,6 +40,18 @@ suite('full disks', ({ test }) => {
     expect.is(mapOn(world, 'a').epoch, epoch)
   })
 
+  test('a full slave gets the state within seconds once it is small, however long the master takes to store it', async () => {
+    const world = await withFullDisk('shrunk state', 1)
+    const keys = ['one', 'two', 'three', 'four']
+    for (const key of keys) expect.is((await world.set('a', key, 'v'.repeat(900_000), 20_000)).kind, 'set')
+    await world.run(65_000) // a snapshot of the large state has just been refused
+    expect.is((await world.set('a', 'last', 'here')).kind, 'set')
+    for (const key of keys) await world.delete('a', key)
+    for (const name of 'ab') world.node(name).disk.flushFactor = 100
+    await world.run(10_000)
+    expect.is((await world.get('c', 'last', { consistency: 'local' })).kind, 'value')
+  })
+
   test('a cancelled plan merges without a slave whose disk is full, after waiting for it without harm to clients', async () => {
     const world = await withFullDisk('cancel with a full disk', 2)
     expect.is(await ask(world, 'a', 8), undefined)

@@ -140,7 +140,7 @@ suite('A small disk', ({ test, afterEach }) => {
     await deleteAll(http, count)
     await post(http, '/set', 'key=last&value=here')
     await eventually('the node with the small disk has caught up', async () => (await ask(smallHttp, 'GET', '/get?key=last&consistency=local')).body === 'here', 120_000, 100)
-    await eventually('it has enough space again', async () => await room() === 'ample', 60_000, 100)
+    await eventually('it has enough space again', async () => await room() === 'ample', 120_000, 100)
     expect.equal([first.exit, second.exit, small.exit], [undefined, undefined, undefined])
   })
 })

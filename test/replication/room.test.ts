@@ -78,6 +78,19 @@ suite('free space on the disks of a group', ({ test }) => {
     expect.is(entryCount(bench, 3), 1, 'with free space it is sent the missing entries')
   })
 
+  test('a follower without a state is offered a snapshot again whenever it has more space than before', () => {
+    const bench = new Bench().leadReady()
+    const offersAt = (room: DiskRoom): number => {
+      bench.pass(100)
+      const round = Math.max(...bench.takeSent('append', 3).map((each) => each.round))
+      bench.step(3, { ...accepted(1, 1, round, true), room })
+      bench.step(2, accepted(1, 1, round))
+      bench.group.snapshotSent(member(3), false, bench.nowMs)
+      return bench.snapshotsWanted.splice(0).length
+    }
+    expect.equal((['short', 'none', 'none', 'short', 'short', 'ample'] as const).map(offersAt), [1, 0, 0, 1, 0, 1])
+  })
+
   test('a follower without space is sent deletions if a quorum needs it', () => {
     const bench = new Bench().leadReady()
     say(bench, 2, 'none')

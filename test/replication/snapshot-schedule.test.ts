@@ -36,12 +36,17 @@ suite('the schedule of snapshots for one follower', ({ test }) => {
     expect.not(schedule.isDue(62_000))
   })
 
-  test('forgets earlier failures if their cause ends while a snapshot is under way, which then fails too', () => {
-    const schedule = new SnapshotSchedule(OPTIONS)
-    for (let failure = 0; failure < 10; failure++) schedule.end('no-room', 1, 0)
-    schedule.begin(toLogIndex(10), 60_000)
-    schedule.retry()
-    schedule.end('failed', 1, 61_000)
-    expect.ok(schedule.isDue(62_000))
-  })
+  for (const outcome of ['failed', 'no-room'] as const) {
+    test(`forgets earlier failures if their cause ends while a snapshot is under way, which then ends as "${outcome}"`, () => {
+      const schedule = new SnapshotSchedule(OPTIONS)
+      for (let failure = 0; failure < 10; failure++) schedule.end('no-room', 1, 0)
+      schedule.begin(toLogIndex(10), 60_000)
+      schedule.retry()
+      schedule.end(outcome, 1, 61_000)
+      expect.ok(schedule.isDue(62_000))
+      schedule.begin(toLogIndex(10), 62_000)
+      schedule.end('no-room', 1, 62_000)
+      expect.not(schedule.isDue(121_999), 'only once')
+    })
+  }
 })

@@ -405,9 +405,7 @@ export class Replica {
   /** Puts the state into the next disk batch. Until that batch is durable, the log keeps all entries since the previous stored state. */
   store (): void {
     const upTo = this.#failure === undefined ? this.#unstored.take() : undefined
-    if (upTo === undefined) return
-    this.#storeState(upTo)
-    if (this.#unstored.hasShrunk(this.machine.storedBytes)) this.#touch().stateShrank(this.#nowMs)
+    if (upTo !== undefined) this.#storeState(upTo)
   }
 
   /** Puts the state into the next disk batch, even if no entry was applied since the last time. */
@@ -421,8 +419,10 @@ export class Replica {
   #storeState (applied: AppliedPosition): void {
     this.machine.store(applied)
     this.#stateBatch = this.#parts.commit.gathering
+    const hasShrunk = this.#unstored.hasShrunk(this.machine.storedBytes)
     this.#parts.commit.afterNextFlush(() => {
       this.#durableApplied = applied.index
+      if (this.#failure === undefined && hasShrunk) this.#touch().stateShrank(this.#nowMs) // only now, because snapshots are read from the disk
       if (this.#failure === undefined && !this.#group.isInstalling) this.#compact()
     })
   }
