@@ -5,7 +5,8 @@
 export { Counts, type Amount } from './counts.js'
 export type { Evaluation } from './evaluation.js'
 export { fingerprintOf, repeatedResult } from './idempotency.js'
-export { ValueOverlay, type OverlayObserver, type UnflushedWrite } from './overlay.js'
+export { ValueOverlay, type OverlayObserver } from './overlay.js'
+export type { UnflushedWrite } from './unflushed-write.js'
 export {
   EXPIRY_ORDER_END, expiryRecordKey, generationRange, idempotencyRecordKey, isValueRecord, parseRecordKey, recordText, valueRecordKey,
   valueRecordRange, VALUE_RECORDS_END, type RecordRange

@@ -1,18 +1,12 @@
 import { assert, keyText, type BatchNumber, type BucketRange } from '../base/index.js'
-import { isExpiryRecord } from './record-keys.js'
+import { isExpiryText } from './record-keys.js'
 import { SizeCache } from './size-cache.js'
 import type { KvWrite, SizeReader, StoredValue } from './types.js'
+import { UnflushedWrite } from './unflushed-write.js'
 import { type CachedValue, ValueCache } from './value-cache.js'
 
 /** The cache of sizes may take this share of the memory for the cache of values, in addition. */
 const SIZES_SHARE = 1 / 4
-
-/** The newest write of a key, if it is not in the database yet. */
-export interface UnflushedWrite extends KvWrite {
-  value: StoredValue | undefined
-  /** The storage batch that contains the write, or undefined if it is not in a batch yet. */
-  batch: BatchNumber | undefined
-}
 
 /** Another cache of the applied state, which has to follow every change of it. */
 export interface OverlayObserver {
@@ -56,18 +50,19 @@ export class ValueOverlay {
    * @returns the write if the caller has to put it into a batch, or undefined if it replaced an earlier write that is still waiting for a batch
    */
   put (given: KvWrite): UnflushedWrite | undefined {
-    const { bucket, key, text, value } = given
+    const { text, value } = given
     this.#observer?.written(given)
-    if (!isExpiryRecord(key)) this.#sizes.put(text, value?.expiresAtMs === undefined ? value?.value.length : undefined)
+    if (!isExpiryText(text)) this.#sizes.put(text, value?.expiresAtMs === undefined ? value?.value.length : undefined)
     const before = this.#writes.get(text)
     if (before === undefined) {
-      const write: UnflushedWrite = { bucket, key, text, value, batch: undefined }
+      const write = new UnflushedWrite(given)
       this.#writes.set(text, write)
-      this.#sizeBytes += text.length + valueSize(value)
+      this.#sizeBytes += write.sizeBytes
       return write
     }
-    this.#sizeBytes += valueSize(value) - valueSize(before.value)
+    this.#sizeBytes -= before.sizeBytes
     before.value = value
+    this.#sizeBytes += before.sizeBytes
     if (before.batch === undefined) return undefined
     before.batch = undefined
     return before
@@ -129,7 +124,7 @@ export class ValueOverlay {
       for (const write of writes) {
         if (write.batch !== stored) continue // written again since, or already released by an earlier entry for the same batch
         this.#remove(write)
-        if (!isExpiryRecord(write.key)) this.#cache.put(write.text, write.value)
+        if (!isExpiryText(write.text)) this.#cache.put(write.text, write.value)
       }
     }
     this.#batches.splice(0, releasedCount)
@@ -137,9 +132,7 @@ export class ValueOverlay {
 
   #remove (write: UnflushedWrite): void {
     this.#writes.delete(write.text)
-    this.#sizeBytes -= write.text.length + valueSize(write.value)
+    this.#sizeBytes -= write.sizeBytes
     write.batch = undefined
   }
 }
-
-const valueSize = (value: StoredValue | undefined): number => value?.value.length ?? 0

@@ -100,3 +100,6 @@ function numberAt (bytes: Uint8Array, start: number, count: number): number {
 /** A string that stands for a record in the Maps of a whole node. A plain key determines its bucket. Other record keys may occur in every bucket. */
 export const recordText = (bucket: Bucket, record: Uint8Array): string =>
   record[0] === ESCAPE ? String.fromCharCode(ESCAPE, bucket >>> 8, bucket & 0xff) + keyText(record) : keyText(record)
+
+/** Whether a `recordText` is that of a record in the order by expiry. Such records are only ever read in ranges. */
+export const isExpiryText = (text: string): boolean => text.charCodeAt(0) === ESCAPE && text.charCodeAt(4) === KIND.expiry

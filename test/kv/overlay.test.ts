@@ -111,7 +111,7 @@ suite('overlay', ({ test }) => {
           if (unstored !== undefined) waiting.push(unstored)
           model.set(name, { value: written, batch: undefined })
         }
-        for (let at = 0; at < 8; at++) expect.is(overlay.get(key(`k${at}`))?.value, model.get(`k${at}`)?.value, `seed ${seed}`)
+        for (let at = 0; at < 8; at++) expect.equal(overlay.get(key(`k${at}`))?.value, model.get(`k${at}`)?.value, `seed ${seed}`)
         expect.is(overlay.count, model.size, `seed ${seed}`)
         expect.is(overlay.sizeBytes, [...model].reduce((sum, [name, entry]) => sum + name.length + (entry.value?.value.length ?? 0), 0), `seed ${seed}`)
       }

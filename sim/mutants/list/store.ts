@@ -152,7 +152,7 @@ export const storeMutants: readonly Mutant[] = [
     about: 'A snapshot does not copy the unflushed writes, so later writes of the same keys change it.',
     breaks: 'backup: a snapshot has exactly the keys of one point of its log',
     file: 'src/node/persistence/range-reader.ts',
-    find: '.map((write) => ({ ...write }))',
+    find: '.map(({ bucket, key, text, value }) => ({ bucket, key, text, value }))',
     replace: '',
     scenario: 'store-backups',
     scenarioKind: 'store=backups',

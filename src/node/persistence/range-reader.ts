@@ -84,7 +84,7 @@ export class RangeReader {
     const { disk, sides, overlay } = this.#parts
     const isBack = [...sides.now]
     // These are copies, because the next write of a key changes the overlay's object.
-    const unflushed = [...overlay.unflushed].filter(({ bucket }) => bucket >= first && bucket <= last).map((write) => ({ ...write }))
+    const unflushed = [...overlay.unflushed].filter(({ bucket }) => bucket >= first && bucket <= last).map(({ bucket, key, text, value }) => ({ bucket, key, text, value }))
     return { snapshot: disk.snapshot(), sides: { dataKey: (bucket, key) => dataKey(bucket, key, isBack[bucket]) }, overlay: { unflushed } }
   }
 
@@ -136,10 +136,11 @@ function unflushedOf (overlay: RangeReaderParts['overlay'], reads: readonly Buck
   const found = reads.map((read) => ({ read, writes: [] as Unflushed[] }))
   const byBucket = new Map<Bucket, typeof found>()
   for (const each of found) byBucket.set(each.read.bucket, [...byBucket.get(each.read.bucket) ?? [], each])
-  for (const { bucket, key, value } of overlay.unflushed) {
-    const ofBucket = byBucket.get(bucket)
+  for (const write of overlay.unflushed) {
+    const ofBucket = byBucket.get(write.bucket)
     if (ofBucket === undefined) continue
-    for (const { read, writes } of ofBucket) if (Buffer.compare(key, read.from) >= 0 && Buffer.compare(key, read.to) < 0) writes.push({ key, stored: value })
+    const { key } = write
+    for (const { read, writes } of ofBucket) if (Buffer.compare(key, read.from) >= 0 && Buffer.compare(key, read.to) < 0) writes.push({ key, stored: write.value })
   }
   return found.map(({ read, writes }) => writes.sort((a, b) => read.reverse ? Buffer.compare(b.key, a.key) : Buffer.compare(a.key, b.key)))
 }
