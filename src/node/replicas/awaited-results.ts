@@ -13,7 +13,8 @@ const LATE = failed('mastership_lost', 'the deadline passed before a quorum had 
  * replica stops being the partition's master (Raft leader).
  */
 export class AwaitedResults {
-  readonly #byPeer = new Map<PeerId, Map<number, PendingWrite>>()
+  /** Replaced whenever it is empty: each table that an old Map has discarded keeps its writes alive until the next full garbage collection. */
+  #byPeer = new Map<PeerId, Map<number, PendingWrite>>()
 
   /** How many writes wait for their results. */
   get count (): number {
@@ -57,6 +58,7 @@ export class AwaitedResults {
     const isPresent = works?.delete(work.sequence) === true
     assert(isPresent, 'a write that is being settled must still be waiting')
     if (works?.size === 0) this.#byPeer.delete(work.peer)
+    if (this.#byPeer.size === 0) this.#byPeer = new Map()
     work.settle(result)
   }
 

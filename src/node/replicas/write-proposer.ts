@@ -1,5 +1,5 @@
 import type { Bucket, Generation, MemberId, PeerId } from '../../base/index.js'
-import { DecodeError } from '../../base/index.js'
+import { DecodeError, lastingBytes } from '../../base/index.js'
 import { placeOf, valueBytesOf } from '../../kv/index.js'
 import type { AppliedCommand } from '../../kv/index.js'
 import { commandSizeGuess, encodeCommandEntry, writeValueBytes } from '../../../protocols/kv/index.js'
@@ -181,11 +181,11 @@ export class WriteProposer {
    * An entry carries the time only if one of its writes needs it, or if something in the partition is going to end.
    * @param needed the time with which such a write was accepted. It is not read again, because it may have become unknown since
    */
-  #encode (origins: CommandEntry['origins'], needed: Stamp | undefined, nowMs: number): Buffer {
+  #encode (origins: CommandEntry['origins'], needed: Stamp | undefined, nowMs: number): Uint8Array {
     const { replica: { group }, machine } = this.#queue
     if (needed !== undefined) this.#timedIndex = group.lastIndex + 1
     const isStamped = machine.counts.expiryBytes > 0 || group.appliedIndex < this.#timedIndex
-    return encodeCommandEntry(isStamped ? { origins, ...needed ?? this.#stamp(nowMs) } : { origins })
+    return lastingBytes(encodeCommandEntry(isStamped ? { origins, ...needed ?? this.#stamp(nowMs) } : { origins }))
   }
 
   #stamp (nowMs: number): Stamp | undefined {
