@@ -134,6 +134,8 @@ export interface Disk {
   readonly batchBytesMax: number
   /** The value, or undefined if the key is missing. @throws {DiskError} if the read fails */
   get (key: Uint8Array): Uint8Array | undefined
+  /** Like `get`, but leaves nothing in a cache: for work in the background. Absent if that makes no difference. */
+  getUncached? (key: Uint8Array): Uint8Array | undefined
   /** Like `get`, but gives only the head of a value whose rest would need another access. Absent if none ever does. */
   peek? (key: Uint8Array): Uint8Array | ValueHead | undefined
   /**

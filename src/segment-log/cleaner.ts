@@ -20,7 +20,7 @@ import type { LogWriter } from './writer.js'
  */
 const LIVE_SHARE_MAX = { busy: 1 / 3, quiet: 1 / 2, short: 3 / 4, full: 31 / 32 } as const
 /** How many segments are surveyed for each new one and for each tick, besides those in which nothing is live. With 8, the log grows by an eighth in a round. */
-const SURVEYS = { segment: 8, tick: 4, shortTick: 64 } as const
+const SURVEYS = { segment: 8, tick: { busy: 1, quiet: 4, short: 64, full: 64 } } as const
 /** A survey looks up this many keys. Its estimate has a standard error of at most 6 % of the listed bytes. */
 const SAMPLE_COUNT = 64
 /** A step of emptying looks up at most this many keys, because each lookup blocks the event loop. */
@@ -53,6 +53,8 @@ const isIn = (segment: number, piece: Piece): piece is Extent => isExtent(piece)
 export class Cleaner {
   readonly #writer: LogWriter
   readonly #database: Disk
+  /** Most keys that are looked up are dead. Their blocks would fill the database's cache, and push out those that clients read. */
+  readonly #lookups: Pick<Disk, 'get'>
   readonly #files: SegmentFiles
   readonly #options: SegmentLogOptions
   readonly #log: Logger
@@ -75,6 +77,7 @@ export class Cleaner {
   constructor (writer: LogWriter, database: Disk, files: SegmentFiles, options: SegmentLogOptions, log: Logger) {
     this.#writer = writer
     this.#database = database
+    this.#lookups = { get: (key) => database.getUncached === undefined ? database.get(key) : database.getUncached(key) }
     this.#files = files
     this.#options = options
     this.#log = log
@@ -92,7 +95,7 @@ export class Cleaner {
     this.#quietTicks++
     this.#writer.segments.keepSpares(this.#mode === 'busy')
     if (this.#move !== undefined && ++this.#move.tickCount === MOVE_TICKS_MAX) this.#continue(this.#move.segment, () => false)
-    this.#allow(isShort || this.#mode === 'full' ? SURVEYS.shortTick : SURVEYS.tick)
+    this.#allow(SURVEYS.tick[this.#mode])
   }
 
   checkpointed (): void {
@@ -198,7 +201,7 @@ export class Cleaner {
 
   /** A key's reference, if it has bytes in the segment. @throws {DiskError} */
   #referenceInto (segment: number, key: Uint8Array): Reference | undefined {
-    const value = storedValue(this.#writer.overlay, this.#database, key)
+    const value = storedValue(this.#writer.overlay, this.#lookups, key)
     const pieces = value === undefined ? [] : piecesOf({ key, value })
     return pieces.some((piece) => isIn(segment, piece)) ? { key, pieces } : undefined
   }

@@ -15,6 +15,7 @@ import { Reopening } from './reopening.js'
 import { WriteQueue } from './write-queue.js'
 
 const SCAN_CHUNK_BYTES = 256 * 1024
+const UNCACHED = { keyEncoding: 'view', valueEncoding: 'view', fillCache: false } as const
 
 /**
  * A LevelDB database as a `Disk`. Every batch is synced. A node writes to it only through its log (`NodeDisk`), many batches at once.
@@ -49,6 +50,14 @@ export class LevelDisk implements Disk {
   get (key: Uint8Array): Uint8Array | undefined {
     try {
       return this.#database.getSync(key)
+    } catch (thrown) {
+      throw toDiskError(thrown, 'read_failed', 'a key could not be read')
+    }
+  }
+
+  getUncached (key: Uint8Array): Uint8Array | undefined {
+    try {
+      return this.#database.getSync<Uint8Array, Uint8Array>(key, UNCACHED)
     } catch (thrown) {
       throw toDiskError(thrown, 'read_failed', 'a key could not be read')
     }
