@@ -35,7 +35,7 @@ export function segmentLogOptions (capacityBytes: number, batchBytesMax: number)
     segmentBytes: Math.min(8 * MIB, Math.max(MIB / 2, Math.floor(capacityBytes / 512))),
     largeValueBytes: LARGE_VALUE_BYTES,
     extentBytesMin: 256,
-    checkpointBytes: Math.min(MIB / 2, overlayBytesMax / 2),
+    checkpointBytes: Math.min(128 * KIB, overlayBytesMax / 2),
     overlayBytesMax,
     replayedSegmentsMax: 16,
     spareCountMax: 4,

@@ -1,15 +1,55 @@
-import { keyText } from '../base/index.js'
+import { keyText, lastingBytes } from '../base/index.js'
 import type { DiskEntry, DiskOperation, KeyRange } from '../ports/index.js'
 import { isOwnKey } from './checkpoint-records.js'
+import { decodeOperations, encodeOperations } from './record.js'
 
 /** What a change costs besides its key and value, counted in bytes. */
 const CHANGE_OVERHEAD_BYTES = 64
 
+/**
+ * Changes in their order. They stay encoded until someone asks, so that the garbage collector has few objects to keep. The index holds only their
+ * places, because every table that a `Map` has outgrown keeps its contents alive (`docs/measured.md`, "What survives a young collection").
+ */
+class Layer {
+  readonly #encoded: Uint8Array[] = []
+  readonly #decoded: DiskOperation[] = []
+  #index: Map<string, number> | undefined
+
+  add (encoded: Uint8Array): void {
+    this.#encoded.push(lastingBytes(encoded))
+  }
+
+  /** For each key, the place of its newest change. */
+  get index (): ReadonlyMap<string, number> {
+    const index = this.#index ??= new Map<string, number>()
+    if (this.#encoded.length === 0) return index
+    for (const encoded of this.#encoded.splice(0)) {
+      for (const operation of decodeOperations(encoded)) index.set(keyText(operation.key), this.#decoded.push(operation) - 1)
+    }
+    return index
+  }
+
+  at (place: number): DiskOperation {
+    return this.#decoded[place] as DiskOperation
+  }
+
+  get (text: string): DiskOperation | undefined {
+    const place = this.index.get(text)
+    return place === undefined ? undefined : this.at(place)
+  }
+
+  /** A layer that was merely dropped would keep its changes alive until a full garbage collection. */
+  clear (): void {
+    this.#encoded.length = this.#decoded.length = 0
+    this.#index = undefined
+  }
+}
+
 /** The changes that are durable in the log, but may not be in the database yet: the newest one of each key. */
 export class Overlay {
-  #waiting = new Map<string, DiskOperation>()
+  #waiting = new Layer()
   /** Those of the checkpoint that is being written. */
-  #taken = new Map<string, DiskOperation>()
+  #taken = new Layer()
   #waitingBytes = 0
 
   /** Bytes of the changes since the last `take`, including those that were overwritten. */
@@ -17,9 +57,9 @@ export class Overlay {
     return this.#waitingBytes
   }
 
-  add (operations: readonly DiskOperation[]): void {
+  add (operations: readonly DiskOperation[], encoded = encodeOperations(operations)): void {
+    this.#waiting.add(encoded)
     for (const operation of operations) {
-      this.#waiting.set(keyText(operation.key), operation)
       this.#waitingBytes += CHANGE_OVERHEAD_BYTES + operation.key.length + (operation.kind === 'put' ? operation.value.length : 0)
     }
   }
@@ -31,21 +71,21 @@ export class Overlay {
 
   /** The changes for a checkpoint. They can be read here until `release`. */
   take (): DiskOperation[] {
-    this.#taken = this.#waiting
-    this.#waiting = new Map()
+    const taken = this.#taken = this.#waiting
+    this.#waiting = new Layer()
     this.#waitingBytes = 0
-    return [...this.#taken.values()]
+    return [...taken.index.values()].map((place) => taken.at(place))
   }
 
   release (): void {
-    this.#taken = new Map()
+    this.#taken.clear()
   }
 
   /** @param range only these keys will be read; default: all */
   freeze (range?: KeyRange): FrozenOverlay {
     const [from, to] = range === undefined ? ['', '\u0100'] : [keyText(range.from), keyText(range.to)]
     const changes = new Map<string, DiskOperation>()
-    for (const layer of [this.#taken, this.#waiting]) layer.forEach((operation, text) => { if (text >= from && text < to) changes.set(text, operation) })
+    for (const layer of [this.#taken, this.#waiting]) layer.index.forEach((place, text) => { if (text >= from && text < to) changes.set(text, layer.at(place)) })
     return new FrozenOverlay(changes)
   }
 }

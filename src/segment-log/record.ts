@@ -20,6 +20,8 @@ export interface LogRecord {
   /** Where the next record begins. */
   readonly next: Position
   readonly operations: readonly DiskOperation[]
+  /** `encodeOperations` of them. */
+  readonly encoded: Uint8Array
   /** The record's bytes. */
   readonly parts: readonly Uint8Array[]
 }
@@ -28,13 +30,7 @@ export interface LogRecord {
 export const extentsOf = (operation: DiskOperation): readonly Extent[] => operation.kind === 'put' && isReference(operation.value) ? piecesOf(operation).filter(isExtent) : NO_EXTENTS
 const NO_EXTENTS: readonly Extent[] = []
 
-const after = (segment: number, end: number, isLast: boolean): Position => isLast ? { segment: segment + 1, offset: 0 } : { segment, offset: end }
-
-/**
- * @param salt this log's random number. Clients do not know it, so no value can pass for a header
- * @param endsAt the record is the last one of its segment if it reaches this offset
- */
-export function encodeRecord (salt: number, at: Position, extents: readonly Uint8Array[], operations: readonly DiskOperation[], endsAt: number): LogRecord {
+export function encodeOperations (operations: readonly DiskOperation[]): Uint8Array {
   let capacity = 0
   for (const operation of operations) capacity += OPERATION_OVERHEAD_BYTES + operation.key.length + (operation.kind === 'put' ? operation.value.length : 0)
   const writer = new Writer(capacity)
@@ -42,7 +38,28 @@ export function encodeRecord (salt: number, at: Position, extents: readonly Uint
     if (operation.kind === 'put') writer.bytes(PUT, operation.key).bytes(VALUE, operation.value)
     else writer.bytes(DELETE, operation.key)
   }
-  const encoded = writer.finish()
+  return writer.finish()
+}
+
+/** Keys and values are views of `encoded`. */
+export function decodeOperations (encoded: Uint8Array): DiskOperation[] {
+  const reader = new Reader(encoded)
+  const operations: DiskOperation[] = []
+  for (let field = reader.field(); field !== 0; field = reader.field()) {
+    const key = reader.bytes()
+    operations.push(field === PUT && reader.field() === VALUE ? { kind: 'put', key, value: reader.bytes() } : { kind: 'delete', key })
+  }
+  return operations
+}
+
+const after = (segment: number, end: number, isLast: boolean): Position => isLast ? { segment: segment + 1, offset: 0 } : { segment, offset: end }
+
+/**
+ * @param salt this log's random number. Clients do not know it, so no value can pass for a header
+ * @param endsAt the record is the last one of its segment if it reaches this offset
+ */
+export function encodeRecord (salt: number, at: Position, extents: readonly Uint8Array[], operations: readonly DiskOperation[], endsAt: number): LogRecord {
+  const encoded = encodeOperations(operations)
   const extentsBytes = extents.reduce((sum, { length }) => sum + length, 0)
   const end = at.offset + HEADER_BYTES + extentsBytes + encoded.length
   const header = Buffer.allocUnsafe(HEADER_BYTES)
@@ -54,7 +71,7 @@ export function encodeRecord (salt: number, at: Position, extents: readonly Uint
   header.writeUInt32BE(Number(end >= endsAt), IS_LAST)
   header.writeUInt32BE(crc32(encoded), OPERATIONS_CRC)
   header.writeUInt32BE(crc32(header, 0, 0, HEADER_CRC), HEADER_CRC)
-  return { at, next: after(at.segment, end, end >= endsAt), operations, parts: [header, ...extents, encoded] }
+  return { at, next: after(at.segment, end, end >= endsAt), operations, encoded, parts: [header, ...extents, encoded] }
 }
 
 /** The position for which the header at `offset` was written, or undefined if no intact header of this log is there. */
@@ -71,15 +88,11 @@ export function decodeRecord (salt: number, file: Buffer, at: Position): LogReco
   const start = at.offset + HEADER_BYTES + file.readUInt32BE(at.offset + EXTENTS_BYTES)
   const end = start + file.readUInt32BE(at.offset + OPERATIONS_BYTES)
   if (end > file.length || crc32(file, 0, start, end) !== file.readUInt32BE(at.offset + OPERATIONS_CRC)) return undefined
-  const reader = new Reader(Buffer.from(file.subarray(start, end))) // a copy, or the operations would keep the whole file in memory
-  const operations: DiskOperation[] = []
-  for (let field = reader.field(); field !== 0; field = reader.field()) {
-    const key = reader.bytes()
-    operations.push(field === PUT && reader.field() === VALUE ? { kind: 'put', key, value: reader.bytes() } : { kind: 'delete', key })
-  }
+  const encoded = Buffer.from(file.subarray(start, end)) // a copy, or the operations would keep the whole file in memory
+  const operations = decodeOperations(encoded)
   const own = operations.flatMap(extentsOf).filter(({ segment, offset }) => segment === at.segment && offset > at.offset)
   if (own.some(({ offset, length, crc }) => crc32(file, 0, offset, offset + length) !== crc)) return undefined
-  return { at, next: after(at.segment, end, file.readUInt32BE(at.offset + IS_LAST) === 1), operations, parts: [file.subarray(at.offset, end)] }
+  return { at, next: after(at.segment, end, file.readUInt32BE(at.offset + IS_LAST) === 1), operations, encoded, parts: [file.subarray(at.offset, end)] }
 }
 
 /** Whether the file has, anywhere, the header of a record that was written after the one at `end`. */

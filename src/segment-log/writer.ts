@@ -168,8 +168,8 @@ export class LogWriter {
     }
   }
 
-  #apply ({ operations, next }: LogRecord): void {
-    this.overlay.add(operations)
+  #apply ({ operations, encoded, next }: LogRecord): void {
+    this.overlay.add(operations, encoded)
     this.segments.advance(next)
   }
 
