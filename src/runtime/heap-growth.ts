@@ -6,12 +6,12 @@ import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
  * By how much the heap may grow before the next full garbage collection, in percent of its size after the previous one. A higher value saves
  * processor time, a lower value saves memory: 50 takes up to a tenth more time per write (`docs/measured.md`, "Memory settings").
  */
-const GROWTH_PERCENT = 100
+const GROWTH_PERCENT = 60
 /** The growth that is allowed while buffers cause the collections. At 64 MiB of new buffers, V8 starts a full one in any case. */
 const BUFFERS_GROWTH_BYTES = 68 * 1024 * 1024
-/** A full collection is put down to buffers if it comes within this many ms of the previous one, and old objects have grown by under a fifth. */
+/** A full collection is put down to buffers if it comes within this many ms of the previous one, and old objects have grown by under a tenth. */
 const SOON_MS = 5000
-const OBJECTS_GROWTH_FACTOR = 1.2
+const OBJECTS_GROWTH_FACTOR = 1.1
 
 /**
  * Chooses how far the heap may grow. V8 counts new buffers as growth, but collects the young generation for their sake only at 32 MiB. So while large

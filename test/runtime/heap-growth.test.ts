@@ -14,12 +14,12 @@ function percents (liveMib: number, everyMs: number, peaksMib: readonly number[]
 
 suite('the growth of the heap', ({ test }) => {
   test('is higher only while buffers cause one full collection after another', () => {
-    expect.equal(percents(17, 500, [18, 18, 18, 18, 18, 40]), [100, 100, 100, 400, 400, 100])
+    expect.equal(percents(17, 500, [18, 18, 18, 18, 18, 40]), [60, 60, 60, 400, 400, 60])
   })
 
   test('stays as it is if objects grow too, collections are rare, or the heap is large', () => {
-    expect.equal(percents(17, 500, [23, 23, 23, 23]), [100, 100, 100, 100])
-    expect.equal(percents(17, 9000, [18, 18, 18, 18]), [100, 100, 100, 100])
-    expect.equal(percents(200, 500, [201, 201, 201, 201]), [100, 100, 100, 100])
+    expect.equal(percents(17, 500, [20, 20, 20, 20]), [60, 60, 60, 60])
+    expect.equal(percents(17, 9000, [18, 18, 18, 18]), [60, 60, 60, 60])
+    expect.equal(percents(200, 500, [201, 201, 201, 201]), [60, 60, 60, 60])
   })
 })
