@@ -12,16 +12,18 @@ import { directoryMib, proportionalMib } from './usage.js'
 
 /** What is measured in each interval, with the heading of its column. Disk and memory are those of the largest node. */
 const HEADINGS = {
-  perSecond: 'per s', p50Ms: 'p50 ms', p99Ms: 'p99 ms', slowestMs: 'slowest ms', flushMs: 'flush ms', failures: 'failed', diskMib: 'disk MiB', memoryMib: 'PSS MiB'
+  perSecond: 'per s', p50Ms: 'p50 ms', p99Ms: 'p99 ms', slowestMs: 'slowest ms', flushMs: 'flush ms', twoFlushesMs: 'two ms',
+  failures: 'failed', diskMib: 'disk MiB', memoryMib: 'PSS MiB'
 } as const
 export type Interval = Readonly<Record<keyof typeof HEADINGS, number>>
 
 /** By what share a median may rise from the second quarter of a run to the last. In the first quarter, logs and caches are still filling. */
 const RISES_MAX = [['diskMib', 0.15], ['memoryMib', 0.1], ['p50Ms', 0.25], ['p99Ms', 0.5]] as const
-/** By how much the slowest request of an interval may exceed its slowest flush. */
+/** By how much the slowest request of an interval may exceed the slowest two flushes in a row. A set waits for the batch before it, and its own. */
 const STALL_MS_MAX = 100
 const FLUSH_EVERY_MS = 20
-const WARM_UP_SECONDS = 10
+/** On two cores, V8 is busy optimizing three nodes for some 20 s. */
+const WARM_UP_SECONDS = 25
 
 /** `npm run bench -- endurance`: sets at full load. Returns whether nothing grew, stalled or failed. */
 export async function measureEndurance (options: Options, say: Say): Promise<boolean> {
@@ -35,13 +37,14 @@ export async function measureEndurance (options: Options, say: Say): Promise<boo
   const nodes = httpContender(await startGoKeyDb(directory, { ...LAYOUT_DEFAULT, via }), valueBytes, directory)
   const sayRow = (cells: readonly string[]): void => { say(cells.map((cell) => cell.padStart(11)).join('')) }
   say(`sets of ${valueBytes} B over ${load.connections} connections; "flush" is the slowest fdatasync of another process on the same disk`)
+  say('"two" is its slowest two in a row, with the time by which they began late: a virtual machine also stands still as a whole')
   sayRow(['interval', ...Object.values(HEADINGS)])
   await nodes.run(load, WARM_UP_SECONDS)
   const intervals: Interval[] = []
   while (intervals.length * seconds < minutes * 60) {
-    const [result, flushMs] = await Promise.all([nodes.run(load, seconds), slowestFlushMs(join(directory, 'flushed'), seconds)])
+    const [result, flushes] = await Promise.all([nodes.run(load, seconds), slowestFlushes(join(directory, 'flushed'), seconds)])
     const diskMib = Math.max(...nodes.pids.map((_, at) => directoryMib(join(directory, 'data', `node${at + 1}`))))
-    const interval = { slowestMs: Infinity, ...result, flushMs, diskMib, memoryMib: Math.max(...nodes.pids.map(proportionalMib)) }
+    const interval = { slowestMs: Infinity, ...result, ...flushes, diskMib, memoryMib: Math.max(...nodes.pids.map(proportionalMib)) }
     intervals.push(interval)
     sayRow([String(intervals.length), ...(Object.keys(HEADINGS) as Array<keyof Interval>).map((name) => interval[name].toFixed(name.endsWith('Ms') ? 1 : 0))])
   }
@@ -55,9 +58,9 @@ export async function measureEndurance (options: Options, say: Say): Promise<boo
 /** Describes what grew, stalled or failed during a run. */
 export function problemsOf (intervals: readonly Interval[]): string[] {
   const problems: string[] = []
-  for (const [at, { perSecond, failures, slowestMs, flushMs }] of intervals.entries()) {
+  for (const [at, { perSecond, failures, slowestMs, twoFlushesMs }] of intervals.entries()) {
     if (failures > 0 || perSecond === 0) problems.push(`interval ${at + 1}: requests failed or got no answer`)
-    if (slowestMs - flushMs > STALL_MS_MAX) problems.push(`interval ${at + 1}: a request took ${slowestMs.toFixed(0)} ms, the slowest flush ${flushMs.toFixed(0)} ms`)
+    if (slowestMs - twoFlushesMs > STALL_MS_MAX) problems.push(`interval ${at + 1}: a request took ${slowestMs.toFixed(0)} ms, the slowest two flushes ${twoFlushesMs.toFixed(0)} ms`)
   }
   const quarter = Math.floor(intervals.length / 4)
   if (quarter === 0) return [...problems, 'fewer than four intervals show no trend']
@@ -70,17 +73,21 @@ export function problemsOf (intervals: readonly Interval[]): string[] {
 }
 
 /** Writes and flushes one byte again and again, to see the stalls of the disk itself. */
-async function slowestFlushMs (path: string, seconds: number): Promise<number> {
+async function slowestFlushes (path: string, seconds: number): Promise<Pick<Interval, 'flushMs' | 'twoFlushesMs'>> {
   const endMs = performance.now() + seconds * 1000
   const file = await open(path, 'w')
-  let slowestMs = 0
-  while (performance.now() < endMs) {
+  const slowest = { flushMs: 0, twoFlushesMs: 0 }
+  for (let previousMs = 0; performance.now() < endMs;) {
+    const dueMs = performance.now() + FLUSH_EVERY_MS
+    await sleep(FLUSH_EVERY_MS)
     const begunMs = performance.now()
     await file.write('x', 0)
     await file.datasync()
-    slowestMs = Math.max(slowestMs, performance.now() - begunMs)
-    await sleep(FLUSH_EVERY_MS)
+    const doneMs = performance.now()
+    slowest.flushMs = Math.max(slowest.flushMs, doneMs - begunMs)
+    slowest.twoFlushesMs = Math.max(slowest.twoFlushesMs, previousMs + doneMs - dueMs)
+    previousMs = doneMs - dueMs
   }
   await file.close()
-  return slowestMs
+  return slowest
 }
