@@ -1,6 +1,7 @@
 import { measureAgainst } from './against.js'
 import { measureEndurance } from './endurance.js'
 import { reportFailover } from './failover.js'
+import { measureFront } from './front.js'
 import { measureGrowth } from './growth/measure-growth.js'
 import { reportIdle } from './idle.js'
 import { measureMemory } from './memory.js'
@@ -27,6 +28,8 @@ npm run bench -- owed [TARGET…]    what is owed against the peers, and whether
   --rounds 5  --seconds 3  --warm-up 10  --json FILE  --main FILE (of another build)
 npm run bench -- endurance    sets at full load: do disk, memory and latency stay flat, and is there no stall?
   --minutes 60  --interval 30 (seconds)  --value-bytes 100  --connections 64  --via master|other
+npm run bench -- front    local gets beside a fixed answer on bare sockets
+  --rounds 7  --seconds 2  --warm-up 10
 npm run bench -- ops [set-if] [list] [list-first] [watch] [memory] [mass-expiry]    conditional sets, listings and watches against etcd; what expiry costs
   --connections 64  --listers 1  --list-keys 10000  --watchers 1000  --rounds 5  --seconds 3  --warm-up 10  --keys 1000000  --settle 20  --memory-rounds 3  --end-after 280
 npm run bench -- redis [cluster] [http] [set] [get]    the Redis protocol: pipelined beside Redis Cluster, and one command at a time beside HTTP
@@ -58,6 +61,7 @@ const options = new Options(args)
 const commands: Readonly<Record<string, () => Promise<boolean | void>>> = {
   owed: () => measureOwed(options, say),
   endurance: () => measureEndurance(options, say),
+  front: () => measureFront(options, say),
   ops: () => measureOps(options, say),
   redis: () => measureRedis(options, say),
   tls: () => measureTls(options, say),
