@@ -4,7 +4,7 @@ import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
 
 /**
  * By how much the heap may grow before the next full garbage collection, in percent of its size after the previous one. A higher value saves
- * processor time, a lower value saves memory: 50 takes up to a tenth more time per write (`docs/measured.md`, "Memory settings").
+ * processor time, a lower value saves memory (`docs/measured.md`, "Memory settings").
  */
 const GROWTH_PERCENT = 60
 /** The growth that is allowed while buffers cause the collections. At 64 MiB of new buffers, V8 starts a full one in any case. */
