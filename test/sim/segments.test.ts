@@ -6,7 +6,8 @@ import { EventQueue } from '../../sim/kernel/event-queue.js'
 import { runScenario } from '../../sim/run/index.js'
 import { padded, readScenario, unpadded, writeScenario } from '../../sim/scenario/index.js'
 import type { Scenario } from '../../sim/scenario/index.js'
-import { Prng } from '../../src/base/index.js'
+import { Prng, toLogIndex, toPartitionId } from '../../src/base/index.js'
+import { LARGE_VALUE_BYTES, logKey } from '../../src/disk-format/index.js'
 import { expect, suite } from '../harness.js'
 
 const SCENARIO = `
@@ -44,16 +45,16 @@ suite('simulated clusters on the real log', ({ test }) => {
   }, { limitMs: 60_000 })
 
   test('notice memory that is changed after it was given to the disk', () => {
-    const [events, key, value, broken] = [new EventQueue(), Buffer.from('key'), Buffer.from('value'), [] as string[]]
+    const [events, key, value, broken] = [new EventQueue(), Buffer.from('key'), Buffer.alloc(LARGE_VALUE_BYTES, 1), [] as string[]]
     const disk = new SegmentDisk({
       setup: read(SCENARIO).segments!, beginsOld: false, events, random: new Prng('1'), defer: (step) => { events.after(1, step) }, broken: (text) => { broken.push(text) }
     })
     const open = disk.open()
-    open.write([{ kind: 'put', key, value }], () => { value.fill(0) })
+    open.write([{ kind: 'put', key: logKey(toPartitionId(1), toLogIndex(1)), value }], () => { open.write([{ kind: 'put', key, value: value.fill(0) }], () => {}) })
     while (events.step(1_000_000));
-    open.get(key)
+    expect.throws(() => open.get(key), /is damaged/)
     disk.crash()
-    expect.match(broken.join('\n'), /^a read gives a wrong value.*\na crash leaves a wrong value.*$/)
+    expect.match(broken.join('\n'), /^it fails without a fault: .* is damaged.*\nafter a crash, .* is damaged.*$/)
   })
 
   test('take padding off only if it is intact', () => {
