@@ -168,7 +168,7 @@ Exit codes: 0 done, 1 failed and nothing changed, 2 bad usage, 5 stopped halfway
     summary: 'prepares the data directory of a stopped node for an earlier version',
     completes: 'file',
     details: `Earlier versions keep everything in the database, and refuse a directory with a folder "log". This moves the folder's contents
-into the database, and needs that much free space. It can be interrupted and repeated. See docs/upgrade.md.`
+into the database, and needs up to three times its size in free space. It can be interrupted and repeated. See docs/upgrade.md.`
   },
   token: {
     usage: 'token create|list|revoke [NAME] [HOST:PORT]',

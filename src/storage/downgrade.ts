@@ -42,7 +42,7 @@ async function replaceReferences (disk: NodeDisk, directory: string): Promise<nu
   const batch: DiskOperation[] = []
   let [readBytes, movedBytes] = [0, 0]
   const flush = async (): Promise<void> => {
-    if (disk.room() === 'none') throw new DiskError('full', `${directory} needs as much free space as ${logDirectory(directory)} takes. Nothing is lost: make room, and try again`)
+    if (disk.room() === 'none') throw new DiskError('full', `${directory} needs up to three times as much free space as ${logDirectory(directory)} takes. Nothing is lost: make room, and try again`)
     await durably((done) => { disk.database.write(batch.splice(0), done) })
     movedBytes = readBytes
   }
