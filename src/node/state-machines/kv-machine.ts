@@ -1,11 +1,11 @@
 import { assert, DecodeError, emptySlice, toBucket, toLogIndex, toRevision, unreachable } from '../../base/index.js'
 import type { Bucket, BucketRange, Epoch, Generation, LogIndex, PartitionId, PeerId, Revision, Slice } from '../../base/index.js'
 import {
-  decodeSession, encodeSession, fingerprintOf, hasEnded, idempotencyRecordKey, isValueRecord, KvState, placeOf, RECORD_OVERHEAD_BYTES, recordText, repeatedResult, UnloadedValue
+  decodeSession, encodeSession, fingerprintOf, hasEnded, idempotencyRecordKey, isValueRecord, KvState, placeOf, RECORD_OVERHEAD_BYTES, recordText, repeatedResult
 } from '../../kv/index.js'
 import type { AppliedCommand, Counts, Evaluation, ValueOverlay, Session, StoredValue, UnflushedWrite } from '../../kv/index.js'
 import {
-  decodeReplicaState, decodeValueHead, decodeValueRecord, encodeReplicaState, encodeValueRecord, isDataKey, parseDataKey, parseMetaKey, replicaStateKey, sessionKey, valueRecordParts,
+  decodeReplicaState, decodeValueRecord, encodeReplicaState, encodeValueRecord, isDataKey, parseDataKey, parseMetaKey, replicaStateKey, sessionKey, valueRecordParts,
   verifiedPayload, withChecksum, LARGE_VALUE_BYTES
 } from '../../disk-format/index.js'
 import { bucketOf } from '../../placement/index.js'
@@ -17,6 +17,7 @@ import type { BucketSides } from '../persistence/bucket-sides.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
 import type { ChangeListener } from './change-listener.js'
 import type { AppliedPosition, Machine } from './machine.js'
+import { peekStored, readStored } from './stored-values.js'
 import { decodeEntry } from './undecodable-entry.js'
 import type { DiskReader } from '../../ports/index.js'
 
@@ -91,7 +92,7 @@ export class KvMachine implements Machine {
   readonly #changedSessions = new Set<PeerId>()
   readonly #read = (bucket: Bucket, key: Uint8Array, text: string): StoredValue | undefined => {
     const known = this.#parts.overlay.get(key, text)
-    return known === undefined ? this.#storedUnloaded(bucket, key) : known.value
+    return known === undefined ? peekStored(this.#parts, bucket, key) : known.value
   }
 
   /** For each bucket, the earliest expiry that was written since the map was last emptied. `Reaper` empties it. */
@@ -186,7 +187,7 @@ export class KvMachine implements Machine {
     const { record, text } = placeOf(this.counts, bucket, database, key)
     const known = this.#parts.overlay.get(record, text)
     if (known !== undefined) return this.#unlessEnded(known.value)
-    const stored = this.#stored(bucket, record)
+    const stored = readStored(this.#parts, bucket, record)
     if (stored !== undefined) this.#parts.overlay.found(record, stored, text)
     return this.#unlessEnded(stored)
   }
@@ -199,7 +200,7 @@ export class KvMachine implements Machine {
   readonly readRecord = (bucket: Bucket, record: Uint8Array, text = recordText(bucket, record)): StoredValue | undefined => {
     const known = this.#parts.overlay.get(record, text)
     if (known !== undefined) return known.value
-    const stored = this.#stored(bucket, record)
+    const stored = readStored(this.#parts, bucket, record)
     this.#parts.overlay.found(record, stored, text)
     return stored
   }
@@ -223,22 +224,6 @@ export class KvMachine implements Machine {
     const { database, checks, operations, idempotencyKey } = write.transaction
     for (const { key } of [...checks, ...operations]) this.readRecord(bucket, placeOf(this.counts, bucket, database, key).record)
     if (idempotencyKey !== undefined) this.readRecord(bucket, idempotencyRecordKey(database, idempotencyKey))
-  }
-
-  #stored (bucket: Bucket, key: Uint8Array): StoredValue | undefined {
-    const { disk, sides } = this.#parts
-    const storageKey = sides.dataKey(bucket, key)
-    const record = disk.get(storageKey)
-    return record === undefined ? undefined : decodeValueRecord(storageKey, record)
-  }
-
-  /** For the time in which one entry is applied. Most writes need only the size and the revision of a large value that they replace. */
-  #storedUnloaded (bucket: Bucket, key: Uint8Array): StoredValue | undefined {
-    const { disk, sides } = this.#parts
-    const storageKey = sides.dataKey(bucket, key)
-    const found = disk.peek === undefined ? disk.get(storageKey) : disk.peek(storageKey)
-    if (found === undefined || found instanceof Uint8Array) return found && decodeValueRecord(storageKey, found)
-    return new UnloadedValue(decodeValueHead(storageKey, found.head), found.restBytes, () => this.#stored(bucket, key))
   }
 
   /** The result of a command that was applied before, if it is still remembered. */
