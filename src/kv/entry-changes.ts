@@ -112,7 +112,7 @@ export class EntryChanges {
     const { revision } = this
     const fits = this.#previousBytes + valueBytesOf(stored) <= PREVIOUS_BYTES_MAX
     if (fits) this.#previousBytes += valueBytesOf(stored)
-    let previous: KvChange['previous'] = fits ? stored?.value : 'omitted'
+    let previous: KvChange['previous'] = fits ? previousOf(stored) : 'omitted'
     if (stored !== undefined && hasEnded(stored, this.#counts.timeMs)) {
       changes.push({ kind: 'expired', bucket, lastBucket: bucket, database, key, revision, previous })
       previous = undefined
@@ -160,5 +160,14 @@ export class EntryChanges {
     if (this.revision === Number.MAX_SAFE_INTEGER) throw new DecodeError('the revision counter has reached 2^53: the replica state is damaged')
     this.revision = toRevision(this.revision + 1)
     return this.revision
+  }
+}
+
+/** A damaged value must not keep its key from being replaced or deleted just because someone watches it. */
+function previousOf (stored: StoredValue | undefined): KvChange['previous'] {
+  try {
+    return stored?.value
+  } catch {
+    return 'omitted'
   }
 }

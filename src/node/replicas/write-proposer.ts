@@ -203,7 +203,7 @@ export class WriteProposer {
     const read = (key: Uint8Array, isKept: boolean): void => {
       if (stored.readBytes >= UNAPPLIED_READ_BYTES_MAX) return
       const { record, text } = placeOf(machine.counts, bucket, database, key)
-      const found = machine.readRecord(bucket, record, text)
+      const found = machine.peekRecord(bucket, record, text)
       const bytes = valueBytesOf(found)
       if ((found?.expiresAtMs ?? 0) > machine.counts.timeMs) stored.mayHaveEnded = true
       stored.readBytes += bytes

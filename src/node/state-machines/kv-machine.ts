@@ -1,7 +1,7 @@
 import { assert, DecodeError, emptySlice, toBucket, toLogIndex, toRevision, unreachable } from '../../base/index.js'
 import type { Bucket, BucketRange, Epoch, Generation, LogIndex, PartitionId, PeerId, Revision, Slice } from '../../base/index.js'
 import {
-  decodeSession, encodeSession, fingerprintOf, hasEnded, idempotencyRecordKey, isValueRecord, KvState, placeOf, RECORD_OVERHEAD_BYTES, recordText, repeatedResult
+  decodeSession, encodeSession, fingerprintOf, hasEnded, idempotencyRecordKey, isValueRecord, KvState, placeOf, RECORD_OVERHEAD_BYTES, recordText, repeatedResult, UnloadedValue
 } from '../../kv/index.js'
 import type { AppliedCommand, Counts, Evaluation, ValueOverlay, Session, StoredValue, UnflushedWrite } from '../../kv/index.js'
 import {
@@ -197,33 +197,42 @@ export class KvMachine implements Machine {
   }
 
   /** Reads a record, and keeps it in memory for the next reader, even if it is missing. @throws {DiskError | DecodeError} */
-  readonly readRecord = (bucket: Bucket, record: Uint8Array, text = recordText(bucket, record)): StoredValue | undefined => {
+  readonly #readRecord = (bucket: Bucket, record: Uint8Array, text = recordText(bucket, record), read = readStored): StoredValue | undefined => {
     const known = this.#parts.overlay.get(record, text)
     if (known !== undefined) return known.value
-    const stored = readStored(this.#parts, bucket, record)
-    this.#parts.overlay.found(record, stored, text)
+    const stored = read(this.#parts, bucket, record)
+    if (!(stored instanceof UnloadedValue)) this.#parts.overlay.found(record, stored, text)
     return stored
+  }
+
+  /** Reads and caches a record, but leaves the bytes of a large value on the disk (`peekStored`). @throws {DiskError | DecodeError} */
+  peekRecord (bucket: Bucket, record: Uint8Array, text?: string): StoredValue | undefined {
+    return this.#readRecord(bucket, record, text, peekStored)
   }
 
   /** See `KvState.evaluate`. @throws {DiskError | DecodeError} */
   evaluate (transaction: Transaction, bucket: Bucket, timeMs?: number): Evaluation {
-    return this.#state.evaluate(transaction, bucket, this.readRecord, timeMs)
+    return this.#state.evaluate(transaction, bucket, this.#readRecord, timeMs)
   }
 
   /** The stored answer to a transaction whose idempotency key was used before. @throws {DiskError | DecodeError} */
   firstResult (bucket: Bucket, transaction: Transaction): CommandResult | undefined {
     const { database, idempotencyKey } = transaction
-    const stored = idempotencyKey === undefined ? undefined : this.#unlessEnded(this.readRecord(bucket, idempotencyRecordKey(database, idempotencyKey)))
+    const stored = idempotencyKey === undefined ? undefined : this.#unlessEnded(this.#readRecord(bucket, idempotencyRecordKey(database, idempotencyKey)))
     return stored === undefined ? undefined : repeatedResult(fingerprintOf(transaction), stored.value)
   }
 
   /** Reads the records into memory that a write will need when it is applied. @throws {DiskError | DecodeError} if one cannot be read */
   prepare (bucket: Bucket, write: LoggedWrite): void {
-    if (write.op === 'set' || write.op === 'delete') this.readRecord(bucket, placeOf(this.counts, bucket, 0, write.key).record)
+    if (write.op === 'set' || write.op === 'delete') this.peekRecord(bucket, placeOf(this.counts, bucket, 0, write.key).record)
     if (write.op !== 'transaction') return
     const { database, checks, operations, idempotencyKey } = write.transaction
-    for (const { key } of [...checks, ...operations]) this.readRecord(bucket, placeOf(this.counts, bucket, database, key).record)
-    if (idempotencyKey !== undefined) this.readRecord(bucket, idempotencyRecordKey(database, idempotencyKey))
+    for (const step of [...checks, ...operations]) {
+      const { record, text } = placeOf(this.counts, bucket, database, step.key)
+      const needsBytes = 'op' in step ? step.op !== 'set' && step.op !== 'delete' : step.kind === 'value'
+      this.#readRecord(bucket, record, text, needsBytes ? readStored : peekStored)
+    }
+    if (idempotencyKey !== undefined) this.#readRecord(bucket, idempotencyRecordKey(database, idempotencyKey))
   }
 
   /** The result of a command that was applied before, if it is still remembered. */

@@ -147,7 +147,7 @@ export class Reaper {
     try {
       const removals = round.removals(outcome.results)
       // No other replica could repair the only voter, so it logs nothing that it may be unable to apply.
-      if (replica.voterCount === 1) for (const { bucket, record } of removals) machine.readRecord(bucket, record)
+      if (replica.voterCount === 1) for (const { bucket, record } of removals) machine.peekRecord(bucket, record)
       if (removals.length > 0) this.#propose(job, removals, this.#parts.turn.nowMs)
     } catch (error) {
       if (!(error instanceof DiskError) && !(error instanceof DecodeError)) throw error
