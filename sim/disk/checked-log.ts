@@ -1,6 +1,6 @@
 import { describeKey } from '../../src/disk-format/index.js'
 import { DiskError } from '../../src/ports/index.js'
-import type { DiskDone, DiskEntry, DiskOperation, DiskRoom, DiskSnapshot, KeyRange, RangeRead, RangeResult, ValueHead } from '../../src/ports/index.js'
+import type { DiskDone, DiskEntry, DiskOperation, DiskRoom, DiskSnapshot, KeyRange, RangeEntry, RangeRead, RangeResult, ValueHead } from '../../src/ports/index.js'
 import type { SegmentLog } from '../../src/segment-log/index.js'
 import type { ByteMap } from './byte-map.js'
 import { readRanges } from './range-reads.js'
@@ -30,6 +30,8 @@ export interface LogHost {
 }
 
 const isSame = (one: Uint8Array | undefined, other: Uint8Array | undefined): boolean => one === undefined || other === undefined ? one === other : Buffer.compare(one, other) === 0
+
+const cutLike = ({ key, value }: DiskEntry, given: RangeEntry | undefined): DiskEntry => ({ key, value: given?.isHead === true ? value.subarray(0, given.value.length) : value })
 
 /** The first difference between two lists of entries as text, or undefined if they are equal. */
 export function difference (found: readonly DiskEntry[], expected: readonly DiskEntry[]): string | undefined {
@@ -138,10 +140,20 @@ export class CheckedLog implements OpenDisk {
 
   readRanges (reads: readonly RangeRead[], done: (outcome: readonly RangeResult[] | DiskError) => void, snapshot?: DiskSnapshot): void {
     const frozen = snapshot && this.#snapshots.get(snapshot)
-    const expected = readRanges(frozen?.model ?? this.#host.model, NO_FAULTS, reads)
+    const model = frozen?.model ?? this.#host.model
+    const expected = readRanges(model, NO_FAULTS, reads).map(({ entries }, at) => {
+      const read = reads[at] as RangeRead
+      return { entries, unlimited: read.headsSuffice === true ? readRanges(model, NO_FAULTS, [{ ...read, bytesMax: Infinity }])[0]?.entries : undefined }
+    })
     this.#log.readRanges(reads, (found) => {
       if (found instanceof DiskError) this.#host.failed(found)
-      else for (const [at, { entries }] of expected.entries()) this.#compare('a range read', found[at]?.entries ?? [], entries)
+      else {
+        for (const [at, { entries, unlimited }] of expected.entries()) {
+          const given = found[at]?.entries ?? []
+          // Heads are small, so more of them may fit into a read.
+          this.#compare('a range read', given, unlimited?.slice(0, Math.max(given.length, entries.length)).map((entry, place) => cutLike(entry, given[place])) ?? entries)
+        }
+      }
       done(found)
     }, frozen?.real)
   }

@@ -22,4 +22,4 @@ export {
 export { decodeDraft, decodeSides, encodeDraft, encodeSides, sideRuns, type DraftRecord } from './side-records.js'
 export { verifiedPayload, withChecksum } from './checksum.js'
 export { LARGE_VALUE_BYTES, decodeWithChecksum, encodeInParts, encodeWithChecksum } from './record-codec.js'
-export { decodeValueHead, decodeValueRecord, encodeValueRecord, valueRecordParts, type ValueRecord } from './value-record.js'
+export { decodeValueHead, decodeValueRecord, dividedValueRecord, encodeValueRecord, valueRecordParts, type ValueRecord } from './value-record.js'

@@ -35,6 +35,12 @@ export function valueRecordParts (key: Uint8Array, revision: Revision, value: Ui
   return extendChecksum(encodeValueRecord(key, revision, value.subarray(0, 0), expiresAtMs), [value])
 }
 
+/** Divides an encoded record as `valueRecordParts` does, if its value has at least `bytesMin`. @throws {DecodeError} */
+export function dividedValueRecord (key: Uint8Array, record: Uint8Array, bytesMin: number): Uint8Array[] {
+  const { value } = decodeValueHead(key, record)
+  return value.length < bytesMin ? [record] : [record.subarray(0, record.length - value.length), value]
+}
+
 /** Decodes a record. The returned value is a view of `record`. @throws {DecodeError} with the key in its message */
 export function decodeValueRecord (key: Uint8Array, record: Uint8Array): ValueRecord {
   verifyChecksum(key, record)

@@ -66,10 +66,17 @@ export interface RangeRead extends KeyRange {
   readonly countMax: number
   /** The read ends after the entry with which its keys and values exceed this many bytes. */
   readonly bytesMax: number
+  /** Whether the disk may give, and count, only the heads of values, as `Disk.peek` does. */
+  readonly headsSuffice?: boolean
+}
+
+export interface RangeEntry extends DiskEntry {
+  /** Present if `value` is only a `ValueHead.head`. */
+  readonly isHead?: true
 }
 
 export interface RangeResult {
-  readonly entries: readonly DiskEntry[]
+  readonly entries: readonly RangeEntry[]
   /** True if the range has no other entries. False if the read has ended at a limit, even if nothing follows. */
   readonly isExhausted: boolean
 }

@@ -1,6 +1,6 @@
 import { crc32, describeKey } from '../disk-format/index.js'
 import { DiskError } from '../ports/index.js'
-import type { DiskEntry, SegmentFiles, SegmentRead } from '../ports/index.js'
+import type { RangeEntry, SegmentFiles, SegmentRead } from '../ports/index.js'
 import { isExtent, isReference, piecesOf, sizeOf } from './reference.js'
 import type { Piece } from './reference.js'
 
@@ -18,8 +18,8 @@ export class Loader {
   }
 
   /** The entry with its value in place of a reference. @throws {DiskError} */
-  entry (stored: DiskEntry): DiskEntry {
-    return isReference(stored.value) ? { key: stored.key, value: this.joined(stored.key, piecesOf(stored)) } : stored
+  entry (stored: RangeEntry): RangeEntry {
+    return stored.isHead !== true && isReference(stored.value) ? { key: stored.key, value: this.joined(stored.key, piecesOf(stored)) } : stored
   }
 
   joined (key: Uint8Array, pieces: readonly Piece[]): Uint8Array {

@@ -1,8 +1,8 @@
 import { DiskError, RANGE_READS_BYTES_MAX } from '../ports/index.js'
-import type { DiskEntry, KeyRange, RangeRead, RangeResult } from '../ports/index.js'
+import type { KeyRange, RangeEntry, RangeRead, RangeResult } from '../ports/index.js'
 import { attempt } from './errors.js'
 import type { FrozenOverlay } from './overlay.js'
-import { loadedSizeOf } from './reference.js'
+import { headOf, loadedSizeOf } from './reference.js'
 
 export type RangesDone = (outcome: readonly RangeResult[] | DiskError) => void
 
@@ -14,7 +14,7 @@ export function divideAfter ({ from, to }: KeyRange, last: Uint8Array, reverse =
 
 /** One read in progress. It needs another round if the overlay has deleted what the database found. */
 class Progress {
-  readonly entries: DiskEntry[] = []
+  readonly entries: RangeEntry[] = []
   sizeBytes = 0
   state: 'new' | 'begun' | 'limited' | 'exhausted' = 'new'
   readonly #read: RangeRead
@@ -43,8 +43,10 @@ class Progress {
       ;[covered, this.#rest] = divideAfter(covered, last.key, reverse)
     }
     this.state = isExhausted ? 'exhausted' : 'begun'
-    for (const entry of this.#overlay.layOver(entries, covered, reverse)) {
-      this.sizeBytes += loadedSizeOf(entry)
+    for (const stored of this.#overlay.layOver(entries, covered, reverse)) {
+      const head = this.#read.headsSuffice === true ? headOf(stored)?.head : undefined
+      const entry: RangeEntry = head === undefined ? stored : { key: stored.key, value: head, isHead: true }
+      this.sizeBytes += head === undefined ? loadedSizeOf(stored) : stored.key.length + head.length
       if (this.entries.push(entry) < countMax && this.sizeBytes <= bytesMax) continue
       this.state = 'limited'
       return

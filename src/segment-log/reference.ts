@@ -1,6 +1,6 @@
 /** What the database has in place of a value whose bytes are in segments. */
 import { decodeWithChecksum, encodeWithChecksum } from '../disk-format/index.js'
-import type { DiskEntry } from '../ports/index.js'
+import type { DiskEntry, ValueHead } from '../ports/index.js'
 import { decodeOrCorrupt } from './errors.js'
 
 /** A place in the log. Segments are numbered from 1, and no number is used twice. */
@@ -51,6 +51,13 @@ export function piecesOf ({ key, value }: DiskEntry): Piece[] {
     }
     return pieces
   }))
+}
+
+/** Undefined unless the database has the value's first part, and the rest is in a segment. @throws {DiskError} */
+export function headOf (stored: DiskEntry): ValueHead | undefined {
+  if (!isReference(stored.value)) return undefined
+  const [head, ...rest] = piecesOf(stored)
+  return head === undefined || isExtent(head) || rest.length === 0 ? undefined : { head, restBytes: sizeOf(rest) }
 }
 
 /** The bytes of an entry's key and value, once the value is loaded. @throws {DiskError} */

@@ -7,7 +7,7 @@ import { attempt } from './errors.js'
 import { findMissingFiles } from './missing-files.js'
 import type { SegmentLogOptions } from './options.js'
 import type { RangesDone } from './range-reads.js'
-import { isExtent, isReference, piecesOf, sizeOf } from './reference.js'
+import { headOf } from './reference.js'
 import { loadedValue, LogSnapshot, storedValue } from './snapshot.js'
 import { LogWriter } from './writer.js'
 
@@ -53,9 +53,7 @@ export class SegmentLog implements Disk {
 
   peek (key: Uint8Array): Uint8Array | ValueHead | undefined {
     const value = storedValue(this.#writer.overlay, this.#parts.database, key)
-    if (value === undefined || !isReference(value)) return value
-    const [head, ...rest] = piecesOf({ key, value })
-    return head === undefined || isExtent(head) || rest.length === 0 ? loadedValue(this.#parts.files, key, value) : { head, restBytes: sizeOf(rest) }
+    return value && (headOf({ key, value }) ?? loadedValue(this.#parts.files, key, value))
   }
 
   write (operations: readonly DiskOperation[], done: DiskDone): void {

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { dataKey } from '../../src/disk-format/index.js'
 import { bucketOf } from '../../src/placement/index.js'
@@ -31,6 +31,32 @@ suite('large values in a real node', ({ test }) => {
     const { body, headers } = await getKey(http, 'b')
     expect.equal([body, headers['x-expires-at']], [other, undefined])
     expect.equal(await json(http, '/v1/databases/0'), { db: 0, keys: 2, bytes: 'asmallb'.length + other.length })
+    await node.kill()
+  })
+
+  test('are never served if they are damaged, but can be listed, replaced and deleted, also under a watch', async () => {
+    const directory = temporaryDirectory()
+    const value = randomBytes(4096).toString('hex')
+    const start = (): NodeProcess => new NodeProcess(loneFlags(directory), { GOKEYDB_TUNING_LOG_RETAIN_BYTES: String(8 * 1024 * 1024) })
+    let node = start()
+    let { http } = await node.ready()
+    for (const key of ['{t}a', '{t}b']) await setKey(http, key, value)
+    for (let count = 0; count < 30; count++) await setKey(http, '{t}c', 'pushes the others out of the Raft log'.repeat(10_000))
+    node.signal('SIGTERM')
+    await node.exited
+    const path = join(directory, 'log', '0000000001.segment')
+    writeFileSync(path, readFileSync(path, 'latin1').replaceAll(value, `x${value.slice(1)}`), 'latin1')
+
+    node = start()
+    ;({ http } = await node.ready())
+    expect.match((await getKey(http, '{t}a')).body, 'is damaged')
+    expect.match((await ask(http, 'POST', '/v1/batch', JSON.stringify({ operations: [{ op: 'expire', key: '{t}a', ttl: 600 }] }))).body, 'is damaged')
+    expect.match((await ask(http, 'GET', '/v1/kv?values=false')).body, /"keys".*\{t\}a.*\{t\}b.*\{t\}c/)
+    const watch = await fetch(`${http}/v1/watch`)
+    expect.is((await ask(http, 'POST', '/set', 'key={t}a&value=new&ttl=600')).status, 200)
+    await ask(http, 'DELETE', `/v1/kv/${encodeURIComponent('{t}b')}`)
+    expect.equal([watch.status, (await getKey(http, '{t}a')).body, (await getKey(http, '{t}b')).status], [200, 'new', 404])
+    await watch.body?.cancel()
     await node.kill()
   })
 })

@@ -1,6 +1,6 @@
 import { assert, DecodeError } from '../../base/index.js'
 import type { Bucket, BucketRange } from '../../base/index.js'
-import { DATA_KEY_OVERHEAD_BYTES, dataKey, decodeValueRecord } from '../../disk-format/index.js'
+import { DATA_KEY_OVERHEAD_BYTES, dataKey, decodeValueHead, decodeValueRecord } from '../../disk-format/index.js'
 import type { StoredValue, ValueOverlay } from '../../kv/index.js'
 import type { Completion, DiskReader, DiskSnapshot, Effects, KeyRange, RangeRead, RangeResult, Turn } from '../../ports/index.js'
 import type { BucketSides } from './bucket-sides.js'
@@ -18,6 +18,7 @@ export interface BucketRead extends RangeRead {
 export interface BucketRecord {
   /** The record key. */
   readonly key: Uint8Array
+  /** With `headsSuffice`, a large value may be left empty. */
   readonly stored: StoredValue
 }
 
@@ -96,7 +97,9 @@ export class RangeReader {
     this.readRaw(() => {
       reads = plan()
       unflushed = unflushedOf(overlay, reads)
-      return reads.map(({ bucket, from, to, reverse, countMax, bytesMax }) => ({ from: sides.dataKey(bucket, from), to: sides.dataKey(bucket, to), reverse, countMax, bytesMax }))
+      return reads.map(({ bucket, from, to, reverse, countMax, bytesMax, headsSuffice = false }) => ({
+        from: sides.dataKey(bucket, from), to: sides.dataKey(bucket, to), reverse, countMax, bytesMax, headsSuffice
+      }))
     }, (outcome) => { done(outcome.kind === 'read' ? decoded(reads, outcome.results, unflushed) : outcome) }, frozen?.snapshot)
   }
 
@@ -171,7 +174,7 @@ function merged (read: BucketRead, { entries, isExhausted }: RangeResult, unflus
       const key = entry.key.subarray(DATA_KEY_OVERHEAD_BYTES)
       const order = write === undefined ? -1 : direction * Buffer.compare(key, write.key)
       if (order <= 0) entryAt++
-      if (order < 0) next = { key, stored: decodeValueRecord(entry.key, entry.value) }
+      if (order < 0) next = { key, stored: (entry.isHead === true ? decodeValueHead : decodeValueRecord)(entry.key, entry.value) }
     }
     if (next === undefined) return { records, rest: undefined, last }
     if (next === write) writeAt++

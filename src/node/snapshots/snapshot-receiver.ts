@@ -1,6 +1,6 @@
 import { assert, DecodeError, SYSTEM_PARTITION, toBucket } from '../../base/index.js'
 import type { BucketRange, Logger, PeerId } from '../../base/index.js'
-import { encodeInstalling, installingKey, isDataKey } from '../../disk-format/index.js'
+import { encodeInstalling, installingKey, dividedValueRecord, isDataKey, LARGE_VALUE_BYTES } from '../../disk-format/index.js'
 import { decodeSnapshotFrame } from '../../../protocols/snapshot/index.js'
 import type { SnapshotFrame, SnapshotHeader } from '../../../protocols/snapshot/index.js'
 import type { Effects, InstallCompletion, NodeTuning, Turn } from '../../ports/index.js'
@@ -301,7 +301,7 @@ export class SnapshotReceiver {
     for (const { key, value } of frame.records) {
       install.replica?.machine.installRecord(key, value)
       // Data records and the system partition's record are stored now. All other records are client sessions, stored once the state is complete.
-      if (isDataKey(key)) commit.put(sides.keyOf(key, install.draft !== undefined), value)
+      if (isDataKey(key)) commit.putParts(sides.keyOf(key, install.draft !== undefined), dividedValueRecord(key, value, LARGE_VALUE_BYTES))
       else if (install.replica?.partition === SYSTEM_PARTITION) commit.put(key, value)
       bytes += key.length + value.length
     }

@@ -156,9 +156,9 @@ class ReplicaScan {
   }
 
   #bucketRead ({ run: { source: bucket }, span, after, reverse, countMax, bytesMax }: RunRead<Bucket>, aheadCountMax: number): BucketRead {
-    const { queue: { machine: { counts } }, query: { database } } = this.#asked
+    const { queue: { machine: { counts } }, query: { database, withValues } } = this.#asked
     const { from, to } = valueRecordRange(database, counts.generation(bucket, database), spanAfter(span, after, reverse))
-    return { bucket, from, to, reverse, countMax: countMax + Math.min(aheadCountMax, AHEAD_FACTOR * (this.#endedCounts.get(bucket) ?? 0)), bytesMax }
+    return { bucket, from, to, reverse, countMax: countMax + Math.min(aheadCountMax, AHEAD_FACTOR * (this.#endedCounts.get(bucket) ?? 0)), bytesMax, headsSuffice: !withValues }
   }
 
   #read (reads: ReadonlyArray<RunRead<Bucket>>): void {
