@@ -80,6 +80,11 @@ export class GroupView {
     return this.#state.appliedIndex
   }
 
+  /** Whether `takeEffects` could hand out committed entries. */
+  get hasUnapplied (): boolean {
+    return !this.#state.installing && this.#state.appliedIndex < this.#state.commitIndex
+  }
+
   /** Entries up to this index are durable on this replica's disk. */
   get durableIndex (): LogIndex {
     return this.#state.durability.durableIndex

@@ -25,6 +25,8 @@ export class ReplicationGroup extends GroupView {
   readonly #state: ReplicaState
   readonly #roles: Roles
   #hasEffects = true
+  /** The highest index given to `learnCommitted`, whose callers cannot wait for the state. */
+  #learnedIndex = 0
 
   /** `boot` must be valid according to `findBootProblem`. All groups of the node share `liveness` and `windows`. */
   constructor (options: GroupOptions, boot: GroupBoot, random: Prng, nowMs: number, liveness: NodeLiveness, windows: SendWindows) {
@@ -303,6 +305,7 @@ export class ReplicationGroup extends GroupView {
     if (index <= state.appliedIndex) return true
     if (!state.log.has(index, term)) return false
     this.#hasEffects = true
+    this.#learnedIndex = Math.max(this.#learnedIndex, index)
     state.commitTo(index)
     return true
   }
@@ -340,13 +343,16 @@ export class ReplicationGroup extends GroupView {
     role.stateShrank()
   }
 
-  /** The effects of all inputs since the last call. */
-  takeEffects (): GroupEffects {
-    if (!this.#hasEffects) return noEffects
+  /**
+   * The effects of all inputs since the last call.
+   * @param committedCountMax further committed entries are left for later calls (`hasUnapplied`), unless `learnCommitted` has asked for them
+   */
+  takeEffects (committedCountMax = Infinity): GroupEffects {
+    if (!this.#hasEffects && !this.hasUnapplied) return noEffects
     this.#hasEffects = false
     const role = this.#roles.current
     if (role.role === 'follower' || role.role === 'leader') role.collect()
     if (role.role === 'leader' && role.isRemoved) this.#roles.retire(role)
-    return this.#state.takeEffects()
+    return this.#state.takeEffects(Math.max(this.#learnedIndex, this.#state.appliedIndex + committedCountMax))
   }
 }

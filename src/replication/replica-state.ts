@@ -299,16 +299,17 @@ export class ReplicaState {
     this.#appliedIndex = appliedIndex
   }
 
-  /** Returns the collected effects, and marks what is committed as applied. */
-  takeEffects (): GroupEffects {
+  /** Returns the collected effects, and marks what is committed as applied, but nothing beyond `appliedIndexMax`. */
+  takeEffects (appliedIndexMax: number): GroupEffects {
     const { effects, log, durability } = this
     this.effects = new GroupEffectCollector()
     const persist = durability.take(log, this.configurations.base, () => this.#hardState())
     let committed: readonly LogEntry[] = []
     if (!this.installing) {
-      if (this.#appliedIndex < this.#commitIndex) {
-        committed = log.slice(toLogIndex(this.#appliedIndex + 1), this.#commitIndex)
-        this.#appliedIndex = this.#commitIndex
+      const upTo = toLogIndex(Math.min(this.#commitIndex, appliedIndexMax))
+      if (this.#appliedIndex < upTo) {
+        committed = log.slice(toLogIndex(this.#appliedIndex + 1), upTo)
+        this.#appliedIndex = upTo
       }
       this.reads.take(this.#appliedIndex, effects.readsReady)
     }

@@ -41,6 +41,15 @@ suite('following', ({ test }) => {
     expect.equal(bench.takeSent('append-reply').map(({ term, accepted, index }) => [term, accepted, index]), [[4, true, 1]])
   })
 
+  test('committed entries are handed out as slowly as the caller asks, except those that it needs at once', () => {
+    const { group } = new Bench({ boot: { log: [1, 1, 1, 1, 1, 1] } })
+    const take = (countMax?: number): number[] => group.takeEffects(countMax).committed.map(({ index }) => index)
+    group.step(member(2), append({ term: 1, prev: [6, 1], commit: 6, round: 1 }), 0)
+    expect.equal([take(2), take(0), take(1), group.appliedIndex, group.hasUnapplied], [[1, 2], [], [3], 3, true])
+    group.learnCommitted(toLogIndex(5), toTerm(1))
+    expect.equal([take(0), take(), group.hasUnapplied], [[4, 5], [6], false])
+  })
+
   test('appends of one turn are answered together', () => {
     const bench = new Bench({ boot: { log: [1] } })
     bench.step(2, append({ term: 1, prev: [1, 1], round: 1 })).flush()

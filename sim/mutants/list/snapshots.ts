@@ -137,7 +137,7 @@ export const snapshotMutants: readonly Mutant[] = [
     find: 'if (!this.installing) {',
     replace: 'if (!this.installing || log.lastIndex > 0) {',
     more: [
-      { file: 'src/replication/replica-state.ts', find: 'if (this.#appliedIndex < this.#commitIndex) {', replace: 'if (this.#appliedIndex < this.#commitIndex && this.#appliedIndex >= log.startIndex) {' },
+      { file: 'src/replication/replica-state.ts', find: 'if (this.#appliedIndex < upTo) {', replace: 'if (this.#appliedIndex < upTo && this.#appliedIndex >= log.startIndex) {' },
       { file: 'src/replication/group.ts', find: 'if (this.#state.installing) this.#state.effects.readsRefused.push(id)', replace: 'if (this.#state.term === 0) this.#state.effects.readsRefused.push(id)' },
       { file: 'src/node/replicas/replica.ts', find: 'return this.#failure === undefined && !this.#group.isInstalling', replace: 'return this.#failure === undefined' }
     ],

@@ -1,6 +1,7 @@
 import type { Logger, MemberId, PartitionId, Prng, Term } from '../../base/index.js'
 import type { GroupEffects, NodeLiveness, SendWindows } from '../../replication/index.js'
 import type { GroupCommit } from '../persistence/group-commit.js'
+import type { ApplyPace } from './apply-pace.js'
 import type { LogBudget } from './log-budget.js'
 import type { ScheduledReplica } from './replica-schedule.js'
 import type { ReplicaSetOwner } from './replica-set-owner.js'
@@ -25,6 +26,7 @@ export interface ReplicaParts {
   readonly liveness: NodeLiveness
   readonly windows: SendWindows
   readonly budget: LogBudget
+  readonly pace: ApplyPace
   readonly commit: GroupCommit
   readonly log: Logger
   readonly random: Prng

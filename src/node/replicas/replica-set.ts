@@ -15,6 +15,7 @@ import { emptyPartition } from '../persistence/boot.js'
 import { restartedMap } from './group-restart.js'
 import { groupTuningOf } from './group-tuning.js'
 import { LogBudget } from './log-budget.js'
+import { ApplyPace } from './apply-pace.js'
 import { BucketOwners } from './bucket-owners.js'
 import { RecoveredGroups } from './recovered-groups.js'
 import { RetiredReplicas } from './retired-replicas.js'
@@ -107,7 +108,7 @@ export class ReplicaSet implements SystemPartition, ReplicaOwner, ReplicaRegistr
     this.queues = new RequestQueues(owner, commit, parts.memory, tuning)
     this.#schedule = new ReplicaSchedule(this, owner, tuning, random)
     this.#room = new RoomReports(commit, log)
-    this.#replicaParts = { replicas: this, owner, liveness: this.#schedule.liveness, windows: this.windows, budget: new LogBudget(tuning, this), commit, log, random }
+    this.#replicaParts = { replicas: this, owner, liveness: this.#schedule.liveness, windows: this.windows, budget: new LogBudget(tuning, this), pace: new ApplyPace(commit, overlay, this), commit, log, random }
     const isPlacedHere = (partition: PartitionId): boolean => this.map !== undefined && this.#self !== undefined && partitionById(this.map, partition)?.replicas.includes(this.#self) === true
     this.retired = new RetiredReplicas({ commit, effects, sides, buckets, owner, isPlacedHere })
     const changing = { replicas: this, buckets, retired: this.retired, commit, log }

@@ -314,9 +314,9 @@ export class Replica {
    * @returns whether `apply` has something to do
    */
   carryOut (): boolean {
-    while (this.#failure === undefined && this.#unapplied === undefined && this.#group.hasEffects) {
+    while (this.#failure === undefined && this.#unapplied === undefined && (this.#group.hasEffects || (this.#group.hasUnapplied && this.#parts.pace.allowance(this) > 0))) {
       this.#guard(() => {
-        const effects = this.#group.takeEffects()
+        const effects = this.#group.takeEffects(this.#parts.pace.allowance(this))
         this.#persistAndSend(effects)
         if (effects.committed.length > 0) this.#unapplied = effects
         else this.#settle(effects)
@@ -375,7 +375,7 @@ export class Replica {
   #settle (effects: GroupEffects): void {
     if (effects.steppedDown) this.#listener.mastershipLost()
     if (effects.steppedDown || effects.becameLeader) noteMastership(this.#parts, this, effects)
-    this.#apply(effects.committed)
+    if (effects.committed.length > 0) this.#parts.pace.measure(this, effects.committed, () => { this.#apply(effects.committed) })
     for (const id of effects.readsReady) {
       if (this.serves) this.#listener.readReady(id)
       else this.#listener.readRefused(id) // an entry that was just applied has invalidated the state
@@ -386,7 +386,6 @@ export class Replica {
   }
 
   #apply (committed: readonly LogEntry[]): void {
-    if (committed.length === 0) return
     for (const entry of committed) {
       if (this.#failure !== undefined) return // applying the previous entry has ended this replica
       if (!this.machine.apply(entry)) {

@@ -1,0 +1,64 @@
+import type { ValueOverlay } from '../../kv/index.js'
+import type { LogEntry } from '../../../protocols/replication/index.js'
+import type { GroupView } from '../../replication/index.js'
+import type { GroupCommit } from '../persistence/group-commit.js'
+import type { Machine } from '../state-machines/machine.js'
+import type { ScheduledReplica } from './replica-schedule.js'
+
+/** The slaves of a node wait for the disk whenever their entries have written this many bytes more than the entries themselves have. */
+const REWRITTEN_BYTES_MAX = 8 * 1024 * 1024
+/** So many entries are applied between two checks. */
+const STEP_ENTRIES = 4
+/** A smaller state has little that could be written again. */
+const PACED_STATE_BYTES_MIN = 256 * 1024
+/** Entries that wait take memory too. A replica with more than this in memory does not wait. */
+const WAITING_LOG_BYTES_MAX = 64 * 1024 * 1024
+
+interface PacedReplica extends ScheduledReplica {
+  readonly group: GroupView
+  readonly machine: Machine
+}
+
+/**
+ * Keeps slaves from applying entries faster than the disk stores their results. An entry of a few bytes that changes an expiry writes the whole value
+ * again. A master limits that when it proposes (`WriteProposer`), but a slave that was away gets thousands of such entries in one message.
+ */
+export class ApplyPace {
+  readonly #commit: GroupCommit
+  readonly #overlay: ValueOverlay
+  readonly #replicas: { touched (replica: ScheduledReplica): void }
+  readonly #waiting = new Set<PacedReplica>()
+  #rewrittenBytes = 0
+
+  constructor (commit: GroupCommit, overlay: ValueOverlay, replicas: { touched (replica: ScheduledReplica): void }) {
+    this.#commit = commit
+    this.#overlay = overlay
+    this.#replicas = replicas
+  }
+
+  /** How many entries the replica may apply now. If none, it is scheduled again once the disk has caught up. */
+  allowance (replica: PacedReplica): number {
+    const { group, machine } = replica
+    if (!group.hasUnapplied || group.role === 'leader' || machine.slice === undefined) return Infinity
+    if (machine.storedBytes < PACED_STATE_BYTES_MIN || group.logBytes > WAITING_LOG_BYTES_MAX) return Infinity
+    if (this.#rewrittenBytes < REWRITTEN_BYTES_MAX) return STEP_ENTRIES
+    if (this.#waiting.size === 0) this.#commit.afterUrgentFlush(() => { this.#resume() })
+    this.#waiting.add(replica)
+    return 0
+  }
+
+  /** Calls `apply`, and counts what it writes beyond the bytes of its entries. */
+  measure ({ group }: PacedReplica, entries: readonly LogEntry[], apply: () => void): void {
+    let expectedBytes = this.#overlay.sizeBytes
+    apply()
+    if (group.role === 'leader') return
+    for (const { payload } of entries) expectedBytes += payload.length
+    this.#rewrittenBytes += Math.max(0, this.#overlay.sizeBytes - expectedBytes)
+  }
+
+  #resume (): void {
+    this.#rewrittenBytes = 0
+    for (const replica of this.#waiting) this.#replicas.touched(replica)
+    this.#waiting.clear()
+  }
+}
