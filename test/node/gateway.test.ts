@@ -176,6 +176,30 @@ suite('a gateway', ({ test }) => {
     expect.equal(counts, [1, 1, 1, 2, 2])
   })
 
+  test('forgets the replies about an earlier attempt of a read', () => {
+    const asked = new Asked(1)
+    asked.answersInquiries = true
+    asked.get()
+    const counts = (['values', 'kv', 'kv', 'values'] as const).map((channel, index) => {
+      asked.gateway.inquiryReply(OTHER, channel, [asked.requests.at(-1)!.id], 1000 * index)
+      asked.route(1000 * index + 500)
+      return asked.requests.length
+    })
+    expect.equal(counts, [1, 2, 2, 3])
+  })
+
+  test('takes a set for lost only when its receiver has said so on the stream of its answer', () => {
+    const asked = new Asked(1)
+    asked.answersInquiries = true
+    const { id } = asked.set().request
+    const counts = (['values', 'kv'] as const).map((channel, index) => {
+      asked.gateway.inquiryReply(OTHER, channel, [id], 1000 * index)
+      asked.route(1000 * index + 500)
+      return asked.requests.length
+    })
+    expect.equal(counts, [1, 2])
+  })
+
   test('asks a slave to forward a write if the gateway cannot reach the master that the slave names', () => {
     const asked = new Asked(1)
     const { gateway, requests, targets } = asked

@@ -49,4 +49,12 @@ suite('the schedule of snapshots for one follower', ({ test }) => {
       expect.not(schedule.isDue(121_999), 'only once')
     })
   }
+
+  test('waits for the timeout if the follower has no room, although a cause of failures had ended before the attempt', () => {
+    const schedule = new SnapshotSchedule(OPTIONS)
+    schedule.retry()
+    schedule.begin(toLogIndex(10), 0)
+    schedule.end('no-room', 1, 0)
+    expect.not(schedule.isDue(59_999))
+  })
 })

@@ -1,4 +1,4 @@
-import { toMemberId } from '../../src/base/index.js'
+import { toLogIndex, toMemberId } from '../../src/base/index.js'
 import { expect, suite } from '../harness.js'
 import { accepted, Bench, partition } from './bench.js'
 import type { BenchOptions } from './bench.js'
@@ -145,6 +145,21 @@ suite('entries that may lag', ({ test }) => {
     expect.equal(sentTo(bench, 3), [])
     bench.pass(1)
     expect.equal(sentTo(bench, 3), [16])
+  })
+
+  test('reach a learner after the short delay', () => {
+    const configuration = { index: toLogIndex(0), voters: [1, 2, 3].map(toMemberId), learners: [toMemberId(4)] }
+    const bench = leading([[2, 1], [3, 1], [4, 1]], { boot: { configuration } })
+    commit(bench)
+    bench.pass(DELAY_MS)
+    expect.equal([sentTo(bench, 3), sentTo(bench, 4)], [[], [1]])
+  })
+
+  test('do not hold up a single entry that may not lag', () => {
+    const bench = leading()
+    commit(bench, 1, false)
+    bench.pass(DELAY_MS)
+    expect.equal(sentTo(bench, 3), [1])
   })
 
   const reasons: Readonly<Record<string, (bench: Bench) => void>> = {

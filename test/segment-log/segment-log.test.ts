@@ -86,6 +86,16 @@ suite('the log in segments', ({ test, beforeEach }) => {
     expect.ok(takenBytes() < 2 * 80 * VALUE_BYTES, `${takenBytes()}`)
   })
 
+  test('the cleaner looks up its keys without filling the cache of the database', () => {
+    fill((number) => number % 8 !== 0)
+    const [beforeBytes, get] = [takenBytes(), log.database.get.bind(log.database)]
+    let cachedCount = 0
+    Object.assign(log.database, { getUncached: get, get: (key: Uint8Array) => { cachedCount++; return get(key) } })
+    pass(30, true)
+    expect.equal([cachedCount, takenBytes() < beforeBytes / 2], [0, true])
+    for (let number = 0; number < 320; number += 8) expect.is(log.disk.get(keyOf(number))?.length, 4 + VALUE_BYTES)
+  })
+
   test('a nearly full disk is not filled with copies of what a snapshot keeps', () => {
     fill((number) => number % 3 === 0)
     const [snapshot, beforeBytes] = [log.disk.snapshot(), takenBytes()]
