@@ -41,7 +41,7 @@ export const segmentLogMutants: readonly Mutant[] = [
   mutant('range-read-holds-segments', 'A range read never lets go of its segments.', SPACE, 'segment-log', 'if (given === undefined) snapshot.close()', ''),
   mutant('clear-waits-for-ever', 'A clear does not ask for the checkpoint that it waits for.', 'every request is answered', 'writer', 'for (const after of this.#clears.values()) if (after !== undefined) return true', ''),
   mutant('value-taken-for-reference', 'A small value that looks like a reference is stored as it is.', READS, 'record-builder', '|| isReference(value)', '|| isReference(key)'),
-  inCluster('head-counted-in-rest', 'The size of a value that is not loaded includes its head.', READS, 'segment-log', 'sizeOf(rest)', 'sizeOf([head, ...rest])'),
+  inCluster('head-counted-in-rest', 'The size of a value that is not loaded includes its head.', READS, 'reference', 'sizeOf(rest)', 'sizeOf([head, ...rest])'),
   inCluster('reference-to-start-of-entry', 'A value refers to the start of its Raft entry instead of its own bytes.', READS, 'record-builder', ' + byteOffset - place.start', ''),
   inCluster('stream-omits-newest-keys', 'A snapshot for a slave lacks the keys after the last one that the database has.', READS, 'snapshot', 'yield this.#overlay.layOver([], rest)', ''),
   inCluster('move-drops-head', 'A moved value loses its first part.', READS, 'cleaner', 'record.addReference(key, pieces)', 'record.addReference(key, pieces.slice(-1))'),
