@@ -22,6 +22,19 @@ suite('the coordinator, if members have full disks, cannot reach each other, or 
     expect.equal([fixture.load[3], fixture.load[4], fixture.map.partitions.every(({ replicas }) => replicas.length === 3)], [0, (held ?? 0) - 1, true])
   })
 
+  test('no move is proposed for partitions that are being merged, although their member leaves', () => {
+    const fixture = new CoordinatorFixture(4, 2)
+    let nowMs = fixture.settle(0)
+    fixture.map = applyMapCommand(fixture.map, { kind: 'scale', partitionCount: 1, stepCount: 1, sizeBytes: 0, placement: undefined }).map
+    const next = (): string[] => {
+      fixture.report()
+      return fixture.commands(nowMs += 500).filter((command) => command.kind !== 'place' || command.partition !== SYSTEM_PARTITION).map(({ kind }) => kind)
+    }
+    expect.ok(Array.from({ length: 10 }).some(() => next().includes('seal')))
+    leave(fixture, fixture.map.partitions[0]!.replicas[0]!)
+    expect.equal(next(), [])
+  })
+
   test('a disk that stays full loses all its copies in the end, and gets them back once it has room', () => {
     const fixture = new CoordinatorFixture(5, 8)
     let nowMs = fixture.settle(0)

@@ -1,6 +1,6 @@
 import { BUCKET_COUNT, SYSTEM_PARTITION } from '../../base/index.js'
 import type { Epoch, MemberId, PartitionId } from '../../base/index.js'
-import { bucketCountOf, desiredShapeOf, goalOf, hasDesiredRole, hasSameReplicas, hasSameRoles, memberById, mergeTarget, partitionById, rolesOf, runningPlan, SAFE_VOTER_COUNT } from '../../cluster-map/index.js'
+import { bucketCountOf, desiredShapeOf, goalOf, hasDesiredRole, hasSameReplicas, hasSameRoles, isMerging, memberById, mergeTarget, partitionById, rolesOf, runningPlan, SAFE_VOTER_COUNT } from '../../cluster-map/index.js'
 import type { PlacedPartition } from '../../cluster-map/index.js'
 import { PLACED_BY_FILE, PLAN_STEP_COUNT_MAX } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, ClusterShape, MapCommand, MapPartition, PlanStage, PlanStep, PlanStepKind, PlanView, ScalePlan } from '../../../protocols/cluster/index.js'
@@ -102,10 +102,10 @@ export class Scaling {
     progress.waitingFor = ''
     const goal = goalOf(plan)
     const sizeGoal = BUCKET_COUNT / goal.partitionCount
-    const isMerging = map.partitions.some(({ merge }) => merge !== undefined)
+    const hasMerge = map.partitions.some(({ merge }) => merge !== undefined)
     let commands: readonly MapCommand[]
-    if (!isMerging && map.partitions.some((partition) => bucketCountOf(partition) > sizeGoal)) commands = this.#split(map, plan, goal, { progress, nowMs })
-    else if (isMerging || map.partitions.some((partition) => bucketCountOf(partition) < sizeGoal)) commands = this.#merge(map, plan, goal, progress, nowMs)
+    if (!hasMerge && map.partitions.some((partition) => bucketCountOf(partition) > sizeGoal)) commands = this.#split(map, plan, goal, { progress, nowMs })
+    else if (hasMerge || map.partitions.some((partition) => bucketCountOf(partition) < sizeGoal)) commands = this.#merge(map, plan, goal, progress, nowMs)
     else commands = this.#move(map, plan, goal, progress, nowMs)
     if (progress.waitingFor === '') progress.waitingFor = this.#nextStep(map)
     if (plan.state === 'running' && nowMs - progress.advancedMs >= this.#stallMsMax) {
@@ -134,14 +134,17 @@ export class Scaling {
 
   /**
    * The placement changes that the coordinator would also make without a plan. A plan that is being cancelled may give up on a member (see
-   * `#isAwaited`). Changes that need such a member are left out, because the plan would undo them immediately.
+   * `#isAwaited`). Changes that need such a member are left out, because the plan would undo them immediately. So are those of
+   * partitions that are being merged: the map refuses them, and they could crowd the command that ends the merge out of its log.
    */
   #placeCopies (map: ClusterMap, plan: ScalePlan, how: 'repair' | 'balance', nowMs: number): readonly MapCommand[] {
     const { placement } = this.#parts
     const commands = placement.placeCopies(map, placement.candidates(map, nowMs), how, nowMs)
-    return plan.state === 'running' ? commands : commands.filter((command) => {
+    return commands.filter((command) => {
       const partition = command.kind === 'place' ? partitionById(map, command.partition) : undefined
-      return command.kind !== 'place' || partition === undefined || hasSameReplicas(this.#reachable(map, plan, command.to, [partition], nowMs), command.to)
+      if (command.kind !== 'place' || partition === undefined) return true
+      if (isMerging(map, partition.position)) return false
+      return plan.state === 'running' || hasSameReplicas(this.#reachable(map, plan, command.to, [partition], nowMs), command.to)
     })
   }
 
