@@ -2,7 +2,7 @@ import { expect, suite } from '../harness.js'
 import { problemsOf } from './endurance.js'
 import type { Interval } from './endurance.js'
 
-const flat: Interval = { perSecond: 9000, p50Ms: 5, p99Ms: 20, slowestMs: 60, flushMs: 10, twoFlushesMs: 12, failures: 0, diskMib: 300, memoryMib: 100 }
+const flat: Interval = { perSecond: 9000, p50Ms: 5, p99Ms: 20, slowestMs: 60, flushMs: 10, twoFlushesMs: 12, failures: 0, diskMib: 300, memoryMib: 100, stolenMs: 0 }
 const judged = (change: (at: number) => Partial<Interval>): string => problemsOf(Array.from({ length: 8 }, (_, at) => ({ ...flat, ...change(at) }))).join()
 
 suite('the verdict on a long run of sets', ({ test }) => {

@@ -8,12 +8,12 @@ import type { Options } from './options.js'
 import type { Say } from './session.js'
 import { median } from './statistics.js'
 import { LAYOUT_DEFAULT, startGoKeyDb } from './systems.js'
-import { directoryMib, proportionalMib } from './usage.js'
+import { directoryMib, proportionalMib, stolenSeconds } from './usage.js'
 
 /** What is measured in each interval, with the heading of its column. Disk and memory are those of the largest node. */
 const HEADINGS = {
   perSecond: 'per s', p50Ms: 'p50 ms', p99Ms: 'p99 ms', slowestMs: 'slowest ms', flushMs: 'flush ms', twoFlushesMs: 'two ms',
-  failures: 'failed', diskMib: 'disk MiB', memoryMib: 'PSS MiB'
+  failures: 'failed', diskMib: 'disk MiB', memoryMib: 'PSS MiB', stolenMs: 'stolen ms'
 } as const
 export type Interval = Readonly<Record<keyof typeof HEADINGS, number>>
 
@@ -38,13 +38,15 @@ export async function measureEndurance (options: Options, say: Say): Promise<boo
   const sayRow = (cells: readonly string[]): void => { say(cells.map((cell) => cell.padStart(11)).join('')) }
   say(`sets of ${valueBytes} B over ${load.connections} connections; "flush" is the slowest fdatasync of another process on the same disk`)
   say('"two" is its slowest two in a row, with the time by which they began late: a virtual machine also stands still as a whole')
+  say('"stolen" is the processor time that the hypervisor withheld; it excuses no stall')
   sayRow(['interval', ...Object.values(HEADINGS)])
   await nodes.run(load, WARM_UP_SECONDS)
   const intervals: Interval[] = []
   while (intervals.length * seconds < minutes * 60) {
+    const stolenBefore = stolenSeconds()
     const [result, flushes] = await Promise.all([nodes.run(load, seconds), slowestFlushes(join(directory, 'flushed'), seconds)])
     const diskMib = Math.max(...nodes.pids.map((_, at) => directoryMib(join(directory, 'data', `node${at + 1}`))))
-    const interval = { slowestMs: Infinity, ...result, ...flushes, diskMib, memoryMib: Math.max(...nodes.pids.map(proportionalMib)) }
+    const interval = { slowestMs: Infinity, ...result, ...flushes, diskMib, memoryMib: Math.max(...nodes.pids.map(proportionalMib)), stolenMs: 1000 * (stolenSeconds() - stolenBefore) }
     intervals.push(interval)
     sayRow([String(intervals.length), ...(Object.keys(HEADINGS) as Array<keyof Interval>).map((name) => interval[name].toFixed(name.endsWith('Ms') ? 1 : 0))])
   }

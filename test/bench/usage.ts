@@ -54,3 +54,6 @@ export function proportionalMib (pid: number): number {
 
 /** The disk space of all files in a directory. */
 export const directoryMib = (path: string): number => Number.parseInt(spawnSync('du', ['-sk', path], { encoding: 'utf8' }).stdout, 10) / 1024
+
+/** The processor time that a hypervisor has withheld from this machine since its start, over all cores, in seconds ("steal" in proc(5)). */
+export const stolenSeconds = (): number => Number(readFileSync('/proc/stat', 'latin1').split(/\s+/)[8]) / TICKS_PER_SECOND
