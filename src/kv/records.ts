@@ -104,7 +104,7 @@ export class Records {
 
   /** Writes or deletes the record of an idempotency key. */
   replaceIdempotency (bucket: Bucket, record: Uint8Array, before: StoredValue | undefined, after: StoredValue | undefined): void {
-    const sizeOf = (stored: StoredValue | undefined): number => stored === undefined ? 0 : RECORD_OVERHEAD_BYTES + record.length + stored.value.length
+    const sizeOf = (stored: StoredValue | undefined): number => stored === undefined ? 0 : RECORD_OVERHEAD_BYTES + record.length + valueBytesOf(stored)
     this.#counts.countOthers(bucket, 0, sizeOf(after) - sizeOf(before))
     this.#write(bucket, record, recordText(bucket, record), before, after)
   }
