@@ -28,6 +28,7 @@ export class ValueOverlay {
   readonly #sizes: SizeCache
   readonly #observer: OverlayObserver | undefined
   #sizeBytes = 0
+  #writtenBytes = 0
 
   /** @param cacheBytesMax memory for the cache of values that are in the database (0 disables the cache) */
   constructor (cacheBytesMax = 0, observer?: OverlayObserver) {
@@ -41,6 +42,11 @@ export class ValueOverlay {
     return this.#sizeBytes
   }
 
+  /** Bytes of all values that were ever `put`, including overwritten ones. */
+  get writtenBytes (): number {
+    return this.#writtenBytes
+  }
+
   get count (): number {
     return this.#writes.size
   }
@@ -51,6 +57,7 @@ export class ValueOverlay {
    */
   put (given: KvWrite): UnflushedWrite | undefined {
     const { text, value } = given
+    this.#writtenBytes += value?.value.length ?? 0
     this.#observer?.written(given)
     if (!isExpiryText(text)) this.#sizes.put(text, value?.expiresAtMs === undefined ? value?.value.length : undefined)
     const before = this.#writes.get(text)

@@ -2,24 +2,28 @@ import { expect, suite } from '../harness.js'
 import { grown } from './scaling-world.js'
 import { transact } from './store-world.js'
 
-const MIB = 1024 * 1024
-const KEYS = Array.from({ length: 96 }, (_, at) => Buffer.from(`key ${at}`))
+const RENEWAL_COUNT = 96
+const VALUE_BYTES = 512 * 1024
 
 suite('a slave that has missed new expiries of large values', ({ test }) => {
-  test('applies them all, but never has most of the values in memory', async () => {
-    const world = await grown('renewals', 'abc', 1)
-    const [master, slave] = ['master', 'slave'].map((role) => world.running().find(({ driver }) => driver?.partitions()[0]?.role === role)!)
-    for (const key of KEYS) await transact(world, master!.name, [{ op: 'set', key, value: Buffer.alloc(MIB / 2) }])
-    await world.run(5000)
-    world.crash(slave!.name)
-    for (const key of KEYS) expect.is((await transact(world, master!.name, [{ op: 'expire', key, expiry: { kind: 'after', ms: 999_000 } }])).kind, 'committed')
-    const lastIndex = master!.driver!.partitions()[0]!.appliedIndex!
-    world.start(slave!.name)
-    let peakMib = 0
-    expect.ok(await world.until(() => {
-      peakMib = Math.max(peakMib, (slave!.driver?.status().storage.unstoredBytes ?? 0) / MIB)
-      return (slave!.driver?.partitions()[0]?.appliedIndex ?? 0) >= lastIndex
-    }, 10_000))
-    expect.ok(peakMib > 4 && peakMib < 24, `${peakMib} of 48 MiB`)
-  })
+  for (const keyCount of [RENEWAL_COUNT, 4]) {
+    test(`applies them all, but only about 8 MiB in a turn, if they are for ${keyCount} keys`, async () => {
+      const world = await grown('renewals', 'abc', 1)
+      const [master, slave] = ['master', 'slave'].map((role) => world.running().find(({ driver }) => driver?.partitions()[0]?.role === role)!.name) as [string, string]
+      const appliedAt = (name: string): number => world.node(name).driver?.partitions()[0]?.appliedIndex ?? 0
+      const keys = Array.from({ length: RENEWAL_COUNT }, (_, at) => Buffer.from(`key ${at % keyCount}`))
+      for (const key of keys.slice(0, keyCount)) await transact(world, master, [{ op: 'set', key, value: Buffer.alloc(VALUE_BYTES) }])
+      await world.run(5000)
+      let [applied, longestStep] = [appliedAt(slave), 0]
+      world.crash(slave)
+      for (const [at, key] of keys.entries()) await transact(world, master, [{ op: 'expire', key, expiry: { kind: 'after', ms: 999_000 + at } }])
+      world.start(slave)
+      expect.ok(await world.until(() => {
+        longestStep = Math.max(longestStep, appliedAt(slave) - applied)
+        applied = Math.max(applied, appliedAt(slave))
+        return applied === appliedAt(master)
+      }, 10_000))
+      expect.ok(longestStep >= 12 && longestStep <= 24, `${longestStep} entries at once`)
+    })
+  }
 })

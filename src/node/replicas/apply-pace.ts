@@ -49,11 +49,11 @@ export class ApplyPace {
 
   /** Calls `apply`, and counts what it writes beyond the bytes of its entries. */
   measure ({ group }: PacedReplica, entries: readonly LogEntry[], apply: () => void): void {
-    let expectedBytes = this.#overlay.sizeBytes
+    let expectedBytes = this.#overlay.writtenBytes
     apply()
     if (group.role === 'leader') return
     for (const { payload } of entries) expectedBytes += payload.length
-    this.#rewrittenBytes += Math.max(0, this.#overlay.sizeBytes - expectedBytes)
+    this.#rewrittenBytes += Math.max(0, this.#overlay.writtenBytes - expectedBytes)
   }
 
   #resume (): void {
