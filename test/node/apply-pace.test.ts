@@ -1,3 +1,5 @@
+import { ApplyPace } from '../../src/node/replicas/apply-pace.js'
+import { RecoveredGroups } from '../../src/node/replicas/recovered-groups.js'
 import { expect, suite } from '../harness.js'
 import { grown } from './scaling-world.js'
 import { transact } from './store-world.js'
@@ -26,4 +28,28 @@ suite('a slave that has missed new expiries of large values', ({ test }) => {
       expect.ok(longestStep >= 12 && longestStep <= 24, `${longestStep} entries at once`)
     })
   }
+})
+
+suite('a slave that has paused', ({ test }) => {
+  const MIB = 1024 * 1024
+  const slaveWith = (logBytes: number): never => ({
+    serves: true, group: { hasUnapplied: true, role: 'follower', logBytes }, machine: { slice: { range: { first: 0, last: 1023 } }, storedBytes: MIB }
+  }) as never
+
+  test('does not hold up other partitions, and shares the limit on waiting entries with them', () => {
+    const overlay = { writtenBytes: 0 }
+    const pace = new ApplyPace({ afterUrgentFlush: () => {} } as never, overlay as never, { touched: () => {} })
+    const one: Parameters<ApplyPace['allowance']>[0] = slaveWith(40 * MIB)
+    const other = { ...one }
+    pace.measure(one, [], () => { overlay.writtenBytes += 8 * MIB })
+    expect.equal([pace.allowance(one), pace.allowance(other)], [0, 1])
+    pace.measure(other, [], () => { overlay.writtenBytes += MIB })
+    expect.is(pace.allowance(other), Infinity)
+  })
+
+  test('refuses only a snapshot that lacks some of its buckets', () => {
+    const conflictUpTo = (last: number): string => new RecoveredGroups({ replicas: {} } as never).bucketConflict(slaveWith(0), { first: 0, last } as never) ?? ''
+    expect.match(conflictUpTo(511), 'is still applying its log')
+    expect.is(conflictUpTo(1023), '')
+  })
 })

@@ -7,11 +7,13 @@ import type { ScheduledReplica } from './replica-schedule.js'
 
 /** The slaves of a node wait for the disk whenever their entries have written this many bytes more than the entries themselves have. */
 const REWRITTEN_BYTES_MAX = 8 * 1024 * 1024
-/** So many entries are applied between two checks. */
+/** Even then, a slave goes on until it has written this much itself. So one partition's backlog does not hold up the others. */
+const OWN_BYTES_MIN = 256 * 1024
+/** So many entries are applied between two checks, or one once the node has reached its limit. */
 const STEP_ENTRIES = 4
 /** A smaller state has little that could be written again. */
 const PACED_STATE_BYTES_MIN = 256 * 1024
-/** Entries that wait take memory too. A replica with more than this in memory does not wait. */
+/** Entries that wait take memory too. The replicas that wait have at most this many bytes of log in memory together. */
 const WAITING_LOG_BYTES_MAX = 64 * 1024 * 1024
 
 interface PacedReplica extends ScheduledReplica {
@@ -28,7 +30,9 @@ export class ApplyPace {
   readonly #overlay: ValueOverlay
   readonly #replicas: { touched (replica: ScheduledReplica): void }
   readonly #waiting = new Set<PacedReplica>()
+  /** Since the last pause: by all slaves, and by each. */
   #rewrittenBytes = 0
+  #ownBytes = new WeakMap<PacedReplica, number>()
 
   constructor (commit: GroupCommit, overlay: ValueOverlay, replicas: { touched (replica: ScheduledReplica): void }) {
     this.#commit = commit
@@ -40,24 +44,29 @@ export class ApplyPace {
   allowance (replica: PacedReplica): number {
     const { group, machine } = replica
     if (!group.hasUnapplied || group.role === 'leader' || machine.slice === undefined) return Infinity
-    if (machine.storedBytes < PACED_STATE_BYTES_MIN || group.logBytes > WAITING_LOG_BYTES_MAX) return Infinity
+    if (machine.storedBytes < PACED_STATE_BYTES_MIN) return Infinity
     if (this.#rewrittenBytes < REWRITTEN_BYTES_MAX) return STEP_ENTRIES
+    if ((this.#ownBytes.get(replica) ?? 0) < OWN_BYTES_MIN) return 1
     if (this.#waiting.size === 0) this.#commit.afterUrgentFlush(() => { this.#resume() })
     this.#waiting.add(replica)
-    return 0
+    return [...this.#waiting].reduce((sum, each) => sum + each.group.logBytes, 0) > WAITING_LOG_BYTES_MAX ? Infinity : 0
   }
 
   /** Calls `apply`, and counts what it writes beyond the bytes of its entries. */
-  measure ({ group }: PacedReplica, entries: readonly LogEntry[], apply: () => void): void {
+  measure (replica: PacedReplica, entries: readonly LogEntry[], apply: () => void): void {
     let expectedBytes = this.#overlay.writtenBytes
     apply()
-    if (group.role === 'leader') return
+    if (replica.group.role === 'leader') return
     for (const { payload } of entries) expectedBytes += payload.length
-    this.#rewrittenBytes += Math.max(0, this.#overlay.writtenBytes - expectedBytes)
+    const bytes = this.#overlay.writtenBytes - expectedBytes
+    if (bytes <= 0) return
+    this.#rewrittenBytes += bytes
+    this.#ownBytes.set(replica, (this.#ownBytes.get(replica) ?? 0) + bytes)
   }
 
   #resume (): void {
     this.#rewrittenBytes = 0
+    this.#ownBytes = new WeakMap()
     for (const replica of this.#waiting) this.#replicas.touched(replica)
     this.#waiting.clear()
   }

@@ -98,7 +98,10 @@ export class RecoveredGroups {
    */
   bucketConflict (replica: Replica, { last }: BucketRange): string | undefined {
     this.#outdated.delete(replica)
-    if ((replica.machine.slice?.range.last ?? 0) <= last || !this.mayHaveLastKeys(replica)) return undefined
+    if ((replica.machine.slice?.range.last ?? 0) <= last) return undefined
+    // The keys that the snapshot lacks are kept as they are applied, so a slave that has paused (`ApplyPace`) has to finish first.
+    if (replica.serves && replica.group.hasUnapplied) return `the copy of partition ${replica.partition} here is still applying its log`
+    if (!this.mayHaveLastKeys(replica)) return undefined
     this.#outdated.add(replica)
     return `the copy of partition ${replica.partition} here may have the last keys of partitions that were split off`
   }
