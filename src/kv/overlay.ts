@@ -7,6 +7,13 @@ import { type CachedValue, ValueCache } from './value-cache.js'
 
 /** The cache of sizes may take this share of the memory for the cache of values, in addition. */
 const SIZES_SHARE = 1 / 4
+/** This many writes move to the cache in one turn. Each takes about 2 µs, and a batch can have thousands. */
+const RELEASE_STEP_COUNT = 128
+
+interface StoredWrites {
+  readonly batch: BatchNumber
+  readonly writes: readonly UnflushedWrite[]
+}
 
 /** Another cache of the applied state, which has to follow every change of it. */
 export interface OverlayObserver {
@@ -23,7 +30,10 @@ export interface OverlayObserver {
 export class ValueOverlay {
   readonly #writes = new Map<string, UnflushedWrite>()
   /** The writes of each storage batch, oldest batch first. A key that was written again later occurs several times. */
-  readonly #batches: Array<{ readonly batch: BatchNumber, readonly writes: readonly UnflushedWrite[] }> = []
+  readonly #batches: StoredWrites[] = []
+  /** Writes that are in the database, and how many of them have been moved to the cache. */
+  #releasing: StoredWrites | undefined
+  #releasedCount = 0
   readonly #cache: ValueCache
   readonly #sizes: SizeCache
   readonly #observer: OverlayObserver | undefined
@@ -105,7 +115,7 @@ export class ValueOverlay {
 
   readonly sizeOf: SizeReader = (text) => this.#sizes.get(text)
 
-  /** All writes that are not in the database yet, in no order. A later write of the same key changes these objects. */
+  /** All writes that are not in the database yet, and some that just arrived there, in no order. A later write of a key changes its object. */
   get unflushed (): Iterable<KvWrite> {
     return this.#writes.values()
   }
@@ -117,24 +127,33 @@ export class ValueOverlay {
 
   /** Empties the caches, because a change to the database bypassed `put`: a snapshot was installed, or a former replica's data was deleted. */
   forget (): void {
+    this.releaseMore(Infinity)
     this.#cache.clear()
     this.#sizes.clear()
     this.#observer?.forget()
   }
 
-  /** To be called when every write up to `batch` is in the database. Moves these writes to the cache. */
+  /** To be called when every write up to `batch` is in the database. Begins to move these writes to the cache; `releaseMore` continues. */
   release (batch: BatchNumber): void {
-    let releasedCount = 0
-    for (const { batch: stored, writes } of this.#batches) {
-      if (stored > batch) break
-      releasedCount++
-      for (const write of writes) {
-        if (write.batch !== stored) continue // written again since, or already released by an earlier entry for the same batch
-        this.#remove(write)
-        if (!isExpiryText(write.text)) this.#cache.put(write.text, write.value)
-      }
+    while (this.#batches[0] !== undefined && this.#batches[0].batch <= batch) {
+      this.releaseMore(Infinity) // so that no backlog can grow
+      this.#releasing = this.#batches.shift()
+      this.#releasedCount = 0
+      this.releaseMore()
     }
-    this.#batches.splice(0, releasedCount)
+  }
+
+  /** To be called in every turn. Moves some more of the writes that are in the database to the cache. */
+  releaseMore (countMax = RELEASE_STEP_COUNT): void {
+    if (this.#releasing === undefined) return
+    const { batch, writes } = this.#releasing
+    for (const end = Math.min(writes.length, this.#releasedCount + countMax); this.#releasedCount < end;) {
+      const write = writes[this.#releasedCount++] as UnflushedWrite
+      if (write.batch !== batch) continue // written again since, or already released by an earlier entry for the same batch
+      this.#remove(write)
+      if (!isExpiryText(write.text)) this.#cache.put(write.text, write.value)
+    }
+    if (this.#releasedCount === writes.length) this.#releasing = undefined
   }
 
   #remove (write: UnflushedWrite): void {

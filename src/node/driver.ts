@@ -91,6 +91,7 @@ export class NodeDriver extends LocalApi implements Turn {
     this.parts.replicas.apply()
     this.parts.commit.flush(nowMs)
     this.parts.outbox.flush()
+    this.parts.overlay.releaseMore()
     this.parts.changes.endTurn(nowMs)
     this.parts.answers.deliver(this.#ports, nowMs)
     if (this.parts.replicas.queues.endTurn() || this.parts.gateway.wantsTurn) this.#ports.scheduler.requestTurn()

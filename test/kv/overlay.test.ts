@@ -133,3 +133,43 @@ suite('overlay', ({ test }) => {
     expect.equal([small.count, overlay.count], [0, 50_000])
   })
 })
+
+suite('overlay, after a large batch has become durable', ({ test, beforeEach }) => {
+  const COUNT = 1000
+  const LAST = String(COUNT - 1)
+  let overlay: ValueOverlay
+  const write = (text: string, content: string): UnflushedWrite | undefined => overlay.put({ bucket: toBucket(0), key: key(text), text, value: value(content) })
+  const read = (text: string): string | undefined => overlay.get(key(text))?.value?.value.toString()
+  const turns = (): void => { for (let turn = 0; turn < 10; turn++) overlay.releaseMore() }
+  beforeEach(() => {
+    overlay = new ValueOverlay(1024 * 1024)
+    overlay.found(key(LAST), value('outdated'))
+    overlay.store(Array.from({ length: COUNT }, (_, number) => write(String(number), 'stored') as UnflushedWrite), batch(1))
+    overlay.release(batch(1))
+  })
+
+  test('moves it to the cache over several turns, and serves it meanwhile', () => {
+    expect.equal([overlay.count > COUNT / 2, read(LAST)], [true, 'stored'])
+    turns()
+    expect.equal([overlay.count, overlay.sizeBytes, read(LAST)], [0, 0, 'stored'])
+  })
+
+  test('keeps a key that is written again meanwhile', () => {
+    expect.ok(write(LAST, 'newer') !== undefined)
+    turns()
+    expect.equal([overlay.count, read(LAST)], [1, 'newer'])
+  })
+
+  test('has released all of it when the next batch is durable', () => {
+    putStored(overlay, key('next'), value('1'), 2)
+    overlay.release(batch(2))
+    expect.is(overlay.count, 0)
+  })
+
+  test('forgets the rest too if the database is changed in another way', () => {
+    overlay.forget()
+    expect.is(read(LAST), undefined)
+    turns()
+    expect.is(read(LAST), undefined)
+  })
+})
