@@ -103,7 +103,7 @@ export class SegmentDisk extends VirtualDisk {
     const { setup: { segmentBytes, checkpointBytes, youngCount }, random } = this.#options
     return new SegmentLog({ database: this, files: this.#files, log: silentLogger, freshSalt: random.uint32() }, {
       ...segmentLogOptions(AVAILABLE_BYTES, this.batchBytesMax),
-      segmentBytes, checkpointBytes, youngCount, overlayBytesMax: 8 * checkpointBytes, replayedSegmentsMax: 4, spareCountMax: 2, moveBytes: segmentBytes / 8
+      segmentBytes, checkpointBytes, youngCount, overlayBytesMax: 8 * checkpointBytes, replayedSegmentsMax: 4, spareCountMax: 2, moveBytes: segmentBytes / 8, bulkCountMin: 8
     })
   }
 

@@ -12,7 +12,7 @@ export function drawOptions (random: Prng): SegmentLogOptions {
   const checkpointBytes = 256 << random.below(8)
   return {
     segmentBytes: 512 << random.below(5), largeValueBytes: LARGE_BYTES, extentBytesMin: 24, checkpointBytes, overlayBytesMax: checkpointBytes * random.between(2, 8),
-    replayedSegmentsMax: random.between(2, 8), spareCountMax: random.below(4), youngCount: random.below(4), moveBytes: 64 << random.below(5)
+    replayedSegmentsMax: random.between(2, 8), spareCountMax: random.below(4), youngCount: random.below(4), moveBytes: 64 << random.below(5), bulkCountMin: 4
   }
 }
 

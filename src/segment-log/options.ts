@@ -12,6 +12,8 @@ export interface SegmentLogOptions {
   readonly extentBytesMin: number
   /** A checkpoint begins when the changes that wait for it take this many bytes of memory. Larger ones block the event loop for longer. */
   readonly checkpointBytes: number
+  /** A record with this many operations goes to the database as it is. It usually has a partition's state, whose keys are all different anyway. */
+  readonly bulkCountMin: number
   /** Writes wait while the changes take this many bytes. With a higher value, a longer stall of the database goes unnoticed. */
   readonly overlayBytesMax: number
   /** Writes wait while a start would have to read this many segments again. */
@@ -36,6 +38,7 @@ export function segmentLogOptions (capacityBytes: number, batchBytesMax: number)
     largeValueBytes: LARGE_VALUE_BYTES,
     extentBytesMin: 256,
     checkpointBytes: Math.min(128 * KIB, overlayBytesMax / 2),
+    bulkCountMin: 512,
     overlayBytesMax,
     replayedSegmentsMax: 16,
     spareCountMax: 4,

@@ -6,25 +6,42 @@ import { decodeOperations, encodeOperations } from './record.js'
 /** What a change costs besides its key and value, counted in bytes. */
 const CHANGE_OVERHEAD_BYTES = 64
 
+/** The operations of a record: encoded, or as they were given if it is a bulk record (`SegmentLogOptions.bulkCountMin`). */
+type KeptRecord = Uint8Array | readonly DiskOperation[]
+
 /**
- * Changes in their order. They stay encoded until someone asks, so that the garbage collector has few objects to keep. The index holds only their
+ * Changes in their order. Most stay encoded until someone asks, so that the garbage collector has few objects to keep. The index holds only their
  * places, because every table that a `Map` has outgrown keeps its contents alive (`docs/measured.md`, "What survives a young collection").
  */
 class Layer {
-  readonly #encoded: Uint8Array[] = []
+  /** The records that are not in the index yet. */
+  readonly #records: KeptRecord[] = []
   readonly #decoded: DiskOperation[] = []
   #index: Map<string, number> | undefined
 
-  add (encoded: Uint8Array): void {
-    this.#encoded.push(lastingBytes(encoded))
+  add (record: KeptRecord): void {
+    this.#records.push(record)
   }
 
   /** For each key, the place of its newest change. */
   get index (): ReadonlyMap<string, number> {
+    return this.#indexWith(this.#records.length)
+  }
+
+  /** The changes, to be written in this order. Overwritten ones are left out only up to the first bulk record, which would take ms to index. */
+  get changes (): DiskOperation[] {
+    const bulk = this.#records.findIndex((record) => !(record instanceof Uint8Array))
+    const index = this.#indexWith(bulk < 0 ? this.#records.length : bulk)
+    const changes = [...index.values()].map((place) => this.at(place))
+    for (const record of this.#records) for (const operation of operationsOf(record)) changes.push(operation)
+    return changes
+  }
+
+  #indexWith (recordCount: number): ReadonlyMap<string, number> {
     const index = this.#index ??= new Map<string, number>()
-    if (this.#encoded.length === 0) return index
-    for (const encoded of this.#encoded.splice(0)) {
-      for (const operation of decodeOperations(encoded)) index.set(keyText(operation.key), this.#decoded.push(operation) - 1)
+    if (recordCount === 0) return index
+    for (const record of this.#records.splice(0, recordCount)) {
+      for (const operation of operationsOf(record)) index.set(keyText(operation.key), this.#decoded.push(operation) - 1)
     }
     return index
   }
@@ -40,10 +57,12 @@ class Layer {
 
   /** A layer that was merely dropped would keep its changes alive until a full garbage collection. */
   clear (): void {
-    this.#encoded.length = this.#decoded.length = 0
+    this.#records.length = this.#decoded.length = 0
     this.#index = undefined
   }
 }
+
+const operationsOf = (record: KeptRecord): readonly DiskOperation[] => record instanceof Uint8Array ? decodeOperations(record) : record
 
 /** The changes that are durable in the log, but may not be in the database yet: the newest one of each key. */
 export class Overlay {
@@ -51,6 +70,11 @@ export class Overlay {
   /** Those of the checkpoint that is being written. */
   #taken = new Layer()
   #waitingBytes = 0
+  readonly #bulkCountMin: number
+
+  constructor (bulkCountMin = Infinity) {
+    this.#bulkCountMin = bulkCountMin
+  }
 
   /** Bytes of the changes since the last `take`, including those that were overwritten. */
   get waitingBytes (): number {
@@ -58,7 +82,7 @@ export class Overlay {
   }
 
   add (operations: readonly DiskOperation[], encoded = encodeOperations(operations)): void {
-    this.#waiting.add(encoded)
+    this.#waiting.add(operations.length >= this.#bulkCountMin ? operations : lastingBytes(encoded))
     for (const operation of operations) {
       this.#waitingBytes += CHANGE_OVERHEAD_BYTES + operation.key.length + (operation.kind === 'put' ? operation.value.length : 0)
     }
@@ -74,7 +98,7 @@ export class Overlay {
     const taken = this.#taken = this.#waiting
     this.#waiting = new Layer()
     this.#waitingBytes = 0
-    return [...taken.index.values()].map((place) => taken.at(place))
+    return taken.changes
   }
 
   release (): void {

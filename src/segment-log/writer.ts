@@ -30,7 +30,7 @@ export type Job =
 
 /** Appends batches to the log, one at a time, and meanwhile hands earlier ones to the database, many at once: that is a checkpoint. */
 export class LogWriter {
-  readonly overlay = new Overlay()
+  readonly overlay: Overlay
   readonly segments: Segments
   /** Bytes that this process has appended for others than the cleaner. */
   appendedBytes = 0
@@ -63,6 +63,7 @@ export class LogWriter {
    * @throws {DiskError}
    */
   constructor (database: Disk, files: SegmentFiles, options: SegmentLogOptions, freshSalt: number, checkpointed: () => void) {
+    this.overlay = new Overlay(options.bulkCountMin)
     this.#database = database
     this.#files = files
     this.#options = options

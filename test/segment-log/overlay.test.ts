@@ -23,6 +23,15 @@ suite('the changes that wait for a checkpoint', ({ test }) => {
     expect.equal(overlay.take(), [put('a', ''), remove('b')])
   })
 
+  test('keep their order around a bulk record, which is not decoded again', () => {
+    const [overlay, bulk] = [new Overlay(3), [put('a', '3'), put('b', '3'), put('c', '3')]]
+    for (const record of [[put('a', '1'), put('a', '2')], bulk, [remove('b')]]) overlay.add(record)
+    const changes = overlay.take()
+    expect.equal(changes, [put('a', '2'), ...bulk, remove('b')])
+    expect.is(changes[1], bulk[0])
+    expect.equal(newest(overlay), [put('a', '3'), remove('b')])
+  })
+
   test('are decoded only once', () => {
     const overlay = duringCheckpoint()
     expect.is(newest(overlay)[1], newest(overlay)[1])
