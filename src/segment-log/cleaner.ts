@@ -25,6 +25,11 @@ const SURVEYS = { segment: 8, tick: { busy: 1, quiet: 4, short: 64, full: 64 } }
 const SAMPLE_COUNT = 64
 /** A step of emptying looks up at most this many keys, because each lookup blocks the event loop. */
 const LOOKUPS_MAX = 512
+/**
+ * A step that finds only dead keys needs no write, so it can end much earlier: after this many, or as many as others may have added since the last
+ * step. A set waits for one step at each of its hops, and all nodes fill their segments at about the same time.
+ */
+const DEAD_LOOKUPS = 32
 /** The log is quiet once no segment was filled for this many ticks. */
 const QUIET_TICKS = 10
 /** A move that takes this many ticks probably waits for space. The cleaner then goes on without it, because dead segments may have that space. */
@@ -39,7 +44,7 @@ interface Reference {
 interface Emptying {
   readonly segment: number
   readonly lists: readonly DiskEntry[]
-  /** The keys that have not been looked up yet. */
+  /** The keys that have not been looked up yet. One that was written several times is listed as often. */
   readonly keys: Uint8Array[]
   /** `LogWriter.appendedBytes` at the last step. */
   appendedBytes: number
@@ -148,7 +153,7 @@ export class Cleaner {
         const referrers = lists.flatMap(decodeReferrers)
         if (!segments.isSettled(segment, checkpoint) || (hasFile && !this.#isWorthEmptying(segment, referrers))) return false
         segments.emptying = segment
-        const keys = [...new Map(referrers.map(({ key }) => [keyText(key), key])).values()].reverse()
+        const keys = referrers.map(({ key }) => key).reverse()
         return this.#step({ segment, lists, keys, appendedBytes: this.#writer.appendedBytes, hasMoved: false })
       })
     })
@@ -213,10 +218,14 @@ export class Cleaner {
     const loader = new Loader(this.#files)
     const moves: Reference[] = []
     let leftBytes = Math.max(this.#options.moveBytes, appendedBytes - emptying.appendedBytes)
+    const deadCountMax = Math.max(DEAD_LOOKUPS, (appendedBytes - emptying.appendedBytes) / this.#options.extentBytesMin)
+    const moving = new Set<string>()
     emptying.appendedBytes = appendedBytes
     for (let count = 0; count < LOOKUPS_MAX && leftBytes > 0 && keys.length > 0; count++) {
+      if (moves.length === 0 && count >= deadCountMax) break
       const live = this.#referenceInto(segment, keys.pop() as Uint8Array)
-      if (live === undefined) continue
+      if (live === undefined || moving.has(keyText(live.key))) continue
+      moving.add(keyText(live.key))
       moves.push({ ...live, pieces: live.pieces.map((piece) => isIn(segment, piece) ? loader.joined(live.key, [piece]) : piece) })
       leftBytes -= sizeOf(live.pieces)
     }

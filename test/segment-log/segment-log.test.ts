@@ -96,6 +96,21 @@ suite('the log in segments', ({ test, beforeEach }) => {
     for (let number = 0; number < 320; number += 8) expect.is(log.disk.get(keyOf(number))?.length, 4 + VALUE_BYTES)
   })
 
+  test('the cleaner lets other work run while it looks up hundreds of dead keys', () => {
+    log = new VirtualLog((step) => { steps.push(step) }, { segmentBytes: 128 * 1024, checkpointBytes: 1 }) // so that the overlay answers no lookup
+    const entries = Array.from({ length: 500 }, (_, at) => logKey(toPartitionId(1), toLogIndex(at + 1)))
+    for (const entry of entries) write(put(entry, Buffer.alloc(256)))
+    write(...entries.map((entry) => remove(entry)))
+    const counts = [0]
+    Object.assign(log.database, { getUncached: (key: Uint8Array) => { counts.push((counts.pop() ?? 0) + 1); return log.database.get(key) } })
+    for (let tick = 0; tick < 12; tick++) {
+      log.disk.tick(false)
+      for (; steps.length > 0; counts.push(0)) steps.shift()?.()
+    }
+    expect.is(log.files.list().includes(1), false)
+    expect.ok(Math.max(...counts) <= 100 && counts.reduce((sum, count) => sum + count) > 300, counts.join())
+  })
+
   test('a nearly full disk is not filled with copies of what a snapshot keeps', () => {
     fill((number) => number % 3 === 0)
     const [snapshot, beforeBytes] = [log.disk.snapshot(), takenBytes()]
