@@ -47,7 +47,7 @@ export class ValueOverlay {
     this.#sizes = new SizeCache(SIZES_SHARE * cacheBytesMax)
   }
 
-  /** Bytes of the keys and values that are not in the database yet. */
+  /** Bytes of the keys and values that are not in the database yet, or still wait for `releaseMore`. */
   get sizeBytes (): number {
     return this.#sizeBytes
   }

@@ -26,10 +26,12 @@ const SAMPLE_COUNT = 64
 /** A step of emptying looks up at most this many keys, because each lookup blocks the event loop. */
 const LOOKUPS_MAX = 512
 /**
- * A step that finds only dead keys needs no write, so it can end much earlier: after this many, or as many as others may have added since the last
- * step. A set waits for one step at each of its hops, and all nodes fill their segments at about the same time.
+ * A step that finds only dead keys needs no write, so it can end much earlier: after this many. That matters because a set waits for one step at
+ * each of its hops.
  */
 const DEAD_LOOKUPS = 32
+/** Steps are that short only until others have filled this share of a segment since the cleaner was last idle. Otherwise it could fall behind. */
+const SHORT_STEPS_SHARE = 1 / 8
 /** The log is quiet once no segment was filled for this many ticks. */
 const QUIET_TICKS = 10
 /** A move that takes this many ticks probably waits for space. The cleaner then goes on without it, because dead segments may have that space. */
@@ -69,6 +71,8 @@ export class Cleaner {
   #previous = 0
   #surveysLeft = 0
   #isWorking = false
+  /** `LogWriter.appendedBytes` when the cleaner was last idle. */
+  #idleAtBytes = 0
   /** The move that the writer has, and for how many ticks. */
   #move: { readonly segment: number, tickCount: number } | undefined
   #isShort = false
@@ -113,7 +117,9 @@ export class Cleaner {
 
   #allow (surveyCount: number): void {
     this.#surveysLeft = Math.min(this.#surveysLeft + surveyCount, this.#writer.segments.inUse.length)
-    if (!this.#isWorking) this.#next()
+    if (this.#isWorking) return
+    this.#idleAtBytes = this.#writer.appendedBytes
+    this.#next()
   }
 
   #next (): void {
@@ -218,7 +224,7 @@ export class Cleaner {
     const loader = new Loader(this.#files)
     const moves: Reference[] = []
     let leftBytes = Math.max(this.#options.moveBytes, appendedBytes - emptying.appendedBytes)
-    const deadCountMax = Math.max(DEAD_LOOKUPS, (appendedBytes - emptying.appendedBytes) / this.#options.extentBytesMin)
+    const deadCountMax = appendedBytes - this.#idleAtBytes < SHORT_STEPS_SHARE * this.#options.segmentBytes ? DEAD_LOOKUPS : LOOKUPS_MAX
     const moving = new Set<string>()
     emptying.appendedBytes = appendedBytes
     for (let count = 0; count < LOOKUPS_MAX && leftBytes > 0 && keys.length > 0; count++) {

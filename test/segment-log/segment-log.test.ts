@@ -96,19 +96,32 @@ suite('the log in segments', ({ test, beforeEach }) => {
     for (let number = 0; number < 320; number += 8) expect.is(log.disk.get(keyOf(number))?.length, 4 + VALUE_BYTES)
   })
 
-  test('the cleaner lets other work run while it looks up hundreds of dead keys', () => {
+  /** Empties a segment with hundreds of dead keys. @returns the most lookups in one step */
+  const longestStep = (atFirstLookup: () => void): number => {
     log = new VirtualLog((step) => { steps.push(step) }, { segmentBytes: 128 * 1024, checkpointBytes: 1 }) // so that the overlay answers no lookup
     const entries = Array.from({ length: 500 }, (_, at) => logKey(toPartitionId(1), toLogIndex(at + 1)))
     for (const entry of entries) write(put(entry, Buffer.alloc(256)))
     write(...entries.map((entry) => remove(entry)))
     const counts = [0]
-    Object.assign(log.database, { getUncached: (key: Uint8Array) => { counts.push((counts.pop() ?? 0) + 1); return log.database.get(key) } })
+    const pending = [atFirstLookup]
+    const getUncached = (key: Uint8Array): Uint8Array | undefined => {
+      steps.push(...pending.splice(0))
+      counts.push((counts.pop() ?? 0) + 1)
+      return log.database.get(key)
+    }
+    Object.assign(log.database, { getUncached })
     for (let tick = 0; tick < 12; tick++) {
       log.disk.tick(false)
       for (; steps.length > 0; counts.push(0)) steps.shift()?.()
     }
     expect.is(log.files.list().includes(1), false)
-    expect.ok(Math.max(...counts) <= 100 && counts.reduce((sum, count) => sum + count) > 300, counts.join())
+    expect.ok(counts.reduce((sum, count) => sum + count) > 300, counts.join())
+    return Math.max(...counts)
+  }
+
+  test('the cleaner looks up dead keys in short steps, unless the log grows quickly meanwhile', () => {
+    expect.ok(longestStep(() => {}) <= 100)
+    expect.ok(longestStep(() => { log.disk.write([put('large', Buffer.alloc(20 * 1024))], () => {}) }) > 200)
   })
 
   test('a nearly full disk is not filled with copies of what a snapshot keeps', () => {
