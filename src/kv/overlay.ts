@@ -7,7 +7,7 @@ import { type CachedValue, ValueCache } from './value-cache.js'
 
 /** The cache of sizes may take this share of the memory for the cache of values, in addition. */
 const SIZES_SHARE = 1 / 4
-/** This many writes move to the cache in one turn. Each takes about 2 µs, and a batch can have thousands. */
+/** This many writes move to the cache in one step, at about 2 µs each. Once a later `store` is durable too, the rest moves at once. */
 const RELEASE_STEP_COUNT = 128
 
 interface StoredWrites {
