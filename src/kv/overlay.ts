@@ -7,12 +7,12 @@ import { type CachedValue, ValueCache } from './value-cache.js'
 
 /** The cache of sizes may take this share of the memory for the cache of values, in addition. */
 const SIZES_SHARE = 1 / 4
-/** This many writes move to the cache in one step, at about 2 µs each. Once a later `store` is durable too, the rest moves at once. */
+/** This many writes move to the cache in one step, at about 2 µs each. Once a later batch with writes is durable too, the rest moves at once. */
 const RELEASE_STEP_COUNT = 128
 
 interface StoredWrites {
   readonly batch: BatchNumber
-  readonly writes: readonly UnflushedWrite[]
+  readonly writes: UnflushedWrite[]
 }
 
 /** Another cache of the applied state, which has to follow every change of it. */
@@ -89,8 +89,12 @@ export class ValueOverlay {
   store (writes: readonly UnflushedWrite[], batch: BatchNumber): void {
     const newest = this.#batches.at(-1)?.batch
     assert(newest === undefined || newest <= batch, `batch ${batch} comes after batch ${newest}`)
-    for (const write of writes) write.batch = batch
-    this.#batches.push({ batch, writes })
+    if (newest !== batch) this.#batches.push({ batch, writes: [] })
+    const stored = this.#batches.at(-1) as StoredWrites
+    for (const write of writes) {
+      write.batch = batch
+      stored.writes.push(write)
+    }
   }
 
   /**
@@ -149,7 +153,7 @@ export class ValueOverlay {
     const { batch, writes } = this.#releasing
     for (const end = Math.min(writes.length, this.#releasedCount + countMax); this.#releasedCount < end;) {
       const write = writes[this.#releasedCount++] as UnflushedWrite
-      if (write.batch !== batch) continue // written again since, or already released by an earlier entry for the same batch
+      if (write.batch !== batch) continue // written again since, or stored twice in this batch and already released
       this.#remove(write)
       if (!isExpiryText(write.text)) this.#cache.put(write.text, write.value)
     }

@@ -166,6 +166,14 @@ suite('overlay, after a large batch has become durable', ({ test, beforeEach }) 
     expect.is(overlay.count, 0)
   })
 
+  test('takes several turns too if the batch has the writes of several partitions', () => {
+    for (const partition of ['a', 'b', 'c']) overlay.store(Array.from({ length: 300 }, (_, number) => write(partition + number, partition) as UnflushedWrite), batch(2))
+    overlay.release(batch(2))
+    expect.ok(overlay.count > 600)
+    turns()
+    expect.equal([overlay.count, read('a0'), read('c299')], [0, 'a', 'c'])
+  })
+
   test('forgets the rest too if the database is changed in another way', () => {
     overlay.forget()
     expect.is(read(LAST), undefined)
