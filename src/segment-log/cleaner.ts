@@ -23,8 +23,11 @@ const LIVE_SHARE_MAX = { busy: 1 / 3, quiet: 1 / 2, short: 3 / 4, full: 31 / 32 
 const SURVEYS = { segment: 8, tick: { busy: 1, quiet: 4, short: 64, full: 64 } } as const
 /** A survey looks up this many keys. Its estimate has a standard error of at most 6 % of the listed bytes. */
 const SAMPLE_COUNT = 64
-/** A step of emptying looks up at most this many keys, because each lookup blocks the event loop. */
-const LOOKUPS_MAX = 512
+/** A step of emptying usually looks up this many keys, because each lookup blocks the event loop. */
+const LOOKUPS = 512
+/** To keep up, it goes through its segment this many times as fast as others fill one, but with at most `LOOKUPS_MAX` in a step. */
+const KEEP_UP_FACTOR = 2
+const LOOKUPS_MAX = 4096
 /**
  * A step that finds only dead keys needs no write, so it can end much earlier: after this many. That matters because a set waits for one step at
  * each of its hops.
@@ -48,6 +51,8 @@ interface Emptying {
   readonly lists: readonly DiskEntry[]
   /** The keys that have not been looked up yet. One that was written several times is listed as often. */
   readonly keys: Uint8Array[]
+  /** How many there were at first. */
+  readonly keyCount: number
   /** `LogWriter.appendedBytes` at the last step. */
   appendedBytes: number
   hasMoved: boolean
@@ -160,7 +165,7 @@ export class Cleaner {
         if (!segments.isSettled(segment, checkpoint) || (hasFile && !this.#isWorthEmptying(segment, referrers))) return false
         segments.emptying = segment
         const keys = referrers.map(({ key }) => key).reverse()
-        return this.#step({ segment, lists, keys, appendedBytes: this.#writer.appendedBytes, hasMoved: false })
+        return this.#step({ segment, lists, keys, keyCount: keys.length, appendedBytes: this.#writer.appendedBytes, hasMoved: false })
       })
     })
   }
@@ -224,10 +229,12 @@ export class Cleaner {
     const loader = new Loader(this.#files)
     const moves: Reference[] = []
     let leftBytes = Math.max(this.#options.moveBytes, appendedBytes - emptying.appendedBytes)
-    const deadCountMax = appendedBytes - this.#idleAtBytes < SHORT_STEPS_SHARE * this.#options.segmentBytes ? DEAD_LOOKUPS : LOOKUPS_MAX
+    const filledShare = (appendedBytes - emptying.appendedBytes) / this.#options.segmentBytes
+    const countMax = Math.min(Math.max(LOOKUPS, KEEP_UP_FACTOR * filledShare * emptying.keyCount), LOOKUPS_MAX)
+    const deadCountMax = appendedBytes - this.#idleAtBytes < SHORT_STEPS_SHARE * this.#options.segmentBytes ? DEAD_LOOKUPS : countMax
     const moving = new Set<string>()
     emptying.appendedBytes = appendedBytes
-    for (let count = 0; count < LOOKUPS_MAX && leftBytes > 0 && keys.length > 0; count++) {
+    for (let count = 0; count < countMax && leftBytes > 0 && keys.length > 0; count++) {
       if (moves.length === 0 && count >= deadCountMax) break
       const live = this.#referenceInto(segment, keys.pop() as Uint8Array)
       if (live === undefined || moving.has(keyText(live.key))) continue

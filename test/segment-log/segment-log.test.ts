@@ -124,6 +124,21 @@ suite('the log in segments', ({ test, beforeEach }) => {
     expect.ok(longestStep(() => { log.disk.write([put('large', Buffer.alloc(20 * 1024))], () => {}) }) > 200)
   })
 
+  test('the cleaner keeps up with a thousand log records in each batch, though it gets one step for each', () => {
+    log = new VirtualLog((step) => { steps.push(step) }, { segmentBytes: 1024 * 1024 })
+    const held: Array<() => void> = []
+    const readLater = log.files.readLater.bind(log.files)
+    log.files.readLater = (...given) => { held.push(() => { readLater(...given) }) }
+    let previous: Uint8Array[] = []
+    for (let batch = 0; batch < 80; batch++) {
+      const entries = Array.from({ length: 1000 }, () => logKey(toPartitionId(1), toLogIndex(++index)))
+      steps.push(...held.splice(0))
+      write(...entries.map((entry) => put(entry, Buffer.alloc(256))), ...previous.map((entry) => remove(entry)))
+      previous = entries
+    }
+    expect.ok(log.files.list().length <= 7, log.files.list().join())
+  })
+
   test('a nearly full disk is not filled with copies of what a snapshot keeps', () => {
     fill((number) => number % 3 === 0)
     const [snapshot, beforeBytes] = [log.disk.snapshot(), takenBytes()]
