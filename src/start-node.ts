@@ -19,7 +19,7 @@ import type { NodePorts } from './node/index.js'
 import { RedisServer, redisOptionsDefault } from './redis/index.js'
 import type { RedisOptions } from './redis/index.js'
 import { createScheduler, descriptorsMax, nowMs, oncePerMs, randomSeed, shareDescriptors, wallClock } from './runtime/index.js'
-import { TlsGate } from './sockets/index.js'
+import { acceptedCount, TlsGate } from './sockets/index.js'
 import { Cable, createSignatures, createTransport, transportLimits } from './transport/index.js'
 import { VERSION } from './version.js'
 
@@ -109,7 +109,7 @@ async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 
   warnIfOpen(settings, boot.map === undefined ? invite !== undefined : isClosed(boot.map), log)
 
   const options = nodeOptionsOf(settings, { peer: identity.peer, name, http: announcedUrl(http, settings, transport.multiaddrs()), tuning, invite, origin: originOf(settings, configurationBefore) })
-  const scheduler = createScheduler(() => { driver?.turn(nowMs()) })
+  const scheduler = createScheduler(() => { driver?.turn(nowMs()) }, acceptedCount)
   undo.push(() => { scheduler.stop(); return Promise.resolve() })
   const effects = new EffectRunner({ disk, transport }, (result) => { started.input(result) })
   const started: NodeDriver = new NodeDriver(options, boot, { disk, transport, effects, scheduler, wallClock, stopwatch: nowMs, log, memory: settings.memory, signatures, fatal: ends.fatal, departed: ends.departed }, nowMs())

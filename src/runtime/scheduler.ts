@@ -1,4 +1,5 @@
 import type { Scheduler } from '../ports/index.js'
+import { AcceptPriority } from './accept-priority.js'
 import { nowMs } from './world.js'
 
 /** The longest delay in ms that `setTimeout` supports. Node.js treats a longer delay as 1 ms. */
@@ -17,6 +18,7 @@ const TIMER_SLACK_MS = 50
  */
 export class LoopScheduler implements Scheduler {
   readonly #turn: () => void
+  readonly #accepts: AcceptPriority
   #immediate: NodeJS.Immediate | undefined
   #timer: NodeJS.Timeout | undefined
   /** The time at which the timer fires, or Infinity if no timer is set. */
@@ -27,8 +29,9 @@ export class LoopScheduler implements Scheduler {
   /** Whether a turn was requested while turns were held. */
   #isTurnDue = false
 
-  constructor (turn: () => void) {
+  constructor (turn: () => void, acceptedCount: () => number) {
     this.#turn = turn
+    this.#accepts = new AcceptPriority(acceptedCount, nowMs)
   }
 
   /**
@@ -47,6 +50,7 @@ export class LoopScheduler implements Scheduler {
     this.#immediate = setImmediate(() => {
       this.#immediate = undefined
       if (this.#isHeld) this.#isTurnDue = true
+      else if (this.#accepts.postponesTurn()) this.requestTurn()
       else this.#turn()
     })
   }
@@ -91,7 +95,10 @@ export class LoopScheduler implements Scheduler {
   }
 }
 
-/** Runs `turn` whenever it is requested or due. If `turn` throws, that is a bug, and the process exits as with any uncaught error. */
-export function createScheduler (turn: () => void): LoopScheduler {
-  return new LoopScheduler(turn)
+/**
+ * Runs `turn` whenever it is requested or due. If `turn` throws, that is a bug, and the process exits as with any uncaught error.
+ * @param acceptedCount how many connections have been accepted so far. A turn waits briefly while that grows
+ */
+export function createScheduler (turn: () => void, acceptedCount = (): number => 0): LoopScheduler {
+  return new LoopScheduler(turn, acceptedCount)
 }

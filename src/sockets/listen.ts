@@ -35,6 +35,11 @@ const reasonByCode: ReadonlyMap<string, string> = new Map([
 /** Size of the kernel's accept queue, which fills while this process is busy. If it is full, clients wait seconds for the next TCP retry. */
 const BACKLOG = 4096
 
+let accepted = 0
+
+/** How many connections all servers that were given to `listen` have accepted. They share one event loop, even if they belong to several nodes. */
+export const acceptedCount = (): number => accepted
+
 /**
  * Resolves with the actual address when the server accepts connections.
  * @param purpose what the port is for, as messages name it
@@ -47,6 +52,7 @@ export function listen (server: Server, purpose: string, { host, port }: ListenA
     server.listen({ host, port, backlog: BACKLOG }, () => {
       server.off('error', fail)
       server.on('error', (error) => { log.error(`the server for ${purpose} failed to accept`, { error: error.message }) })
+      server.on('connection', () => { accepted++ })
       const address = server.address()
       resolve(address === null || typeof address === 'string' ? { host, port } : { host: address.address, port: address.port })
     })

@@ -73,6 +73,17 @@ suite('scheduler', ({ test }) => {
     scheduler.stop()
   })
 
+  test('after a connection was accepted, the turn runs one pass later', async () => {
+    let turns = 0
+    const scheduler = createScheduler(() => { turns++ }, () => 1)
+    scheduler.requestTurn()
+    await loop()
+    expect.is(turns, 0)
+    await loop()
+    expect.is(turns, 1)
+    scheduler.stop()
+  })
+
   test('wakes once, at its deadline and not before', async () => {
     const { scheduler, turnsMs, until } = counting()
     const deadlineMs = nowMs() + 12.4

@@ -1,0 +1,39 @@
+/** One turn waits for new connections for at most this many ms, plus one pass of the event loop. Far below a heartbeat's interval. */
+const WAIT_MS_MAX = 10
+/** All turns together wait for at most `BUDGET_MS` in each `PERIOD_MS`, so that a flood of connections takes little from the clients that have one. */
+const [BUDGET_MS, PERIOD_MS] = [100, 1000]
+
+/**
+ * Decides whether a turn waits for connections that are being accepted. Node.js 20 accepts one connection of a port in each pass of its event loop.
+ * With a turn in every pass, the last of 64 clients that connect to a busy node would wait for 64 turns. Passes without a turn are short.
+ */
+export class AcceptPriority {
+  readonly #acceptedCount: () => number
+  readonly #nowMs: () => number
+  #seenCount = 0
+  /** Since when the next turn has waited, if it has. */
+  #sinceMs: number | undefined
+  #periodEndMs = -Infinity
+  #leftMs = 0
+
+  /** @param acceptedCount how many connections have been accepted so far */
+  constructor (acceptedCount: () => number, nowMs: () => number) {
+    this.#acceptedCount = acceptedCount
+    this.#nowMs = nowMs
+  }
+
+  /** To be asked once in each pass in which a turn is due. @returns whether to leave the turn to the next pass */
+  postponesTurn (): boolean {
+    const count = this.#acceptedCount()
+    const hasAccepted = count !== this.#seenCount
+    if (!hasAccepted && this.#sinceMs === undefined) return false
+    this.#seenCount = count
+    const nowMs = this.#nowMs()
+    if (nowMs >= this.#periodEndMs) [this.#periodEndMs, this.#leftMs] = [nowMs + PERIOD_MS, BUDGET_MS]
+    const waitedMs = nowMs - (this.#sinceMs ??= nowMs)
+    if (hasAccepted && waitedMs < Math.min(WAIT_MS_MAX, this.#leftMs)) return true
+    this.#leftMs -= waitedMs
+    this.#sinceMs = undefined
+    return false
+  }
+}
