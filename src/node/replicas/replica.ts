@@ -62,7 +62,7 @@ export class Replica {
     this.#warnings = new ReplicaWarnings(parts.log, options.partition)
     this.#records = records
     this.#retention = new LogRetention(parts.budget, records)
-    this.#unstored = new UnstoredState(options.partition, storeDelayMs)
+    this.#unstored = new UnstoredState(options.partition, options.self, storeDelayMs)
     this.#silenceMsMax = options.electionTimeoutMsMax
     this.#nowMs = nowMs
     this.#recordsBatch = parts.commit.durable
