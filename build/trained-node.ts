@@ -11,7 +11,7 @@ const bundle = openBundle()
 if (bundle === undefined) throw new Error('there is no bundle to train')
 process.on('exit', () => {
   // V8 accepts a code cache only with the flags that it was made with, so those that a node changes get their defaults back.
-  setFlagsFromString('--semi-space-growth-factor=2 --heap-growing-percent=0 --parallel-scavenge --turbofan')
+  setFlagsFromString('--semi-space-growth-factor=2 --heap-growing-percent=0 --parallel-scavenge --turbofan --concurrent-marking --no-expose-gc')
   writeFileSync(CODE_CACHE_PATH, bundle.codeCache())
 })
 await bundle.program.run(fileURLToPath(import.meta.url))

@@ -10,7 +10,7 @@ import { chooseMemory, formatProblem } from './config/index.js'
 import { openRelay } from './lab/index.js'
 import { DEPARTED_MS, liveBytesMaxOf, MEMORY_BYTES_AMPLE, memoryBudgetsOf } from './ports/index.js'
 import type { MemoryGauge } from './ports/index.js'
-import { adaptHeapGrowth, containerMemoryBytes, createLogger, guardMemory, limitYoungGeneration, pauseOptimizer, nowMs, setHeapGrowth, stderrStream } from './runtime/index.js'
+import { adaptHeapGrowth, containerMemoryBytes, createLogger, guardMemory, limitYoungGeneration, markInSteps, pauseOptimizer, nowMs, setHeapGrowth, stderrStream } from './runtime/index.js'
 import { leavingCheck } from './leaving-check.js'
 import { VERSION } from './version.js'
 
@@ -172,6 +172,7 @@ function limitMemory (settings: StartSettings, log: Logger): StartSettings & { r
   if (memory.warning !== undefined) log.warn(memory.warning)
   const budgets = memoryBudgetsOf(memory.bytes)
   if (memory.bytes >= MEMORY_BYTES_AMPLE) adaptHeapGrowth()
+  markInSteps()
   limitYoungGeneration(budgets?.heapBytesMax ?? Infinity)
   if (budgets === undefined) return { ...settings, memoryBytes: Infinity }
   log.info('caches, buffers and queues are sized for a memory limit', { limitBytes: memory.bytes, setBy: settings.memoryBytes === undefined ? 'container' : '--memory or storage.memory' })

@@ -1,4 +1,5 @@
 export { oncePerMs } from './clock.js'
+export { markInSteps } from './collector.js'
 export { descriptorsMax, shareDescriptors } from './descriptors.js'
 export { createLogger, stderrStream } from './logger.js'
 export type { LoggerOptions, LogLevel, LogStream } from './logger.js'

@@ -1,0 +1,33 @@
+import { spawnSync } from 'node:child_process'
+import { expect, skipped, suite } from '../harness.js'
+
+/** Builds a large heap, and prints V8's trace of its marking steps. */
+const PROGRAM = `
+import { setFlagsFromString } from 'node:v8'
+import { markInSteps } from '${new URL('../../src/runtime/collector.js', import.meta.url).href}'
+process.execArgv = process.argv.slice(2)
+setFlagsFromString('--heap-growing-percent=60')
+markInSteps(Number(process.argv[1]))
+setFlagsFromString('--trace-incremental-marking')
+const kept = []
+for (let turn = 0; turn < 300; turn++) {
+  kept.push(Array.from({ length: 5000 }, () => ({ turn })))
+  await new Promise(setImmediate)
+}`
+
+function marksOnThreads (args: readonly string[], env = {}): boolean {
+  const { stdout, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', PROGRAM, ...args], { encoding: 'utf8', env, maxBuffer: Infinity })
+  expect.is(stderr, '')
+  expect.ok(stdout.includes('[IncrementalMarking] Start'))
+  return stdout.includes('on background threads')
+}
+
+suite('full garbage collections', ({ test }) => {
+  test('mark on the main thread, unless there are many cores or Node.js has options', () => {
+    if (!process.version.startsWith('v20.')) return skipped('only Node.js 20 is tuned')
+    expect.is(marksOnThreads(['2']), false)
+    expect.is(marksOnThreads(['3']), true)
+    expect.is(marksOnThreads(['2', '--no-warnings']), true)
+    expect.is(marksOnThreads(['2'], { NODE_OPTIONS: '--no-warnings' }), true)
+  })
+})
