@@ -35,8 +35,10 @@ const LOOKUPS_MAX = 4096
 const DEAD_LOOKUPS = 32
 /** Steps are that short only until others have filled this share of a segment since the cleaner was last idle. Otherwise it could fall behind. */
 const SHORT_STEPS_SHARE = 1 / 8
-/** The log is quiet once no segment was filled for this many ticks. */
+/** The log is quiet once no segment was filled for this many ticks, and others appended less than `BUSY_TICK_SHARE` of one in each. */
 const QUIET_TICKS = 10
+/** About a thousand small sets. A slow machine at full load needs more than `QUIET_TICKS` for a segment. */
+const BUSY_TICK_SHARE = 1 / 32
 /** A move that takes this many ticks probably waits for space. The cleaner then goes on without it, because dead segments may have that space. */
 const MOVE_TICKS_MAX = 3
 const NO_LIMIT = 2 ** 30
@@ -84,6 +86,8 @@ export class Cleaner {
   /** How many segments are still to be surveyed as on a full disk, even if it has some room again: a snapshot may need more. */
   #fullSurveysLeft = 0
   #quietTicks = 0
+  /** `LogWriter.appendedBytes` at the last tick. */
+  #tickAtBytes = 0
   /** How many segments others had filled at the last checkpoint. The cleaner's own moves do not count, or it could keep itself busy. */
   #filledCount = 0
   readonly #reported = new Set<number>()
@@ -106,6 +110,9 @@ export class Cleaner {
   tick (isShort: boolean, isFull: boolean): void {
     if (isFull) this.#fullSurveysLeft = this.#writer.segments.inUse.length + 1
     this.#isShort = isShort
+    const { appendedBytes } = this.#writer
+    if (appendedBytes - this.#tickAtBytes >= BUSY_TICK_SHARE * this.#options.segmentBytes) this.#quietTicks = 0
+    this.#tickAtBytes = appendedBytes
     this.#quietTicks++
     this.#writer.segments.keepSpares(this.#mode === 'busy')
     if (this.#move !== undefined && ++this.#move.tickCount === MOVE_TICKS_MAX) this.#continue(this.#move.segment, () => false)

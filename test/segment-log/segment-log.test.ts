@@ -180,6 +180,18 @@ suite('the log in segments', ({ test, beforeEach }) => {
     expect.is(log.disk.get(keyOf(0))?.length, 4 + VALUE_BYTES)
   })
 
+  test('a steady load does not count as quiet, even if it takes long to fill a segment', () => {
+    fill((number) => number % 5 >= 2)
+    const oldCount = (): number => log.files.list().filter((segment) => segment <= 15).length
+    for (let tick = 0; tick < 40; tick++) {
+      write(put(keyOf(0), Buffer.alloc(5000)))
+      pass(1, false)
+    }
+    expect.is(oldCount(), 15)
+    pass(40, false)
+    expect.ok(oldCount() < 5, String(oldCount()))
+  })
+
   test('a disk that was full gets back the space of a small partition, and then rests', () => {
     const entryKey = (partition: number, at: number): Buffer => logKey(toPartitionId(partition), toLogIndex(at))
     for (let at = 1; at <= 400; at++) write(...Array.from({ length: 8 }, (_, number) => put(entryKey(number + 1, at), Buffer.alloc(400))))
