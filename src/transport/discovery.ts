@@ -7,6 +7,7 @@ import { isPeerId, toPeerId } from '../base/index.js'
 import type { Logger, PeerId } from '../base/index.js'
 import type { TransportInput } from '../ports/index.js'
 import { addressesOfPeer, toMultiaddr } from './addresses.js'
+import { withJitter } from './dht.js'
 import { messageOf } from './errors.js'
 import type { Node } from './libp2p-node.js'
 import type { TransportLimits } from './options.js'
@@ -155,7 +156,7 @@ export class Discovery {
     }
     const { discoveryDelayMs, discoveryRetryMs, discoveryIntervalMs } = this.#host.limits
     if (this.#isRoundDue) this.#roundIn(discoveryDelayMs)
-    else this.#roundIn(this.#providedAtMs === undefined ? discoveryRetryMs : discoveryIntervalMs)
+    else this.#roundIn(this.#providedAtMs === undefined ? discoveryRetryMs : withJitter(discoveryIntervalMs))
   }
 
   async #findProviders (cid: CID): Promise<void> {

@@ -4,17 +4,15 @@ import { createLibp2p } from 'libp2p'
 import { tcp } from '@libp2p/tcp'
 import { identify } from '@libp2p/identify'
 import { ping } from '@libp2p/ping'
-import { kadDHT, passthroughMapper } from '@libp2p/kad-dht'
 import type { KadDHT, KadDHTComponents } from '@libp2p/kad-dht'
 import type { Libp2p, PrivateKey } from '@libp2p/interface'
 import type { Multiaddr as Libp2pMultiaddr } from '@multiformats/multiaddr'
 import type { Cable } from './cable.js'
-import { DHT_PROTOCOL } from './channel-table.js'
+import { createDht } from './dht.js'
 import { encrypter } from './encrypter.js'
 import type { Prologues } from './encrypter.js'
 import { messageOf, TransportError } from './errors.js'
 import { HandshakeGuard } from './handshake-guard.js'
-import { limitRecords } from './stored-records.js'
 import { yamux } from './yamux/muxer.js'
 import type { TransportLimits } from './options.js'
 
@@ -73,10 +71,7 @@ export async function createNode (options: NodeOptions): Promise<Node> {
     services: {
       identify: identify(),
       ping: ping(),
-      dht: (components: KadDHTComponents) => {
-        limitRecords(components.datastore)
-        return kadDHT({ protocol: DHT_PROTOCOL, clientMode: false, peerInfoMapper: passthroughMapper, allowQueryWithZeroPeers: true })(components)
-      }
+      dht: (components: KadDHTComponents) => createDht(components, limits.discoveryIntervalMs)
     }
   })
 }

@@ -86,7 +86,7 @@ export interface TransportLimits {
   readonly discoveryRetryMs: number
   /** Time in ms between two searches for members if this node already has connections. */
   readonly discoverySpacingMs: number
-  /** Time in ms between two publications of the provider record, which expires after 48 h. A lower value replaces lost records sooner. */
+  /** Least ms between two publications of the provider record, which expires after 48 h, and between two of the DHT's own searches. */
   readonly discoveryIntervalMs: number
   /** Timeout of one DHT lookup. */
   readonly lookupTimeoutMs: number

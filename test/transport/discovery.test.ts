@@ -1,3 +1,4 @@
+import { mock } from 'node:test'
 import { silentLogger } from '../../src/base/index.js'
 import { Discovery } from '../../src/transport/discovery.js'
 import { createIdentity, transportLimits } from '../../src/transport/index.js'
@@ -64,6 +65,20 @@ suite('transport discovery', ({ test, afterEach }) => {
     a.transport.findAddresses(peer)
     await new Promise((resolve) => { setTimeout(resolve, 300) })
     expect.is(a.of('peer-found').filter((input) => input.peer === peer).length, 0)
+  })
+
+  test('nodes that start together plan their periodic searches for different moments', async () => {
+    const timers = mock.method(globalThis, 'setTimeout')
+    const planned = (): number[] => timers.mock.calls.map((call) => Number(call.arguments[1])).filter((ms) => ms >= 300_000 && ms < 3_600_000)
+    try {
+      const [a, b] = await Promise.all([startTestNode({ limits }), startTestNode({ limits })])
+      await connect(a, b)
+      for (const node of [a, b]) node.transport.discover(RENDEZVOUS)
+      await until('each has planned a search for itself and one for members', () => planned().length >= 4, 20_000)
+      expect.is(new Set(planned()).size, planned().length, planned().join())
+    } finally {
+      timers.mock.restore()
+    }
   })
 
   test('finished searches leave no data behind, however many there were', async () => {
