@@ -35,9 +35,9 @@ const LOOKUPS_MAX = 4096
 const DEAD_LOOKUPS = 32
 /** Steps are that short only until others have filled this share of a segment since the cleaner was last idle. Otherwise it could fall behind. */
 const SHORT_STEPS_SHARE = 1 / 8
-/** The log is quiet once no segment was filled for this many ticks, and others appended less than `BUSY_TICK_SHARE` of one in each. */
+/** The log is quiet once no segment was filled for this many ticks. */
 const QUIET_TICKS = 10
-/** About a thousand small sets. A slow machine at full load needs more than `QUIET_TICKS` for a segment. */
+/** A tick in which others append this share of a segment does not count: a slow machine at full load needs over `QUIET_TICKS` to fill one. */
 const BUSY_TICK_SHARE = 1 / 32
 /** A move that takes this many ticks probably waits for space. The cleaner then goes on without it, because dead segments may have that space. */
 const MOVE_TICKS_MAX = 3
@@ -111,9 +111,8 @@ export class Cleaner {
     if (isFull) this.#fullSurveysLeft = this.#writer.segments.inUse.length + 1
     this.#isShort = isShort
     const { appendedBytes } = this.#writer
-    if (appendedBytes - this.#tickAtBytes >= BUSY_TICK_SHARE * this.#options.segmentBytes) this.#quietTicks = 0
+    if (appendedBytes - this.#tickAtBytes < BUSY_TICK_SHARE * this.#options.segmentBytes) this.#quietTicks++
     this.#tickAtBytes = appendedBytes
-    this.#quietTicks++
     this.#writer.segments.keepSpares(this.#mode === 'busy')
     if (this.#move !== undefined && ++this.#move.tickCount === MOVE_TICKS_MAX) this.#continue(this.#move.segment, () => false)
     this.#allow(SURVEYS.tick[this.#mode])
