@@ -36,7 +36,8 @@ suite('members that crash soon after each start', ({ test }) => {
 
   test('lose their copies to others if they run, but are unreachable for three of every four seconds', async () => {
     const world = await grown('restless network', 'abcd', 4, { tuning })
-    for (const endMs = world.nowMs + 300_000; isPlaced(world, 'c') && world.nowMs < endMs;) {
+    // The time depends on which probes fall into the gaps: 32 to 360 s in 24 seeds.
+    for (const endMs = world.nowMs + 900_000; isPlaced(world, 'c') && world.nowMs < endMs;) {
       world.partition(['a', 'b', 'd'], ['c'])
       await world.run(3000)
       world.network.heal()
