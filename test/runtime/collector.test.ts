@@ -1,22 +1,27 @@
 import { spawnSync } from 'node:child_process'
 import { expect, skipped, suite } from '../harness.js'
 
-/** Builds a large heap, and prints V8's trace of its marking steps. */
+/** Keeps a large heap and makes garbage until V8 has run three full collections. Prints the trace of their marking steps. */
 const PROGRAM = `
+import { constants, PerformanceObserver } from 'node:perf_hooks'
 import { setFlagsFromString } from 'node:v8'
 import { markInSteps } from '${new URL('../../src/runtime/collector.js', import.meta.url).href}'
 process.execArgv = process.argv.slice(2)
 setFlagsFromString('--heap-growing-percent=60')
 markInSteps(Number(process.argv[1]))
 setFlagsFromString('--trace-incremental-marking')
+let fullCount = 0
+new PerformanceObserver((list) => {
+  fullCount += list.getEntries().filter(({ detail }) => detail.kind === constants.NODE_PERFORMANCE_GC_MAJOR).length
+}).observe({ type: 'gc' })
 const kept = []
-for (let turn = 0; turn < 300; turn++) {
-  kept.push(Array.from({ length: 5000 }, () => ({ turn })))
+for (let turn = 0; fullCount < 3; turn++) {
+  kept[turn % 200] = Array.from({ length: 5000 }, () => ({ turn }))
   await new Promise(setImmediate)
 }`
 
 function marksOnThreads (args: readonly string[], env = {}): boolean {
-  const { stdout, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', PROGRAM, ...args], { encoding: 'utf8', env, maxBuffer: Infinity })
+  const { stdout, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', PROGRAM, ...args], { encoding: 'utf8', env, maxBuffer: Infinity, timeout: 60_000 })
   expect.is(stderr, '')
   expect.ok(stdout.includes('[IncrementalMarking] Start'))
   return stdout.includes('on background threads')
