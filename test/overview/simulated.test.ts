@@ -8,14 +8,18 @@ import { expect, suite } from '../harness.js'
 import { ask, ends, filled, grown } from '../node/scaling-world.js'
 import { factsOf } from './states.js'
 
+const SURVEY_MS = 100
+/** In a large cluster, the question that opens a connection arrives before the handshake. It is ignored, and asked again after 250 ms. */
+const SURVEY_WITH_DIAL_MS = SURVEY_MS + 250
+
 /** A node's overview, after one round of questions about masters, which must not wait for any failed member. */
-async function overviewAt (world: World, name: string, heard = new HeardMasters()): Promise<Overview> {
+async function overviewAt (world: World, name: string, heard = new HeardMasters(), limitMs = SURVEY_MS): Promise<Overview> {
   const { driver } = world.node(name)
   const state = driver?.clusterState()
   expect.ok(driver && state)
   let news: readonly MasterNews[] | undefined
   driver.surveyMasters(informants(heard.complete(state)), (given) => { news = given })
-  expect.ok(await world.until(() => news !== undefined, 100), 'the survey ends at once')
+  expect.ok(await world.until(() => news !== undefined, limitMs), 'the survey ends at once')
   heard.hear(news ?? [], state)
   return overviewOf(factsOf(heard.complete(driver.clusterState() ?? state), { status: driver.status() }))
 }
@@ -123,7 +127,7 @@ suite('the overview of simulated nodes', ({ test }) => {
     expect.is(await ask(world, 'a', 4), undefined)
     const seen = new Set<string>()
     for (let round = 0; round < 600 && !seen.has('done'); round++) {
-      const { partitions, plan, health } = await overviewAt(world, viewer, heard)
+      const { partitions, plan, health } = await overviewAt(world, viewer, heard, SURVEY_WITH_DIAL_MS)
       seen.add(health.status === 'ok' ? 'ok' : health.summary).add(`${partitions.length} partitions`).add(plan?.state ?? 'running')
       if (partitions.some(({ arriving, slaves }) => arriving.length > 0 && !slaves.includes(arriving[0] ?? ''))) seen.add('arriving')
       await world.run(20)
