@@ -171,9 +171,10 @@ function limitMemory (settings: StartSettings, log: Logger): StartSettings & { r
   }
   if (memory.warning !== undefined) log.warn(memory.warning)
   const budgets = memoryBudgetsOf(memory.bytes)
-  if (memory.bytes >= MEMORY_BYTES_AMPLE) adaptHeapGrowth()
+  const isAmple = memory.bytes >= MEMORY_BYTES_AMPLE
+  if (isAmple) adaptHeapGrowth()
   markInSteps()
-  limitYoungGeneration(budgets?.heapBytesMax ?? Infinity)
+  limitYoungGeneration(budgets?.heapBytesMax ?? Infinity, isAmple)
   if (budgets === undefined) return { ...settings, memoryBytes: Infinity }
   log.info('caches, buffers and queues are sized for a memory limit', { limitBytes: memory.bytes, setBy: settings.memoryBytes === undefined ? 'container' : '--memory or storage.memory' })
   return { ...settings, memoryBytes: memory.bytes, memory: guardMemory({ budgetBytes: budgets.heapBytesMax, liveBytesMax: liveBytesMaxOf(memory.bytes) }) }

@@ -1,6 +1,7 @@
 import { constants, PerformanceObserver } from 'node:perf_hooks'
 import type { NodeGCPerformanceDetail, PerformanceEntry } from 'node:perf_hooks'
-import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
+import { setFlagsFromString } from 'node:v8'
+import { generationSizes, SEMI_SPACE_BYTES } from './young-generation.js'
 
 /**
  * By how much the heap may grow before the next full garbage collection, in percent of its size after the previous one. A higher value saves
@@ -9,6 +10,8 @@ import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
 const GROWTH_PERCENT = 60
 /** The growth that is allowed while buffers cause the collections. At 64 MiB of new buffers, V8 starts a full one in any case. */
 const BUFFERS_GROWTH_BYTES = 68 * 1024 * 1024
+/** A young generation beyond its usual size shows that garbage is costly. The heap may then grow by this many times one of its halves. */
+const GROWTH_PER_SEMI_SPACE = 4
 /** A full collection is put down to buffers if it comes within this many ms of the previous one, and old objects have grown by under a tenth. */
 const SOON_MS = 5000
 const OBJECTS_GROWTH_FACTOR = 1.1
@@ -29,14 +32,18 @@ export class HeapGrowth {
     this.#peakBytes = Math.max(this.#peakBytes, oldBytes)
   }
 
-  /** @returns the growth in percent from now on */
-  collectedAll (oldBytes: number, nowMs: number): number {
+  /**
+   * @param youngBytes the size of one half of the young generation
+   * @returns the growth in percent from now on
+   */
+  collectedAll (oldBytes: number, youngBytes: number, nowMs: number): number {
     const isForBuffers = nowMs - this.#collectedMs < SOON_MS && this.#peakBytes < OBJECTS_GROWTH_FACTOR * oldBytes
     this.#forBuffersCount = isForBuffers ? this.#forBuffersCount + 1 : 0
     this.#collectedMs = nowMs
     this.#peakBytes = 0
     // V8 also collects two or three times in a row when a process becomes idle.
-    return this.#forBuffersCount < 3 ? GROWTH_PERCENT : Math.max(GROWTH_PERCENT, Math.round(100 * BUFFERS_GROWTH_BYTES / oldBytes))
+    const growthBytes = this.#forBuffersCount >= 3 ? BUFFERS_GROWTH_BYTES : youngBytes > SEMI_SPACE_BYTES ? GROWTH_PER_SEMI_SPACE * youngBytes : 0
+    return Math.max(GROWTH_PERCENT, Math.round(100 * growthBytes / oldBytes))
   }
 }
 
@@ -49,10 +56,10 @@ export function setHeapGrowth (percent = GROWTH_PERCENT): void {
 export function adaptHeapGrowth (): void {
   const growth = new HeapGrowth()
   new PerformanceObserver((list) => {
-    const oldBytes = getHeapSpaceStatistics().reduce((sum, space) => space.space_name.startsWith('new_') ? sum : sum + space.space_used_size, 0)
+    const { youngBytes, oldBytes } = generationSizes()
     const full = list.getEntries().find(isFullCollection)
     if (full === undefined) growth.collectedYoung(oldBytes)
-    else setHeapGrowth(growth.collectedAll(oldBytes, full.startTime))
+    else setHeapGrowth(growth.collectedAll(oldBytes, youngBytes, full.startTime))
   }).observe({ type: 'gc' })
 }
 

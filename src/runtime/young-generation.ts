@@ -1,4 +1,5 @@
-import { PerformanceObserver } from 'node:perf_hooks'
+import { constants, PerformanceObserver } from 'node:perf_hooks'
+import type { NodeGCPerformanceDetail, PerformanceEntry } from 'node:perf_hooks'
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
 
 const MIB = 1024 * 1024
@@ -6,17 +7,62 @@ const MIB = 1024 * 1024
  * The size of each of the young generation's two halves, which V8 would let grow to 16 MiB or more. With a lower value, more objects of requests in
  * progress survive a collection, which costs processor time (`docs/measured.md`, "Memory settings").
  */
-const SEMI_SPACE_BYTES_MAX = 4 * MIB
+export const SEMI_SPACE_BYTES = 4 * MIB
+/** The size up to which they may double while young collections are costly. */
+const BUSY_SEMI_SPACE_BYTES = 16 * MIB
+/**
+ * Young collections are costly if they take this share of the time, and each moves this many bytes to the old generation. With 64 writes in progress
+ * they move under 200 KiB, and with a thousand, as deep pipelines bring them, over 500 (`docs/measured.md`, "Memory for deep pipelines").
+ */
+const COSTLY = { share: 0.02, promotedBytes: 384 * 1024 }
+/** They are judged over this many ms, and have to be costly this often in a row. So a short burst costs no memory. */
+const PERIOD_MS = 1000
+const COSTLY_PERIODS_MIN = 3
 /** If the heap's budget is below this, the young generation is kept at its initial size. */
 const GROWS_FROM_BUDGET_BYTES = 128 * MIB
+
+/** The state after one or more collections. */
+export interface Collected {
+  readonly nowMs: number
+  /** How long each of the young ones took. */
+  readonly pausesMs: readonly number[]
+  /** The size of one half of the young generation, and what the old generation's objects take. */
+  readonly youngBytes: number
+  readonly oldBytes: number
+}
+
+/** Chooses how large the young generation may become. */
+export class YoungLimit {
+  /** For each half. */
+  bytes = SEMI_SPACE_BYTES
+  #oldBytes = Infinity
+  #period = { sinceMs: 0, pausesMs: [] as number[], promotedBytes: 0 }
+  #costlyCount = 0
+
+  collected ({ nowMs, pausesMs, youngBytes, oldBytes }: Collected): void {
+    const period = this.#period
+    period.pausesMs.push(...pausesMs)
+    period.promotedBytes += Math.max(0, oldBytes - this.#oldBytes)
+    this.#oldBytes = oldBytes
+    if (nowMs - period.sinceMs < PERIOD_MS) return
+    const count = period.pausesMs.length
+    // The median, because a pause is long too if the process has to wait for a core.
+    const typicalMs = period.pausesMs.sort((a, b) => a - b)[(count - 1) >> 1] ?? 0
+    const isCostly = typicalMs * count >= COSTLY.share * (nowMs - period.sinceMs) && period.promotedBytes >= COSTLY.promotedBytes * count
+    this.#costlyCount = isCostly ? this.#costlyCount + 1 : 0
+    this.bytes = this.#costlyCount < COSTLY_PERIODS_MIN ? SEMI_SPACE_BYTES : Math.min(BUSY_SEMI_SPACE_BYTES, 2 * youngBytes)
+    this.#period = { sinceMs: nowMs, pausesMs: [], promotedBytes: 0 }
+  }
+}
 
 /**
  * Keeps V8's young generation small until the process ends, unless Node.js was started with a size for it. V8 reads `--max-semi-space-size` only at
  * its start, but the growth factor at each growth. So the factor is set after collections, also because the generation shrinks in idle times.
  * This changes V8's flags, so only the owner of the process may call it.
  * @param heapBudgetBytes Infinity without a memory limit
+ * @param hasAmpleMemory whether the generation may grow further while its collections are costly
  */
-export function limitYoungGeneration (heapBudgetBytes: number): void {
+export function limitYoungGeneration (heapBudgetBytes: number, hasAmpleMemory: boolean): void {
   if (/semi.space.size/.test([...process.execArgv, process.env['NODE_OPTIONS']].join(' '))) return
   setFlagsFromString('--no-parallel-scavenge') // for so few objects, waking other threads costs more than their help saves
   let factor = 2
@@ -24,12 +70,24 @@ export function limitYoungGeneration (heapBudgetBytes: number): void {
     if (wanted !== factor) setFlagsFromString(`--semi-space-growth-factor=${wanted}`)
     factor = wanted
   }
-  if (heapBudgetBytes < GROWS_FROM_BUDGET_BYTES) setFactor(1)
-  else new PerformanceObserver(() => { setFactor(2 * semiSpaceBytes() <= SEMI_SPACE_BYTES_MAX ? 2 : 1) }).observe({ type: 'gc' })
+  if (heapBudgetBytes < GROWS_FROM_BUDGET_BYTES) return setFactor(1)
+  const limit = new YoungLimit()
+  new PerformanceObserver((list) => {
+    const { youngBytes, oldBytes } = generationSizes()
+    const pausesMs = list.getEntries().filter(isYoungCollection).map(({ duration }) => duration)
+    if (hasAmpleMemory) limit.collected({ nowMs: performance.now(), pausesMs, youngBytes, oldBytes })
+    setFactor(2 * youngBytes <= limit.bytes ? 2 : 1)
+  }).observe({ type: 'gc' })
 }
 
-/** The bytes that objects can take in one half of the young generation. */
-export function semiSpaceBytes (): number {
-  const space = getHeapSpaceStatistics().find(({ space_name: name }) => name === 'new_space')
-  return space === undefined ? 0 : space.space_used_size + space.space_available_size
+const isYoungCollection = ({ detail }: PerformanceEntry): boolean => (detail as NodeGCPerformanceDetail).kind === constants.NODE_PERFORMANCE_GC_MINOR
+
+/** The bytes that objects can take in one half of the young generation, and those that they take in the old one. */
+export function generationSizes (): Pick<Collected, 'youngBytes' | 'oldBytes'> {
+  const sizes = { youngBytes: 0, oldBytes: 0 }
+  for (const { space_name: name, space_used_size: usedBytes, space_available_size: freeBytes } of getHeapSpaceStatistics()) {
+    if (name === 'new_space') sizes.youngBytes = usedBytes + freeBytes
+    else if (!name.startsWith('new_')) sizes.oldBytes += usedBytes
+  }
+  return sizes
 }

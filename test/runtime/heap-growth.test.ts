@@ -4,17 +4,22 @@ import { expect, suite } from '../harness.js'
 const MIB = 1024 * 1024
 
 /** The percentages after full collections that come every `everyMs`, and leave `liveMib` of each peak. */
-function percents (liveMib: number, everyMs: number, peaksMib: readonly number[]): number[] {
+function percents (liveMib: number, everyMs: number, peaksMib: readonly number[], youngMib = 4): number[] {
   const growth = new HeapGrowth()
   return peaksMib.map((peakMib, at) => {
     growth.collectedYoung(peakMib * MIB)
-    return growth.collectedAll(liveMib * MIB, at * everyMs)
+    return growth.collectedAll(liveMib * MIB, youngMib * MIB, at * everyMs)
   })
 }
 
 suite('the growth of the heap', ({ test }) => {
   test('is higher only while buffers cause one full collection after another', () => {
     expect.equal(percents(17, 500, [18, 18, 18, 18, 18, 40]), [60, 60, 60, 400, 400, 60])
+  })
+
+  test('follows a young generation that has grown, unless the heap is large', () => {
+    expect.equal([4, 8, 16].flatMap((youngMib) => percents(20, 500, [40], youngMib)), [60, 160, 320])
+    expect.equal(percents(200, 500, [400], 16), [60])
   })
 
   test('stays as it is if objects grow too, collections are rare, or the heap is large', () => {

@@ -1,24 +1,73 @@
 import { execFileSync } from 'node:child_process'
+import { YoungLimit } from '../../src/runtime/young-generation.js'
 import { expect, suite } from '../harness.js'
 
 /** Allocates objects that survive collections, in many turns of the event loop. */
 const PROGRAM = `
-import { limitYoungGeneration, semiSpaceBytes } from '${new URL('../../src/runtime/young-generation.js', import.meta.url).href}'
-limitYoungGeneration(Infinity)
+import { generationSizes, limitYoungGeneration } from '${new URL('../../src/runtime/young-generation.js', import.meta.url).href}'
+limitYoungGeneration(Infinity, false)
 const kept = []
 let largest = 0
 for (let turn = 0; turn < 300; turn++) {
   kept.push(new Array(10_000).fill(turn))
-  largest = Math.max(largest, semiSpaceBytes())
+  largest = Math.max(largest, generationSizes().youngBytes)
   await new Promise(setImmediate)
 }
 console.log(largest / 1024 ** 2)`
 
 const largestMib = (...flags: string[]): number => Number(execFileSync(process.execPath, [...flags, '--input-type=module', '-e', PROGRAM], { encoding: 'utf8', env: {} }))
 
+/** Fills the old generation for up to a minute, until the young one has grown beyond 4 MiB. */
+const BUSY_PROGRAM = `
+import { generationSizes, limitYoungGeneration } from '${new URL('../../src/runtime/young-generation.js', import.meta.url).href}'
+limitYoungGeneration(Infinity, true)
+const kept = []
+for (let turn = 0; generationSizes().youngBytes <= 4 * 1024 ** 2 && performance.now() < 60_000; turn++) {
+  kept[turn % 500] = Array.from({ length: 1000 }, () => ({ turn }))
+  await new Promise(setImmediate)
+}
+console.log(generationSizes().youngBytes / 1024 ** 2, performance.now())`
+
+const MIB = 1024 * 1024
+
+/** One second of collections: how long each takes, and how many KiB it moves to the old generation. */
+type Second = readonly [count: number, pauseMs: number, promotedKib: number]
+/** As measured on masters. */
+const PIPELINED: Second = [25, 4, 650]
+const PLAIN: Second = [40, 0.7, 100]
+
+/** The limit in MiB after each second. The generation grows as soon as it may. @param stallMs the first pause of each second takes this much longer */
+function limitsMib (seconds: readonly Second[], stallMs = 0): number[] {
+  const limit = new YoungLimit()
+  let [youngBytes, oldBytes] = [4 * MIB, 20 * MIB]
+  return seconds.map(([count, pauseMs, promotedKib], second) => {
+    for (let at = 1; at <= count; at++) {
+      oldBytes = at % 20 === 0 ? 20 * MIB : oldBytes + promotedKib * 1024 // a full collection
+      limit.collected({ nowMs: 1000 * (second + at / count), pausesMs: [pauseMs + (at === 1 ? stallMs : 0)], youngBytes, oldBytes })
+    }
+    youngBytes = Math.max(youngBytes, limit.bytes)
+    return limit.bytes / MIB
+  })
+}
+
 suite('the young generation', ({ test }) => {
   test('grows to 4 MiB, and further only if Node.js was told so', () => {
     expect.is(Math.ceil(largestMib()), 4)
     expect.ok(largestMib('--max-semi-space-size=16') > 4)
+  })
+
+  test('grows further after some seconds of costly collections, if memory is ample', () => {
+    const [mib, afterMs] = execFileSync(process.execPath, ['--input-type=module', '-e', BUSY_PROGRAM], { encoding: 'utf8', env: {} }).split(' ').map(Number)
+    expect.ok(mib! > 4 && afterMs! >= 3000, `${mib} MiB after ${afterMs} ms`)
+  })
+
+  test('may double from the third costly second on, up to 16 MiB, and only while that lasts', () => {
+    expect.equal(limitsMib([PIPELINED, PIPELINED, PIPELINED, PIPELINED, PIPELINED, PLAIN]), [4, 4, 8, 16, 16, 4])
+  })
+
+  test('stays small in bursts, if little survives, or if collections take little time', () => {
+    expect.equal(limitsMib([PIPELINED, PIPELINED, PLAIN, PIPELINED, PIPELINED]), [4, 4, 4, 4, 4])
+    expect.equal(limitsMib([PLAIN, PLAIN, PLAIN, PLAIN]), [4, 4, 4, 4])
+    expect.equal(limitsMib(Array<Second>(4).fill([4, 2, 650]), 300), [4, 4, 4, 4])
   })
 })
