@@ -35,6 +35,7 @@ type Second = readonly [count: number, pauseMs: number, promotedKib: number]
 /** As measured on masters. */
 const PIPELINED: Second = [25, 4, 650]
 const PLAIN: Second = [40, 0.7, 100]
+const RARE: Second = [4, 2, 650]
 
 /** The limit in MiB after each second. The generation grows as soon as it may. @param stallMs the first pause of each second takes this much longer */
 function limitsMib (seconds: readonly Second[], stallMs = 0): number[] {
@@ -68,6 +69,6 @@ suite('the young generation', ({ test }) => {
   test('stays small in bursts, if little survives, or if collections take little time', () => {
     expect.equal(limitsMib([PIPELINED, PIPELINED, PLAIN, PIPELINED, PIPELINED]), [4, 4, 4, 4, 4])
     expect.equal(limitsMib([PLAIN, PLAIN, PLAIN, PLAIN]), [4, 4, 4, 4])
-    expect.equal(limitsMib(Array<Second>(4).fill([4, 2, 650]), 300), [4, 4, 4, 4])
+    expect.equal(limitsMib([RARE, RARE, RARE, RARE], 300), [4, 4, 4, 4])
   })
 })
