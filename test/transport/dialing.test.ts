@@ -23,11 +23,14 @@ suite('transport dialling', ({ test, afterEach }) => {
     await until('the first frame', () => framesOf(b).includes('one'))
     await stopTestNodes(b)
     await until('a is notified', () => a.of('peer-disconnected').length === 1)
-    a.transport.send(b.peer, 'kv', bytes('lost'))
-    await until('the dial fails', () => a.of('dial-failed').length > 0)
-    expect.match(a.of('dial-failed')[0]?.reason ?? '', /^nothing listens at 127\.0\.0\.1:\d+$/)
-    expect.is(a.of('dial-failed')[0]?.target, b.peer)
-    expect.is(a.of('dial-failed')[0]?.refused, true)
+    // libp2p redials a lost peer by itself. A dial that began while b was still stopping can fail in another way.
+    await until(() => `a dial is refused: ${a.of('dial-failed').map(({ reason }) => reason).join('; ')}`, () => {
+      if (a.of('dial-failed').at(-1)?.refused === true) return true
+      a.transport.send(b.peer, 'kv', bytes('lost'))
+      return false
+    })
+    expect.match(a.of('dial-failed').at(-1)?.reason ?? '', /^nothing listens at 127\.0\.0\.1:\d+$/)
+    expect.is(a.of('dial-failed').at(-1)?.target, b.peer)
     const again = await startTestNode({ privateKey })
     a.transport.setAddresses(again.peer, again.transport.multiaddrs())
     a.transport.send(again.peer, 'kv', bytes('two'))
