@@ -17,16 +17,20 @@ console.log(largest / 1024 ** 2)`
 
 const largestMib = (...flags: string[]): number => Number(execFileSync(process.execPath, [...flags, '--input-type=module', '-e', PROGRAM], { encoding: 'utf8', env: {} }))
 
-/** Fills the old generation for up to a minute, until the young one has grown beyond 4 MiB. */
+/** Fills the old generation until the young one has grown beyond 4 MiB, or the time is up. */
 const BUSY_PROGRAM = `
 import { generationSizes, limitYoungGeneration } from '${new URL('../../src/runtime/young-generation.js', import.meta.url).href}'
-limitYoungGeneration(Infinity, true)
+const [hasAmpleMemory, limitMs] = process.argv.slice(1).map(JSON.parse)
+limitYoungGeneration(Infinity, hasAmpleMemory)
 const kept = []
-for (let turn = 0; generationSizes().youngBytes <= 4 * 1024 ** 2 && performance.now() < 60_000; turn++) {
+for (let turn = 0; generationSizes().youngBytes <= 4 * 1024 ** 2 && performance.now() < limitMs; turn++) {
   kept[turn % 500] = Array.from({ length: 1000 }, () => ({ turn }))
   await new Promise(setImmediate)
 }
 console.log(generationSizes().youngBytes / 1024 ** 2, performance.now())`
+
+const afterBusyTime = (hasAmpleMemory: boolean, limitMs: number): number[] =>
+  execFileSync(process.execPath, ['--input-type=module', '-e', BUSY_PROGRAM, String(hasAmpleMemory), String(limitMs)], { encoding: 'utf8', env: {} }).split(' ').map(Number)
 
 const MIB = 1024 * 1024
 
@@ -58,8 +62,9 @@ suite('the young generation', ({ test }) => {
   })
 
   test('grows further after some seconds of costly collections, if memory is ample', () => {
-    const [mib, afterMs] = execFileSync(process.execPath, ['--input-type=module', '-e', BUSY_PROGRAM], { encoding: 'utf8', env: {} }).split(' ').map(Number)
+    const [mib, afterMs] = afterBusyTime(true, 40_000)
     expect.ok(mib! > 4 && afterMs! >= 3000, `${mib} MiB after ${afterMs} ms`)
+    expect.ok(afterBusyTime(false, 4500)[0]! <= 4)
   })
 
   test('may double from the third costly second on, up to 16 MiB, and only while that lasts', () => {
