@@ -345,7 +345,8 @@ export class ReplicationGroup extends GroupView {
 
   /**
    * The effects of all inputs since the last call.
-   * @param committedCountMax further committed entries are left for later calls (`hasUnapplied`), unless `learnCommitted` has asked for them
+   * @param committedCountMax further committed entries are left for later calls (`hasUnapplied`), unless `learnCommitted` has asked for them.
+   * Meanwhile this replica tells its leader that it should not take over
    */
   takeEffects (committedCountMax = Infinity): GroupEffects {
     if (!this.#hasEffects && !this.hasUnapplied) return noEffects
@@ -353,6 +354,11 @@ export class ReplicationGroup extends GroupView {
     const role = this.#roles.current
     if (role.role === 'follower' || role.role === 'leader') role.collect()
     if (role.role === 'leader' && role.isRemoved) this.#roles.retire(role)
-    return this.#state.takeEffects(Math.max(this.#learnedIndex, this.#state.appliedIndex + committedCountMax))
+    const state = this.#state
+    const effects = state.takeEffects(Math.max(this.#learnedIndex, state.appliedIndex + committedCountMax))
+    const hadBacklog = state.hasBacklog
+    state.hasBacklog = this.hasUnapplied
+    if (hadBacklog && !state.hasBacklog && role.role === 'follower' && state.preferred === state.self) role.wake() // as in `setFitness`
+    return effects
   }
 }

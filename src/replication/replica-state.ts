@@ -65,6 +65,8 @@ export class ReplicaState {
   isStopping = false
   /** Whether this replica's node can do a leader's work. */
   fitness: Fitness = 'fit'
+  /** Whether the caller has left committed entries for later. A leader would have to apply them all at once. */
+  hasBacklog = false
   /** The voter that leadership returns to. */
   preferred: MemberId | undefined
   /** A committed index at which this replica is not a member of the group. It comes from the newest removal notice that this replica received. */
@@ -168,9 +170,9 @@ export class ReplicaState {
     if (this.#removalIndex === undefined || index > this.#removalIndex) this.#removalIndex = index
   }
 
-  /** Whether this replica should not become the leader now, because its node is stopping or cannot do a leader's work. */
+  /** Whether this replica should not become the leader now: its node is stopping or cannot do a leader's work, or it has much to apply. */
   get isUnfit (): boolean {
-    return this.isStopping || this.fitness !== 'fit'
+    return this.isStopping || this.fitness !== 'fit' || this.hasBacklog
   }
 
   /** Whether this replica may vote and campaign, because its log reaches the vote floor. */

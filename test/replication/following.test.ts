@@ -50,6 +50,16 @@ suite('following', ({ test }) => {
     expect.equal([take(0), take(), group.hasUnapplied], [[4, 5], [6], false])
   })
 
+  test('a follower says that it is unfit to lead until it has taken all committed entries', () => {
+    const { group } = new Bench({ boot: { log: [1, 1, 1, 1, 1, 1] } })
+    const unfit = [2, 0, 2, 2, 2].map((countMax, at) => {
+      group.step(member(2), append({ term: 1, prev: [6, 1], commit: 6, round: at + 1 }), 0)
+      const { sendNow, sendAfter } = group.takeEffects(countMax)
+      return [...sendNow, ...sendAfter].some(({ message }) => message.kind === 'append-reply' && message.unfit)
+    })
+    expect.equal(unfit, [false, true, true, true, false])
+  })
+
   test('appends of one turn are answered together', () => {
     const bench = new Bench({ boot: { log: [1] } })
     bench.step(2, append({ term: 1, prev: [1, 1], round: 1 })).flush()

@@ -49,6 +49,19 @@ function quiescentCluster (seed: string, voters = 3): { cluster: Cluster, leader
 }
 
 suite('a quiescent follower', ({ test }) => {
+  test('wakes when it has applied its backlog, if leadership should return to it', () => {
+    for (const preferred of [1, 2]) {
+      const bench = new Bench({ preferred, boot: { log: [1, 1, 1] } })
+      bench.step(2, append({ term: 1, prev: [3, 1], round: 1 })).flush()
+      bench.group.step(member(2), append({ term: 1, prev: [3, 1], commit: 3, round: 2, quiesceSession: SESSION }), 0)
+      const isQuiescent = [1, 1, 1].map((countMax) => {
+        bench.group.takeEffects(countMax)
+        return bench.group.nextDeadlineMs === Infinity
+      })
+      expect.equal(isQuiescent, [true, true, preferred !== 1])
+    }
+  })
+
   test('accepts an offer to become quiescent only if its whole log is durable and committed', () => {
     const bench = new Bench()
     bench.step(2, append({ term: 1, log: [1], commit: 1, quiesceSession: SESSION }))
