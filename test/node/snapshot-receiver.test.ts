@@ -27,6 +27,8 @@ class Receiving {
   readonly closed: Array<string | undefined> = []
   /** For each deletion on the disk, whether the receiver waits for it. */
   readonly clears: Array<boolean | undefined> = []
+  /** The keys and values that were given to the disk. */
+  readonly written: Uint8Array[] = []
   failed = 0
   /** Whether the sender's handshake was accepted. The sender is a cluster member either way. */
   isAccepted = true
@@ -41,7 +43,7 @@ class Receiving {
       machine: { revision: 1, slice: header.slice, storedBytes: header.slice?.sizeBytes, beginInstall () {}, installRecord () {}, checkInstall, finishInstall () {} }
     } as unknown as Replica
     this.receiver = new SnapshotReceiver({
-      commit: { ...disk, put () {}, delete () {}, afterUrgentFlush: (call: () => void) => { this.waiting.push(call) } } as unknown as GroupCommit,
+      commit: { ...disk, put: (...bytes: Uint8Array[]) => this.written.push(...bytes), delete () {}, afterUrgentFlush: (call: () => void) => { this.waiting.push(call) } } as unknown as GroupCommit,
       sides: { now: ALL_FRONT, isFree: () => true, begin () {} } as unknown as BucketSides,
       effects: { ask: (effect) => { this.#carryOut(effect) } },
       log: silentLogger, cluster: { clusterId: clusterIdOf(1), memberOf: () => toMemberId(2), isAccepted: () => this.isAccepted }, replicas: { get: () => replica, bucketConflict: () => undefined, freeBuckets () {}, keepSplitOff: () => [] },
@@ -99,6 +101,15 @@ suite('the receiver of a snapshot', ({ test }) => {
     expect.equal(receiving.closed, ['it announced more keys than it carried'])
     expect.is(receiving.failed, 1)
     expect.is(receiving.receiver.count, 0)
+  })
+
+  test('gives the disk no small record that keeps a large one in memory', () => {
+    const receiving = new Receiving()
+    const records = [{ key: Buffer.of(1), value: Buffer.of(2) }, { key: Buffer.of(3), value: Buffer.alloc(50_000, 4) }]
+    receiving.frame({ kind: 'records', records })
+    const written = receiving.written.slice(-4)
+    expect.equal(written.map((bytes) => Buffer.from(bytes)), records.flatMap(({ key, value }) => [key, value]))
+    expect.equal(written.map(({ buffer }) => buffer.byteLength > 50_000), [false, false, false, true])
   })
 
   test('immediately answers a sender that ends its stream before the last record', () => {

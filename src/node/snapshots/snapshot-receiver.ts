@@ -1,4 +1,4 @@
-import { assert, DecodeError, SYSTEM_PARTITION, toBucket } from '../../base/index.js'
+import { assert, DecodeError, lastingBytes, SYSTEM_PARTITION, toBucket } from '../../base/index.js'
 import type { BucketRange, Logger, PeerId } from '../../base/index.js'
 import { encodeInstalling, installingKey, dividedValueRecord, isDataKey, LARGE_VALUE_BYTES } from '../../disk-format/index.js'
 import { decodeSnapshotFrame } from '../../../protocols/snapshot/index.js'
@@ -298,7 +298,9 @@ export class SnapshotReceiver {
   #records (install: Install, frame: SnapshotFrame & { kind: 'records' }): void {
     const { commit, sides } = this.#parts
     let bytes = 0
-    for (const { key, value } of frame.records) {
+    // The disk keeps keys and small values in memory until a checkpoint, and counts only those. As views, they would keep the frame's large values too.
+    const hasLarge = frame.records.some(({ value }) => value.length >= LARGE_VALUE_BYTES)
+    for (const { key, value } of hasLarge ? frame.records.map((record) => ({ key: lastingBytes(record.key), value: lastingBytes(record.value) })) : frame.records) {
       install.replica?.machine.installRecord(key, value)
       // Data records and the system partition's record are stored now. All other records are client sessions, stored once the state is complete.
       if (isDataKey(key)) commit.putParts(sides.keyOf(key, install.draft !== undefined), dividedValueRecord(key, value, LARGE_VALUE_BYTES))
