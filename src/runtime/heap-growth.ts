@@ -1,7 +1,7 @@
 import { constants, PerformanceObserver } from 'node:perf_hooks'
 import type { NodeGCPerformanceDetail, PerformanceEntry } from 'node:perf_hooks'
 import { setFlagsFromString } from 'node:v8'
-import { generationSizes, SEMI_SPACE_BYTES } from './young-generation.js'
+import { BUSY_SEMI_SPACE_BYTES, generationSizes, SEMI_SPACE_BYTES } from './young-generation.js'
 
 /**
  * By how much the heap may grow before the next full garbage collection, in percent of its size after the previous one. A higher value saves
@@ -42,7 +42,8 @@ export class HeapGrowth {
     this.#collectedMs = nowMs
     this.#peakBytes = 0
     // V8 also collects two or three times in a row when a process becomes idle.
-    const growthBytes = this.#forBuffersCount >= 3 ? BUFFERS_GROWTH_BYTES : youngBytes > SEMI_SPACE_BYTES ? GROWTH_PER_SEMI_SPACE * youngBytes : 0
+    const busyBytes = youngBytes > SEMI_SPACE_BYTES ? GROWTH_PER_SEMI_SPACE * Math.min(youngBytes, BUSY_SEMI_SPACE_BYTES) : 0 // an option may make it far larger
+    const growthBytes = this.#forBuffersCount >= 3 ? BUFFERS_GROWTH_BYTES : busyBytes
     return Math.max(GROWTH_PERCENT, Math.round(100 * growthBytes / oldBytes))
   }
 }

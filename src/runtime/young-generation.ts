@@ -9,7 +9,7 @@ const MIB = 1024 * 1024
  */
 export const SEMI_SPACE_BYTES = 4 * MIB
 /** The size up to which they may double while young collections are costly. */
-const BUSY_SEMI_SPACE_BYTES = 16 * MIB
+export const BUSY_SEMI_SPACE_BYTES = 16 * MIB
 /**
  * Young collections are costly if they take this share of the time, and each moves this many bytes to the old generation. With 64 writes in progress
  * they move under 200 KiB, and with a thousand, as deep pipelines bring them, over 500 (`docs/measured.md`, "Memory for deep pipelines").
