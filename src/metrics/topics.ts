@@ -96,7 +96,7 @@ function disk ({ status, node, disk }: Readings): Family[] {
     gauge('disk_capacity_bytes', 'Size of the file system of the data directory.', disk.capacityBytes),
     gauge('disk_full', 'Whether the disk has too little room for new values.', status.storage.room !== 'ample'),
     gauge('disk_compaction_behind', 'Whether LevelDB\'s compaction is so far behind that incoming snapshots wait.', disk.isBehind),
-    gauge('unstored_bytes', 'Applied keys and values that are on the disk only in the Raft logs so far.', status.storage.unstoredBytes)
+    gauge('unstored_bytes', 'Applied keys and values that are on the disk only in the Raft logs so far, or have just been stored.', status.storage.unstoredBytes)
   ]
 }
 

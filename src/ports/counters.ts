@@ -7,7 +7,7 @@ export interface Counters {
   readonly remembered: NodeCounts
   /**
    * `durableBatch`: the number of the newest disk batch that is durable. `unstoredBytes`: bytes of applied keys and values that so far are on disk
-   * only in the log; they reach the stored state within seconds. `logBytes`: approximate size of the logs on disk. Up to `log_retain_bytes`
+   * only in the log, or have just been stored, which takes seconds. `logBytes`: approximate size of the logs on disk. Up to `log_retain_bytes`
    * of logs are kept so that slaves can catch up after an absence, and up to half as much again for a slow slave that still answers.
    */
   readonly storage: { readonly healthy: boolean, readonly durableBatch: number, readonly freeBytes: number, readonly room: DiskRoom, readonly unstoredBytes: number, readonly logBytes: number }
