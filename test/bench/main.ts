@@ -25,7 +25,7 @@ const USAGE = `npm run bench -- [WORKLOAD…] [options]    a cluster under load;
   --peers                                     etcd, Redis Cluster and kad-dht beside it, in alternating rounds
 npm run bench -- owed [TARGET…]    what is owed against the peers, and whether it is reached; without a target: all
   targets: set, set-other, set-1, set-large, memory, set-256, get, get-local, p99, kad-dht, idle
-  --rounds 5  --seconds 3  --warm-up 10  --json FILE  --main FILE (of another build)
+  --rounds 9  --seconds 2  --warm-up 25  --json FILE  --main FILE (of another build)
 npm run bench -- endurance    sets at full load: do disk, memory and latency stay flat, and is there no stall?
   --minutes 60  --interval 30 (seconds)  --value-bytes 100  --connections 64  --via master|other
 npm run bench -- front    local gets beside a fixed answer on bare sockets
