@@ -10,7 +10,9 @@ import { BUSY_SEMI_SPACE_BYTES, generationSizes, SEMI_SPACE_BYTES } from './youn
 const GROWTH_PERCENT = 60
 /** The growth that is allowed while buffers cause the collections. At 64 MiB of new buffers, V8 starts a full one in any case. */
 const BUFFERS_GROWTH_BYTES = 68 * 1024 * 1024
-/** A young generation beyond its usual size shows that garbage is costly. The heap may then grow by this many times one of its halves. */
+/** A young generation that has doubled shows that garbage is costly. Less does not: with Node.js 24, it reaches 7 MiB despite its limit. */
+const DOUBLED_BYTES_MIN = 1.9 * SEMI_SPACE_BYTES
+/** The heap may then grow by this many times one of its halves. */
 const GROWTH_PER_SEMI_SPACE = 4
 /** A full collection is put down to buffers if it comes within this many ms of the previous one, and old objects have grown by under a tenth. */
 const SOON_MS = 5000
@@ -42,7 +44,7 @@ export class HeapGrowth {
     this.#collectedMs = nowMs
     this.#peakBytes = 0
     // V8 also collects two or three times in a row when a process becomes idle.
-    const busyBytes = youngBytes > SEMI_SPACE_BYTES ? GROWTH_PER_SEMI_SPACE * Math.min(youngBytes, BUSY_SEMI_SPACE_BYTES) : 0 // an option may make it far larger
+    const busyBytes = youngBytes >= DOUBLED_BYTES_MIN ? GROWTH_PER_SEMI_SPACE * Math.min(youngBytes, BUSY_SEMI_SPACE_BYTES) : 0 // an option may make it far larger
     const growthBytes = this.#forBuffersCount >= 3 ? BUFFERS_GROWTH_BYTES : busyBytes
     return Math.max(GROWTH_PERCENT, Math.round(100 * growthBytes / oldBytes))
   }

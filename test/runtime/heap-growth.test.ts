@@ -18,7 +18,7 @@ suite('the growth of the heap', ({ test }) => {
   })
 
   test('follows a young generation that has grown, unless the heap is large', () => {
-    expect.equal([4, 8, 16, 64].flatMap((youngMib) => percents(20, 500, [40], youngMib)), [60, 160, 320, 320])
+    expect.equal([4, 7, 7.87, 16, 64].flatMap((youngMib) => percents(20, 500, [40], youngMib)), [60, 60, 157, 320, 320])
     expect.equal(percents(200, 500, [400], 16), [60])
   })
 

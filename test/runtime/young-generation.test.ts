@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { YoungLimit } from '../../src/runtime/young-generation.js'
-import { expect, suite } from '../harness.js'
+import { expect, skipped, suite } from '../harness.js'
 
 /** Allocates objects that survive collections, in many turns of the event loop. */
 const PROGRAM = `
@@ -62,6 +62,7 @@ suite('the young generation', ({ test }) => {
   })
 
   test('grows further after some seconds of costly collections, if memory is ample', () => {
+    if (Number.parseInt(process.versions.node) > 22) return skipped('with this Node.js, the size goes beyond 4 MiB under such a load in any case')
     const [mib, afterMs] = afterBusyTime(true, 40_000)
     expect.ok(mib! > 4 && afterMs! >= 3000, `${mib} MiB after ${afterMs} ms`)
     expect.ok(afterBusyTime(false, 4500)[0]! <= 4)
