@@ -1,10 +1,10 @@
-import { readFileSync, rmSync, statfsSync, symlinkSync, writeFileSync } from 'node:fs'
+import { readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, suite } from '../harness.js'
 import { Page, Terminal } from './followed-page.js'
 import type { Step } from './followed-page.js'
 import { eventually } from './processes.js'
-import { mount, unmount } from './small-disks.js'
+import { mount, takeSpace, unmount } from './small-disks.js'
 
 const page = new Page('docs/when-a-machine-is-lost.md')
 const [check] = page.steps('Check the cluster first') as [Step]
@@ -119,10 +119,9 @@ const flows: Readonly<Record<string, () => Promise<void>>> = {
       symlinkSync(smallDisk, join(terminal.directory, 'data/c'))
       await terminal.type(startC)
       await terminal.follow(isWhole)
-      const { bavail, bsize } = statfsSync(smallDisk)
-      writeFileSync(join(smallDisk, 'other'), Buffer.alloc(bavail * bsize - 2 * MEBIBYTE))
+      const giveBack = takeSpace(smallDisk, 2 * MEBIBYTE)
       await terminal.follow(isFull)
-      rmSync(join(smallDisk, 'other'))
+      giveBack()
       await terminal.follow({ ...isFull, prints: isWhole.prints })
     }
     await terminal.close()

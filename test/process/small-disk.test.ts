@@ -1,11 +1,10 @@
-import { spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { rmSync, statfsSync } from 'node:fs'
+import { statfsSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, skipped, suite } from '../harness.js'
 import { ask, each, eventually, json, NodeProcess, Stop } from './processes.js'
 import type { HttpAnswer } from './processes.js'
-import { mount, unmount } from './small-disks.js'
+import { mount, takeSpace, unmount } from './small-disks.js'
 
 const MEBIBYTE = 1024 * 1024
 const VALUE_BYTES = 900_000
@@ -25,13 +24,6 @@ async function fill (http: string): Promise<{ readonly count: number, readonly r
     const answer = await ask(http, 'POST', '/set?timeout=15000', `key=k${count}&value=${count}${value}`)
     if (answer.status !== 200) return { count, refusal: answer }
   }
-}
-
-/** Takes all free space of a disk, as another program might. Returns a function that frees it. */
-function takeAll (directory: string): () => void {
-  const file = join(directory, 'other')
-  spawnSync('dd', ['if=/dev/zero', `of=${file}`, 'bs=1M'])
-  return () => { rmSync(file) }
 }
 
 const probe = mount(MEBIBYTE)
@@ -91,7 +83,7 @@ suite('A small disk', ({ test, afterEach }) => {
     expect.is(refusal.status, 507, refusal.body)
     expect.ok(count > 40, `${count} values`)
     await before.kill()
-    const giveBack = takeAll(directory)
+    const giveBack = takeSpace(directory)
     const { http } = await start(directory).listening()
     expect.is((await ask(http, 'GET', '/get?key=k0')).status, 200)
     giveBack()
@@ -105,7 +97,7 @@ suite('A small disk', ({ test, afterEach }) => {
     const { http } = await start(directory, '--partitions', '1').listening()
     const value = randomText()
     for (let index = 0; index < 20; index++) await post(http, '/set', `key=k${index}&value=${index}${value}`)
-    const giveBack = takeAll(directory)
+    const giveBack = takeSpace(directory)
     let count = 20
     for (; count < 60; count++) if ((await ask(http, 'POST', '/set?timeout=1000', `key=k${count}&value=${count}${value}`)).status !== 200) break
     expect.ok(count < 60, 'the disk cannot take that much')

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { appendFileSync, mkdtempSync, rmSync, statfsSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
@@ -9,6 +9,25 @@ export function mount (sizeBytes: number): string | undefined {
   if (spawnSync('mount', ['-t', 'tmpfs', '-o', `size=${sizeBytes}`, 'tmpfs', directory]).status === 0) return directory
   rmSync(directory, { recursive: true })
   return undefined
+}
+
+/**
+ * Fills a disk, as another program might, until at most `leftBytes` are free. Returns a function that frees the space again.
+ * It measures before each piece, because a node writes too: it answers a shrinking disk by writing its ballast file.
+ */
+export function takeSpace (directory: string, leftBytes = 0): () => void {
+  const file = join(directory, 'other')
+  const piece = Buffer.alloc(1024 * 1024)
+  for (;;) {
+    const { bavail, bsize } = statfsSync(directory)
+    const excessBytes = bavail * bsize - leftBytes
+    if (excessBytes <= 0) return () => { rmSync(file, { force: true }) }
+    try {
+      appendFileSync(file, piece.subarray(0, excessBytes))
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ENOSPC') throw error
+    }
+  }
 }
 
 export function unmount (directory: string): void {

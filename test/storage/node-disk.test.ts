@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto'
-import { cpSync, existsSync, readdirSync, readFileSync, rmSync, statfsSync, statSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { silentLogger } from '../../src/base/index.js'
 import { DiskError } from '../../src/ports/index.js'
@@ -8,7 +8,7 @@ import type { NodeDisk } from '../../src/storage/index.js'
 import { expect, skipped, suite } from '../harness.js'
 import { FailingFiles } from '../process/failing-files.js'
 import { eventually, temporaryDirectory } from '../process/processes.js'
-import { mount, unmount } from '../process/small-disks.js'
+import { mount, takeSpace, unmount } from '../process/small-disks.js'
 import { ALL, conformsToDisk, outcome, put, remove, text, thrown, write } from './conformance.js'
 import type { DiskUnderTest } from './conformance.js'
 
@@ -143,8 +143,7 @@ suite('the log in real files', ({ test }) => {
       // Six tables that overlap. The write after them makes the last one, which starts a compaction of five.
       for (let table = 0; table < 6; table++) await write(disk.database, put('a', '1'), put(`m${table}`, randomBytes(MIB)), put('z', '1'))
       await eventually('five tables are written', () => readdirSync(join(directory, 'db')).filter((name) => name.endsWith('.log')).length === 1)
-      const { bavail, bsize } = statfsSync(directory)
-      writeFileSync(join(directory, 'other'), Buffer.alloc(bavail * bsize - 2 * MIB))
+      takeSpace(directory, 2 * MIB)
       await write(disk.database, put('a', '1'))
       await eventually('the compaction fails', () => readFileSync(join(directory, 'db', 'LOG'), 'utf8').includes('Compaction error'))
       await write(disk, put('b', Buffer.alloc(MIB / 4)))
