@@ -2,8 +2,13 @@ import type { Socket } from 'node:net'
 import { viewOf } from '../base/index.js'
 import { inputHandleOf, keepStreamMethods, plainHandleOf } from './handle.js'
 
-/** Size of the buffer for reading. libuv reads at most 64 KiB at a time. */
-const BUFFER_BYTES = 64 * 1024
+/**
+ * The most that is read from a socket at a time. A client that has to wait keeps up to this much input in memory, and libuv reads a socket up to 32
+ * times in one pass of the event loop.
+ */
+const READ_BYTES = 64 * 1024
+/** The same after `enlargeReads`. It is several noise messages, because one that arrives in two reads has to be copied together. */
+const LARGE_READ_BYTES = 256 * 1024
 
 type Take = (bytes: Buffer) => void
 
@@ -99,6 +104,19 @@ export function readBorrowed (socket: Socket, take: (buffer: Buffer, size: numbe
   if (!isShared) socket.on('data', (bytes: Buffer) => { take(bytes, bytes.length) })
 }
 
+/**
+ * Makes the reads of `readBorrowed` larger. This is only for a trusted peer, who can then keep the event loop busy four times as long. It may be
+ * called during a read, because both buffers begin at the same byte.
+ */
+export function enlargeReads (socket: Socket): void {
+  const field = fields?.buffer
+  if (field === undefined || shared === undefined) return
+  const present: unknown = Reflect.get(socket, field)
+  if (!Buffer.isBuffer(present) || present === shared) return
+  Reflect.set(socket, field, shared)
+  inputHandleOf(socket)?.useUserBuffer?.(shared)
+}
+
 /** Sets the same fields as the option `onread: { buffer, callback }` of `net.Socket`. @returns false if that is not possible */
 function share (socket: Socket, onread: (size: number, buffer: Buffer) => boolean): boolean {
   const handle = inputHandleOf(socket)
@@ -106,10 +124,11 @@ function share (socket: Socket, onread: (size: number, buffer: Buffer) => boolea
   fields ??= fieldsOf(socket)
   const { buffer, callback } = fields
   if (buffer === undefined || callback === undefined) return false
-  shared ??= Buffer.allocUnsafeSlow(BUFFER_BYTES)
-  Reflect.set(socket, buffer, shared)
+  shared ??= Buffer.allocUnsafeSlow(LARGE_READ_BYTES)
+  const part = shared.subarray(0, READ_BYTES)
+  Reflect.set(socket, buffer, part)
   Reflect.set(socket, callback, onread)
-  handle.useUserBuffer(shared)
+  handle.useUserBuffer(part)
   return true
 }
 

@@ -23,6 +23,9 @@ const FIRST_ALLOCATION_BYTES = 1280 * 1024
 /** Shorter frames, such as acknowledgements, are copied to Node's pool: the bookkeeping for memory of their own would be larger than they are. */
 const UNPOOLED_FRAME_BYTES_MIN = 64
 
+/** A member that sends a piece of this size has its connection read in larger steps from then on. */
+const LONG_PIECE_BYTES = 32 * 1024
+
 const copyFrame = (frame: Uint8Array): Buffer => frame.length < UNPOOLED_FRAME_BYTES_MIN ? Buffer.from(frame) : copyOf(frame)
 
 /** What is left of `NON_MEMBER_FRAME_BYTES_MAX`. One object is shared by all peers. */
@@ -87,10 +90,12 @@ export class InboundChannels {
       release()
       if (this.#streams.get(channel) === stream) this.#streams.delete(channel)
     })
+    const yamuxStream = toYamuxStream(stream)
     // an error thrown by a listener would be an uncaught exception (docs/measured.md, "A listener that throws")
-    toYamuxStream(stream).readWith((bytes) => {
+    yamuxStream.readWith((bytes) => {
       try {
         if (this.#streams.get(channel) !== stream) return
+        if (this.#isMember && bytes.length >= LONG_PIECE_BYTES) yamuxStream.enlargeReads()
         if (channel === 'values') this.valueBytes += bytes.length
         decoder.push(bytes, onFrame)
       } catch (error) {

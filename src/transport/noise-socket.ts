@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net'
 import type { MessageStream } from '@libp2p/interface'
 import type { Uint8ArrayList } from 'uint8arraylist'
-import { readBorrowed, writeAllDirectly } from '../sockets/index.js'
+import { enlargeReads, readBorrowed, writeAllDirectly } from '../sockets/index.js'
 import type { Cable } from './cable.js'
 import { toError } from './errors.js'
 import { freeBuffers } from './free-buffers.js'
@@ -62,6 +62,11 @@ export class NoiseSocket {
     for (const bytes of [takeAll(decoder.buffer), takeAll(tcp.readBuffer)]) this.#read(bytes, bytes.length)
     if (tcp.status !== 'open') throw new Error('the connection closed at once')
     readBorrowed(tcp.socket.removeAllListeners('data'), (buffer, size) => { this.#read(buffer, size) })
+  }
+
+  /** Reads more at a time from now on. Only for members. */
+  enlargeReads (): void {
+    enlargeReads(this.#connection.stream.socket)
   }
 
   /** Encrypts and writes the parts, even if the socket is full. Does nothing if it is closed. @throws {Error} if the nonces are used up */

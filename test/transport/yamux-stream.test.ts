@@ -12,7 +12,7 @@ const log: Logger = Object.assign(() => {}, { error: ignore, trace: ignore, enab
 
 function inboundStream (): YamuxStream {
   const frames = new FrameJoiner({ isFull: false, write: ignore, abort: ignore })
-  const stream = new YamuxStream({ frames, isFull: false, roundTripMs: 0 }, 1, 'inbound', log)
+  const stream = new YamuxStream({ frames, isFull: false, roundTripMs: 0, enlargeReads: ignore }, 1, 'inbound', log)
   stream.protocol = channelTable.kv.protocol
   return stream
 }

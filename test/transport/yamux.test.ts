@@ -5,12 +5,13 @@ import { yamux } from '@chainsafe/libp2p-yamux'
 import type { MessageStream } from '@libp2p/interface'
 import { SNAPSHOT_PROTOCOL } from '../../protocols/index.js'
 import { channelTable } from '../../src/transport/index.js'
+import { NoiseSocket } from '../../src/transport/noise-socket.js'
 import { encodeHeader, FLAG, FrameParser, TYPE, WINDOW_BYTES } from '../../src/transport/yamux/frames.js'
 import type { Header } from '../../src/transport/yamux/frames.js'
 import { STREAMS_MAX } from '../../src/transport/yamux/muxer.js'
 import { expect, suite } from '../harness.js'
 import { rawMuxer, startHostileNode, stopHostileNodes } from './hostile-node.js'
-import { addressOf, startTestNode, stopTestNodes, until } from './transport-helpers.js'
+import { addressOf, connect, startTestNode, stopTestNodes, until } from './transport-helpers.js'
 import type { TestNode } from './transport-helpers.js'
 
 const KV = channelTable.kv.protocol
@@ -53,6 +54,24 @@ suite('our yamux', ({ test, afterEach }) => {
     }
     expect.ok(node.of('frame').every(({ payload }, index) => frames[index]?.equals(payload)))
   })
+
+  for (const isMember of [true, false]) {
+    test(`long frames ${isMember ? 'of a member enlarge' : 'of another peer do not enlarge'} the reads of its connection`, async () => {
+      const { enlargeReads } = NoiseSocket.prototype
+      let isEnlarged = false
+      NoiseSocket.prototype.enlargeReads = () => { isEnlarged = true }
+      try {
+        const [a, b] = [await startTestNode(), await startTestNode()]
+        await connect(a, b)
+        b.transport.trust(a.peer, isMember)
+        a.transport.send(b.peer, 'kv', Buffer.alloc(200_000))
+        await until('the frame has arrived', () => b.of('frame').length === 1)
+        expect.is(isEnlarged, isMember)
+      } finally {
+        NoiseSocket.prototype.enlargeReads = enlargeReads
+      }
+    })
+  }
 
   test('whole and partial messages that arrive together with the handshake are not lost', async () => {
     const ping = (id: number): Buffer => header(TYPE.ping, FLAG.syn, 0, id)

@@ -84,6 +84,10 @@ class YamuxMuxer extends AbstractStreamMuxer<YamuxStream> implements StreamHost 
     return this.#shortestPingMs ?? 0
   }
 
+  enlargeReads (): void {
+    this.#socket.enlargeReads()
+  }
+
   onData (bytes: Uint8Array): void {
     this.#parser.push(bytes)
   }

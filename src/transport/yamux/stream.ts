@@ -26,6 +26,7 @@ export interface StreamHost {
   readonly isFull: boolean
   /** The time of a round trip on the idle link, or 0 if it is not known yet. */
   readonly roundTripMs: number
+  enlargeReads (): void
 }
 
 /** A libp2p stream with yamux's flow control. Our channels use `sendParts` and `readWith`, which bypass libp2p's lists of buffers and its events. */
@@ -74,6 +75,11 @@ export class YamuxStream extends AbstractStream {
     this.#reader = reader
     this.addEventListener('message', ({ data }) => { reader(data.subarray()) })
     this.dispatchReadBuffer()
+  }
+
+  /** Makes the whole connection read more at a time. See `enlargeReads` in `sockets`. */
+  enlargeReads (): void {
+    this.#host.enlargeReads()
   }
 
   /** Takes a piece of a data frame, which is only valid during the call. */
