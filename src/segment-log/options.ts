@@ -2,6 +2,7 @@ import { LARGE_VALUE_BYTES } from '../disk-format/index.js'
 
 const KIB = 1024
 const MIB = 1024 * KIB
+const GIB = 1024 * MIB
 
 export interface SegmentLogOptions {
   /** A segment ends with the first record that reaches this size. Larger ones mean fewer files; with smaller ones, space is freed in smaller steps. */
@@ -20,7 +21,10 @@ export interface SegmentLogOptions {
   readonly replayedSegmentsMax: number
   /** How many emptied segments are kept to be recycled. */
   readonly spareCountMax: number
-  /** Under load, nothing is moved out of this many of the newest segments, because most of it is about to be deleted anyway. */
+  /**
+   * Under load, nothing is moved out of this many of the newest segments, because most of it is about to be deleted anyway. A higher value saves
+   * moves and costs space, so it grows with the disk: beyond 16 GiB, they take at most 1/256 of it.
+   */
   readonly youngCount: number
   /** The cleaner moves this many bytes in one record, which other writes wait for. It moves more only to keep up with them. */
   readonly moveBytes: number
@@ -42,7 +46,7 @@ export function segmentLogOptions (capacityBytes: number, batchBytesMax: number)
     overlayBytesMax,
     replayedSegmentsMax: 16,
     spareCountMax: 4,
-    youngCount: 8,
+    youngCount: Math.min(32, Math.max(8, Math.floor(capacityBytes / (2 * GIB)))),
     moveBytes: 256 * KIB
   }
 }

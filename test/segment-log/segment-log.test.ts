@@ -1,5 +1,6 @@
 import { Prng, toBucket, toLogIndex, toPartitionId } from '../../src/base/index.js'
 import { dataKey, logKey, logRange } from '../../src/disk-format/index.js'
+import { segmentLogOptions } from '../../src/segment-log/index.js'
 import { PutOfParts } from '../../src/ports/index.js'
 import type { DiskOperation } from '../../src/ports/index.js'
 import { runLog } from '../../sim/segment-log/index.js'
@@ -251,5 +252,15 @@ suite('the log in segments', ({ test, beforeEach }) => {
   test('forty seeds of crashes and faults pass, and a seed always runs alike', () => {
     for (let seed = 1; seed <= 40; seed++) expect.is(runLog(seed).violation, undefined, `seed ${seed}`)
     expect.equal(runLog(7), runLog(7))
+  })
+})
+
+suite('the young segments, which the cleaner leaves alone under load', ({ test }) => {
+  test('take more space only on a large disk, and never more than 256 MiB', () => {
+    const mebibytesOn = (gibibytes: number): number => {
+      const { youngCount, segmentBytes } = segmentLogOptions(gibibytes * 1024 ** 3, Infinity)
+      return youngCount * segmentBytes / 1024 ** 2
+    }
+    expect.equal([1, 17, 32, 64, 4096].map(mebibytesOn), [16, 64, 128, 256, 256])
   })
 })
