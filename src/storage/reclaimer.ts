@@ -21,10 +21,12 @@ const SEARCH_INTERVAL_MS_MAX_SHORT = 60_000
 const QUIET_BYTES_MAX = MEBIBYTE
 
 /**
- * If nothing was written since the last search, the next search comes after this many intervals. Searches continue even without writes: a search
+ * If the node was idle since the last search, the next search comes after this many intervals. Searches continue even without writes: a search
  * sees only data in table files (SSTables), and LevelDB may have moved more data there since the previous search.
  */
 const IDLE_FACTOR = 6
+/** A node counts as idle if it wrote at most this many bytes. Even then it tests its disk with a small write every ten seconds. */
+const IDLE_BYTES_MAX = 1024
 
 /**
  * Less garbage than this is ignored. The limit is higher for a busy database, because LevelDB will soon compact most of its garbage anyway,
@@ -65,7 +67,7 @@ export class Reclaimer {
   #isClosed = false
   /** `FreeSpace.spentBytes` at the last search. */
   #seenBytes = 0
-  /** Whether nothing was written between the last two searches. */
+  /** Whether the node was idle between the last two searches. */
   #isIdle = false
   readonly #intervalMsMin: number
   #intervalMs: number
@@ -120,7 +122,7 @@ export class Reclaimer {
     const { spentBytes } = this.#free
     const writtenBytes = spentBytes - this.#seenBytes
     this.#seenBytes = spentBytes
-    this.#isIdle = writtenBytes === 0
+    this.#isIdle = writtenBytes <= IDLE_BYTES_MAX
     const toleratedBytes = writtenBytes <= QUIET_BYTES_MAX || this.#free.isShort ? TOLERATED_BYTES_QUIET : TOLERATED_BYTES_BUSY
     const ranges = worthCompacting(await this.#measure(), toleratedBytes)
     if (ranges.length === 0) return

@@ -2,10 +2,12 @@ import { randomBytes } from 'node:crypto'
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setImmediate as nextPass } from 'node:timers/promises'
 import type { DiskUse } from '../../src/ports/index.js'
 import { withGaps, worthCompacting } from '../../src/storage/garbage.js'
 import { openLevelDisk } from '../../src/storage/index.js'
 import type { LevelDisk } from '../../src/storage/index.js'
+import { Reclaimer } from '../../src/storage/reclaimer.js'
 import { expect, suite } from '../harness.js'
 import { eventually } from '../process/processes.js'
 import { ALL, clear, put, write } from './conformance.js'
@@ -29,6 +31,27 @@ suite('Garbage in a database', ({ test }) => {
     ]
     expect.equal(worthCompacting(stretches, 45).map(show), ['a-c', 'f-g'])
     expect.equal(worthCompacting(stretches, 46), [], 'so little is not compacted')
+  })
+
+  test('is searched for less often while the node only tests its disk', async () => {
+    const { setTimeout: real } = globalThis
+    const timers: Array<{ readonly search: () => void, readonly ms: number }> = []
+    globalThis.setTimeout = ((search: () => void, ms: number) => {
+      timers.push({ search, ms })
+      return { unref: () => {} }
+    }) as never
+    try {
+      const free = { spentBytes: 0, isShort: false }
+      void new Reclaimer({ database: { approximateSize: async () => 0 }, free, reclaimIntervalMs: 10_000 } as never, () => [], async () => {})
+      for (const writtenBytes of [50_000, 400, 0, 50_000]) {
+        free.spentBytes += writtenBytes
+        timers.at(-1)?.search()
+        await nextPass()
+      }
+    } finally {
+      globalThis.setTimeout = real
+    }
+    expect.equal(timers.map(({ ms }) => ms / 1000), [10, 10, 60, 60, 10])
   })
 })
 
