@@ -28,6 +28,31 @@ suite('a slave that has missed new expiries of large values', ({ test }) => {
       expect.ok(longestStep >= 12 && longestStep <= 24, `${longestStep} entries at once`)
     })
   }
+
+  test('gets its mastership back only after it has applied them', async () => {
+    // On this slow disk, the entries take longer than mastership waits before it returns.
+    const world = await grown('renewals at a former master', 'abc', 1, { flushUsMin: 80_000, flushUsMax: 80_000 })
+    const partitionAt = (name: string): { role: string, appliedIndex?: number | undefined } | undefined => world.node(name).driver?.partitions()[0]
+    const masterNow = (): string | undefined => world.running().find(({ name }) => partitionAt(name)?.role === 'master')?.name
+    const key = Buffer.from('key')
+    await world.run(5000)
+    const preferred = masterNow()!
+    await transact(world, preferred, [{ op: 'set', key, value: Buffer.alloc(VALUE_BYTES) }])
+    await world.run(5000)
+    let [applied, longestStep] = [partitionAt(preferred)?.appliedIndex ?? 0, 0]
+    world.crash(preferred)
+    expect.ok(await world.until(() => masterNow() !== undefined, 10_000))
+    const successor = masterNow()!
+    for (let at = 0; at < 400; at++) await transact(world, successor, [{ op: 'expire', key, expiry: { kind: 'after', ms: 999_000 + at } }])
+    world.start(preferred)
+    expect.ok(await world.until(() => {
+      const now = partitionAt(preferred)?.appliedIndex ?? 0
+      longestStep = Math.max(longestStep, now - applied)
+      applied = Math.max(applied, now)
+      return masterNow() === preferred
+    }, 60_000))
+    expect.ok(longestStep <= 24, `${longestStep} entries at once`)
+  })
 })
 
 suite('a slave that has paused', ({ test }) => {
