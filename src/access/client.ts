@@ -1,11 +1,6 @@
 import type { KvErrorDetail } from '../base/index.js'
-
-/** What clients hold, each with a `Budget`. The numbers are positions in `Client.held`. */
-export const RESOURCES = { connections: 0, requests: 1, lastingRequests: 2, bodyBytes: 3, answerBytes: 4, redisConnections: 5, commandBytes: 6, replyBytes: 7 } as const
-export type Resource = (typeof RESOURCES)[keyof typeof RESOURCES]
-
-/** An amount of 0 for each resource. */
-export const nothingHeld = (): number[] => [0, 0, 0, 0, 0, 0, 0, 0]
+import { nothingHeld } from '../ports/index.js'
+import type { Holder } from '../ports/index.js'
 
 /** What each client may use of one node (`network.client_…`). Undefined means no limit. */
 export interface ClientQuota {
@@ -53,7 +48,7 @@ class RateLimit {
 }
 
 /** What one client uses of this node, over all its connections and both protocols. A client is a token, or else an address. */
-export class Client {
+export class Client implements Holder {
   /** For messages: `the token web`, `the address 10.0.0.7`. */
   readonly name: string
   /** By `Resource`. */

@@ -1,7 +1,6 @@
 /** Who a client is, what it may do, and how much (`DESIGN.md`). HTTP and the Redis port ask the same `Gate`. */
-export { Budget, RESERVE_SHARE } from './budget.js'
 export { type Caller, callerOf } from './caller.js'
-export { Client, type ClientQuota, RESOURCES } from './client.js'
+export { Client, type ClientQuota } from './client.js'
 export { Gate, type GateOptions, type Presented } from './gate.js'
 export { guardedApi, transactionProblem } from './guarded-api.js'
 export { Limits, NO_CONNECTIONS_LEFT, Slot, SPARE_CONNECTIONS } from './limits.js'

@@ -1,4 +1,4 @@
-import { FairQueue } from '../sockets/index.js'
+import { FairQueue } from '../base/index.js'
 
 /** The ms that clients get in one pass of the event loop. Then sockets, timers and the node's main loop get their turn. */
 const SLICE_MS = { min: 0.25, max: 10 }

@@ -1,6 +1,6 @@
-import type { Budget, Gate } from '../access/index.js'
+import type { Gate } from '../access/index.js'
 import type { Logger } from '../base/index.js'
-import type { NodeApi } from '../ports/index.js'
+import type { Budget, NodeApi } from '../ports/index.js'
 import type { BodyQueue } from './body-queue.js'
 import type { Connections } from './connections.js'
 import type { LastingRequests } from './lasting-requests.js'

@@ -4,6 +4,7 @@
  * libp2p, and in the simulator with a virtual disk and network. The other files define a node's options and inputs, and the requests that it answers.
  */
 export * from './activity.js'
+export * from './budget.js'
 export * from './channel-limits.js'
 export * from './disk.js'
 export * from './client-limits.js'

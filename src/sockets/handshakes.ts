@@ -2,11 +2,11 @@ import { constants } from 'node:crypto'
 import type { Socket } from 'node:net'
 import { createServer } from 'node:tls'
 import type { Server, TLSSocket } from 'node:tls'
+import { FairQueue } from '../base/index.js'
 import type { Logger } from '../base/index.js'
 import type { Credentials } from '../certificates/index.js'
 import { addressBlockOf } from './address-block.js'
 import { CertifiedSockets } from './certified-names.js'
-import { FairQueue } from './fair-queue.js'
 import { reserveForTls, setCarrier } from './handle.js'
 
 /** Handshakes that begin in one turn of the event loop. Each takes a millisecond or more, and a crowd of clients must not hold up heartbeats. */

@@ -1,7 +1,6 @@
 /** Listening and TLS for the front ends (HTTP and Redis). For them and the transport: reads and writes with less work than Node.js's streams need. */
 export { addressBlockOf } from './address-block.js'
 export { certificateProblem, certifiedName } from './certified-names.js'
-export { FairQueue } from './fair-queue.js'
 export { keepFromHttpParser, restOfWriteBytes } from './handle.js'
 export { enlargeReads, Incoming, readBorrowed } from './incoming.js'
 export { acceptedCount, type ListenAddress, ListenError, listen } from './listen.js'

@@ -1,5 +1,6 @@
 import { Socket } from 'node:net'
-import { Budget, Client, RESOURCES } from '../../src/access/index.js'
+import { Client } from '../../src/access/index.js'
+import { Budget, RESOURCES } from '../../src/ports/index.js'
 import { Connections } from '../../src/http/connections.js'
 import { httpOptionsDefault } from '../../src/http/index.js'
 import { awaitLargeAnswer } from '../../src/http/large-answer.js'

@@ -1,4 +1,5 @@
-import type { Budget, Slot } from '../../access/index.js'
+import type { Slot } from '../../access/index.js'
+import type { Budget } from '../../ports/index.js'
 
 /** Each connection may hold this many bytes of replies, whatever the others hold. */
 const ALLOWANCE_BYTES = 16 * 1024

@@ -1,4 +1,15 @@
-import type { Client, Resource } from './client.js'
+/** What clients hold, each with a `Budget`. The numbers are positions in `Holder.held`. */
+export const RESOURCES = { connections: 0, requests: 1, lastingRequests: 2, bodyBytes: 3, answerBytes: 4, redisConnections: 5, commandBytes: 6, replyBytes: 7 } as const
+export type Resource = (typeof RESOURCES)[keyof typeof RESOURCES]
+
+/** An amount of 0 for each resource. */
+export const nothingHeld = (): number[] => [0, 0, 0, 0, 0, 0, 0, 0]
+
+/** A client, as budgets know it. */
+export interface Holder {
+  /** By `Resource`. */
+  readonly held: number[]
+}
 
 /** Beyond a budget's limit there is a reserve of this share, for clients that hold little. One of them may take half of it. */
 export const RESERVE_SHARE = 1 / 8
@@ -23,35 +34,35 @@ export class Budget {
   }
 
   /** Whether the client may take this much more. @param max a lower limit, for a use that has to leave room for others */
-  hasRoom (client: Client, amount: number, max = this.max): boolean {
+  hasRoom (client: Holder, amount: number, max = this.max): boolean {
     return this.#held + amount <= max || this.hasReserve(client, amount, max)
   }
 
   /** Whether the client holds so little that it may take this much more, even if others have used up the limit. */
-  hasReserve (client: Client, amount: number, max = this.max): boolean {
+  hasReserve (client: Holder, amount: number, max = this.max): boolean {
     return (client.held[this.resource] as number) + amount <= max * RESERVE_SHARE / 2 && this.#held + amount <= max * (1 + RESERVE_SHARE)
   }
 
   /** Takes an amount until `release` is called. Returns false, and takes nothing, if there is no room. */
-  take (client: Client, amount: number): boolean {
+  take (client: Holder, amount: number): boolean {
     if (!this.hasRoom(client, amount)) return false
     this.add(client, amount)
     return true
   }
 
   /** Like `take`, but more than the limit is granted while nothing else is held. Otherwise no retry could ever succeed. */
-  takeOrAll (client: Client, amount: number): boolean {
+  takeOrAll (client: Holder, amount: number): boolean {
     if (this.#held > 0) return this.take(client, amount)
     this.add(client, amount)
     return true
   }
 
-  release (client: Client, amount: number): void {
+  release (client: Holder, amount: number): void {
     this.add(client, -amount)
   }
 
   /** Counts an amount whether there is room or not. A negative one is given back. */
-  add (client: Client, amount: number): void {
+  add (client: Holder, amount: number): void {
     this.#held += amount
     client.held[this.resource] = (client.held[this.resource] as number) + amount
   }
