@@ -63,7 +63,7 @@ export function writeMap (writer: Writer, map: ClusterMap): void {
   writeSettingRequests(writer, 13, map.requests ?? [])
   if (map.level !== undefined) writer.uint(14, map.level)
   for (const token of map.tokens ?? []) writeToken(writer, 15, token)
-  if (map.tokenRevokedEpoch !== undefined) writer.uint(16, map.tokenRevokedEpoch)
+  if (map.revokedEpoch !== undefined) writer.uint(16, map.revokedEpoch)
   if (map.admission !== undefined) writeAdmission(writer, 17, map.admission)
 }
 
@@ -120,7 +120,7 @@ export function readMap (reader: Reader): ClusterMap {
           systemVoters, systemInitialVoters: systemInitialVoters ?? systemVoters, replicaCount, partitions: arrange(found),
           partitionIdMax: partitionFrom(partitionIdMax ?? Math.max(0, found.length - 1)), foundingPartitionCount: foundingPartitionCount ?? found.length, plan,
           ...(requests.length === 0 ? {} : { requests }), ...(level === undefined ? {} : { level }),
-          ...(tokens.length === 0 ? {} : { tokens }), ...(revoked === 0 ? {} : { tokenRevokedEpoch: epochFrom(revoked) }),
+          ...(tokens.length === 0 ? {} : { tokens }), ...(revoked === 0 ? {} : { revokedEpoch: epochFrom(revoked) }),
           ...(admission === undefined ? {} : { admission })
         }
         const problem = clusterMapProblem(map)

@@ -122,7 +122,7 @@ export interface ClusterMap {
   /** The tokens of clients, oldest first, with unique names and hashes. Absent if there are none. */
   readonly tokens?: readonly MapToken[]
   /** The last epoch in which a token was revoked. Absent if none ever was. */
-  readonly tokenRevokedEpoch?: Epoch
+  readonly revokedEpoch?: Epoch
   /** Absent until the first invite or revocation of a node. */
   readonly admission?: MapAdmission
 }

@@ -303,7 +303,7 @@ export const clusterMap: fc.Arbitrary<ClusterMap> = mapMembers.chain((members) =
     systemInitialVoters: group(5),
     replicaCount: fc.nat(7)
   }), fc.nat(3), fc.option(mapToken, { freq: 2 }), fc.option(admission, { freq: 2 })).map(([shared, rest, level, token, admission]) =>
-    ({ ...rest, ...shared, ...level > 1 ? { level } : {}, ...token === null ? {} : { tokens: [token], tokenRevokedEpoch: rest.epoch }, ...admission === null ? {} : { admission } }))
+    ({ ...rest, ...shared, ...level > 1 ? { level } : {}, ...token === null ? {} : { tokens: [token], revokedEpoch: rest.epoch }, ...admission === null ? {} : { admission } }))
 })
 
 const placement: fc.Arbitrary<ConfiguredPlacement> = fc.uniqueArray(nodeName, { minLength: 1, maxLength: 9 }).chain((names) => fc.record({

@@ -224,7 +224,7 @@ export function clusterMapPlain (map: ClusterMap): Plain {
     ...optional('partitionIdMax', map.partitionIdMax === count - 1 ? undefined : map.partitionIdMax),
     ...optional('foundingPartitionCount', map.foundingPartitionCount === count ? undefined : map.foundingPartitionCount),
     ...optional('plan', map.plan === undefined ? undefined : scalePlanPlain(map.plan)), ...requestsPlain(map.requests ?? []), ...optional('level', map.level),
-    ...repeated('tokens', (map.tokens ?? []).map(tokenPlain)), ...optional('tokenRevokedEpoch', map.tokenRevokedEpoch), ...optional('admission', map.admission && admissionPlain(map.admission))
+    ...repeated('tokens', (map.tokens ?? []).map(tokenPlain)), ...optional('revokedEpoch', map.revokedEpoch), ...optional('admission', map.admission && admissionPlain(map.admission))
   }
 }
 

@@ -43,8 +43,8 @@ export const accessMutants: readonly Mutant[] = [
     about: 'A late copy of the request that added a token adds it again after its revocation.',
     breaks: 'token-stays-revoked: a revoked token never returns',
     file: 'src/cluster-map/token-commands.ts',
-    find: 'if (epoch < tokenRevokedEpoch)',
-    replace: 'if (epoch + tokenRevokedEpoch < 0)',
+    find: 'if (epoch < revokedEpoch)',
+    replace: 'if (epoch + revokedEpoch < 0)',
     scenario: 'token-request-replayed',
     seedsMax: 200,
     scenarioKind: 'access'
