@@ -19,6 +19,8 @@ export interface FrameCodec<Message> {
 }
 
 const MESSAGES = 1
+/** Only in frames about keys and logs, and then first, so that it can be read without the rest. */
+const REVOKED_EPOCH = 2
 /** The most bytes that the tags and length prefixes around one message can take. Used for size estimates. */
 const ENVELOPE_SIZE_BYTES = 12
 /** `encodeFrameParts` does not copy values and payloads of this size or more. Shorter ones fit into Node's pool of buffers, where a copy is cheap. */
@@ -35,13 +37,14 @@ function writeMessage<Message> (codec: FrameCodec<Message>, writer: Writer, mess
   writer.end(envelope)
 }
 
-function writerFor<Message> (codec: FrameCodec<Message>, messages: readonly Message[], sizeBytesMax: number, referencedBytesMin?: number): Writer {
-  let size = 0
+function writerFor<Message> (codec: FrameCodec<Message>, messages: readonly Message[], sizeBytesMax: number, revokedEpoch = 0, referencedBytesMin?: number): Writer {
+  let size = revokedEpoch === 0 ? 0 : ENVELOPE_SIZE_BYTES
   for (const message of messages) {
     const guess = codec.sizeGuess(message)
     size += guess < (referencedBytesMin ?? Infinity) ? guess + ENVELOPE_SIZE_BYTES : AROUND_REFERENCE_SIZE_BYTES
   }
-  return new Writer(size < sizeBytesMax ? size : sizeBytesMax, referencedBytesMin)
+  const writer = new Writer(size < sizeBytesMax ? size : sizeBytesMax, referencedBytesMin)
+  return revokedEpoch === 0 ? writer : writer.uint(REVOKED_EPOCH, revokedEpoch)
 }
 
 /** Encodes all messages as one frame, and asserts that they fit. If they may be too large for one frame, use `encodeFrames`. */
@@ -57,19 +60,20 @@ export function encodeFrame<Message> (codec: FrameCodec<Message>, messages: read
  * Encodes all messages, in order, in as few frames as possible. A new frame begins when the next message would take the current frame over the
  * target size or over `FRAME_MESSAGE_COUNT_MAX` messages. A single message always fits into a frame, because the sizes of its parts are limited.
  * Returns no frame if there are no messages.
+ * @param revokedEpoch see `revokedEpochOf`
  */
-export function encodeFrames<Message> (codec: FrameCodec<Message>, messages: readonly Message[]): Buffer[] {
-  return splitIntoFrames(codec, messages, undefined) as Buffer[] // nothing is referred to, so there are no parts
+export function encodeFrames<Message> (codec: FrameCodec<Message>, messages: readonly Message[], revokedEpoch = 0): Buffer[] {
+  return splitIntoFrames(codec, messages, revokedEpoch, undefined) as Buffer[] // nothing is referred to, so there are no parts
 }
 
 /** Like `encodeFrames`, but the frames refer to large values and payloads instead of holding copies. Those must not be changed afterwards. */
-export function encodeFrameParts<Message> (codec: FrameCodec<Message>, messages: readonly Message[]): Bytes[] {
-  return splitIntoFrames(codec, messages, REFERENCED_SIZE_BYTES_MIN)
+export function encodeFrameParts<Message> (codec: FrameCodec<Message>, messages: readonly Message[], revokedEpoch = 0): Bytes[] {
+  return splitIntoFrames(codec, messages, revokedEpoch, REFERENCED_SIZE_BYTES_MIN)
 }
 
-function splitIntoFrames<Message> (codec: FrameCodec<Message>, messages: readonly Message[], referencedBytesMin: number | undefined): Bytes[] {
+function splitIntoFrames<Message> (codec: FrameCodec<Message>, messages: readonly Message[], revokedEpoch: number, referencedBytesMin: number | undefined): Bytes[] {
   const frames: Bytes[] = []
-  let writer = writerFor(codec, messages, codec.frameSizeBytesTarget, referencedBytesMin)
+  let writer = writerFor(codec, messages, codec.frameSizeBytesTarget, revokedEpoch, referencedBytesMin)
   let count = 0
   for (const message of messages) {
     const before = writer.length
@@ -78,13 +82,21 @@ function splitIntoFrames<Message> (codec: FrameCodec<Message>, messages: readonl
     count++
     if (count > 1 && (writer.length > codec.frameSizeBytesTarget || count > FRAME_MESSAGE_COUNT_MAX)) {
       frames.push(writer.finishParts(before))
-      writer = writerFor(codec, [message], codec.frameSizeBytesMax, referencedBytesMin)
+      writer = writerFor(codec, [message], codec.frameSizeBytesMax, revokedEpoch, referencedBytesMin)
       writeMessage(codec, writer, message)
       count = 1
     }
   }
   if (count > 0) frames.push(writer.finishParts())
   return frames
+}
+
+/** The epoch of the last revocation in the map of a frame's sender, or 0 if there was none. @throws {DecodeError} */
+export function revokedEpochOf (payload: Uint8Array): number {
+  if (payload[0] !== REVOKED_EPOCH << 3) return 0
+  const reader = new Reader(payload)
+  reader.field()
+  return reader.uint()
 }
 
 /** Decodes a frame's messages, in order, and skips those that only a newer version understands. @throws {DecodeError} */

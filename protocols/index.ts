@@ -1,5 +1,6 @@
 /** GoKeyDB's wire protocols. Each has its own folder with an `index.ts`. The `.proto` files in these folders are the authoritative schemas. */
 export * from './cluster/index.js'
+export { revokedEpochOf } from './frames.js'
 export * from './kv/index.js'
 export * from './limits.js'
 export * from './membership/index.js'

@@ -157,15 +157,17 @@ function readPlacement (reader: Reader): GroupPlacement {
   }
 }
 
-export function writeChangeRequest (writer: Writer, { id, command }: ChangeRequest): void {
+export function writeChangeRequest (writer: Writer, { id, command, revokedEpoch }: ChangeRequest): void {
   writer.uint(1, id)
   const begun = writer.begin(2)
   writeMapCommand(writer, command)
   writer.end(begun)
+  if (revokedEpoch !== undefined) writer.uint(3, revokedEpoch)
 }
 
 export function readChangeRequest (reader: Reader): ChangeRequest {
   let seen = 0
+  let revoked = 0
   let id = 0
   let command: MapCommand | undefined
   for (;;) {
@@ -174,9 +176,10 @@ export function readChangeRequest (reader: Reader): ChangeRequest {
       case 0:
         requireFields('change request', seen, CHANGE_REQUIRED)
         if (command === undefined) throw new DecodeError('a change request without a command')
-        return { kind: 'change-request', id, command }
+        return { kind: 'change-request', id, command, ...revoked === 0 ? {} : { revokedEpoch: epochFrom(revoked) } }
       case 1: id = reader.uint(); break
       case 2: command = readMapCommand(reader.message()); break
+      case 3: revoked = reader.uint(); break
       default: reader.skip(); continue
     }
     seen = markSeen(seen, field)

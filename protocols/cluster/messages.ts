@@ -121,7 +121,7 @@ export interface ClusterMap {
   readonly level?: number
   /** The tokens of clients, oldest first, with unique names and hashes. Absent if there are none. */
   readonly tokens?: readonly MapToken[]
-  /** The last epoch in which a token was revoked. Absent if none ever was. */
+  /** The last epoch in which a token or a node was revoked. Absent if none ever was. */
   readonly revokedEpoch?: Epoch
   /** Absent until the first invite or revocation of a node. */
   readonly admission?: MapAdmission
@@ -426,7 +426,7 @@ export type ClusterMessage =
     readonly diskHangsMs?: number
   }
   /** Asks the coordinator to make a change that was requested at the sender. */
-  | { readonly kind: 'change-request', readonly id: number, readonly command: MapCommand }
+  | { readonly kind: 'change-request', readonly id: number, readonly command: MapCommand, readonly revokedEpoch?: Epoch }
   /** The answer to the change request with this `id`. `done` means that the change is in effect, and on the disks of a majority. */
   | { readonly kind: 'change-reply', readonly id: number, readonly outcome: ChangeOutcome }
   /** Asks the coordinator for a preview of a plan for `partitionCount` partitions or, if that is undefined, for the progress of the current plan. */

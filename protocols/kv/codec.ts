@@ -88,10 +88,10 @@ const codec: FrameCodec<KvMessage> = {
 export const encodeKvFrame = (messages: readonly KvMessage[]): Buffer => encodeFrame(codec, messages)
 
 /** Encodes the messages in as many frames as they need. */
-export const encodeKvFrames = (messages: readonly KvMessage[]): Buffer[] => encodeFrames(codec, messages)
+export const encodeKvFrames = (messages: readonly KvMessage[], revokedEpoch?: number): Buffer[] => encodeFrames(codec, messages, revokedEpoch)
 
 /** Like `encodeKvFrames`, without copying large values. */
-export const encodeKvFrameParts = (messages: readonly KvMessage[]): Bytes[] => encodeFrameParts(codec, messages)
+export const encodeKvFrameParts = (messages: readonly KvMessage[], revokedEpoch?: number): Bytes[] => encodeFrameParts(codec, messages, revokedEpoch)
 
 /** Decodes the messages of a frame. Keys and values are views of the frame. @throws {DecodeError} */
 export const decodeKvFrame = (payload: Uint8Array): KvMessage[] => decodeFrame(codec, payload)

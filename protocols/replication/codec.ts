@@ -231,10 +231,10 @@ const codec: FrameCodec<Message> = {
 export const encodeReplicationFrame = (messages: readonly Message[]): Buffer => encodeFrame(codec, messages)
 
 /** Encodes the messages in as many frames as they need. */
-export const encodeReplicationFrames = (messages: readonly Message[]): Buffer[] => encodeFrames(codec, messages)
+export const encodeReplicationFrames = (messages: readonly Message[], revokedEpoch?: number): Buffer[] => encodeFrames(codec, messages, revokedEpoch)
 
 /** Like `encodeReplicationFrames`, without copying large payloads. */
-export const encodeReplicationFrameParts = (messages: readonly Message[]): Bytes[] => encodeFrameParts(codec, messages)
+export const encodeReplicationFrameParts = (messages: readonly Message[], revokedEpoch?: number): Bytes[] => encodeFrameParts(codec, messages, revokedEpoch)
 
 /** Decodes the messages of a frame. The payloads of log entries are views into the frame's buffer, not copies. @throws {DecodeError} */
 export const decodeReplicationFrame = (payload: Uint8Array): Message[] => decodeFrame(codec, payload)

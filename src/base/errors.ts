@@ -34,6 +34,7 @@ export type KvErrorDetail =
   | { readonly code: 'member_unknown', readonly name: string }
   | { readonly code: 'change_refused', readonly reason: string }
   | { readonly code: 'change_unknown', readonly reason: string }
+  | { readonly code: 'revocation_unconfirmed', readonly reason: string }
   | { readonly code: 'storage_failed', readonly reason: string }
   /** `origin` is undefined if the web page hides its origin. */
   | { readonly code: 'origin_refused', readonly origin: string | undefined }
@@ -78,6 +79,7 @@ export const outcomeByCode = {
   member_unknown: 'unchanged',
   change_refused: 'unchanged',
   change_unknown: 'unknown',
+  revocation_unconfirmed: 'unknown',
   storage_failed: 'unchanged',
   origin_refused: 'unchanged',
   host_unknown: 'unchanged',
@@ -102,6 +104,9 @@ export class KvError extends Error {
     return outcomeByCode[this.detail.code]
   }
 }
+
+/** Why a step has failed, for a message about the whole. The usual descriptions say that nothing was changed, which need not hold for the whole. */
+export const causeOf = (detail: KvErrorDetail): string => 'reason' in detail ? detail.reason : detail.code === 'stopping' ? 'this node is stopping' : describeKvError(detail)
 
 /** Returns a human-readable sentence that says what went wrong, where, and what to do. */
 export function describeKvError (detail: KvErrorDetail): string {
@@ -134,6 +139,8 @@ export function describeKvError (detail: KvErrorDetail): string {
     case 'member_unknown': return `the cluster has no member ${detail.name}; GET /v1/members lists them`
     case 'change_refused': return `the cluster was not changed: ${detail.reason}`
     case 'change_unknown': return `the cluster may or may not change: ${detail.reason}; asking again does no harm`
+    case 'revocation_unconfirmed':
+      return `the revocation is stored, but nodes that are cut off may not know it yet: ${detail.reason}; ask again until every partition has confirmed it`
     case 'storage_failed': return `this node's storage failed: ${detail.reason}; ask another node`
     case 'origin_refused':
       return detail.origin === undefined

@@ -49,7 +49,8 @@ function revokeNode (map: ClusterMap, { invites, revoked }: MapAdmission, { peer
   const member = memberByPeer(map, peer)
   const lost = member === undefined || force ? unchanged(map) : applyLose(map, member.id)
   if (typeof lost.outcome === 'object') return lost
-  return changed(map, { ...lost.map, admission: { closedEpoch: toEpoch(map.epoch + 1), invites: cancelled(invites), revoked: [...revoked, peer].slice(-REVOKED_COUNT_MAX) } })
+  const epoch = toEpoch(map.epoch + 1)
+  return changed(map, { ...lost.map, revokedEpoch: epoch, admission: { closedEpoch: epoch, invites: cancelled(invites), revoked: [...revoked, peer].slice(-REVOKED_COUNT_MAX) } })
 }
 
 /**

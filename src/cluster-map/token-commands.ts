@@ -13,7 +13,7 @@ export function applyAddToken (map: ClusterMap, { token, epoch }: MapCommand & {
   if (tokens.some(({ hash }) => hash === token.hash)) return unchanged(map)
   if (tokens.some(({ name }) => name === token.name)) return refuse(map, 'name_taken', `there is a token named ${token.name} already; choose another name, or revoke it first`)
   // Requests are repeated, so this may be a late copy of the one that added the revoked token.
-  if (epoch < revokedEpoch) return refuse(map, 'outdated', 'a token was revoked at the same time; try again')
+  if (epoch < revokedEpoch) return refuse(map, 'outdated', 'a token or a node was revoked at the same time; try again')
   if (tokens.length >= TOKEN_COUNT_MAX) return refuse(map, 'cluster_full', `the cluster has ${TOKEN_COUNT_MAX} tokens, the most it can have; revoke those that have expired`)
   return changed(map, { tokens: [...tokens, token] })
 }

@@ -36,6 +36,7 @@ export const statusByCode = {
   write_unknown: 504,
   read_timeout: 504,
   change_unknown: 504,
+  revocation_unconfirmed: 504,
   disk_full: 507
 } as const satisfies Record<KvErrorCode, number>
 

@@ -99,6 +99,8 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
   /** The watches of keys. `watches` has those of the map. */
   readonly changes: WatchService
   readonly early = new EarlyFrames()
+  /** Frames whose senders know of a revocation that this node's map lacks. */
+  readonly ahead = new EarlyFrames()
   readonly meter: RequestMeter
   readonly answers: DeferredAnswers
   readonly places: NumberedPlaces
@@ -181,6 +183,10 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
 
   get nowMs (): number {
     return this.#given.turn.nowMs
+  }
+
+  get revokedEpoch (): number {
+    return this.cluster.entry.revokedEpoch
   }
 
   answerQuery (partition: PartitionId, work: PendingRead, query: Query, moment: ReadMoment): void {

@@ -1,6 +1,8 @@
-import { AssertionError, DecodeError, isPeerId, toPeerId } from '../base/index.js'
+import { AssertionError, DecodeError, isPeerId, toEpoch, toPeerId } from '../base/index.js'
+import type { PeerId } from '../base/index.js'
 import type { NodeRecord } from '../disk-format/index.js'
 import { decodeClusterFrame } from '../../protocols/cluster/index.js'
+import { revokedEpochOf } from '../../protocols/index.js'
 import { decodeKvFrame } from '../../protocols/kv/index.js'
 import { decodeMembershipFrame } from '../../protocols/membership/index.js'
 import { decodeReplicationFrame } from '../../protocols/replication/index.js'
@@ -8,6 +10,7 @@ import type { Fitness } from '../replication/index.js'
 import type { DiskError, DiskUse, NodeInput, NodeOptions, Turn } from '../ports/index.js'
 import { NodeParts } from './assembly.js'
 import type { NodePorts } from './assembly.js'
+import type { EarlyFrame } from './connections/early-frames.js'
 import { isCostly } from './connections/request-limits.js'
 import { TICK_MS } from './housekeeping.js'
 import { LocalApi } from './local-api.js'
@@ -37,6 +40,8 @@ export class NodeDriver extends LocalApi implements Turn {
   /** When the first of `#inputs` was queued, by the stopwatch. */
   #firstInputMs: number | undefined
   nowMs: number
+  /** The map's epoch when a frame was last held back for a newer one. */
+  #heldAtEpoch = 0
   #expireAtMs = 0
   #fitness: Fitness = 'fit'
   #proveDiskAtMs = 0
@@ -73,6 +78,7 @@ export class NodeDriver extends LocalApi implements Turn {
     const inputs = this.#inputs
     this.#inputs = []
     for (const input of inputs) this.#take(input, nowMs)
+    this.#takeHeldFrames(nowMs)
     if (this.#failed !== undefined) return
     this.parts.replicas.tick(nowMs)
     this.parts.housekeeping.turn(inputs, nowMs)
@@ -126,7 +132,11 @@ export class NodeDriver extends LocalApi implements Turn {
         this.parts.gateway.write(input.operation, input, this.parts.answers.deferred(input.answer, input), nowMs)
         return
       case 'store': this.parts.takeCall(input.call); return
-      case 'frame': this.#frame(input, nowMs); return
+      case 'frame':
+        this.parts.peerManager.heard(input.peer)
+        this.#takeHeldFrames(nowMs)
+        this.#frame(input.peer, input, nowMs)
+        return
       case 'flushed':
         this.parts.commit.complete(input.error)
         if (input.error !== undefined) this.#diskFailed(input.error)
@@ -145,6 +155,7 @@ export class NodeDriver extends LocalApi implements Turn {
         const member = this.parts.cluster.memberOf(input.peer)
         this.parts.cluster.disconnected(input.peer)
         this.parts.early.take(input.peer)
+        this.parts.ahead.take(input.peer)
         this.parts.peerManager.disconnected(input.peer, nowMs)
         if (member !== undefined) this.parts.replicas.memberDisconnected(member, nowMs)
         this.parts.gateway.disconnected(input.peer)
@@ -187,10 +198,27 @@ export class NodeDriver extends LocalApi implements Turn {
     }
   }
 
-  #frame (input: NodeInput & { kind: 'frame' }, nowMs: number): void {
-    const { peer, channel, payload } = input
+  /** Holds a frame about keys or logs back while its sender knows of a revocation that this node does not (`DESIGN.md`, "When rights end"). */
+  #holdsBack (peer: PeerId, frame: EarlyFrame): boolean {
+    const { cluster, ahead } = this.parts
+    const revokedEpoch = revokedEpochOf(frame.payload)
+    if (revokedEpoch <= cluster.epoch) return false
+    this.#heldAtEpoch = cluster.epoch
+    ahead.keep(peer, frame)
+    cluster.compare(peer, toEpoch(revokedEpoch))
+    return true
+  }
+
+  /** To be called before any other frame, which would overtake them. */
+  #takeHeldFrames (nowMs: number): void {
+    const { cluster, ahead } = this.parts
+    if (ahead.peerCount === 0 || cluster.epoch === this.#heldAtEpoch) return
+    for (const peer of ahead.peers) for (const frame of ahead.take(peer)) this.#frame(peer, frame, nowMs)
+  }
+
+  #frame (peer: PeerId, frame: EarlyFrame, nowMs: number): void {
+    const { channel, payload } = frame
     const { requestLimits } = this.parts
-    this.parts.peerManager.heard(peer)
     try {
       if (channel === 'cluster') {
         for (const message of decodeClusterFrame(payload)) if (!isCostly(message) || requestLimits.allows(peer, nowMs)) this.parts.cluster.step(peer, message, nowMs)
@@ -206,7 +234,7 @@ export class NodeDriver extends LocalApi implements Turn {
         case 'replication':
         case 'urgent': {
           const member = this.parts.cluster.memberOf(peer)
-          if (member === undefined) return
+          if (member === undefined || this.#holdsBack(peer, frame)) return
           for (const message of decodeReplicationFrame(payload)) {
             if (message.kind === 'vote-request') this.parts.replicas.voteWanted(message.partition, nowMs)
             this.parts.replicas.step(member, message, nowMs)
@@ -218,7 +246,7 @@ export class NodeDriver extends LocalApi implements Turn {
           return
         case 'kv':
         case 'values':
-          if (!this.parts.cluster.entry.isTrusted(peer)) return
+          if (!this.parts.cluster.entry.isTrusted(peer) || this.#holdsBack(peer, frame)) return
           for (const message of decodeKvFrame(payload)) {
             if (message.kind === 'request') this.parts.receivedRequests.request(peer, message.request, nowMs)
             else if (message.kind === 'response') this.parts.takeResponse(peer, message.response)

@@ -1,6 +1,6 @@
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import { storeApiOf } from '../ports/index.js'
-import type { ActivityCallback, AdminRequest, AdmissionChange, AnswerCallback, ChangeCallback, ChangeMemberOptions, ClusterState, AccessList, MapCallback, MapReport, MasterNews, Measurements, MemberReport, NearbyRequest, NearbyValue, NodeApi, NodeCounts, NodeInput, PartitionReport, PlanCallback, ReadinessReport, SettingsCallback, StatusReport, SurveyedMember, SurveyedPartition, TokenChange } from '../ports/index.js'
+import type { ActivityCallback, AdminRequest, AdmissionChange, AnswerCallback, CallOptions, ChangeCallback, ChangeMemberOptions, ClusterState, AccessList, MapCallback, MapReport, MasterNews, Measurements, MemberReport, NearbyRequest, NearbyValue, NodeApi, NodeCounts, NodeInput, PartitionReport, PlanCallback, ReadinessReport, SettingsCallback, StatusReport, SurveyedMember, SurveyedPartition, TokenChange } from '../ports/index.js'
 import type { NodeParts } from './assembly.js'
 import { changeAdmission } from './coordination/admission-changes.js'
 import type { SurveyAnswer, SurveySource } from './coordination/survey.js'
@@ -29,58 +29,58 @@ export abstract class LocalApi implements NodeApi, SurveySource {
   /** The current state of the node, from which reports are made. */
   protected abstract view (): NodeView
 
-  get (key: Uint8Array, options: { readonly consistency: Consistency, readonly timeoutMs: number }, answer: AnswerCallback): void {
-    this.input({ kind: 'get', key, consistency: options.consistency, timeoutMs: options.timeoutMs, answer })
+  get (key: Uint8Array, options: CallOptions & { readonly consistency: Consistency }, answer: AnswerCallback): void {
+    this.input({ kind: 'get', key, consistency: options.consistency, timeoutMs: options.timeoutMs, requester: options.requester, answer })
   }
 
   getNearby (request: NearbyRequest, answer: (values: readonly NearbyValue[]) => void): void {
     this.input({ kind: 'get-nearby', request, answer })
   }
 
-  write (operation: WriteOperation, options: { readonly timeoutMs: number }, answer: AnswerCallback): void {
-    this.input({ kind: 'write', operation, timeoutMs: options.timeoutMs, answer })
+  write (operation: WriteOperation, options: CallOptions, answer: AnswerCallback): void {
+    this.input({ kind: 'write', operation, timeoutMs: options.timeoutMs, requester: options.requester, answer })
   }
 
   changeMember (name: string | undefined, change: 'leave' | 'stay', options: ChangeMemberOptions, answer: ChangeCallback): void {
     this.input({ kind: 'change-member', name, change, options, answer })
   }
 
-  recover (lost: readonly string[], { timeoutMs }: { readonly timeoutMs: number }, answer: ChangeCallback): void {
-    this.input({ kind: 'recover', lost, timeoutMs, answer })
+  recover (lost: readonly string[], options: CallOptions, answer: ChangeCallback): void {
+    this.input({ kind: 'recover', lost, options, answer })
   }
 
-  plan ({ partitions, timeoutMs }: { readonly partitions: number | undefined, readonly timeoutMs: number }, answer: PlanCallback): void {
-    this.input({ kind: 'plan', partitions, timeoutMs, answer })
+  plan ({ partitions, ...options }: CallOptions & { readonly partitions: number | undefined }, answer: PlanCallback): void {
+    this.input({ kind: 'plan', partitions, options, answer })
   }
 
-  scale (partitions: number, { timeoutMs }: { readonly timeoutMs: number }, answer: ChangeCallback): void {
-    this.input({ kind: 'scale', partitions, timeoutMs, answer })
+  scale (partitions: number, options: CallOptions, answer: ChangeCallback): void {
+    this.input({ kind: 'scale', partitions, options, answer })
   }
 
-  cancelPlan ({ timeoutMs }: { readonly timeoutMs: number }, answer: ChangeCallback): void {
-    this.input({ kind: 'cancel-plan', timeoutMs, answer })
+  cancelPlan (options: CallOptions, answer: ChangeCallback): void {
+    this.input({ kind: 'cancel-plan', options, answer })
   }
 
-  changeTokens (change: TokenChange, { timeoutMs }: { readonly timeoutMs: number }, answer: ChangeCallback): void {
-    this.input({ kind: 'change-tokens', change, timeoutMs, answer })
+  changeTokens (change: TokenChange, options: CallOptions, answer: ChangeCallback): void {
+    this.input({ kind: 'change-tokens', change, options, answer })
   }
 
-  changeAdmission (change: AdmissionChange, { timeoutMs }: { readonly timeoutMs: number }, answer: ChangeCallback): void {
-    this.input({ kind: 'change-admission', change, timeoutMs, answer })
+  changeAdmission (change: AdmissionChange, options: CallOptions, answer: ChangeCallback): void {
+    this.input({ kind: 'change-admission', change, options, answer })
   }
 
   accessList (): AccessList | undefined {
     return this.parts.cluster.map
   }
 
-  settings ({ timeoutMs }: { readonly timeoutMs: number }, answer: SettingsCallback): void {
-    this.input({ kind: 'settings', timeoutMs, answer })
+  settings (options: CallOptions, answer: SettingsCallback): void {
+    this.input({ kind: 'settings', options, answer })
   }
 
-  watchMap ({ after, timeoutMs }: { readonly after: number, readonly timeoutMs: number }, answer: MapCallback): () => void {
+  watchMap ({ after, ...options }: CallOptions & { readonly after: number }, answer: MapCallback): () => void {
     let cancel: (() => void) | undefined
     let isCancelled = false
-    this.input({ kind: 'watch-map', after, timeoutMs, answer, isWanted: () => !isCancelled, onStarted: (end) => { cancel = end } })
+    this.input({ kind: 'watch-map', after, options, answer, isWanted: () => !isCancelled, onStarted: (end) => { cancel = end } })
     return () => {
       isCancelled = true
       cancel?.()
@@ -109,21 +109,22 @@ export abstract class LocalApi implements NodeApi, SurveySource {
 
   /** Handles a queued request that does not read or write a key. */
   protected administer (request: AdminRequest, nowMs: number): void {
-    const { rebalancer: { client, surveys }, cluster, watches } = this.parts
+    const { rebalancer: { client, surveys }, cluster, watches, gateway } = this.parts
+    const changing = { cluster, client, watches, gateway, turn: this.parts }
     switch (request.kind) {
       case 'change-member': client.changeMember(request.name, request.change, request.options, nowMs, request.answer); return
-      case 'recover': client.recover(request.lost, request.timeoutMs, nowMs, request.answer); return
-      case 'plan': client.plan(request.partitions, request.timeoutMs, nowMs, request.answer); return
-      case 'scale': client.scale(request.partitions, request.timeoutMs, nowMs, request.answer); return
-      case 'cancel-plan': client.cancelPlan(request.timeoutMs, nowMs, request.answer); return
-      case 'change-tokens': changeTokens({ cluster, client, watches }, request.change, { timeoutMs: request.timeoutMs, nowMs }, request.answer); return
-      case 'change-admission': changeAdmission({ cluster, client, watches }, { self: this.view().options.peer, known: this.parts.peerManager }, request.change, { timeoutMs: request.timeoutMs, nowMs }, request.answer); return
-      case 'settings': this.#reportSettings(request.timeoutMs, nowMs, request.answer); return
+      case 'recover': client.recover(request.lost, request.options, nowMs, request.answer); return
+      case 'plan': client.plan(request.partitions, request.options, nowMs, request.answer); return
+      case 'scale': client.scale(request.partitions, request.options, nowMs, request.answer); return
+      case 'cancel-plan': client.cancelPlan(request.options, nowMs, request.answer); return
+      case 'change-tokens': changeTokens(changing, request.change, request.options, request.answer); return
+      case 'change-admission': changeAdmission(changing, { self: this.view().options.peer, known: this.parts.peerManager }, request.change, request.options, request.answer); return
+      case 'settings': this.#reportSettings(request.options, nowMs, request.answer); return
       case 'activity': this.parts.rebalancer.activity.ask(nowMs, request.answer); return
       case 'survey-members': surveys.ask('members', nowMs, (findings) => { request.answer(surveyedMembers(this.view(), findings)) }); return
       case 'survey-masters': this.#reportMasters(request.members, nowMs, request.answer); return
       case 'survey-partitions': surveys.ask('partitions', nowMs, (findings) => { request.answer(surveyedPartitions(this.view(), findings)) }); return
-      case 'watch-map': if (request.isWanted()) request.onStarted(watches.watch(request.after, request.timeoutMs, nowMs, request.answer))
+      case 'watch-map': if (request.isWanted()) request.onStarted(watches.watch(request.after, request.options.timeoutMs, nowMs, request.answer))
     }
   }
 
@@ -133,7 +134,7 @@ export abstract class LocalApi implements NodeApi, SurveySource {
     surveys.ask('masters', nowMs, (findings) => { answer(masterNews(this.view(), findings)) }, (member) => wanted.has(member))
   }
 
-  #reportSettings (timeoutMs: number, nowMs: number, answer: SettingsCallback): void {
+  #reportSettings ({ timeoutMs }: CallOptions, nowMs: number, answer: SettingsCallback): void {
     const { cluster, rebalancer } = this.parts
     if (cluster.map === undefined) answer(undefined)
     else rebalancer.settings.ask(undefined, timeoutMs, nowMs, (found) => { answer(cluster.map && settingsReport(cluster.map, this.view().options, found)) })
@@ -149,7 +150,7 @@ export abstract class LocalApi implements NodeApi, SurveySource {
         ...this.parts.changes.underWay, mapWatchers: this.parts.watches.watcherCount, snapshotsInstalling: this.parts.snapshots.count,
         disksOfForgottenPeers: [...cluster.knownDisks].filter((peer) => !peers.has(peer)).length
       },
-      perPeer: { ...cluster.perPeer, ...peerManager.perPeer, framesBeforeHandshake: this.parts.early.peerCount },
+      perPeer: { ...cluster.perPeer, ...peerManager.perPeer, framesBeforeHandshake: this.parts.early.peerCount, framesBeforeMap: this.parts.ahead.peerCount },
       peers: peers.size
     }
   }

@@ -6,6 +6,7 @@ import type { ClusterState, MasterNews } from './cluster-state.js'
 import type { ActivityCallback } from './activity.js'
 import type { Counters } from './counters.js'
 import type { Measurements, ReplicaRole } from './measurements.js'
+import type { CallOptions } from './requester.js'
 import type { StoreApi } from './store-api.js'
 
 export type { PlanStage }
@@ -28,7 +29,7 @@ export type AnswerCallback = (answer: KvAnswer) => void
 export type ChangeCallback = (failure: KvErrorDetail | undefined) => void
 
 /** Keys for `NodeApi.getNearby`. They must be within the limits, and so must the database. */
-export interface NearbyRequest {
+export interface NearbyRequest extends CallOptions {
   readonly database: number
   readonly keys: readonly Uint8Array[]
   /** No further key is read once the values have this many bytes. */
@@ -364,8 +365,7 @@ export type MapAnswer =
 
 export type MapCallback = (answer: MapAnswer) => void
 
-export interface ChangeMemberOptions {
-  readonly timeoutMs: number
+export interface ChangeMemberOptions extends CallOptions {
   /** If true, the request to leave is only valid while this process runs. If the process exits before the node has left, the node stays a member. */
   readonly whileRunning?: boolean
 }
@@ -386,13 +386,13 @@ export type AccessList = Pick<ClusterMap, 'tokens' | 'members' | 'admission'>
 export interface NodeApi {
   /** Transactions, scans and watches. `get` and `write` are the short way to the same store for one UTF-8 key of database 0. */
   readonly store: StoreApi
-  get (key: Uint8Array, options: { readonly consistency: Consistency, readonly timeoutMs: number }, answer: AnswerCallback): void
+  get (key: Uint8Array, options: CallOptions & { readonly consistency: Consistency }, answer: AnswerCallback): void
   /**
    * Linearizable reads of many keys, each by itself, for less work than a `get` of each. Only this node's own replicas are asked, and only once. A key
    * that needs more is left out, with all later keys of its partition: the caller has to read those the usual way.
    */
   getNearby (request: NearbyRequest, answer: (values: readonly NearbyValue[]) => void): void
-  write (operation: WriteOperation, options: { readonly timeoutMs: number }, answer: AnswerCallback): void
+  write (operation: WriteOperation, options: CallOptions, answer: AnswerCallback): void
   /**
    * Makes a member leave the cluster, or cancels its leaving (`stay`). `answer` is called once a majority has stored the change, or once it is known
    * that the change failed.
@@ -404,24 +404,27 @@ export interface NodeApi {
    * remaining copy; data that only the lost members had is lost. `answer` is called as for `changeMember`.
    * @param lost names of all members that cannot be reached; they must all have stopped running
    */
-  recover (lost: readonly string[], options: { readonly timeoutMs: number }, answer: ChangeCallback): void
+  recover (lost: readonly string[], options: CallOptions, answer: ChangeCallback): void
   /**
    * Reports the current plan, or the last one. If `partitions` is given, it previews a plan for that number of partitions instead, and changes
    * nothing.
    */
-  plan (options: { readonly partitions: number | undefined, readonly timeoutMs: number }, answer: PlanCallback): void
+  plan (options: CallOptions & { readonly partitions: number | undefined }, answer: PlanCallback): void
   /** Begins a plan for this number of partitions, a power of two. `answer` is called once the plan has begun, long before it is completed. */
-  scale (partitions: number, options: { readonly timeoutMs: number }, answer: ChangeCallback): void
+  scale (partitions: number, options: CallOptions, answer: ChangeCallback): void
   /** Cancels the current plan and reverts what it has done. */
-  cancelPlan (options: { readonly timeoutMs: number }, answer: ChangeCallback): void
-  /** Adds or revokes a client's token. `answer` is called as for `changeMember`. The other nodes follow as they get the map. */
-  changeTokens (change: TokenChange, options: { readonly timeoutMs: number }, answer: ChangeCallback): void
-  /** Adds or cancels invites, or revokes a node. `answer` is called as for `changeMember`. The other nodes follow as they get the map. */
-  changeAdmission (change: AdmissionChange, options: { readonly timeoutMs: number }, answer: ChangeCallback): void
+  cancelPlan (options: CallOptions, answer: ChangeCallback): void
+  /**
+   * Adds or revokes a client's token. `answer` is called as for `changeMember`, and the other nodes follow as they get the map. A revocation is answered
+   * only once every partition has confirmed it, or else with `revocation_unconfirmed`.
+   */
+  changeTokens (change: TokenChange, options: CallOptions, answer: ChangeCallback): void
+  /** Adds or cancels invites, or revokes a node. `answer` is called as for `changeTokens`. A revocation with `force` waits for no partition. */
+  changeAdmission (change: AdmissionChange, options: CallOptions, answer: ChangeCallback): void
   /** From this node's map, at no cost: it is the same object until the map changes. Undefined if the node does not belong to a cluster yet. */
   accessList (): AccessList | undefined
   /** Asks the coordinator which settings the cluster follows, and where they came from. */
-  settings (options: { readonly timeoutMs: number }, answer: SettingsCallback): void
+  settings (options: CallOptions, answer: SettingsCallback): void
   /** This node's copy of the cluster map, or undefined if the node does not belong to a cluster yet. */
   map (): MapReport | undefined
   /**
@@ -429,7 +432,7 @@ export interface NodeApi {
    * epoch that it received from any node.
    * @returns a function that cancels the watch, so that `answer` is not called any more
    */
-  watchMap (options: { readonly after: number, readonly timeoutMs: number }, answer: MapCallback): () => void
+  watchMap (options: CallOptions & { readonly after: number }, answer: MapCallback): () => void
   /** The state of this node, or undefined while it is still starting. */
   status (): StatusReport | undefined
   /** Further figures for monitoring, or undefined while the node is still starting. */

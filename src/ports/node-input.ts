@@ -4,6 +4,7 @@ import type { ActivityCallback } from './activity.js'
 import type { MasterNews } from './cluster-state.js'
 import type { AdmissionChange, AnswerCallback, ChangeCallback, ChangeMemberOptions, MapCallback, NearbyRequest, NearbyValue, PlanCallback, SettingsCallback, SurveyedMember, SurveyedPartition, TokenChange } from './node-api.js'
 import type { DiskError, DiskErrorCode, KeyRange, RangeResult } from './disk.js'
+import type { CallOptions, Requester } from './requester.js'
 import type { StoreCall } from './store-api.js'
 import type { TransportInput } from './transport.js'
 
@@ -13,9 +14,9 @@ export type NodeInput =
   | AdminRequest
   /** The disk batch in progress is durable, or could not be written. */
   | { readonly kind: 'flushed', readonly error: DiskError | undefined }
-  | { readonly kind: 'get', readonly key: Uint8Array, readonly consistency: Consistency, readonly timeoutMs: number, readonly answer: AnswerCallback }
+  | { readonly kind: 'get', readonly key: Uint8Array, readonly consistency: Consistency, readonly timeoutMs: number, readonly requester?: Requester | undefined, readonly answer: AnswerCallback }
   | { readonly kind: 'get-nearby', readonly request: NearbyRequest, readonly answer: (values: readonly NearbyValue[]) => void }
-  | { readonly kind: 'write', readonly operation: WriteOperation, readonly timeoutMs: number, readonly answer: AnswerCallback }
+  | { readonly kind: 'write', readonly operation: WriteOperation, readonly timeoutMs: number, readonly requester?: Requester | undefined, readonly answer: AnswerCallback }
   | { readonly kind: 'store', readonly call: StoreCall }
   /** A step of some background work has ended, so the next step can begin. */
   | { readonly kind: 'work-done', readonly completion: Completion }
@@ -57,16 +58,16 @@ export type InstallCompletion =
 /** Infrequent requests (a few per minute) from operators and monitoring systems. The fields are the parameters of the methods of `NodeApi`. */
 export type AdminRequest =
   | { readonly kind: 'change-member', readonly name: string | undefined, readonly change: 'leave' | 'stay', readonly options: ChangeMemberOptions, readonly answer: ChangeCallback }
-  | { readonly kind: 'recover', readonly lost: readonly string[], readonly timeoutMs: number, readonly answer: ChangeCallback }
-  | { readonly kind: 'plan', readonly partitions: number | undefined, readonly timeoutMs: number, readonly answer: PlanCallback }
-  | { readonly kind: 'scale', readonly partitions: number, readonly timeoutMs: number, readonly answer: ChangeCallback }
-  | { readonly kind: 'cancel-plan', readonly timeoutMs: number, readonly answer: ChangeCallback }
-  | { readonly kind: 'change-tokens', readonly change: TokenChange, readonly timeoutMs: number, readonly answer: ChangeCallback }
-  | { readonly kind: 'change-admission', readonly change: AdmissionChange, readonly timeoutMs: number, readonly answer: ChangeCallback }
-  | { readonly kind: 'settings', readonly timeoutMs: number, readonly answer: SettingsCallback }
+  | { readonly kind: 'recover', readonly lost: readonly string[], readonly options: CallOptions, readonly answer: ChangeCallback }
+  | { readonly kind: 'plan', readonly partitions: number | undefined, readonly options: CallOptions, readonly answer: PlanCallback }
+  | { readonly kind: 'scale', readonly partitions: number, readonly options: CallOptions, readonly answer: ChangeCallback }
+  | { readonly kind: 'cancel-plan', readonly options: CallOptions, readonly answer: ChangeCallback }
+  | { readonly kind: 'change-tokens', readonly change: TokenChange, readonly options: CallOptions, readonly answer: ChangeCallback }
+  | { readonly kind: 'change-admission', readonly change: AdmissionChange, readonly options: CallOptions, readonly answer: ChangeCallback }
+  | { readonly kind: 'settings', readonly options: CallOptions, readonly answer: SettingsCallback }
   | { readonly kind: 'activity', readonly answer: ActivityCallback }
   | { readonly kind: 'survey-members', readonly answer: (members: readonly SurveyedMember[]) => void }
   | { readonly kind: 'survey-masters', readonly members: readonly string[], readonly answer: (news: readonly MasterNews[]) => void }
   | { readonly kind: 'survey-partitions', readonly answer: (partitions: readonly SurveyedPartition[]) => void }
   /** `isWanted` returns whether the client is still connected. `onStarted` receives the function that cancels the watch. */
-  | { readonly kind: 'watch-map', readonly after: number, readonly timeoutMs: number, readonly answer: MapCallback, readonly isWanted: () => boolean, readonly onStarted: (cancel: () => void) => void }
+  | { readonly kind: 'watch-map', readonly after: number, readonly options: CallOptions, readonly answer: MapCallback, readonly isWanted: () => boolean, readonly onStarted: (cancel: () => void) => void }

@@ -5,14 +5,14 @@
  */
 import type { Bucket, BucketRange, KvErrorDetail, Revision } from '../base/index.js'
 import type { Consistency, HeldResult, HoldResult, Transaction, TransactionResult } from '../../protocols/kv/index.js'
+import type { CallOptions, Requester } from './requester.js'
 
 export interface Failed {
   readonly kind: 'failed'
   readonly detail: KvErrorDetail
 }
 
-export interface StoreOptions {
-  readonly timeoutMs: number
+export interface StoreOptions extends CallOptions {
   /** For requests that only read. Default: `linearizable`. */
   readonly consistency?: Consistency
   /** Only for `transact`: is told how the answer came about, before the answer. Not called if the transaction is refused without being routed. */
@@ -142,6 +142,7 @@ export interface WatchRequest {
   readonly withPrevious: boolean
   /** Whether a reader that falls behind gets only the newest change of each key, instead of being cut off. */
   readonly latestOnly: boolean
+  readonly requester?: Requester | undefined
 }
 
 export interface KeyChange {

@@ -205,7 +205,8 @@ suite('error statuses', ({ test }) => {
       disk_full: 507,
       member_unknown: 404,
       change_refused: 409,
-      change_unknown: 504
+      change_unknown: 504,
+      revocation_unconfirmed: 504
     }
     expect.equal({ ...statusByCode }, expected)
     expect.equal(Object.keys(statusByCode).sort(), Object.keys(outcomeByCode).sort())

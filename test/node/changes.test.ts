@@ -63,7 +63,7 @@ class Nodes {
   deliver (nowMs: number): void {
     for (const { from, to, message } of this.sent.splice(0)) {
       const target = this.at([1, 2, 3, 4].find((number) => peerOf(number) === to) as number)
-      if (message.kind === 'change-request') target.request(peerOf(from), message.id, message.command, nowMs)
+      if (message.kind === 'change-request') target.request(peerOf(from), message, nowMs)
       else if (message.kind === 'change-reply') target.reply(message)
     }
   }
@@ -74,7 +74,7 @@ class Nodes {
 
   ask (at: number, member: number, timeoutMs = 5000): { readonly answers: ChangeAnswer[] } {
     const answers: ChangeAnswer[] = []
-    this.at(at).ask({ kind: 'leave', member: toMemberId(member) }, timeoutMs, 0, (answer) => { answers.push(answer) })
+    this.at(at).ask({ kind: 'leave', member: toMemberId(member) }, { timeoutMs }, 0, (answer) => { answers.push(answer) })
     this.at(at).tick(0)
     return { answers }
   }
@@ -139,7 +139,7 @@ suite('map changes that clients request', ({ test }) => {
     expect.equal(answers, [{ kind: 'refused', code: 'placement_impossible', reason: 'too few are there' }])
     nodes.objection = undefined
     expect.is(nodes.ask(1, 9).answers[0]?.kind, 'refused')
-    nodes.at(1).request(peerOf(2), 7, { kind: 'remove', member: toMemberId(4) }, 0)
+    nodes.at(1).request(peerOf(2), { kind: 'change-request', id: 7, command: { kind: 'remove', member: toMemberId(4) } }, 0)
     expect.match(JSON.stringify(nodes.sent), /clients may not ask for \\"remove\\"/)
     expect.is(nodes.proposed.length, 0)
   })
@@ -148,7 +148,7 @@ suite('map changes that clients request', ({ test }) => {
     const nodes = new Nodes()
     const answers: ChangeAnswer[] = []
     nodes.isMapOutdated = true // the previous coordinator has committed a `leave` for member 2
-    nodes.at(1).ask({ kind: 'stay', member: toMemberId(2) }, 5000, 0, (answer) => { answers.push(answer) })
+    nodes.at(1).ask({ kind: 'stay', member: toMemberId(2) }, { timeoutMs: 5000 }, 0, (answer) => { answers.push(answer) })
     nodes.at(1).tick(0)
     expect.equal(answers, [])
     nodes.map = applyMapCommand(nodes.map, { kind: 'leave', member: toMemberId(2) }).map

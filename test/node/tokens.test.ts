@@ -100,7 +100,7 @@ async function underFaults (seed: string): Promise<void> {
       else if (fault === 'p') world.partition([victim], [...'abcd'.replace(victim, '')])
     })
     const outcome = await change(world, at, name === old ? { kind: 'revoke', name } : { kind: 'add', token: tokenOf(name, number) })
-    if (outcome === 'done') expected.set(name, name !== old)
+    if (outcome === 'done' || outcome === 'revocation_unconfirmed') expected.set(name, name !== old)
     else if (outcome === 'change_unknown') { if (expected.get(name) === true) expected.delete(name) } else if (name !== old) expected.set(name, false)
     await world.run(3 + random.below(300))
     world.network.heal()

@@ -406,7 +406,7 @@ const forwardable: fc.Arbitrary<ForwardableMessage> = fc.oneof(
       state: fc.constantFrom('waiting', 'accepted', 'cancelled', 'overruled'), epoch, leaving: fc.array(nodeName, { maxLength: 2 }), missing: fc.array(nodeName, { maxLength: 2 })
     }), { maxLength: 4 })
   }),
-  fc.record({ kind: fc.constant('change-request' as const), id: count, command: mapCommand }),
+  fc.record({ kind: fc.constant('change-request' as const), id: count, command: mapCommand, revokedEpoch: epoch.filter((each) => each > 0) }, { requiredKeys: ['kind', 'id', 'command'] }),
   fc.record({ kind: fc.constant('change-reply' as const), id: count, outcome: changeOutcome }),
   fc.record({ kind: fc.constant('plan-request' as const), id: count, partitionCount: fc.option(partitionCount, { nil: undefined }) }),
   fc.record({ kind: fc.constant('plan-reply' as const), id: count, plan: planView, underReplicatedCount: fc.integer({ min: 1, max: 4096 }), tolerance: fc.nat(2) }, { requiredKeys: ['kind', 'id', 'plan'] })

@@ -309,7 +309,7 @@ function clusterMessagePlain (message: ClusterMessage): Plain {
     case 'map': return { map: clusterMapPlain(message.map) }
     case 'admit-request': return { admitRequest: { name: message.name } }
     case 'placement-report': return { placementReport: { ...repeated('placements', message.placements.map(groupPlacementPlain)), ...optional('diskHangsMs', message.diskHangsMs) } }
-    case 'change-request': return { changeRequest: { id: message.id, command: mapCommandPlain(message.command) } }
+    case 'change-request': return { changeRequest: { id: message.id, command: mapCommandPlain(message.command), ...optional('revokedEpoch', message.revokedEpoch) } }
     case 'change-reply': {
       const { id, outcome } = message
       return { changeReply: { id, outcome: outcomeNumber[outcome.kind], ...optional('refusal', outcome.kind === 'refused' ? { code: refusalNumber[outcome.code], reason: outcome.reason } : undefined) } }

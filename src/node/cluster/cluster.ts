@@ -326,7 +326,7 @@ export class Cluster implements ClusterView, HandshakesOwner, IdentityOwner, Fou
 
   /** A peer's map has this epoch. If the epochs of the two maps differ, the node with the older map gets the newer one. */
   compare (peer: PeerId, epoch: Epoch): void {
-    if (epoch > this.epoch && this.#believes(peer)) this.#exchange.ask(peer, this.map?.epoch)
+    if (epoch > this.epoch && this.#believes(peer)) this.#exchange.askUnlessJustAsked(peer, this.map?.epoch, this.#parts.turn.nowMs)
     else if (epoch < this.epoch) this.#exchange.offer(peer, epoch)
   }
 

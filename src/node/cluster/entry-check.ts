@@ -43,6 +43,11 @@ export class EntryCheck {
     this.#invite = invite
   }
 
+  /** The epoch of the last revocation of a token or a node, or 0 if there was none. */
+  get revokedEpoch (): number {
+    return this.#parts.cluster.map?.revokedEpoch ?? 0
+  }
+
   isRevoked (peer: PeerId): boolean {
     return isRevoked(this.#parts.cluster.map, peer)
   }

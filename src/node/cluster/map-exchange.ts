@@ -4,7 +4,7 @@ import type { Handshakes } from '../connections/handshakes.js'
 import type { Outbox } from '../connections/outbox.js'
 import type { MapCopy, MapEpoch } from './map-copy.js'
 
-/** If a peer's changes cannot be applied, the peer is asked again at most once in this many ms. Keeps a faulty peer from causing an endless loop. */
+/** `askUnlessJustAsked` asks a peer at most once in this many ms. Keeps a faulty peer from causing an endless loop. */
 const ASK_AGAIN_MS = 100
 /** How many peers `requestOldChanges` asks at one time. */
 const OLD_CHANGES_PEERS_MAX = 5
@@ -17,7 +17,7 @@ export class MapExchange {
   readonly #copy: MapCopy
   readonly #outbox: Outbox
   readonly #handshakes: Handshakes
-  /** The time at which each peer was last asked because its changes could not be applied. */
+  /** The time at which each peer was last asked by `askUnlessJustAsked`. */
   readonly #askedMs = new Map<PeerId, number>()
   /** The position in the list of connected peers from which `requestOldChanges` continues. */
   #nextPeerAt = 0
@@ -28,7 +28,7 @@ export class MapExchange {
     this.#handshakes = handshakes
   }
 
-  /** Number of connected peers that were asked because their changes could not be applied. */
+  /** Number of connected peers that were asked by `askUnlessJustAsked`. */
   get askedCount (): number {
     return this.#askedMs.size
   }
@@ -50,11 +50,16 @@ export class MapExchange {
   follow (from: PeerId, { after, commands }: ClusterMessage & { readonly kind: 'map-changes' }, nowMs: number): readonly MapEpoch[] {
     const epochs = this.#copy.follow(after, commands)
     if (epochs !== undefined) return epochs
-    if (nowMs - (this.#askedMs.get(from) ?? -Infinity) < ASK_AGAIN_MS) return [] // if a request is lost, another one follows when gossip announces the newer epoch
-    this.#askedMs.set(from, nowMs)
     const epoch = this.#copy.map?.epoch
-    this.ask(from, epoch !== undefined && after > epoch ? epoch : undefined)
+    this.askUnlessJustAsked(from, epoch !== undefined && after > epoch ? epoch : undefined, nowMs)
     return []
+  }
+
+  /** Like `ask`, for an occasion that may come with every frame. If a request is lost, another one follows when gossip announces the newer epoch. */
+  askUnlessJustAsked (peer: PeerId, epoch: Epoch | undefined, nowMs: number): void {
+    if (nowMs - (this.#askedMs.get(peer) ?? -Infinity) < ASK_AGAIN_MS) return
+    this.#askedMs.set(peer, nowMs)
+    this.ask(peer, epoch)
   }
 
   /** Requests the changes after an epoch, or the whole map if `epoch` is undefined. */

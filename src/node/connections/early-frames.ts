@@ -24,7 +24,7 @@ interface Kept {
 /**
  * Holds frames that arrived before their sender's handshake. Each channel is a separate stream, so frames on other channels can overtake the
  * handshake. Such a frame is usually the ping or client request for which the peer opened the connection. If the frame were dropped, the peer would
- * suspect this node of having failed, or the client would wait a second longer.
+ * suspect this node of having failed, or the client would wait a second longer. Frames that have overtaken a revocation wait in the same way.
  */
 export class EarlyFrames {
   readonly #keptByPeer = new Map<PeerId, Kept>()
@@ -33,6 +33,10 @@ export class EarlyFrames {
   /** Peers whose frames are kept. */
   get peerCount (): number {
     return this.#keptByPeer.size
+  }
+
+  get peers (): PeerId[] {
+    return [...this.#keptByPeer.keys()]
   }
 
   /**

@@ -22,13 +22,14 @@ export const SMALL_VALUE_BYTES_MAX = 16 * 1024
 /** The two streams that carry requests and their answers. */
 export type RequestChannel = Extract<ChannelName, 'kv' | 'values'>
 
-/** Tells which peers must not get everything (`EntryCheck`). */
+/** Tells which peers must not get everything, and which revocations they must know first (`EntryCheck`). */
 interface Audience {
+  readonly revokedEpoch: number
   isTrusted (peer: PeerId): boolean
   isRevoked (peer: PeerId): boolean
 }
 
-const EVERYBODY: Audience = { isTrusted: () => true, isRevoked: () => false }
+const EVERYBODY: Audience = { revokedEpoch: 0, isTrusted: () => true, isRevoked: () => false }
 
 class PeerBox {
   readonly cluster: ClusterMessage[] = []
@@ -102,23 +103,24 @@ export class Outbox {
   flush (): void {
     if (this.#boxes.size === 0) return
     const audience = this.#audience()
+    const { revokedEpoch } = audience
     for (const [peer, all] of this.#boxes) {
       const box = audience.isTrusted(peer) ? all : all.censored(audience.isRevoked(peer))
       this.#sent(peer, box.isAnswer)
       if (box.replication.length > WAITING_REPLICATION_MAX && !this.#transport.isConnected(peer)) box.replication.length = WAITING_REPLICATION_MAX
       this.#send(peer, 'cluster', box.cluster, encodeClusterFrames)
-      this.#send(peer, 'urgent', box.urgent, encodeReplicationFrames)
-      this.#send(peer, 'replication', box.replication, encodeReplicationFrameParts)
-      this.#send(peer, 'kv', box.kv, encodeKvFrames)
-      if (box.values !== undefined) this.#send(peer, 'values', box.values, encodeKvFrameParts)
+      this.#send(peer, 'urgent', box.urgent, encodeReplicationFrames, revokedEpoch)
+      this.#send(peer, 'replication', box.replication, encodeReplicationFrameParts, revokedEpoch)
+      this.#send(peer, 'kv', box.kv, encodeKvFrames, revokedEpoch)
+      if (box.values !== undefined) this.#send(peer, 'values', box.values, encodeKvFrameParts, revokedEpoch)
       this.#send(peer, 'membership', box.membership, encodeMembershipFrames)
     }
     this.#boxes = new Map() // after `clear`, V8 would keep the sent messages in memory until the next full garbage collection
   }
 
-  #send<Message> (peer: PeerId, channel: ChannelName, messages: readonly Message[], encode: (messages: readonly Message[]) => Bytes[]): void {
+  #send<Message> (peer: PeerId, channel: ChannelName, messages: readonly Message[], encode: (messages: readonly Message[], revokedEpoch: number) => Bytes[], revokedEpoch = 0): void {
     if (messages.length === 0) return
-    for (const frame of encode(messages)) this.#effects.ask({ kind: 'send', peer, channel, frame })
+    for (const frame of encode(messages, revokedEpoch)) this.#effects.ask({ kind: 'send', peer, channel, frame })
   }
 
   #box (peer: PeerId): PeerBox {

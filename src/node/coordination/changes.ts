@@ -1,6 +1,7 @@
-import type { NodeName, PeerId, Prng } from '../../base/index.js'
+import type { KvErrorDetail, NodeName, PeerId, Prng } from '../../base/index.js'
 import { applyMapCommand, memberByPeer, recordScale } from '../../cluster-map/index.js'
 import type { ChangeOutcome, ClusterMap, ClusterMessage, MapCommand, SettingRequest } from '../../../protocols/cluster/index.js'
+import type { CallOptions, Requester } from '../../ports/index.js'
 import type { ClusterView } from '../cluster/cluster-view.js'
 import type { MemberHealth } from '../presence/member-health.js'
 import type { SystemPartition } from '../replicas/system-partition.js'
@@ -25,6 +26,10 @@ export type ChangeAnswer = Exclude<ChangeOutcome, { kind: 'not-coordinator' }> |
   readonly kind: 'timeout'
   /** Whether the change was certainly not made, because the request was sent to no node that could decide it. */
   readonly unchanged: boolean
+} | {
+  /** The client's rights have ended while it waited. */
+  readonly kind: 'lapsed'
+  readonly detail: KvErrorDetail
 }
 
 /** Decides about requested changes, in addition to the rules of the map. `CoordinatorService` implements it. */
@@ -61,6 +66,7 @@ export interface ChangesParts {
 
 interface Asked {
   readonly command: MapCommand
+  readonly requester: Requester | undefined
   readonly sinceMs: number
   /** Whether a coordinator may have received the request, or may still receive it. */
   isSent: boolean
@@ -104,15 +110,17 @@ export class Changes {
   }
 
   /** A client of this node asks for a change. @param answer called once */
-  ask (command: MapCommand, timeoutMs: number, nowMs: number, answer: (answer: ChangeAnswer) => void): void {
-    this.#asked.ask({ command, sinceMs: nowMs, isSent: false }, timeoutMs, nowMs, (found) => {
+  ask (command: MapCommand, { timeoutMs, requester }: CallOptions, nowMs: number, answer: (answer: ChangeAnswer) => void): void {
+    this.#asked.ask({ command, requester, sinceMs: nowMs, isSent: false }, timeoutMs, nowMs, (found) => {
       // `#attempt` gives overdue changes an answer of their own, so undefined means that too many are waiting.
       answer(found ?? { kind: 'refused', code: 'outdated', reason: `${WAITING_MAX} changes of the cluster are waiting already` })
     })
   }
 
   /** Another node has sent a change that one of its clients requests. */
-  request (from: PeerId, id: number, command: MapCommand, nowMs: number): void {
+  request (from: PeerId, { id, command, revokedEpoch }: ClusterMessage & { readonly kind: 'change-request' }, nowMs: number): void {
+    // The client may be one whose rights have ended. Its node learns of that by gossip, and judges it again before it repeats the request.
+    if ((revokedEpoch ?? 0) < (this.#parts.cluster.map?.revokedEpoch ?? 0)) return
     const outcome = this.#consider(from, id, command, nowMs)
     if (outcome !== undefined) this.#reply(from, id, outcome)
   }
@@ -127,6 +135,8 @@ export class Changes {
   }
 
   #attempt (id: number, asked: Asked, isOverdue: boolean, nowMs: number): void {
+    const lapse = asked.requester?.lapse?.()
+    if (lapse !== undefined) return this.#asked.settle(id, this.#afterLapse(asked, lapse))
     if (isOverdue || (nowMs >= asked.sinceMs + UNDECIDABLE_MS && asked.command.kind !== 'recover' && this.#parts.health.absentMapVoters.length > 0)) {
       // A recovery may have begun on this node without a coordinator, so the outcome is unknown.
       this.#asked.settle(id, { kind: 'timeout', unchanged: !asked.isSent && asked.command.kind !== 'recover' })
@@ -138,9 +148,19 @@ export class Changes {
     else if (this.#proposed.some((each) => each.peer === undefined && each.id === id)) asked.isSent = true
   }
 
+  /** An administrator may revoke its own token. The new map then arrives before the coordinator's answer. */
+  #afterLapse ({ command, isSent }: Asked, detail: KvErrorDetail): ChangeAnswer {
+    const { map } = this.#parts.cluster
+    if (!isSent || map === undefined) return { kind: 'lapsed', detail }
+    const isRevocation = command.kind === 'revoke-token' || command.kind === 'revoke-node'
+    if (isRevocation && applyMapCommand(map, command).outcome === 'unchanged') return { kind: 'done' }
+    return { kind: 'lapsed', detail: { code: 'change_unknown', reason: 'the client\'s rights ended while the change was under way' } }
+  }
+
   #askVoters (id: number, asked: Asked): void {
     const { cluster, relay } = this.#parts
-    const message = { kind: 'change-request' as const, id, command: asked.command }
+    const revokedEpoch = cluster.map?.revokedEpoch
+    const message = { kind: 'change-request' as const, id, command: asked.command, ...revokedEpoch === undefined ? {} : { revokedEpoch } }
     // A recovery is sent to all members, because the map's Raft group may have no voter left.
     const isSent = asked.command.kind === 'recover' ? relay.send((cluster.map?.members ?? []).flatMap(({ peer }) => peer ?? []), message) : relay.sendToVoters(message)
     if (isSent) asked.isSent = true

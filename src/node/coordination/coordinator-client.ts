@@ -3,7 +3,7 @@ import type { Generation, KvErrorDetail } from '../../base/index.js'
 import { memberById } from '../../cluster-map/index.js'
 import { CANCELLED_BY_OPERATOR } from '../../../protocols/cluster/index.js'
 import type { MapCommand, MapMember } from '../../../protocols/cluster/index.js'
-import type { ChangeCallback, ChangeMemberOptions, PlanCallback } from '../../ports/index.js'
+import type { CallOptions, ChangeCallback, ChangeMemberOptions, PlanCallback } from '../../ports/index.js'
 import type { Joining } from '../cluster/admission.js'
 import type { ClusterView } from '../cluster/cluster-view.js'
 import type { MemberHealth } from '../presence/member-health.js'
@@ -46,7 +46,7 @@ export class CoordinatorClient {
   }
 
   /** Requests that a member leaves, or that a leaving member stays (`NodeApi.changeMember`). */
-  changeMember (name: string | undefined, change: 'leave' | 'stay', { timeoutMs, whileRunning = false }: ChangeMemberOptions, nowMs: number, answer: ChangeCallback): void {
+  changeMember (name: string | undefined, change: 'leave' | 'stay', options: ChangeMemberOptions, nowMs: number, answer: ChangeCallback): void {
     const { map, selfMember: self } = this.#parts.cluster
     if (map === undefined) {
       answer(NO_CLUSTER)
@@ -57,12 +57,12 @@ export class CoordinatorClient {
       answer(name === undefined ? { code: 'not_ready', reason: 'it is no member of the cluster' } : { code: 'member_unknown', name })
       return
     }
-    const command: MapCommand = change === 'leave' && whileRunning ? { kind: change, member: member.id, generation: this.#generation } : { kind: change, member: member.id }
-    this.#parts.changes.ask(command, timeoutMs, nowMs, (given) => { answer(this.#failureOf(given, member)) })
+    const command: MapCommand = change === 'leave' && options.whileRunning === true ? { kind: change, member: member.id, generation: this.#generation } : { kind: change, member: member.id }
+    this.#parts.changes.ask(command, options, nowMs, (given) => { answer(this.#failureOf(given, member)) })
   }
 
   /** Declares members permanently lost. Raft groups that have no quorum without them continue from the remaining copies (`NodeApi.recover`). */
-  recover (names: readonly string[], timeoutMs: number, nowMs: number, answer: ChangeCallback): void {
+  recover (names: readonly string[], options: CallOptions, nowMs: number, answer: ChangeCallback): void {
     const { map } = this.#parts.cluster
     const lost = map === undefined ? [] : names.map((name) => map.members.find((each) => each.name === name)?.id)
     const unknown = names.find((_name, index) => lost[index] === undefined)
@@ -70,7 +70,7 @@ export class CoordinatorClient {
     else if (unknown !== undefined) answer({ code: 'member_unknown', name: unknown })
     else if (names.length === 0) answer({ code: 'bad_request', field: 'lost', reason: 'must name at least one member' })
     else {
-      this.#parts.changes.ask({ kind: 'recover', lost: lost.flatMap((member) => member ?? []), groups: [] }, timeoutMs, nowMs, (given) => {
+      this.#parts.changes.ask({ kind: 'recover', lost: lost.flatMap((member) => member ?? []), groups: [] }, options, nowMs, (given) => {
         // A recovery may take a minute. A node that was away may have an old cluster map, and at first accepts newer maps only from the peers
         // listed in that old map. It accepts them from any peer only after its own map has had no quorum for a minute.
         answer(given.kind === 'timeout' && !this.#isWithoutMembers ? { code: 'change_unknown', reason: RECOVERY_OPEN } : this.#failureOf(given))
@@ -79,39 +79,39 @@ export class CoordinatorClient {
   }
 
   /** Requests another number of partitions. */
-  scale (partitionCount: number, timeoutMs: number, nowMs: number, answer: ChangeCallback): void {
+  scale (partitionCount: number, options: CallOptions, nowMs: number, answer: ChangeCallback): void {
     const problem = partitionCountProblem(partitionCount)
     if (problem !== undefined) answer({ code: 'bad_request', field: 'partitions', reason: problem })
-    else this.change({ kind: 'scale', partitionCount, placement: undefined, stepCount: 0, sizeBytes: 0 }, timeoutMs, nowMs, answer)
+    else this.change({ kind: 'scale', partitionCount, placement: undefined, stepCount: 0, sizeBytes: 0 }, options, nowMs, answer)
   }
 
   /** Requests that the running plan is cancelled. */
-  cancelPlan (timeoutMs: number, nowMs: number, answer: ChangeCallback): void {
-    this.change({ kind: 'cancel', epoch: undefined, reason: CANCELLED_BY_OPERATOR, byOperator: true }, timeoutMs, nowMs, answer)
+  cancelPlan (options: CallOptions, nowMs: number, answer: ChangeCallback): void {
+    this.change({ kind: 'cancel', epoch: undefined, reason: CANCELLED_BY_OPERATOR, byOperator: true }, options, nowMs, answer)
   }
 
   /** Forwards a peer's request for admission to the coordinator, which the peer may be unable to reach. */
   passAdmission (joining: Joining, nowMs: number): void {
     const { changes, cluster, outbox } = this.#parts
     if (changes.count >= ADMISSIONS_MAX) return
-    changes.ask({ kind: 'admit', ...joining }, ADMIT_MS, nowMs, (answer) => {
+    changes.ask({ kind: 'admit', ...joining }, { timeoutMs: ADMIT_MS }, nowMs, (answer) => {
       if (answer.kind === 'refused') outbox.cluster(joining.peer, { kind: 'refuse', code: answer.code, reason: answer.reason, clusterId: cluster.map?.clusterId })
     })
   }
 
   /** Requests any change that clients may ask for. */
-  change (command: MapCommand, timeoutMs: number, nowMs: number, answer: ChangeCallback): void {
+  change (command: MapCommand, options: CallOptions, nowMs: number, answer: ChangeCallback): void {
     if (this.#parts.cluster.map === undefined) answer(NO_CLUSTER)
-    else this.#parts.changes.ask(command, timeoutMs, nowMs, (given) => { answer(this.#failureOf(given)) })
+    else this.#parts.changes.ask(command, options, nowMs, (given) => { answer(this.#failureOf(given)) })
   }
 
   /** Asks for the progress of the plan or, with a number of partitions, for a preview of a plan that leads to that number. */
-  plan (partitionCount: number | undefined, timeoutMs: number, nowMs: number, answer: PlanCallback): void {
+  plan (partitionCount: number | undefined, options: CallOptions, nowMs: number, answer: PlanCallback): void {
     const problem = partitionCount === undefined ? undefined : partitionCountProblem(partitionCount)
     if (problem !== undefined) answer({ kind: 'failed', detail: { code: 'bad_request', field: 'partitions', reason: problem } })
     else if (this.#parts.cluster.map === undefined) answer({ kind: 'failed', detail: NO_CLUSTER })
     else {
-      this.#parts.questions.ask(partitionCount, timeoutMs, nowMs, (found) => {
+      this.#parts.questions.ask(partitionCount, options.timeoutMs, nowMs, (found) => {
         if (found === undefined) answer({ kind: 'failed', detail: { code: 'not_ready', reason: this.#noAnswerReason(undefined) } })
         else answer({ kind: 'plan', plan: planReport(found.plan, found.map) })
       })
@@ -122,6 +122,7 @@ export class CoordinatorClient {
   #failureOf (answer: ChangeAnswer, member?: MapMember): KvErrorDetail | undefined {
     switch (answer.kind) {
       case 'done': return undefined
+      case 'lapsed': return answer.detail
       case 'timeout': return { code: answer.unchanged ? 'change_refused' : 'change_unknown', reason: this.#noAnswerReason(member) }
       case 'refused': return answer.code === 'unknown_member' ? { code: 'member_unknown', name: member?.name ?? '' } : { code: 'change_refused', reason: answer.reason }
     }

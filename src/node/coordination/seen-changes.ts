@@ -1,14 +1,22 @@
+import { causeOf } from '../../base/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
 import type { ClusterMap, MapCommand } from '../../../protocols/cluster/index.js'
-import type { ChangeCallback } from '../../ports/index.js'
+import type { CallOptions, ChangeCallback, Turn } from '../../ports/index.js'
 import type { Cluster } from '../cluster/cluster.js'
 import type { MapWatches } from '../cluster/map-watches.js'
+import type { Gateway } from '../requests/gateway.js'
+import { inParallel } from '../store/bucket-requests.js'
 import type { CoordinatorClient } from './coordinator-client.js'
+
+/** How many partitions are asked at a time to confirm a revocation. */
+const CONFIRMING_COUNT_MAX = 64
 
 export interface SeenChangeParts {
   readonly cluster: Pick<Cluster, 'map' | 'level' | 'whyLevelIsLow'>
   readonly client: CoordinatorClient
   readonly watches: MapWatches
+  readonly gateway: Pick<Gateway, 'command'>
+  readonly turn: Pick<Turn, 'nowMs'>
 }
 
 /** A change of who may use the cluster. */
@@ -16,6 +24,8 @@ interface SeenChange<Command> {
   /** The level of commands that the cluster needs for it, and what the error calls the change if the level is lower. */
   readonly level: number
   readonly feature: string
+  /** Whether the answer waits until every partition has confirmed the change. */
+  readonly needsConfirmation: boolean
   commandFor (map: ClusterMap): Command | KvErrorDetail
   /** Whether a map has the command's effect. */
   isSeen (map: ClusterMap, command: Command): boolean
@@ -25,24 +35,40 @@ interface SeenChange<Command> {
  * Asks the coordinator for a change. The answer waits until this node's own map shows the change, but not beyond the timeout. So the client's next
  * request to this node already meets it.
  */
-export function changeAndSee<Command extends MapCommand> (
-  { cluster, client, watches }: SeenChangeParts, change: SeenChange<Command>, { timeoutMs, nowMs }: { readonly timeoutMs: number, readonly nowMs: number }, answer: ChangeCallback
-): void {
+export function changeAndSee<Command extends MapCommand> (parts: SeenChangeParts, change: SeenChange<Command>, options: CallOptions, answer: ChangeCallback): void {
+  const { cluster, client, watches, turn } = parts
   const { map } = cluster
   if (map === undefined) return answer({ code: 'not_ready', reason: 'it belongs to no cluster yet' })
   if (cluster.level < change.level) return answer({ code: 'upgrade_pending', feature: change.feature, reason: cluster.whyLevelIsLow() })
+  const deadlineMs = turn.nowMs + options.timeoutMs
   const command = change.commandFor(map)
-  if ('code' in command) return answer(command)
+  if ('code' in command) {
+    // This may be the repetition of a revocation that was not confirmed.
+    if (command.code !== 'token_unknown' || map.revokedEpoch === undefined) return answer(command)
+    return confirmRevocations(parts, map, deadlineMs, (failure) => { answer(failure ?? command) })
+  }
   const answerWhenSeen = (): void => {
     const own = cluster.map ?? map
-    if (change.isSeen(own, command)) return answer(undefined)
-    watches.watch(own.epoch, timeoutMs, nowMs, () => {
-      if (cluster.map?.epoch === own.epoch) answer(undefined)
-      else answerWhenSeen()
+    if (change.isSeen(own, command)) return change.needsConfirmation ? confirmRevocations(parts, own, deadlineMs, answer) : answer(undefined)
+    watches.watch(own.epoch, deadlineMs - turn.nowMs, turn.nowMs, () => {
+      if (cluster.map?.epoch !== own.epoch) answerWhenSeen()
+      else answer(change.needsConfirmation ? { code: 'revocation_unconfirmed', reason: 'this node has not got the new map in time' } : undefined)
     })
   }
-  client.change(command, timeoutMs, nowMs, (failure) => {
+  client.change(command, options, turn.nowMs, (failure) => {
     if (failure === undefined) answerWhenSeen()
     else answer(failure)
   })
+}
+
+/**
+ * Commits an entry in each partition. No node takes that without this node's revocations, so afterwards they are on the disks of a majority, and every
+ * later master knows them (`../DESIGN.md`, "When rights end"). A partition that is split off later gets them with the entry that splits it.
+ */
+function confirmRevocations ({ gateway, turn }: SeenChangeParts, map: ClusterMap, deadlineMs: number, answer: ChangeCallback): void {
+  inParallel([...map.partitions.entries()], CONFIRMING_COUNT_MAX, ([position, { range: { first: bucket } }], done) => {
+    gateway.command(bucket, { op: 'time', bucket }, { timeoutMs: Math.max(1, Math.ceil(deadlineMs - turn.nowMs)) }, (logged) => {
+      done(logged.kind === 'failed' ? { code: 'revocation_unconfirmed', reason: `partition ${position} has not confirmed it (${causeOf(logged.detail)})` } : undefined)
+    }, turn.nowMs)
+  }, ([failure]) => { answer(failure) })
 }

@@ -2,18 +2,19 @@ import type { KvErrorDetail } from '../../base/index.js'
 import { tokenProblem } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, MapCommand, MapToken } from '../../../protocols/cluster/index.js'
 import { COMMAND_LEVEL } from '../../../protocols/kv/index.js'
-import type { ChangeCallback, TokenChange } from '../../ports/index.js'
+import type { CallOptions, ChangeCallback, TokenChange } from '../../ports/index.js'
 import { changeAndSee } from './seen-changes.js'
 import type { SeenChangeParts } from './seen-changes.js'
 
 /** Adds or revokes a token (`NodeApi.changeTokens`). */
-export function changeTokens (parts: SeenChangeParts, change: TokenChange, timing: { readonly timeoutMs: number, readonly nowMs: number }, answer: ChangeCallback): void {
+export function changeTokens (parts: SeenChangeParts, change: TokenChange, options: CallOptions, answer: ChangeCallback): void {
   changeAndSee<MapCommand & { readonly kind: 'add-token' | 'revoke-token' }>(parts, {
     level: COMMAND_LEVEL.tokens,
     feature: 'a token',
+    needsConfirmation: change.kind === 'revoke',
     commandFor: (map) => change.kind === 'add' ? addition(map, change.token) : revocation(map, change.name),
     isSeen: ({ tokens = [] }, command) => command.kind === 'add-token' ? tokens.some(({ hash }) => hash === command.token.hash) : tokens.every(({ hash }) => hash !== command.hash)
-  }, timing, answer)
+  }, options, answer)
 }
 
 function addition ({ epoch }: ClusterMap, token: MapToken): (MapCommand & { readonly kind: 'add-token' }) | KvErrorDetail {

@@ -193,7 +193,7 @@ export class Rebalancer {
         this.#coordinator.report(message.placements, member)
         return
       }
-      case 'change-request': this.#changes.request(from, message.id, message.command, nowMs); return
+      case 'change-request': this.#changes.request(from, message, nowMs); return
       case 'change-reply': this.#changes.reply(message); return
       case 'plan-request': this.#questions.request(from, message.id, message.partitionCount, nowMs); return
       case 'plan-reply': this.#questions.reply(message); return

@@ -23,6 +23,8 @@ export interface PendingWrite {
   /** The lowest sequence number among the writes of `peer` that were unfinished when `peer` sent this one. */
   readonly floor: number
   readonly operation: LoggedWrite
+  /** The epoch of the map by which `peer` has judged the client's rights. */
+  readonly epoch: number
   readonly deadlineMs: number
   settle (result: RequestResult): void
 }

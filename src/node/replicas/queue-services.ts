@@ -15,6 +15,8 @@ export interface QueueServices extends TimeLogging {
   readonly time: TimeEstimate
   /** The monotonic time of this turn. */
   readonly nowMs: number
+  /** The epoch of the last revocation in this node's map, or 0. */
+  readonly revokedEpoch: number
   /** See `Queries.answer`. */
   answerQuery (partition: PartitionId, work: PendingRead, query: Query, moment: ReadMoment): void
 }

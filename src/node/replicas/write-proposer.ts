@@ -11,6 +11,7 @@ import type { LargeWrites } from './large-writes.js'
 import { failed, failUnreadable, MOVED } from './pending-request.js'
 import type { RequestResult, PendingWrite } from './pending-request.js'
 import type { PartitionClock, Stamp } from './partition-clock.js'
+import type { QueueServices } from './queue-services.js'
 import type { Replica } from './replica.js'
 import { hasIdempotencyKey, needsRoom, needsTime } from './write-needs.js'
 
@@ -45,9 +46,10 @@ interface ProposingQueue {
   readonly clock: PartitionClock
 }
 
-/** The limit on large values that all partitions of the node share. */
+/** What all partitions of the node share. */
 interface WriteLimits {
   readonly largeWrites: Pick<LargeWrites, 'admits'>
+  readonly services: Pick<QueueServices, 'revokedEpoch'>
 }
 
 /**
@@ -220,8 +222,8 @@ export class WriteProposer {
 
   /**
    * Handles a write that needs no log entry, or cannot have one. If the same command is already in the log, the write waits for its result. The write
-   * is answered immediately if it is a retry whose result is still stored, its key is in another partition, a disk or a slave's log is full, or the
-   * key's old value cannot be read.
+   * is answered immediately if it is a retry whose result is still stored, its key is in another partition, it was judged by an outdated map,
+   * a disk or a slave's log is full, or the key's old value cannot be read.
    * @returns false if the write needs a log entry
    */
   #settledEarly (work: PendingWrite, hasRoom: boolean, needsFullLog: boolean): boolean {
@@ -236,6 +238,10 @@ export class WriteProposer {
     }
     if (this.#proposed.has(work)) {
       this.#proposed.add(work)
+      return true
+    }
+    if (work.epoch < this.#limits.services.revokedEpoch) {
+      work.settle(failed('misrouted', 'the node that was asked has not heard of the last revocation yet'))
       return true
     }
     // An idempotency key takes room too. It may come with a write that deletes a stored key, as it does from the client and the command line.

@@ -2,7 +2,7 @@ import { assert, toRevision } from '../../base/index.js'
 import type { Bucket, Generation, PartitionId, PeerId } from '../../base/index.js'
 import { querySizeGuess, withExpiry, writeValueBytes } from '../../../protocols/kv/index.js'
 import type { CommandResult, Consistency, LoggedWrite, Query, QueryResult, ReplicaTrace, StoreResult } from '../../../protocols/kv/index.js'
-import type { Failed, KvAnswer, StoreOptions } from '../../ports/index.js'
+import type { Failed, KvAnswer, Requester, StoreOptions } from '../../ports/index.js'
 import type { RequestChannel } from '../connections/outbox.js'
 import type { PendingRead, RequestResult, PendingWrite } from '../replicas/pending-request.js'
 
@@ -38,7 +38,7 @@ export interface Tracer {
   finished (request: ClientRequest, failure: string | undefined): void
 }
 
-export interface RequestOptions extends Pick<StoreOptions, 'timeoutMs' | 'consistency'> {
+export interface RequestOptions extends Pick<StoreOptions, 'timeoutMs' | 'consistency' | 'requester'> {
   readonly tracer?: Tracer
 }
 
@@ -58,6 +58,9 @@ export class ClientRequest implements PendingRead, PendingWrite {
   readonly answer: (answer: GatewayAnswer) => void
   /** Undefined unless the client has asked how its answer comes about. */
   tracer: Tracer | undefined
+  requester: Requester | undefined
+  /** The epoch of the map by which `requester` was last judged. */
+  epoch = 0
   readonly #gateway: RequestOwner
   /** The request is 'idle' while it waits to be routed, 'local' while it waits at a replica here, and 'forwarded' once sent to another node. */
   stage: 'idle' | 'local' | 'forwarded' | 'done' = 'idle'

@@ -160,7 +160,7 @@ export class Gateway implements RequestOwner {
   }
 
   /** @param tell is only called with a failure, or with the kind of answer that fits the request (`answers`) */
-  #admit (content: RequestContent, { timeoutMs, tracer }: RequestOptions, tell: (answer: never) => void, nowMs: number): void {
+  #admit (content: RequestContent, { timeoutMs, tracer, requester }: RequestOptions, tell: (answer: never) => void, nowMs: number): void {
     const answer = tell as (answer: GatewayAnswer) => void
     const { bucket, write } = content
     const partition = this.#partitionAt(bucket)
@@ -179,6 +179,7 @@ export class Gateway implements RequestOwner {
     const sequence = write === undefined ? 0 : this.#writes.next
     const request = new ClientRequest(this, content, { partition, deadlineMs, timeoutMs, sequence, answer })
     request.tracer = tracer
+    request.requester = requester
     if (write !== undefined) this.#writes.open(request)
     this.#waiting++
     this.#deadlines.add(request)
@@ -210,9 +211,19 @@ export class Gateway implements RequestOwner {
     const idle = waiting.length === 0 ? this.#idle : [...waiting, ...this.#idle]
     this.#idle = []
     for (const request of idle) {
-      if (request.stage !== 'idle') continue
+      if (request.stage !== 'idle' || this.#hasLapsed(request)) continue
       if (request.retryAtMs > nowMs || !this.#routed(request, nowMs)) this.#unrouted.add(request, nowMs)
     }
+  }
+
+  /** Judges a request's client by the present map, and ends the request if its credential no longer counts. */
+  #hasLapsed (request: ClientRequest): boolean {
+    const detail = request.requester?.lapse?.()
+    request.epoch = this.#parts.cluster.epoch
+    if (detail === undefined) return false
+    const mayHaveWritten = request.write !== undefined && request.uncertain
+    this.#finish(request, { kind: 'failed', detail: mayHaveWritten ? { code: 'write_unknown', reason: 'the client\'s rights ended while the write was under way' } : detail })
+    return true
   }
 
   /** Passes a request to a replica on this node or to another node. @returns false if no replica can be tried now and the request has to wait */
@@ -372,7 +383,7 @@ export class Gateway implements RequestOwner {
   settled (request: ClientRequest, result: RequestResult): void {
     if (request.stage === 'done') return
     if (result.kind === 'failed') this.#refused(request, result)
-    else this.#finish(request, toAnswer(result, request))
+    else if (request.write !== undefined || !this.#hasLapsed(request)) this.#finish(request, toAnswer(result, request))
   }
 
   #refused (request: ClientRequest, result: RequestResult & { kind: 'failed' }): void {

@@ -44,7 +44,9 @@ export class NearbyReads {
 
   ended (readCount: number): void {
     this.#gateway.answeredNearby(readCount)
-    if (--this.#openCount === 0) this.#answer(this.values)
+    if (--this.#openCount > 0) return
+    // If the client's rights have ended meanwhile, all keys are left out, and the usual way refuses them.
+    this.#answer(this.request.requester?.lapse?.() === undefined ? this.values : this.values.fill(undefined))
   }
 }
 

@@ -126,7 +126,7 @@ export class ReceivedRequests {
           return
         }
       }
-      const work: PendingWrite = { bucket, peer: origin, generation, sequence: command.sequence, floor, operation: command.write, deadlineMs, settle }
+      const work: PendingWrite = { bucket, peer: origin, generation, sequence: command.sequence, floor, operation: command.write, epoch: request.epoch, deadlineMs, settle }
       queue.write(work)
       return
     }

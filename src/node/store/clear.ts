@@ -1,4 +1,4 @@
-import { describeKvError, outcomeByCode } from '../../base/index.js'
+import { causeOf, outcomeByCode } from '../../base/index.js'
 import type { Bucket, KvErrorDetail } from '../../base/index.js'
 import { bucketOf } from '../../placement/index.js'
 import { TRANSACTION_OPERATION_COUNT_MAX } from '../../../protocols/kv/index.js'
@@ -26,10 +26,10 @@ export class Clearing {
   readonly #answer: (answer: ClearAnswer) => void
   #keyCount = 0
 
-  constructor (parts: StoreParts, scans: Scans, { timeoutMs }: StoreOptions, answer: (answer: ClearAnswer) => void) {
+  constructor (parts: StoreParts, scans: Scans, { timeoutMs, requester }: StoreOptions, answer: (answer: ClearAnswer) => void) {
     this.#parts = parts
     this.#scans = scans
-    this.#options = { timeoutMs } // a stale read would miss keys
+    this.#options = { timeoutMs, requester } // a stale read would miss keys
     this.#answer = answer
   }
 
@@ -97,9 +97,6 @@ export class Clearing {
     else this.#answer(failure({ code: 'write_unknown', reason: `at least ${this.#keyCount} keys were cleared, but others may be left (${causeOf(problem)}); clear again` }))
   }
 }
-
-/** The usual descriptions say that nothing was changed, which is not true here. */
-const causeOf = (problem: KvErrorDetail): string => 'reason' in problem ? problem.reason : problem.code === 'stopping' ? 'this node is stopping' : describeKvError(problem)
 
 const unexpected = ({ kind }: StoreResult): KvErrorDetail => ({ code: 'internal', reason: `a replica answered a clear with "${kind}"` })
 
