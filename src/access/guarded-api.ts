@@ -1,5 +1,5 @@
 import type { KvErrorDetail } from '../base/index.js'
-import type { ActivityReport, ChangeCallback, Failed, NodeApi, PlacedKey, StoreApi } from '../ports/index.js'
+import type { ActivityReport, CallOptions, ChangeCallback, Failed, Holder, NodeApi, PlacedKey, Requester, StoreApi, StoreOptions, WatchReader } from '../ports/index.js'
 import type { Transaction } from '../../protocols/kv/index.js'
 import type { Principal } from './principal.js'
 
@@ -14,41 +14,43 @@ export function transactionProblem (principal: Principal, { database, checks, op
 }
 
 /**
- * The node as one principal may use it. Each call is checked when it is made, which may be long after its request was admitted. A new method of
- * `NodeApi` does not compile until it is decided here. Reports are passed on: who may see them is decided by the route.
+ * The node as one principal may use it. Each call is checked when it is made, which may be long after its request was admitted, and names its
+ * `Requester`, so that the node can check again later. A new method of `NodeApi` does not compile until it is decided here. Reports are passed on: who
+ * may see them is decided by the route.
  */
-export function guardedApi (api: NodeApi, principal: Principal): NodeApi {
+export function guardedApi (api: NodeApi, principal: Principal, client: Holder): NodeApi {
   const { lapse } = principal
-  if (principal.isAdmin && lapse === undefined) return api
+  const requester: Requester = { client, lapse }
+  const own = <Options extends CallOptions>(options: Options): Options => ({ ...options, requester })
   const asAdmin = (answer: ChangeCallback, call: () => void): void => {
     const problem = lapse?.() ?? principal.adminProblem()
     if (problem === undefined) call()
     else answer(problem)
   }
   return {
-    store: guardedStore(api.store, principal),
-    get: (key, options, answer) => {
+    store: guardedStore(api.store, principal, requester),
+    get: (key, { timeoutMs, consistency }, answer) => {
       const problem = lapse?.() ?? principal.keyProblem('read', 0, key)
-      if (problem === undefined) api.get(key, options, answer)
+      if (problem === undefined) api.get(key, { timeoutMs, consistency, requester }, answer)
       else answer(failed(problem))
     },
     getNearby: ({ keys }, answer) => { answer(keys.map(() => undefined)) },
-    write: (operation, options, answer) => {
+    write: (operation, { timeoutMs }, answer) => {
       const problem = lapse?.() ?? principal.keyProblem('write', 0, operation.key)
-      if (problem === undefined) api.write(operation, options, answer)
+      if (problem === undefined) api.write(operation, { timeoutMs, requester }, answer)
       else answer(failed(problem))
     },
-    changeMember: (name, change, options, answer) => { asAdmin(answer, () => { api.changeMember(name, change, options, answer) }) },
-    recover: (lost, options, answer) => { asAdmin(answer, () => { api.recover(lost, options, answer) }) },
-    scale: (partitions, options, answer) => { asAdmin(answer, () => { api.scale(partitions, options, answer) }) },
-    cancelPlan: (options, answer) => { asAdmin(answer, () => { api.cancelPlan(options, answer) }) },
-    changeTokens: (change, options, answer) => { asAdmin(answer, () => { api.changeTokens(change, options, answer) }) },
-    changeAdmission: (change, options, answer) => { asAdmin(answer, () => { api.changeAdmission(change, options, answer) }) },
+    changeMember: (name, change, options, answer) => { asAdmin(answer, () => { api.changeMember(name, change, own(options), answer) }) },
+    recover: (lost, options, answer) => { asAdmin(answer, () => { api.recover(lost, own(options), answer) }) },
+    scale: (partitions, options, answer) => { asAdmin(answer, () => { api.scale(partitions, own(options), answer) }) },
+    cancelPlan: (options, answer) => { asAdmin(answer, () => { api.cancelPlan(own(options), answer) }) },
+    changeTokens: (change, options, answer) => { asAdmin(answer, () => { api.changeTokens(change, own(options), answer) }) },
+    changeAdmission: (change, options, answer) => { asAdmin(answer, () => { api.changeAdmission(change, own(options), answer) }) },
     accessList: () => principal.isAdmin ? api.accessList() : undefined,
-    plan: (options, answer) => { api.plan(options, answer) },
-    settings: (options, answer) => { api.settings(options, answer) },
+    plan: (options, answer) => { api.plan(own(options), answer) },
+    settings: (options, answer) => { api.settings(own(options), answer) },
     map: () => api.map(),
-    watchMap: (options, answer) => api.watchMap(options, answer),
+    watchMap: (options, answer) => api.watchMap(own(options), answer),
     status: () => api.status(),
     measurements: () => api.measurements(),
     members: () => api.members(),
@@ -68,7 +70,9 @@ function readableActivity (report: ActivityReport, principal: Principal): Activi
   return { ...report, hotKeys: report.hotKeys.filter(isReadable), slowKeys: report.slowKeys.filter(isReadable) }
 }
 
-function guardedStore (store: StoreApi, principal: Principal): StoreApi {
+function guardedStore (store: StoreApi, principal: Principal, requester: Requester): StoreApi {
+  // Not with `...`, which takes V8 microseconds if it has to add a field.
+  const own = ({ timeoutMs, consistency = 'linearizable', onTrace }: StoreOptions): StoreOptions => ({ timeoutMs, consistency, onTrace, requester })
   const refuses = (problem: KvErrorDetail | undefined, answer: (failure: Failed) => void): boolean => {
     const detail = principal.lapse?.() ?? problem
     if (detail !== undefined) answer(failed(detail))
@@ -78,25 +82,39 @@ function guardedStore (store: StoreApi, principal: Principal): StoreApi {
     transact: (transaction, options, answer) => {
       if (refuses(transactionProblem(principal, transaction), answer)) return
       const { database, idempotencyKey } = transaction
-      store.transact(idempotencyKey === undefined ? transaction : { ...transaction, idempotencyKey: principal.ownIdempotencyKey(database, idempotencyKey) }, options, answer)
+      store.transact(idempotencyKey === undefined ? transaction : { ...transaction, idempotencyKey: principal.ownIdempotencyKey(database, idempotencyKey) }, own(options), answer)
     },
     scan: (request, options, answer) => {
-      if (!refuses(principal.prefixProblem('read', request.database, request.prefix), answer)) store.scan(request, options, answer)
+      if (!refuses(principal.prefixProblem('read', request.database, request.prefix), answer)) store.scan(request, own(options), answer)
     },
     clear: (request, options, answer) => {
-      if (!refuses(principal.prefixProblem('write', request.database, request.database === 'all' ? undefined : request.prefix), answer)) store.clear(request, options, answer)
+      if (!refuses(principal.prefixProblem('write', request.database, request.database === 'all' ? undefined : request.prefix), answer)) store.clear(request, own(options), answer)
     },
     count: (database, options, answer) => {
-      if (!refuses(principal.prefixProblem('read', database), answer)) store.count(database, options, answer)
+      if (!refuses(principal.prefixProblem('read', database), answer)) store.count(database, own(options), answer)
     },
     snapshot: (request, options, answer) => {
-      if (!refuses(principal.adminProblem(), answer)) store.snapshot(request, options, answer)
+      if (!refuses(principal.adminProblem(), answer)) store.snapshot(request, own(options), answer)
     },
     watch: (request, reader) => {
       let problem: KvErrorDetail | undefined
       for (const { database, kind, key } of request.targets) problem ??= kind === 'key' ? principal.keyProblem('read', database, key) : principal.prefixProblem('read', database, key)
       const isRefused = refuses(problem, ({ detail }) => { reader.event({ kind: 'ended', detail, position: undefined }) })
-      return isRefused ? { resume: () => {}, cancel: () => {} } : store.watch(request, reader)
+      return isRefused ? { resume: () => {}, cancel: () => {} } : store.watch({ ...request, requester }, guardedReader(reader, principal))
+    }
+  }
+}
+
+/** The node has a revocation in its map before it applies any later change. So a check of each event lets none of those through. */
+function guardedReader (reader: WatchReader, { lapse }: Principal): WatchReader {
+  if (lapse === undefined) return reader
+  let hasEnded = false
+  return {
+    event: (event) => {
+      if (hasEnded) return false
+      const detail = lapse()
+      hasEnded = detail !== undefined
+      return reader.event(detail === undefined ? event : { kind: 'ended', detail, position: undefined })
     }
   }
 }

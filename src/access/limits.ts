@@ -1,7 +1,7 @@
 import { FairQueue } from '../base/index.js'
 import type { KvErrorDetail } from '../base/index.js'
 import { Budget, nothingHeld, RESERVE_SHARE, RESOURCES, TUNING } from '../ports/index.js'
-import type { QueueUse, Resource } from '../ports/index.js'
+import type { QueueUse, Requester, Resource } from '../ports/index.js'
 import { addressBlockOf } from '../sockets/index.js'
 import type { Caller } from './caller.js'
 import { Client } from './client.js'
@@ -108,6 +108,8 @@ export class Limits {
 /** A connection's place in the node. It is anonymous at first, and then belongs to the client that was last admitted on it. */
 export class Slot {
   client: Client
+  /** For the calls of the node that the connection makes from now on. */
+  requester: Requester
   /** Closes the connection at once. Only called while it is anonymous. */
   readonly evict: () => void
   readonly #limits: Limits
@@ -124,6 +126,7 @@ export class Slot {
     this.#block = addressBlockOf(address)
     this.#protocolConnections = protocolConnections
     this.client = limits.anonymousClient
+    this.requester = { client: this.client, lapse: undefined }
     this.evict = evict
     limits.anonymous.add(this.#block, this)
   }
@@ -153,6 +156,7 @@ export class Slot {
       client.held[resource] = (client.held[resource] as number) + amount
     }
     this.client = client
+    this.requester = { client, lapse: principal.lapse }
     this.#principal = principal
     return undefined
   }

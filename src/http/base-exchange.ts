@@ -1,4 +1,4 @@
-import { type Caller, ANONYMOUS, type Client, type Principal } from '../access/index.js'
+import { type Caller, ANONYMOUS, type Client } from '../access/index.js'
 import { AssertionError, type KvErrorDetail } from '../base/index.js'
 import type { NodeApi, RequestTrace } from '../ports/index.js'
 import type { Connection } from './connections.js'
@@ -108,11 +108,6 @@ export abstract class BaseExchange implements OrderedRequest, Reply, ArrivingReq
 
   get caller (): Caller {
     return this.connection.caller
-  }
-
-  admit (principal: Principal, api: NodeApi): void {
-    this.principal = principal
-    this.api = api
   }
 
   countAgainstLimits (hasRate: boolean): KvErrorDetail | undefined {

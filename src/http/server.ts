@@ -50,7 +50,7 @@ export class HttpServer {
     assertHttpOptions(options)
     const counts = new RequestCounts(paths())
     const shared: HttpShared = {
-      publicApi: guardedApi(api, ANONYMOUS),
+      publicApi: guardedApi(api, ANONYMOUS, gate.limits.anonymousClient),
       gate,
       options,
       log,

@@ -71,9 +71,6 @@ export class Connection implements ReplyListener {
   #crampedSinceMs = Infinity
   /** Whether `#onWaited` is going to be called. */
   #isWaiting = false
-  /** Whose the commands without a reply are. Those of another token wait until they have one. */
-  #issuer = ANONYMOUS
-  #cancelOnLapse: (() => void) | undefined
   #endPoint: EndPoint | undefined
   /** Whether input has arrived that could not be taken yet. */
   #isBehind = false
@@ -92,7 +89,7 @@ export class Connection implements ReplyListener {
     this.#server = server
     const caller = callerOf(socket)
     const slot = new Slot(server.gate.limits, caller, this.#onEvicted, server.connections)
-    this.#session = new Session(++server.connectionCount, `${socket.remoteAddress}:${socket.remotePort}`, server.options.database, caller, slot, server.gate)
+    this.#session = new Session(++server.connectionCount, `${socket.remoteAddress}:${socket.remotePort}`, caller, slot, server)
     this.#replies = new ReplyQueue(server, this.#session, this)
     this.#dispatcher = new Dispatcher(server, this.#session, this.#replies)
     this.#ahead = new ReadAhead(server.readAhead)
@@ -120,7 +117,6 @@ export class Connection implements ReplyListener {
     for (const part of writer.take()) writeDirectly(socket, part, this.#onWritten)
     this.#countUnsent()
     this.#replies.room.wake()
-    this.#guardPutOffReads()
     this.#read(nowMs)
     if (!this.#isClosed || this.#replies.length > 0) return
     this.#session.slot.release()
@@ -156,15 +152,6 @@ export class Connection implements ReplyListener {
     this.#sameCount = progress === this.#progress && !this.isDrained ? this.#sameCount + 1 : 0
     this.#progress = progress
     return this.#sameCount >= STALLED_CHECK_COUNT || Math.max(nowMs - this.#arrivingSinceMs, this.#session.anonymousMs(nowMs)) > this.#server.options.stalledMsMax
-  }
-
-  /** A client could put off its reads by not reading, until long after its token has lapsed. Such a connection is closed. */
-  #guardPutOffReads (): void {
-    if (this.#replies.room.hasWaiting) this.#cancelOnLapse ??= this.#server.gate.whenLapsed(this.#issuer, () => { this.destroy() })
-    else if (this.#replies.unansweredCount === 0) {
-      this.#cancelOnLapse?.()
-      this.#cancelOnLapse = undefined
-    }
   }
 
   readonly #onData = (chunk: Buffer): void => {
@@ -251,7 +238,6 @@ export class Connection implements ReplyListener {
         this.#session.slot.awaitSlice(this.#onWaited, 'wait')
         break
       }
-      if (this.#replies.unansweredCount === 0 || this.#issuer.lapse === undefined) this.#issuer = this.#session.principal
       needsInput = this.#dispatcher.takesBurst ? this.#takeRun(nowMs) : this.#takeCommand(nowMs)
       nowMs = slice.spend(nowMs)
     }
@@ -297,7 +283,6 @@ export class Connection implements ReplyListener {
     if (replies.length === 0 && this.isDrained) return true
     const { principal } = this.#session
     if (principal === ANONYMOUS && (replies.length >= OUTSIDER_COUNT_MAX || !this.isDrained)) return false
-    if (principal !== this.#issuer && this.#issuer.lapse !== undefined && replies.unansweredCount > 0) return false
     if (replies.length >= PIPELINE_COUNT_MAX || replies.unansweredBytes >= PIPELINE_BYTES_MAX || !replies.room.admits(replies.nextOrder, 0)) return false
     return replies.unansweredCount === 0 || this.#hasRoomFor(1, 1)
   }

@@ -102,6 +102,7 @@ export class Dispatcher implements Context {
       return
     }
     whole.name = GET.name
+    whole.store = session.store
     this.#burst = new GetBurst(this.#burstHost, whole, this.session.database, keys)
     this.#burst.begin(this.server.node)
   }
@@ -133,6 +134,7 @@ export class Dispatcher implements Context {
       if (act !== undefined) session.audit(act, denial.code)
       return this.#deny(pending, denial)
     }
+    pending.store = session.store // the client may have been admitted only now
     if (command === undefined) return this.#refuse(pending, unknownCommand(words, queued !== undefined))
     const excess = session.slot.client.hasRates ? this.#rateProblem(command, words, pending.sinceMs) : undefined
     if (excess !== undefined) return this.#deny(pending, excess)
@@ -203,7 +205,7 @@ export class Dispatcher implements Context {
     const { session, server } = this
     const begin = (): void => {
       try {
-        command.run(args, { session, server, store: server.hotKeys.store, reserve: (bytes) => pending.reserve(bytes), done: (reply) => { pending.done(reply) } })
+        command.run(args, { session, server, store: pending.store, reserve: (bytes) => pending.reserve(bytes), done: (reply) => { pending.done(reply) } })
       } catch (thrown) {
         pending.done(errorOf(thrown))
       }

@@ -3,6 +3,7 @@ import type { Logger } from '../base/index.js'
 import type { Check } from '../../protocols/kv/index.js'
 import { ANSWER_LOST, NO_REPLY_ROOM } from './errors.js'
 import type { Action } from './execution/action.js'
+import type { PatientStore } from './execution/patient-store.js'
 import { ReplyRoom } from './execution/reply-room.js'
 import type { ReplyOrder } from './execution/reply-room.js'
 import type { WholeJob } from './execution/spread.js'
@@ -21,6 +22,7 @@ export class PendingCommand implements WholeJob {
   readonly sinceMs: number
   /** The memory that the command takes until it has its reply. */
   sizeBytes: number
+  store: PatientStore
   name = ''
   protocol: Protocol = 2
   actions = NO_ACTIONS
@@ -33,8 +35,9 @@ export class PendingCommand implements WholeJob {
   heldBytes = 0
   readonly #queue: ReplyQueue
 
-  constructor (queue: ReplyQueue, order: number, sinceMs: number, sizeBytes: number) {
+  constructor (queue: ReplyQueue, store: PatientStore, order: number, sinceMs: number, sizeBytes: number) {
     this.#queue = queue
+    this.store = store
     this.order = order
     this.sinceMs = sinceMs
     this.sizeBytes = sizeBytes
@@ -119,7 +122,7 @@ export class ReplyQueue implements ReplyOrder {
 
   /** @param count how many of the client's commands this one stands for */
   open (sinceMs: number, sizeBytes: number, count = 1): PendingCommand {
-    const command = new PendingCommand(this, this.#nextOrder++, sinceMs, sizeBytes)
+    const command = new PendingCommand(this, this.#session.store, this.#nextOrder++, sinceMs, sizeBytes)
     command.protocol = this.#session.protocol
     this.#commands.push(command)
     this.#server.commandCount += count

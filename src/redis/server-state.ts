@@ -4,7 +4,6 @@ import { RESOURCES } from '../ports/index.js'
 import type { Budget } from '../ports/index.js'
 import { ComposingRoom } from './execution/composing-room.js'
 import { HotKeys } from './execution/hot-keys.js'
-import { PatientStore } from './execution/patient-store.js'
 import { WriteBudget } from './execution/write-window.js'
 import type { RedisNode, RedisOptions } from './options.js'
 import type { ReadAheadBudget } from './read-ahead.js'
@@ -51,7 +50,7 @@ export class ServerState {
     this.accessLog = options.hasAccessLog ? log : undefined
     this.node = node
     this.options = options
-    this.hotKeys = new HotKeys(new PatientStore(node, options.timeoutMs), new ComposingRoom(COMPOSED_SHARE * options.commandsBytesMax))
+    this.hotKeys = new HotKeys(new ComposingRoom(COMPOSED_SHARE * options.commandsBytesMax))
     this.writes = new WriteBudget(options.timeoutMs)
     this.readAhead = { bytesMax: READ_AHEAD_SHARE * options.commandsBytesMax, heldBytes: 0 }
     this.connections = gate.limits.newBudget(RESOURCES.redisConnections, options.connectionsMax)

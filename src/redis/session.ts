@@ -3,6 +3,8 @@ import type { Caller, Gate, Slot } from '../access/index.js'
 import type { KvErrorDetail } from '../base/index.js'
 import type { Check } from '../../protocols/kv/index.js'
 import type { Action } from './execution/action.js'
+import { PatientStore } from './execution/patient-store.js'
+import type { RedisNode, RedisOptions } from './options.js'
 import type { Protocol, Reply } from './resp/reply.js'
 
 /** The commands since `MULTI`. */
@@ -26,6 +28,13 @@ export interface Watched {
   hasFailed: boolean
 }
 
+/** What a session needs of its server. `ServerState` implements it. */
+interface SessionHost {
+  readonly node: RedisNode
+  readonly options: RedisOptions
+  readonly gate: Gate
+}
+
 /** What a connection's commands have set for its later ones. */
 export class Session {
   readonly id: number
@@ -36,8 +45,9 @@ export class Session {
   readonly library = { name: '', version: '' }
   readonly caller: Caller
   readonly slot: Slot
-  readonly #gate: Gate
-  readonly #firstDatabase: number
+  readonly #server: SessionHost
+  /** For the commands that are taken from now on. Earlier ones keep the rights with which they were sent. */
+  store: PatientStore
   /** `ANONYMOUS` until the client is admitted. One whose token has lapsed keeps it, and does not fall back on what it could do without a token. */
   principal = ANONYMOUS
   /** Why the last token was refused. */
@@ -51,20 +61,20 @@ export class Session {
   /** No further command is read. The connection is closed after the last reply. */
   isEnding = false
 
-  constructor (id: number, address: string, database: number, caller: Caller, slot: Slot, gate: Gate) {
+  constructor (id: number, address: string, caller: Caller, slot: Slot, server: SessionHost) {
     this.slot = slot
     this.caller = caller
-    this.#gate = gate
+    this.#server = server
+    this.store = new PatientStore(server.node, server.options.timeoutMs, slot.requester)
     this.id = id
     this.address = address
-    this.#firstDatabase = database
-    this.database = database
+    this.database = server.options.database
   }
 
   /** Why the client counts as not authenticated, or undefined. A client that needs no `AUTH` is admitted here. */
   admissionProblem (): KvErrorDetail | undefined {
     if (this.principal !== ANONYMOUS) return this.principal.lapse?.()
-    const found = this.#refusal ?? this.#gate.identify(this.caller, {})
+    const found = this.#refusal ?? this.#server.gate.identify(this.caller, {})
     return found instanceof Principal ? this.admit(found) : found
   }
 
@@ -72,6 +82,7 @@ export class Session {
   admit (principal: Principal): KvErrorDetail | undefined {
     const problem = this.slot.assign(principal)
     this.principal = problem === undefined ? principal : ANONYMOUS
+    this.store = new PatientStore(this.#server.node, this.#server.options.timeoutMs, this.slot.requester)
     if (problem !== undefined) this.#refusal = problem
     return problem
   }
@@ -89,7 +100,7 @@ export class Session {
 
   /** Logs an administrative act of this client. @param outcome `done`, or the code of the error */
   audit (act: string, outcome: string): void {
-    this.#gate.audit(this.principal, this.caller.address, act, outcome)
+    this.#server.gate.audit(this.principal, this.caller.address, act, outcome)
   }
 
   /** For how many ms the client has not been authenticated, as far as calls of this method have seen. */
@@ -122,7 +133,7 @@ export class Session {
     this.principal = ANONYMOUS
     this.#refusal = undefined
     this.protocol = 2
-    this.database = this.#firstDatabase
+    this.database = this.#server.options.database
     this.name = ''
   }
 }

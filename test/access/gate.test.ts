@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net'
-import { callerOf, Gate, guardedApi, newSecret, Principal, signedProof, transactionProblem } from '../../src/access/index.js'
+import { callerOf, Client, Gate, guardedApi, newSecret, Principal, signedProof, transactionProblem } from '../../src/access/index.js'
 import type { Caller, GateOptions, Presented } from '../../src/access/index.js'
 import { silentLogger, toMemberId, toNodeName } from '../../src/base/index.js'
 import type { AccessList, NodeApi } from '../../src/ports/index.js'
@@ -116,7 +116,7 @@ suite('what a token may do', ({ test }) => {
 
   test('no change of the cluster and no burst of reads reaches the node, whatever a route has let through', () => {
     const reached: unknown[] = []
-    const api = guardedApi(new Proxy({} as NodeApi, { get: (_target, name) => () => reached.push(name) }), web)
+    const api = guardedApi(new Proxy({} as NodeApi, { get: (_target, name) => () => reached.push(name) }), web, new Client('web'))
     const [options, ignore] = [{ timeoutMs: 1 }, (): void => {}]
     const unread = undefined as never
     api.scale(unread, options, ignore)

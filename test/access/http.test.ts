@@ -54,7 +54,7 @@ suite('tokens over HTTP', ({ test }) => {
     expect.equal(audited, ['reader: clear database 1: forbidden', 'web: clear database 1: forbidden', 'all: clear database 1: done'])
   }))
 
-  test('a pipelined read that has waited for an earlier write is refused after a revocation', () => withGuarded({}, async ({ grant, revoke, connect, node }) => {
+  test('a write that has waited, and a pipelined read that has waited for it, are refused after a revocation', () => withGuarded({}, async ({ grant, revoke, connect, node }) => {
     const token = grant('web', { write: ['a'] })
     node.hold()
     const client = connect().write(get('/v1/kv/a', token).replace('GET', 'DELETE') + get('/get?key=a', token))
@@ -62,7 +62,21 @@ suite('tokens over HTTP', ({ test }) => {
     revoke('web')
     node.release()
     await until('both are answered', () => /HTTP.*HTTP.1.1 \d{3}/s.test(client.rest))
-    expect.match(client.rest, /200 OK.*HTTP.1.1 401/s)
+    expect.match(client.rest, /^HTTP.1.1 401.*HTTP.1.1 401/s)
+  }))
+
+  test('a watch gets no change that follows the revocation, however soon', () => withGuarded({}, async ({ grant, revoke, connect, send, node }) => {
+    const root = grant('root', { isAdmin: true })
+    const client = connect().write(get('/v1/watch?key=a', grant('web', { read: ['a'] })))
+    await until('the watch has begun', () => { node.advance(10); return client.rest.includes('event: mark') })
+    node.onCall = (call) => {
+      revoke('web')
+      call.pass()
+      node.advance(100)
+    }
+    await send('PUT /v1/kv/a', root, 'password')
+    await until('the watch has ended', () => client.rest.includes('event: ended'))
+    expect.not.match(client.rest, /password/)
   }))
 
   test('a wait for the map ends when its token is revoked', () => withGuarded({}, async ({ grant, revoke, connect, node }) => {

@@ -222,14 +222,17 @@ suite('a connection whose token is revoked', ({ test }) => {
       expect.is((await client.send(get(web, 'a')).answer()).status, 404)
       const record = limits.clientNamed('the token web')
       node.onCall = (call) => {
-        revoke('web')
-        call.pass()
+        void call.carryOut().then((answer) => {
+          revoke('web')
+          answer()
+        })
       }
       client.send(get(web, 'a').replace('GET', 'DELETE') + get(web, 'a') + put(other, 'b', 1))
       expect.is((await client.answer()).status, 200)
       const { status, headers } = await client.answer()
       expect.equal([status, headers.get('connection')], [401, 'close'])
       await until('the connection is given back', () => record.held[RESOURCES.connections] === 0)
+      node.release()
       expect.match(await send('GET /v1/kv/b', other), /^404/)
     }))
   }

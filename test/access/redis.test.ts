@@ -72,10 +72,28 @@ suite('tokens over the Redis protocol', ({ test }) => {
     const root = grant('root', { isAdmin: true })
     await converse(connect(), [[`AUTH ${root}`, '+OK'], [['SET', 'a', 'x'.repeat(MIB)], '+OK']])
     for (const [before, after] of [[[], []], [[], ['RESET']], [[`AUTH ${root}`, 'GET b'], [`AUTH ${root}`, 'PING']]] as const) {
-      connect().send(...before, `AUTH ${grant('web', { read: ['a'] })}`, ...Array.from({ length: 64 }, () => 'GET a'), ...after).socket.pause()
+      const client = connect().send(...before, `AUTH ${grant('web', { read: ['a'] })}`, ...Array.from({ length: 64 }, () => 'GET a'), ...after)
+      client.socket.pause()
       await until('replies wait', () => redis.held.replyBytes >= MIB)
       revoke('web')
-      await until('the connection is closed', () => redis.connectionCount === 1 && redis.held.replyBytes === 0)
+      client.socket.resume()
+      const replies = await client.replies(before.length + 1 + 64 + after.length)
+      expect.match(replies[before.length + 64] as string, /^-NOAUTH/)
+      expect.ok(replies.filter(({ length }) => length > KIB).length < 32)
     }
+  }))
+
+  test('a command that waits is judged when it is carried out, and by the token with which it was sent', () => withGuarded({}, async ({ grant, revoke, connect, node }) => {
+    const [web, other] = [grant('web', { write: ['*'] }), grant('other', { write: ['*'] })]
+    const client = connect()
+    node.hold()
+    client.send(`AUTH ${web}`, 'APPEND a 1')
+    const read = await node.nextHeld()
+    client.send('APPEND a 2', 'SET b 2', 'MULTI', 'INCR c', 'EXEC', `AUTH ${other}`, 'APPEND a 3', 'GET b', 'GET c')
+    await until('the next commands have reached the store', () => node.held.length === 2)
+    revoke('web')
+    node.release()
+    read.pass()
+    expect.equal((await client.replies(11)).map((reply) => reply.split(' ')[0]), ['+OK', '-NOAUTH', '-NOAUTH', '-NOAUTH', '+OK', '+QUEUED', '-NOAUTH', '+OK', '1', 'nil', 'nil'])
   }))
 })

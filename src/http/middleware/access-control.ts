@@ -1,5 +1,5 @@
 import { guardedApi, Principal } from '../../access/index.js'
-import type { Gate } from '../../access/index.js'
+import type { Client, Gate } from '../../access/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
 import type { NodeApi } from '../../ports/index.js'
 import type { AnsweredRequest, ArrivingRequest, Middleware } from './hooks.js'
@@ -17,9 +17,9 @@ export class AccessControl implements Middleware {
   readonly #gate: Gate
   readonly #api: NodeApi
   readonly #needOf: (method: string, path: string) => Need
-  readonly #apis = new WeakMap<Principal, NodeApi>()
+  readonly #apis = new WeakMap<Client, WeakMap<Principal, NodeApi>>()
   /** Most requests have the principal of the one before. */
-  #last: { readonly principal: Principal, readonly api: NodeApi } | undefined
+  #last: { readonly principal: Principal, readonly client: Client, readonly api: NodeApi } | undefined
 
   constructor (gate: Gate, api: NodeApi, needOf: (method: string, path: string) => Need) {
     this.#gate = gate
@@ -36,23 +36,26 @@ export class AccessControl implements Middleware {
       if (principal.code === 'unauthorized') this.#gate.noteRefusal(caller.address)
       return principal
     }
-    request.admit(principal, this.#apiOf(principal))
+    request.principal = principal
     if (need === 'nothing') return undefined
-    if (need !== 'admin') return request.countAgainstLimits(true) ?? (principal.hasRight(need) ? undefined : principal.forbidden(`${need} anything`))
-    if (method !== 'GET' && method !== 'HEAD') request.act = `${method} ${path}`
+    if (need === 'admin' && method !== 'GET' && method !== 'HEAD') request.act = `${method} ${path}`
     // An administrator has to get through to revoke a token, even if programs on its machine have used up the rates of that address.
-    return request.countAgainstLimits(!principal.isAdmin) ?? principal.adminProblem()
+    const excess = request.countAgainstLimits(need !== 'admin' || !principal.isAdmin)
+    if (excess !== undefined) return excess
+    request.api = this.#apiOf(principal, request.client)
+    return need === 'admin' ? principal.adminProblem() : principal.hasRight(need) ? undefined : principal.forbidden(`${need} anything`)
   }
 
   onAnswer (request: AnsweredRequest): void {
     if (request.act !== undefined) this.#gate.audit(request.principal, request.clientAddress, request.act, request.outcome)
   }
 
-  #apiOf (principal: Principal): NodeApi {
-    if (principal !== this.#last?.principal) {
-      const api = this.#apis.get(principal) ?? guardedApi(this.#api, principal)
-      this.#apis.set(principal, api)
-      this.#last = { principal, api }
+  #apiOf (principal: Principal, client: Client): NodeApi {
+    if (principal !== this.#last?.principal || client !== this.#last.client) {
+      const apis = this.#apis.get(client) ?? new WeakMap<Principal, NodeApi>()
+      const api = apis.get(principal) ?? guardedApi(this.#api, principal, client)
+      this.#apis.set(client, apis.set(principal, api))
+      this.#last = { principal, client, api }
     }
     return this.#last.api
   }

@@ -1,4 +1,4 @@
-import type { Caller, Principal } from '../../access/index.js'
+import type { Caller, Client, Principal } from '../../access/index.js'
 import type { KvErrorDetail } from '../../base/index.js'
 import type { NodeApi } from '../../ports/index.js'
 import type { HeaderName } from '../fast/head.js'
@@ -23,8 +23,11 @@ export interface ArrivingRequest extends RequestInfo {
   readonly caller: Caller
   /** Whether a proxy has passed the request on, as far as its headers say. */
   readonly isForwarded: boolean
-  /** Says who has sent the request. @param api the node as that principal may use it */
-  admit (principal: Principal, api: NodeApi): void
+  principal: Principal
+  /** The node as `principal` may use it. */
+  api: NodeApi
+  /** Whose limits the request counts against, from `countAgainstLimits` on. */
+  readonly client: Client
   /** Counts the connection, and if `hasRate` the request, for the client that was admitted. Returns the error if that exceeds a limit. */
   countAgainstLimits (hasRate: boolean): KvErrorDetail | undefined
   /**

@@ -53,7 +53,7 @@ export function info (args: Args, command: Exclusive): void {
     ].join('\r\n')))
   }
   if (!isWanted('keyspace') || principal.prefixProblem('read', database) !== undefined) return answer({})
-  node.store.count(database, { timeoutMs: COUNT_MS_MAX }, (found) => {
+  node.store.count(database, { timeoutMs: COUNT_MS_MAX, requester: command.store.requester }, (found) => {
     answer(found.kind === 'count' && found.keyCount > 0 ? { [`db${database}`]: `keys=${found.keyCount},expires=0,avg_ttl=0` } : {})
   })
 }

@@ -14,6 +14,8 @@ import type { PatientStore } from './patient-store.js'
 
 /** One command, or all that an `EXEC` has queued. */
 export interface Job {
+  /** That of its client. The node judges a transaction as a whole, so the jobs of a batch have the same requester. */
+  readonly store: PatientStore
   readonly actions: readonly Action[]
   /** Only for an `EXEC`, whose reply has one element for each action: the checks of `WATCH`. If there are any, the job must be alone in its batch. */
   readonly watched: readonly Check[] | undefined
@@ -46,7 +48,6 @@ export interface Attempt {
 
 /** What all batches of a node share. */
 export interface BatchHost {
-  readonly store: PatientStore
   readonly composing: ComposingRoom
 }
 
@@ -85,8 +86,8 @@ export class Batch {
   #heldBytes = 0
   #fetchedBytes: number | undefined
 
-  constructor ({ store, composing }: BatchHost, database: number, jobs: readonly Job[], done: (attempt: Attempt) => void) {
-    this.#store = store
+  constructor ({ composing }: BatchHost, database: number, jobs: readonly Job[], done: (attempt: Attempt) => void) {
+    this.#store = (jobs[0] as Job).store
     this.#composing = composing
     this.#database = database
     this.#jobs = jobs

@@ -44,7 +44,8 @@ export class GetBurst<Get extends Job & { readonly protocol: Protocol }> {
   begin (node: Pick<RedisNode, 'getNearby'>): void {
     const host = this.#host
     host.room.hold(BURST_BYTES_MAX)
-    node.getNearby({ database: this.#database, keys: this.#keys, bytesMax: BURST_BYTES_MAX, timeoutMs: BURST_MS_MAX }, (values) => {
+    const { requester } = this.#whole.store
+    node.getNearby({ database: this.#database, keys: this.#keys, bytesMax: BURST_BYTES_MAX, timeoutMs: BURST_MS_MAX, requester }, (values) => {
       host.room.hold(-BURST_BYTES_MAX)
       const { order, protocol } = this.#whole
       const size = this.#gets === undefined ? encodedSize(values, protocol) : Infinity

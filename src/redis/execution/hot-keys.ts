@@ -3,7 +3,6 @@ import type { Attempt } from './batch.js'
 import type { ComposingRoom } from './composing-room.js'
 import { Lane } from './lane.js'
 import type { LaneHost } from './lane.js'
-import type { PatientStore } from './patient-store.js'
 import type { WholeJob } from './spread.js'
 
 /** After this many guarded writes of a key in a row, the node pauses for `PAUSE_ROUNDS` times as long as one of them took. */
@@ -26,13 +25,11 @@ interface Streak {
  * winning pauses now and then.
  */
 export class HotKeys implements LaneHost {
-  readonly store: PatientStore
   readonly composing: ComposingRoom
   readonly #lanes = new Map<Lane['id'], Lane>()
   readonly #streaks = new Map<Lane['id'], Streak>()
 
-  constructor (store: PatientStore, composing: ComposingRoom) {
-    this.store = store
+  constructor (composing: ComposingRoom) {
     this.composing = composing
   }
 

@@ -75,7 +75,7 @@ export class Lane {
         if (typeof plan !== 'function') for (const each of plan.operations) bytes += each.op === 'set' ? each.value.length : 0
       }
       const fits = operations <= TRANSACTION_OPERATION_COUNT_MAX && bytes <= BATCH_BYTES_MAX && count < this.#countMax
-      if (count > 0 && (!fits || isWatching(job) || (!mixes && isWrite(job) !== isFirstWrite))) break
+      if (count > 0 && (!fits || isWatching(job) || !job.store.isFor(first.store.requester) || (!mixes && isWrite(job) !== isFirstWrite))) break
       count++
     }
     return count
@@ -141,7 +141,7 @@ export class Lane {
   }
 
   #isOverdue (sinceMs: number): boolean {
-    return performance.now() - sinceMs >= this.#host.store.timeoutMs
+    return performance.now() - sinceMs >= (this.#jobs[0] as Job).store.timeoutMs
   }
 }
 

@@ -11,7 +11,6 @@ import type { ComposingRoom } from './composing-room.js'
 import type { HotKeys } from './hot-keys.js'
 import { Lane } from './lane.js'
 import type { LaneHost } from './lane.js'
-import type { PatientStore } from './patient-store.js'
 import { ReadWindow } from './read-window.js'
 import type { ReplyRoom } from './reply-room.js'
 import { independentBuckets, SetBurst } from './set-burst.js'
@@ -25,7 +24,6 @@ const NOT_TRIED: Attempt = { outcome: { kind: 'failed', reply: tryAgain('others 
 
 /** The jobs of one connection, in one lane for each database above 0, and one for each bucket of database 0. Lanes do not wait for each other. */
 export class Lanes implements LaneHost {
-  readonly store: PatientStore
   readonly composing: ComposingRoom
   readonly #hotKeys: HotKeys
   readonly #room: ReplyRoom
@@ -37,7 +35,6 @@ export class Lanes implements LaneHost {
 
   constructor (hotKeys: HotKeys, room: ReplyRoom, writes: WriteBudget) {
     this.#writes = new WriteWindow(writes)
-    this.store = hotKeys.store
     this.composing = hotKeys.composing
     this.#hotKeys = hotKeys
     this.#room = room
@@ -81,7 +78,7 @@ export class Lanes implements LaneHost {
       this.#burst = undefined
       this.#writes.close(write, failure === undefined, failure)
     })
-    this.#burst.begin(this.store, keys, values, jobs)
+    this.#burst.begin(keys, values, jobs)
     return true
   }
 
@@ -112,7 +109,7 @@ export class Lanes implements LaneHost {
     let last = NOT_TRIED
     const tried = (attempt: Attempt): void => { last = attempt }
     this.#hotKeys.run(lane.database, first, jobs.map((job) => ({
-      actions: job.actions, watched: job.watched, order: job.order, sinceMs: job.sinceMs, keep: (part) => job.keep(part), tried,
+      store: job.store, actions: job.actions, watched: job.watched, order: job.order, sinceMs: job.sinceMs, keep: (part) => job.keep(part), tried,
       done: (reply) => {
         job.done(reply)
         if (--missingCount > 0) return

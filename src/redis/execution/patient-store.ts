@@ -1,6 +1,6 @@
 import { toRevision } from '../../base/index.js'
 import { isTextKey } from '../../ports/index.js'
-import type { ClearAnswer, ClearRequest, CountAnswer, Failed, KvAnswer, ScanAnswer, ScanRequest, TransactionAnswer } from '../../ports/index.js'
+import type { ClearAnswer, ClearRequest, CountAnswer, Failed, KvAnswer, Requester, ScanAnswer, ScanRequest, TransactionAnswer } from '../../ports/index.js'
 import type { OperationResult, Transaction, WriteOperation } from '../../../protocols/kv/index.js'
 import type { RedisNode } from '../options.js'
 
@@ -9,19 +9,34 @@ const RETRY_MS = { first: 10, max: 200 }
 const NO_REVISION = toRevision(0)
 const SET_RESULTS: readonly OperationResult[] = [{ kind: 'set', created: false }]
 
+interface Options {
+  readonly timeoutMs: number
+  readonly consistency: 'linearizable'
+  readonly requester: Requester
+}
+
 /**
- * The node's store, as the Redis port calls it. Redis clients hand every error to the application, and have no notion of "retry after". So a call
- * that the node refuses because it is starting or overloaded is repeated here, until the timeout has passed.
+ * The node's store, as the Redis port calls it for one client. Redis clients hand every error to the application, and have no notion of "retry after".
+ * So a call that the node refuses because it is starting or overloaded is repeated here, until the timeout has passed.
  */
 export class PatientStore {
   readonly timeoutMs: number
   readonly #node: RedisNode
-  readonly #options: { readonly timeoutMs: number, readonly consistency: 'linearizable' }
+  readonly #options: Options
 
-  constructor (node: RedisNode, timeoutMs: number) {
+  constructor (node: RedisNode, timeoutMs: number, requester: Requester) {
     this.timeoutMs = timeoutMs
     this.#node = node
-    this.#options = { timeoutMs, consistency: 'linearizable' }
+    this.#options = { timeoutMs, consistency: 'linearizable', requester }
+  }
+
+  /** Whether it stands for the same client and credential. */
+  isFor (requester: Requester): boolean {
+    return requester.client === this.requester.client && requester.lapse === this.requester.lapse
+  }
+
+  get requester (): Requester {
+    return this.#options.requester
   }
 
   /** The cluster's time, in ms since 1970. */

@@ -7,7 +7,6 @@ import { OK } from '../resp/reply.js'
 import type { ErrorReply } from '../resp/reply.js'
 import type { Job } from './batch.js'
 import type { Lane } from './lane.js'
-import type { PatientStore } from './patient-store.js'
 
 /** The most `SET`s in a burst. */
 export const SET_BURST_COUNT_MAX = 128
@@ -53,7 +52,8 @@ export class SetBurst {
   }
 
   /** All lists are in the order of the buckets. */
-  begin (store: PatientStore, keys: readonly Buffer[], values: readonly Buffer[], jobs: readonly Job[]): void {
+  begin (keys: readonly Buffer[], values: readonly Buffer[], jobs: readonly Job[]): void {
+    const { store } = jobs[0] as Job
     for (let at = 0; at < jobs.length; at++) {
       store.write({ op: 'set', key: keys[at] as Buffer, value: values[at] as Buffer }, (answer) => { this.#answered(at, jobs[at] as Job, answer) })
     }

@@ -22,7 +22,7 @@ export function spreadJobs (whole: WholeJob, { keys, isWrite }: Action, spread: 
   const keep = (part: Reply): Reply => whole.keep(part)
   let [missingCount, hasFailed] = [0, false]
   const jobAt = (at: number): WholeJob => ({
-    actions: [spread.part(at)], watched: undefined, order: whole.order, sinceMs: whole.sinceMs, keep,
+    store: whole.store, actions: [spread.part(at)], watched: undefined, order: whole.order, sinceMs: whole.sinceMs, keep,
     done: (reply) => {
       replies[at] = keep(reply)
       hasFailed ||= replies[at] instanceof ErrorReply
