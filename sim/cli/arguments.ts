@@ -45,6 +45,7 @@ What to run
   --losses             machines are lost for good and may be replaced, while partitions split, merge and move
   --edits              configuration files and operators' commands ask for different settings; the newest request must win
   --access             nodes are invited and revoked, and tokens added and revoked, among the faults of --losses
+  --revocations        nodes restart and are cut off while tokens are revoked, whose holders go on trying
   --store [KIND]       clients of the store, checked against a model; all kinds in each seed, or one of them:
                        ${WORKLOADS.join(', ')}
   --segments           with any of these: nodes run the real log in tiny segments, and some values are long
@@ -120,8 +121,8 @@ export function parseArguments (args: readonly string[]): SimArguments | { reado
   return problems.length > 0 ? { problem: problems.join('\n') } : parsed
 }
 
-const FLAGGED_KINDS = ['steady', 'lies', 'moving', 'scaling', 'leases', 'losses', 'edits', 'access'] as const
-const FLAGS: ReadonlySet<string> = new Set(['--list', '--trace', '--first-failure', '--kept', '--steady', '--lies', '--moving', '--scaling', '--leases', '--losses', '--edits', '--access', '--segments', '--keep', '--progress', '--no-progress', '--help'])
+const FLAGGED_KINDS = ['steady', 'lies', 'moving', 'scaling', 'leases', 'losses', 'edits', 'access', 'revocations'] as const
+const FLAGS: ReadonlySet<string> = new Set(['--list', '--trace', '--first-failure', '--kept', '--steady', '--lies', '--moving', '--scaling', '--leases', '--losses', '--edits', '--access', '--revocations', '--segments', '--keep', '--progress', '--no-progress', '--help'])
 const VALUES: ReadonlySet<string> = new Set(['--seed', '--seeds', '--from', '--time', '--scenario', '--report', '--shrink', '--jobs', '--fresh', '--ops', '--nodes'])
 
 /**

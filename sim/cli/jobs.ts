@@ -1,5 +1,5 @@
 import { SYSTEM_PARTITION } from '../../src/base/index.js'
-import { accessScenario, drawScenario, editingScenario, leasingScenario, losingScenario, lyingScenario, movingScenario, onSegments, scalingScenario, steadyScenario, storeScenario } from '../nemesis/index.js'
+import { accessScenario, drawScenario, editingScenario, leasingScenario, losingScenario, lyingScenario, movingScenario, onSegments, revokingScenario, scalingScenario, steadyScenario, storeScenario } from '../nemesis/index.js'
 import type { Violation } from '../observe/index.js'
 import { runScenario } from '../run/index.js'
 import type { RunOptions, RunResult, RunSink } from '../run/index.js'
@@ -22,10 +22,11 @@ export const TIME_US_DEFAULT = 10_000_000
  * - `losses`: machines are lost permanently.
  * - `edits`: configuration files and commands disagree.
  * - `access`: invites, revoked nodes and tokens.
+ * - `revocations`: clients go on using tokens that are revoked.
  * - `store`: transactions, expiry, scans, watches, locks and upgrades, mixed.
  * - `store=KIND`: one of them.
  */
-export type ScenarioKind = 'drawn' | 'steady' | 'lies' | 'moving' | 'scaling' | 'leases' | 'losses' | 'edits' | 'access' | 'store' | `store=${Workload}`
+export type ScenarioKind = 'drawn' | 'steady' | 'lies' | 'moving' | 'scaling' | 'leases' | 'losses' | 'edits' | 'access' | 'revocations' | 'store' | `store=${Workload}`
 
 /** The options of one run. */
 export interface Job {
@@ -76,6 +77,7 @@ function loadOrDraw (job: Job): Scenario {
     case 'leases': return leasingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
     case 'losses': return losingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
     case 'access': return accessScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
+    case 'revocations': return revokingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })
     case 'edits': return editingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
     case 'lies': return lyingScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond })
     case 'drawn': return drawScenario(job.seed, { durationUs, operationsPerSecond: job.operationsPerSecond, nodes: job.nodes })

@@ -79,6 +79,8 @@ export const RUN_PROMISES = {
   'newest-request': 'the cluster follows the newest file edit or command for each setting',
   /** Each node must correctly report how many node failures the cluster tolerates, who each partition's master is, and that no plan is running. */
   status: 'the status that a node reports for a healed cluster is correct',
+  /** The promised time is the answer "done" to the revocation. Such a write must not be applied later either. */
+  revocation: 'no default read or write succeeds that began after its token was revoked',
   /** Requests are answered, and all keys can be read and written again. */
   liveness: 'a healed cluster makes progress',
   membership: 'in a healed cluster all running nodes consider each other alive',

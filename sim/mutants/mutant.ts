@@ -32,7 +32,7 @@ export interface Mutant extends Edit {
    */
   readonly seedsMax: number
   /** The kind of random scenario. If undefined, the default of `npm run sim` is used. */
-  readonly scenarioKind?: 'segment-log' | 'scaling' | 'leases' | 'moving' | 'losses' | 'edits' | 'access' | 'store' | `store=${Workload}`
+  readonly scenarioKind?: 'segment-log' | 'scaling' | 'leases' | 'moving' | 'losses' | 'edits' | 'access' | 'revocations' | 'store' | `store=${Workload}`
   /** Set if the random scenarios are run with `--segments`. */
   readonly segments?: true
   /** Set for liveness bugs: no false result is returned, but something that should happen does not. */

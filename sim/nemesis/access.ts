@@ -1,6 +1,8 @@
 import { Prng } from '../../src/base/index.js'
 import type { Action } from '../scenario/actions.js'
 import type { Scenario, Step } from '../scenario/scenario.js'
+import { nodeNames } from '../scenario/selector.js'
+import { drawScenario, leasingScenario, movingScenario, scalingScenario } from './draw-scenario.js'
 import type { DrawOptions } from './draw-scenario.js'
 import { losingScenario, pick } from './losses.js'
 
@@ -46,6 +48,37 @@ export function accessScenario (seed: string, options: DrawOptions): Scenario {
     ...base, name: `access ${seed}`, about: 'Nodes are invited and revoked, and tokens are added and revoked.', nodes: base.nodes + more.length, joiners,
     steps: steps.map((step, i): Step => ({ ...step, id: i + 1 }))
   }
+}
+
+/**
+ * Tokens are added and revoked, among the faults of other kinds of scenarios. Just before most revocations a node is stopped or cut off, so that it
+ * returns with the token in its map. Just after some, all nodes lose power, or a master does.
+ */
+export function revokingScenario (seed: string, options: DrawOptions): Scenario {
+  const random = new Prng(`${seed}/revocations`)
+  const base = pick(random, [drawScenario, movingScenario, scalingScenario, leasingScenario])(seed, { ...options, nodes: options.nodes ?? pick(random, [3, 3, 4, 5, 6]) })
+  const steps: Array<Omit<Step, 'id'>> = random.chance(1, 2) ? [...base.steps] : base.steps.filter(({ action }) => action.do === 'start' || action.do === 'scale')
+  const at = (atUs: number, action: Action): void => { steps.push({ when: { kind: 'at', atUs: Math.min(base.durationUs, atUs) }, action }) }
+  const [through, names] = ['any running', nodeNames(base.nodes)]
+  for (let atUs = random.below(US_PER_S); atUs + US_PER_S < base.durationUs; atUs += random.between(US_PER_S, 3 * US_PER_S)) {
+    const [name, node] = [`t${steps.length}`, pick(random, [through, through, 'master of 0', 'coordinator'])]
+    const [revokeUs, awayUs] = [atUs + random.between(500_000, US_PER_S), random.between(100_000, 2 * US_PER_S)]
+    const faultUs = revokeUs - random.below(pick(random, [1000, 100_000]))
+    const fault = pick<Action>(random, [
+      { do: 'crash', node, loses: pick(random, ['everything', 'nothing']), restartUs: awayUs, effects: 0 },
+      { do: 'pause', node, forUs: awayUs },
+      { do: 'isolate', node, direction: pick(random, ['both', 'in']) },
+      { do: 'lose-frames', to: node, channel: 'cluster', forUs: awayUs },
+      { do: 'bridge', node },
+      { do: 'cut', groups: [names.slice(0, base.nodes >> 1), names.slice(base.nodes >> 1)] }
+    ])
+    at(atUs, { do: 'add-token', name, through })
+    at(faultUs, fault)
+    if (fault.do !== 'crash' && !('forUs' in fault)) at(faultUs + awayUs, { do: 'heal' })
+    at(revokeUs, { do: 'revoke-token', name, through })
+    if (random.chance(1, 2)) at(revokeUs + random.below(400_000), random.chance(1, 2) ? drawFault(random) : { do: 'crash-all', loses: 'everything', restartUs: 1000 })
+  }
+  return { ...base, name: `revocations ${seed}`, about: 'Nodes restart and are cut off while tokens are revoked.', steps: steps.map((step, i): Step => ({ ...step, id: i + 1 })) }
 }
 
 /** A short fault that may interrupt a change of the map, or make a node repeat its request. */

@@ -1,7 +1,7 @@
 /** Draws random scenarios with faults. Each depends only on its seed. */
 export { drawScenario, leasingScenario, lyingScenario, movingScenario, scalingScenario, steadyScenario } from './draw-scenario.js'
 export type { DrawOptions } from './draw-scenario.js'
-export { accessScenario } from './access.js'
+export { accessScenario, revokingScenario } from './access.js'
 export { editingScenario } from './edits.js'
 export { onSegments } from './segments.js'
 export { storeScenario } from './store.js'

@@ -12,6 +12,7 @@ import type { Commands } from './commands.js'
 import { canSpare } from './safety.js'
 import { selectNode } from './selectors.js'
 import type { SelectionContext } from './selectors.js'
+import { TokenHolders } from './token-holders.js'
 
 /** How often the operators look at the nodes, in virtual µs. */
 const CHECK_EVERY_US = 100_000
@@ -37,6 +38,7 @@ export interface AccessContext {
  * for an invite, such as a replacement, or the loser of a race for one invite.
  */
 export class Access {
+  readonly holders: TokenHolders
   readonly #context: AccessContext
   readonly #lost: Set<string>
   readonly #random: Prng
@@ -55,6 +57,7 @@ export class Access {
   constructor (context: AccessContext, lost: Set<string>) {
     this.#context = context
     this.#lost = lost
+    this.holders = new TokenHolders(context)
     this.#random = new Prng(`${context.seed}/operators`)
     this.#canClose = context.scenario.steps.some(({ action }) => action.do === 'invite' || action.do === 'revoke')
     if (!this.#canClose) return
@@ -81,6 +84,7 @@ export class Access {
         const { name } = action
         const token = { name, hash: String(++this.#count).padStart(64, '0'), createdAtMs: 1, expiresAtMs: undefined, isAdmin: false, read: [], write: ['a*'], databases: [] }
         const broken = (nodes: readonly VirtualNode[]): string | undefined => this.#unwanted.has(name) ? undefined : nodes.find((node) => hashOf(node, name) !== token.hash)?.name.concat(' lacks it')
+        this.holders.use(token.hash)
         return through.driver.changeTokens({ kind: 'add', token }, TIMEOUT, commands.ask(`add-token ${name}`, through, broken))
       }
       case 'revoke-token': {
@@ -88,7 +92,11 @@ export class Access {
         const hash = hashOf(through, name)
         this.#unwanted.add(name)
         const broken = (nodes: readonly VirtualNode[]): string | undefined => hash && nodes.find((node) => hashOf(node, name) === hash)?.name.concat(' has it')
-        return through.driver.changeTokens({ kind: 'revoke', name }, TIMEOUT, commands.ask(`revoke-token ${name}`, through, broken))
+        const answered = commands.ask(`revoke-token ${name}`, through, broken)
+        return through.driver.changeTokens({ kind: 'revoke', name }, TIMEOUT, (failure) => {
+          if (failure === undefined && hash !== undefined) this.holders.revoked(hash)
+          answered(failure)
+        })
       }
       default: unreachable(action)
     }
@@ -142,6 +150,7 @@ export class Access {
 
   /** Waits until the operators have got every node admitted. To be called after healing. */
   async settle (): Promise<void> {
+    await this.holders.close()
     if (!this.#canClose) return
     const { world, violate } = this.#context
     const waiting = (): VirtualNode[] => [...world.nodes.values()].filter((node) => !this.#lost.has(node.name) && node.driver?.status().admitted !== true)

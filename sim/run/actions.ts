@@ -339,6 +339,7 @@ export class Actions {
       case 'flap':
       case 'heal':
       case 'link':
+      case 'lose-frames':
         this.#network.toNetwork(action, note, names)
         return
       case 'reset':

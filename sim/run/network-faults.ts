@@ -11,10 +11,15 @@ import type { SelectionContext } from './selectors.js'
 
 type FlapAction = Extract<Action, { readonly do: 'flap' }>
 type AroundAction = Extract<Action, { readonly do: 'isolate' | 'bridge' | 'star' }>
-export type NetworkAction = Extract<Action, { readonly do: 'cut' | 'cut-one-way' | 'ring' | 'chain' | 'flap' | 'heal' | 'link' }>
+export type NetworkAction = Extract<Action, { readonly do: 'cut' | 'cut-one-way' | 'ring' | 'chain' | 'flap' | 'heal' | 'link' | 'lose-frames' }>
 export type LinkAction = Extract<Action, { readonly do: 'reset' | 'forget-flows' | 'half-open' | 'replay' | 'garble' | 'rumour' }>
 /** Reports a fault and the nodes that it affects. */
 export type Note = (text: string, nodes?: readonly string[]) => void
+
+interface Loss {
+  readonly to: string
+  readonly channel: string
+}
 
 export const addressesOf = (world: World): Multiaddr[] => [...world.nodes.values()].map((node) => node.address)
 
@@ -22,6 +27,7 @@ export const addressesOf = (world: World): Multiaddr[] => [...world.nodes.values
 export class NetworkFaults {
   readonly #world: World
   readonly #lasting: LastingFaults
+  #losses: Loss[] = []
 
   constructor (world: World, lasting: LastingFaults) {
     this.#world = world
@@ -84,6 +90,15 @@ export class NetworkFaults {
         note('heal')
         world.network.heal()
         return
+      case 'lose-frames': {
+        const nodes = names([action.to])
+        const losses: Loss[] = nodes.map(({ peer }) => ({ to: peer, channel: action.channel }))
+        note(`frames for ${list(nodes)} on the channel ${action.channel} are lost for ${ms(action.forUs)}`, nodes.map(({ name }) => name))
+        this.#losses.push(...losses)
+        world.network.isLost = (_from, to, channel) => this.#losses.some((loss) => loss.to === to && loss.channel === channel)
+        this.#lasting.endLater(action.forUs, () => { this.#losses = this.#losses.filter((loss) => !losses.includes(loss)) })
+        return
+      }
       case 'link': {
         const from = action.from === 'all' ? [...world.nodes.values()] : names([action.from])
         const to = action.to === 'all' ? [...world.nodes.values()] : names([action.to])

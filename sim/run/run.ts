@@ -182,6 +182,7 @@ class Run {
   #totals (): RunResult['totals'] {
     const totals = new Totals()
     totals.addAll(this.#store?.totals.counts ?? {})
+    totals.addAll(this.#actions.access.holders.totals.counts)
     for (const { disk } of this.#world.nodes.values()) {
       if (disk instanceof SegmentDisk) for (const [thing, count] of Object.entries(disk.counts)) totals.add(`segments: ${thing}`, count)
     }

@@ -114,6 +114,7 @@ const FORMS: { readonly [Name in Action['do']]: Kind<ActionOf<Name>> } = {
   'reset': form({ from, to }),
   'forget-flows': form({ from, to }),
   'half-open': form({ from, to, forUs: required('for', period) }),
+  'lose-frames': form({ to, channel, forUs: required('for', period) }),
   'replay': form({ from, to, channel, forUs: required('for', period), delayUs: required('delay', duration) }),
   'garble': form({ from, to, channel }),
   'rumour': form({ from, to, about: required('about', selector), says: required('says', oneOf(['alive', 'suspect', 'dead', 'left'])) }),

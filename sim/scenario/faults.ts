@@ -62,6 +62,8 @@ export type Fault =
   | { readonly do: 'forget-flows', readonly from: NodeSelector, readonly to: NodeSelector }
   /** `to` closes the connection immediately, but `from` notices this only after `forUs`. Frames that `from` sends until then are lost. */
   | { readonly do: 'half-open', readonly from: NodeSelector, readonly to: NodeSelector, readonly forUs: number }
+  /** All frames for `to` on this channel are lost for `forUs`, while the other channels work. */
+  | { readonly do: 'lose-frames', readonly to: NodeSelector, readonly channel: ChannelName, readonly forUs: number }
   /** All frames that are sent on the channel within `forUs` are delivered a second time, `delayUs` after they were sent. */
   | { readonly do: 'replay', readonly from: NodeSelector, readonly to: NodeSelector, readonly channel: ChannelName, readonly forUs: number, readonly delayUs: number }
   /** Delivers a frame of random bytes that seems to come from `from`. */

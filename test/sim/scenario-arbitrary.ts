@@ -77,6 +77,7 @@ function actionOf (sizes: Sizes, hasIt: boolean): fc.Arbitrary<Action> {
     fc.record({ do: fc.constant('forget-flows'), from: node, to: node }),
     fc.record({ do: fc.constant('half-open'), from: node, to: node, forUs: periodUs }),
     fc.record({ do: fc.constant('replay'), from: node, to: node, channel, forUs: periodUs, delayUs: us(9_000_000) }),
+    fc.record({ do: fc.constant('lose-frames'), to: node, channel, forUs: periodUs }),
     fc.record({ do: fc.constant('garble'), from: node, to: node, channel }),
     fc.record({ do: fc.constant('strangers'), node, count: fc.integer({ min: 1, max: 100 }), forUs: periodUs }),
     fc.record({ do: fc.constant('rumour'), from: node, to: node, about: node, says: fc.constantFrom('alive', 'suspect', 'dead', 'left') }),

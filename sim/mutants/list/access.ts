@@ -48,5 +48,65 @@ export const accessMutants: readonly Mutant[] = [
     scenario: 'token-request-replayed',
     seedsMax: 200,
     scenarioKind: 'access'
+  },
+  {
+    id: 'frames-overtake-a-revocation',
+    area: 'access',
+    about: 'A node takes entries and answers from a peer that knows of a revocation which the node itself lacks.',
+    breaks: 'revocation: no default read or write succeeds that began after its token was revoked',
+    file: 'src/node/driver.ts',
+    find: 'if (revokedEpoch <= cluster.epoch) return false',
+    replace: 'if (revokedEpoch >= 0) return false',
+    scenario: 'token-revoked-unheard',
+    seedsMax: 100,
+    scenarioKind: 'revocations'
+  },
+  {
+    id: 'master-trusts-an-outdated-map',
+    area: 'access',
+    about: 'A master logs a write that another node has judged by a map from before the revocation.',
+    breaks: 'revocation: no default read or write succeeds that began after its token was revoked',
+    file: 'src/node/replicas/write-proposer.ts',
+    find: 'work.epoch < this.#limits.services.revokedEpoch',
+    replace: 'work.epoch + this.#limits.services.revokedEpoch < 0',
+    scenario: 'token-revoked-unheard',
+    seedsMax: 100,
+    scenarioKind: 'revocations'
+  },
+  {
+    id: 'revocation-not-confirmed',
+    area: 'access',
+    about: 'A revocation is answered as soon as the map has it, although a partition may not know of it.',
+    breaks: 'revocation: no default read or write succeeds that began after its token was revoked',
+    file: 'src/node/coordination/token-changes.ts',
+    find: "needsConfirmation: change.kind === 'revoke'",
+    replace: 'needsConfirmation: false',
+    scenario: 'token-revoked-in-a-minority',
+    seedsMax: 100,
+    scenarioKind: 'revocations'
+  },
+  {
+    id: 'read-judged-only-at-first',
+    area: 'access',
+    about: 'A read is answered although the node has learned of the revocation while the read waited.',
+    breaks: 'revocation: no default read or write succeeds that began after its token was revoked',
+    file: 'src/node/requests/gateway.ts',
+    find: 'else if (request.write !== undefined || !this.#hasLapsed(request)) this',
+    replace: 'else this',
+    scenario: 'token-revoked-unheard',
+    seedsMax: 100,
+    scenarioKind: 'revocations'
+  },
+  {
+    id: 'own-replica-read-judged-only-at-first',
+    area: 'access',
+    about: 'The short way for Redis reads does not judge its client again.',
+    breaks: 'revocation: no default read or write succeeds that began after its token was revoked',
+    file: 'src/node/requests/nearby-reads.ts',
+    find: 'this.request.requester?.lapse?.() === undefined ? this.values : this.values.fill(undefined)',
+    replace: 'this.values',
+    scenario: 'token-revoked-unheard',
+    seedsMax: 100,
+    scenarioKind: 'revocations'
   }
 ]
