@@ -8,7 +8,8 @@ const PREFIX = 'gkdb_'
 const SECRET_BYTES = 32
 const PROOF = /^gkdb_(\w{1,128})\.(\d{1,15})\.([\w-]{86})$/
 
-export const isOwnSecret = (text: string): boolean => text.startsWith(PREFIX)
+/** Also true for a damaged one, such as one in quotes. That must be refused, and not be passed over like a password for somebody else. */
+export const isOwnSecret = (text: string): boolean => text.includes(PREFIX)
 
 /** For the log. People paste tokens in the wrong places. */
 export const withoutSecrets = (text: string): string => text.replace(/gkdb_[\w.-]*/g, `${PREFIX}…`)

@@ -4,6 +4,7 @@ import { keyProblem, VALUE_BYTES_MAX } from '../ports/index.js'
 import { TRANSACTION_SIZE_BYTES_MAX } from '../../protocols/kv/index.js'
 import { word } from './commands/arguments.js'
 import type { Args, Command, Context } from './commands/command.js'
+import { isSignIn } from './commands/connection.js'
 import { unknownCommand } from './commands/missing.js'
 import { actionProblem, rightsProblem } from './commands/needs.js'
 import { COMMANDS } from './commands/table.js'
@@ -127,6 +128,7 @@ export class Dispatcher implements Context {
     const { queued } = session
     const command = COMMANDS.get(word(words[0]))
     pending.name = command?.name ?? ''
+    pending.isSignIn = isSignIn(pending.name, words)
     const need = command === undefined || command.kind === 'keyed' ? undefined : command.need
     const denial = need === 'nothing' ? undefined : session.admissionProblem() ?? need?.(session.principal, words.slice(1), session.database)
     if (denial !== undefined) {
@@ -150,6 +152,7 @@ export class Dispatcher implements Context {
   /** Refuses a command that the reader has passed over. If that was a `WATCH`, the `EXEC` behind it must not succeed. */
   skip (name: string, reason: SkipReason, pending: PendingCommand): void {
     pending.name = COMMANDS.get(name.toLowerCase())?.name ?? ''
+    pending.isSignIn = isSignIn(pending.name, undefined)
     const denial = this.session.admissionProblem()
     if (denial !== undefined) return this.#deny(pending, denial)
     if (pending.name === 'watch') this.session.beginWatching().hasFailed = true
@@ -271,9 +274,13 @@ export class Dispatcher implements Context {
     this.#fail(pending, new ErrorReply(pending.name === 'exec' ? `EXECABORT Transaction discarded because of: ${text.replace(/^ERR /, '')}` : text))
   }
 
-  /** After a refused `SELECT`, clients go on in the database in which they were, and would mix their keys with another application's. */
+  /**
+   * After a refused `SELECT`, clients go on in the database in which they were, and would mix their keys with another application's. After a refused
+   * `AUTH`, they would go on with the rights of the connection's last user.
+   */
   #fail (pending: PendingCommand, error: ErrorReply): void {
     if (pending.name === 'select') this.session.isEnding = true
+    if (pending.isSignIn) this.session.signInFailed()
     if (this.session.isSurplus) {
       this.session.isEnding = true
       this.server.rejectedCount++

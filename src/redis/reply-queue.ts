@@ -24,6 +24,8 @@ export class PendingCommand implements WholeJob {
   sizeBytes: number
   store: PatientStore
   name = ''
+  /** Whether it is an `AUTH`, or a `HELLO` with one. */
+  isSignIn = false
   protocol: Protocol = 2
   actions = NO_ACTIONS
   watched: readonly Check[] | undefined

@@ -98,6 +98,11 @@ export class Session {
     this.#refusal = { code: 'unauthorized', reason }
   }
 
+  /** An `AUTH` has failed, for whichever reason. */
+  signInFailed (): void {
+    if (this.principal !== ANONYMOUS || this.#refusal === undefined) this.refuseToken('the last AUTH on this connection was refused; send one with a valid token, or connect without a password')
+  }
+
   /** Logs an administrative act of this client. @param outcome `done`, or the code of the error */
   audit (act: string, outcome: string): void {
     this.#server.gate.audit(this.principal, this.caller.address, act, outcome)

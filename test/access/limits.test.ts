@@ -222,10 +222,8 @@ suite('a connection whose token is revoked', ({ test }) => {
       expect.is((await client.send(get(web, 'a')).answer()).status, 404)
       const record = limits.clientNamed('the token web')
       node.onCall = (call) => {
-        void call.carryOut().then((answer) => {
-          revoke('web')
-          answer()
-        })
+        revoke('web')
+        call.answer({ kind: 'committed', revision: 1, results: [{ kind: 'delete', deleted: false }], ageMsMax: 0 })
       }
       client.send(get(web, 'a').replace('GET', 'DELETE') + get(web, 'a') + put(other, 'b', 1))
       expect.is((await client.answer()).status, 200)

@@ -1,6 +1,7 @@
 import { expect, suite } from '../harness.js'
 import { converse } from '../redis/fixture.js'
 import { CLOSED } from '../redis/resp-client.js'
+import type { Words } from '../redis/resp-client.js'
 import { until } from '../waiting.js'
 import { withGuarded } from './fixture.js'
 
@@ -16,6 +17,21 @@ suite('tokens over the Redis protocol', ({ test }) => {
         expect.equal(replies.slice(1).map((reply) => reply.split(' ')[0]), ['-WRONGPASS', '-NOAUTH', '-NOAUTH', '+OK', 'nil', '-NOPERM'], attempt)
       }
     }
+  }))
+
+  for (const trusts of ['local', 'none'] as const) test(`any refused AUTH ends the connection's rights, if it trusts ${trusts}`, () => withGuarded({ trusts }, async ({ grant, connect }) => {
+    const web = grant('web', { write: ['a'] })
+    const attempts: ReadonlyArray<readonly Words[]> = [
+      ...[` ${web}`, `"${web}"`, web.slice(1), web.slice(0, -1), '', 'x'.repeat(2 * MIB)].flatMap((text) =>
+        [[['AUTH', text]], [['AUTH', 'web', text]], [['AUTH', 'default', text]], [['HELLO', '2', 'AUTH', 'default', text]]]),
+      ['AUTH'], [`AUTH web ${web} more`], [`HELLO 2 AUTH ${web}`], [`HELLO 4 AUTH web ${web}`], [`HELLO AUTH web ${web}`], [`HELLO 2 wrong AUTH web ${web}`],
+      [`HELLO 2 AUTH web ${web} wrong`], ['MULTI', `AUTH ${web}`, 'EXEC']
+    ]
+    for (const attempt of attempts) {
+      const replies = await connect().pipeline([`AUTH ${web}`, ...attempt, 'GET a', `AUTH ${web}`, 'GET a'])
+      expect.equal(replies.slice(-3).map((reply) => reply.split(' ')[0]), ['-NOAUTH', '+OK', 'nil'], JSON.stringify(attempt).slice(0, 200))
+    }
+    expect.equal(await connect().pipeline([`AUTH ${web}`, 'HELLO 4', 'GET a']), ['+OK', '-NOPROTO unsupported protocol version', 'nil'])
   }))
 
   test('administrative commands of a known client are audited, also if they are refused', () => withGuarded({}, async ({ grant, connect, audited }) => {

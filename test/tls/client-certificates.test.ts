@@ -120,7 +120,7 @@ suite('the certified name', ({ test }) => {
   test('may be given as the user without a password, as ioredis does, and no other may', async () => {
     const tokens = [WEB, { ...WEB, name: 'root', hash: newSecret().hash, isAdmin: true }]
     await withTls({ ca: CA.cert, access: new Gate({ accessList: () => ({ members: [], tokens }) }, silentLogger) }, ({ secure }) => converse(new RespClient(secure(client())), [
-      [['HELLO', '2', 'AUTH', 'web', ''], /redis/], [['AUTH', 'root', ''], /^-WRONGPASS/], ['GET a', 'nil'], ['GET b', /^-NOPERM/]
+      [['HELLO', '2', 'AUTH', 'web', ''], /redis/], ['GET a', 'nil'], ['GET b', /^-NOPERM/], [['AUTH', 'root', ''], /^-WRONGPASS/], ['GET a', /^-NOAUTH/]
     ]))
   })
 

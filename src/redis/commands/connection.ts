@@ -1,5 +1,5 @@
 /** The commands about the connection itself. */
-import { isOwnSecret, Principal } from '../../access/index.js'
+import { ANONYMOUS, isOwnSecret, Principal } from '../../access/index.js'
 import { CommandError, failureReply, SYNTAX, wrongArity } from '../errors.js'
 import { copies } from '../resp/copies.js'
 import { MapReply, OK, Status, TextReply } from '../resp/reply.js'
@@ -19,22 +19,27 @@ const WRONG_PASSWORD = 'WRONGPASS invalid username-password pair or user is disa
 /**
  * Takes a token as the password. A client that is admitted without one may still be configured with some password. It gets what Redis does without a
  * password: the user `default` gets in with any, and there is no other. With a client certificate, so does the user that it names.
+ * Such a password does not replace a token. If this throws, the dispatcher ends the connection's rights.
  */
 function authenticate (user: Buffer | undefined, password: Buffer | undefined, { session, server: { gate } }: Context): void {
   const [name, secret] = [user?.toString('latin1'), required(password).toString('latin1')]
   const found = gate.identify(session.caller, { secret, user: name })
   if (!(found instanceof Principal)) {
-    if (isOwnSecret(secret)) session.refuseToken(found.code === 'unauthorized' ? found.reason : 'the token could not be checked yet; send AUTH again')
+    session.refuseToken(found.code === 'unauthorized' ? found.reason : 'the token could not be checked yet; send AUTH again')
     if (found.code !== 'unauthorized') throw new CommandError(failureReply(found).text)
     gate.noteRefusal(session.caller.address)
     throw new CommandError(`${WRONG_PASSWORD}: ${found.reason}`)
   }
-  if (isOwnSecret(secret) || name === found.name) {
-    const problem = session.admit(found)
-    if (problem !== undefined) throw new CommandError(failureReply(problem).text)
-  } else if (name === undefined) throw new CommandError('ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?')
-  else if (name !== 'default') throw new CommandError(`${WRONG_PASSWORD}.`)
+  if (!isOwnSecret(secret) && name !== found.name) {
+    if (name === undefined) throw new CommandError('ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?')
+    if (name !== 'default' || (session.principal !== ANONYMOUS && session.principal !== found)) throw new CommandError(`${WRONG_PASSWORD}.`)
+  }
+  const problem = session.admit(found)
+  if (problem !== undefined) throw new CommandError(failureReply(problem).text)
 }
+
+/** Whether a command tries to authenticate, however wrong its arguments are. @param args undefined if they were not kept */
+export const isSignIn = (name: string, args: Args | undefined): boolean => name === 'auth' || (name === 'hello' && (args?.some((arg) => word(arg) === 'auth') ?? true))
 
 function label (arg: Buffer | undefined, what: string): string {
   const text = required(arg).toString('latin1')
