@@ -8,7 +8,7 @@ import { ADMIN_RIGHTS, Principal } from './principal.js'
 import { hashOf, isOwnSecret, parseProof, withoutSecrets } from './secrets.js'
 import type { Proof } from './secrets.js'
 
-/** A proof is accepted for this many ms before and after the time at which it was signed. The signer's clock may differ from the cluster's. */
+/** A proof counts for this many ms before and after the time at which it was signed. The signer's clock may differ from the cluster's. */
 const PROOF_MS = 60_000
 /** How often requests that last are checked for a token that has lapsed, in ms. */
 const RECHECK_MS = 250
@@ -152,16 +152,16 @@ export class Gate {
     return found.lapse?.() ?? found
   }
 
-  /** The age of a proof counts when it is presented. What it has begun goes on for as long as the node is a member. */
   #prover ({ peer, signedAtMs, statement, signature }: Proof): Principal | KvErrorDetail {
     const member = (): { readonly name: string } | undefined => {
       const list = this.#node.accessList()
       return list?.admission?.revoked.includes(peer) === true ? undefined : list?.members.find((each) => each.peer === peer)
     }
+    const isRecent = (): boolean => Math.abs(this.#options.timeMs() - signedAtMs) <= PROOF_MS
     const name = member()?.name
-    if (!(Math.abs(this.#options.timeMs() - signedAtMs) <= PROOF_MS)) return OLD_PROOF
+    if (!isRecent()) return OLD_PROOF
     if (name === undefined || !this.#options.verify(peer, statement, signature)) return FALSE_PROOF
-    return new Principal(`(key of ${name})`, ADMIN_RIGHTS, () => member() === undefined ? FALSE_PROOF : undefined)
+    return new Principal(`(key of ${name})`, ADMIN_RIGHTS, () => member() === undefined ? FALSE_PROOF : isRecent() ? undefined : OLD_PROOF)
   }
 
   /** Follows the map. A token that is still there keeps its principal. @returns false if there is no map */

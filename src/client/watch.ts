@@ -40,15 +40,18 @@ export async function * watch (nodes: Nodes, request: WatchRequest, signal: Abor
   let hasBegun = false
   for (let failures = 0; ; failures++) {
     let reason = 'the node has ended the watch'
+    let hasReceived = false
     try {
       for await (const received of receive(nodes, formOf(request, progress.resume()), signal)) {
         const event = progress.take(received)
-        hasBegun = true
+        hasBegun = hasReceived = true
         failures = 0
         if (event !== undefined) yield event
       }
     } catch (error) {
       signal?.throwIfAborted()
+      // A signature ends after a minute, and the next request has a new one. A token that has ended is refused there.
+      if (hasReceived && error instanceof ClientError && error.code === 'unauthorized') continue
       if (!isTemporary(error) || !hasBegun) throw error
       reason = error.message
     }

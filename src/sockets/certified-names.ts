@@ -1,12 +1,12 @@
 import type { Socket } from 'node:net'
-import type { PeerCertificate, TLSSocket } from 'node:tls'
+import type { DetailedPeerCertificate, TLSSocket } from 'node:tls'
 
 const certified = new WeakMap<Socket, { readonly name: string, readonly expiresAtMs: number }>()
 const refused = new WeakMap<Socket, string>()
 
 /**
  * The common name (CN) in the client's certificate, if an authority of `network.tls.ca` has signed that. Undefined for a plain connection, for a
- * client without such a certificate, for a subject with no CN or several, and from the moment at which the certificate expires.
+ * client without such a certificate, for a subject with no CN or several, and from the moment at which a certificate of its chain expires.
  * If an authority is taken out of `ca`, the connections with a name lose it and are closed.
  */
 export function certifiedName (socket: Socket): string | undefined {
@@ -18,6 +18,12 @@ export function certifiedName (socket: Socket): string | undefined {
 export const certificateProblem = (socket: Socket): string | undefined =>
   refused.get(socket) ?? (certified.has(socket) && certifiedName(socket) === undefined ? 'CERT_HAS_EXPIRED' : undefined)
 
+/** The chain ends with a root, which names itself as its issuer. */
+function firstExpiryMs (certificate: Partial<DetailedPeerCertificate>): number {
+  const { issuerCertificate: issuer, valid_to: validTo = '' } = certificate
+  return Math.min(Date.parse(validTo), issuer === undefined || issuer === certificate ? Infinity : firstExpiryMs(issuer))
+}
+
 /** The open connections that have a certified name. */
 export class CertifiedSockets {
   readonly #sockets = new Set<Socket>()
@@ -25,12 +31,12 @@ export class CertifiedSockets {
   /** Notes the name of a client whose handshake has just ended, if it has one. */
   add (socket: TLSSocket): void {
     // Asked in any case: that clears the error which a wrong signature leaves in OpenSSL, and with which Node.js 20 would fail the next read.
-    const certificate = socket.getPeerCertificate() as Partial<PeerCertificate> | null
+    const certificate = socket.getPeerCertificate(true) as Partial<DetailedPeerCertificate> | null
     // `authorized` alone proves nothing: it is also true for a resumed TLS 1.3 session that never had a certificate.
     const name: unknown = certificate?.subject?.CN
     if (certificate?.raw === undefined) return
     if (!socket.authorized || typeof name !== 'string') return void refused.set(socket, socket.authorized ? 'it needs exactly one CN' : String(socket.authorizationError))
-    certified.set(socket, { name, expiresAtMs: Date.parse(certificate.valid_to ?? '') })
+    certified.set(socket, { name, expiresAtMs: firstExpiryMs(certificate) })
     this.#sockets.add(socket)
     socket.once('close', () => { this.#sockets.delete(socket) })
   }

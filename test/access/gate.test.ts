@@ -42,6 +42,10 @@ suite('who a client is', ({ test }) => {
     ])
   })
 
+  test('a damaged token is refused even where none is needed', () => {
+    expect.equal([` ${secret}`, `"${secret}"`].map((text) => gateOf().who(NEAR, { secret: text })), ['unauthorized', 'unauthorized'])
+  })
+
   test('a token counts with its own name or "default", until it expires or is revoked; its hash is no password', () => {
     const state = gateOf()
     const { who, gate } = state
@@ -87,6 +91,10 @@ suite('who a client is', ({ test }) => {
     ]
     expect.equal(proofs.map((proof) => state.who(FAR, { secret: proof })), ['(key of a)', ...proofs.slice(1).map(() => 'unauthorized')])
     const principal = state.gate.identify(FAR, { secret: proofs[0] }) as Principal
+    state.nowMs++
+    expect.is(principal.lapse?.()?.code, 'unauthorized', 'also on a connection that it has opened in time')
+    state.nowMs--
+    expect.is(principal.lapse?.(), undefined)
     state.list = { members: [] }
     expect.is(principal.lapse?.()?.code, 'unauthorized')
   })

@@ -34,6 +34,16 @@ suite('a watch of the client', ({ test }) => {
     expect.equal(await watched(replies), ['mark a2 | b3 |', '- 2 4'])
   })
 
+  test('goes on without an interruption if its signature has ended, but not if the next request is refused too', async () => {
+    const replies = [events(named('mark', '1'), ended('unauthorized', '1')), events(change('a', 2, '2'), ended('unauthorized', '2'))]
+    expect.equal(await watched(replies), ['mark a2', '- 1 2'])
+    await withFakeNodes(1, [replies[0] as Reply, refuse(401, 'unauthorized')], async (urls) => {
+      const watch = new Client({ urls }).watch({ database: 0 })
+      await watch.next()
+      expect.is(await watch.next().catch((error: unknown) => (error as Error).message), 'unauthorized')
+    })
+  })
+
   test('drops the changes that come again because they had no position, however often it is interrupted', async () => {
     const replies = [
       events(named('mark', 'P'), change('a', 1), change('b', 1)),

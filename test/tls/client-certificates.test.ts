@@ -151,6 +151,17 @@ suite('the certified name', ({ test }) => {
     }
   }))
 
+  test('ends when an authority between it and the root does', () => withTls({ ca: CA.cert }, async (fixture) => {
+    const middle = authority('middle', { issuer: CA, toMs: Date.now() + DAY_MS })
+    const own = client({ issuer: middle, toMs: Date.now() + 3 * DAY_MS })
+    const { accepted, name } = await visit(fixture, { ...own, cert: own.cert + middle.cert })
+    const { now } = Date
+    Date.now = () => now() + 2 * DAY_MS
+    const later = certifiedName(accepted)
+    Date.now = now
+    expect.equal([name, later], ['web', undefined])
+  }))
+
   test('has the rights of the token with that name, until the token or the certificate ends', () => withTls({ ca: CA.cert }, async (fixture) => {
     const caller = callerOf((await visit(fixture, client({ toMs: Date.now() + DAY_MS }))).accepted)
     let tokens = [WEB]

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { ServerEventParser, parseObject } from '../../client/index.js'
+import { errorIn, ServerEventParser, parseObject } from '../../client/index.js'
 import type { Activity, Json, Overview } from '../../overview/index.js'
 import { otherUrls } from '../ask-cluster.js'
 import { type NodeAnswer, NodeClient, type WithToken, answerOf, isObject, refusalOf } from '../ask-node.js'
@@ -57,7 +57,8 @@ export class Follower {
   async #followOverview (): Promise<never> {
     for (;;) {
       const { url } = this.#node
-      const reason = await this.#readEvents().then(() => 'it has ended the stream', messageOf)
+      const reason = await this.#readEvents().catch(messageOf)
+      if (reason === undefined) continue
       this.#update({ trouble: `${url}: ${reason.replace(`${url}: `, '')}`, activity: 'no node answers' })
       const urls = [...new Set([this.#firstUrl, ...otherUrls(this.picture.overview?.members ?? [], this.#firstUrl)])]
       this.#node = new NodeClient(urls[(urls.indexOf(url) + 1) % urls.length] as string, 'top', [], this.#presented)
@@ -65,7 +66,8 @@ export class Follower {
     }
   }
 
-  async #readEvents (): Promise<void> {
+  /** @returns why the stream has ended. Undefined if only its credential has: a signature lasts a minute, and the next request has a new one */
+  async #readEvents (): Promise<string | undefined> {
     const node = this.#node
     const abort = new AbortController()
     const watchdog = setTimeout(() => { abort.abort() }, SILENCE_MS_MAX)
@@ -75,9 +77,12 @@ export class Follower {
       const parser = new ServerEventParser()
       for await (const text of response.setEncoding('utf8')) {
         watchdog.refresh()
-        const overview = parseObject(parser.push(text as string).findLast(({ name }) => name === 'message')?.data ?? '')
+        const events = parser.push(text as string)
+        const overview = parseObject(events.findLast(({ name }) => name === 'message')?.data ?? '')
         if (isOverview(overview)) this.#update({ url: node.url, overview, trouble: undefined })
+        if (events.some(({ name, data }) => name === 'ended' && errorIn(parseObject(data))?.code === 'unauthorized')) return undefined
       }
+      return 'it has ended the stream'
     } catch (error) {
       throw abort.signal.aborted ? new Error(`silent for ${SILENCE_MS_MAX / 1000} s`) : error
     } finally {
