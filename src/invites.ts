@@ -17,7 +17,6 @@ const MEMBERS_MAX = 3
 const ADDRESSES_MAX = 2
 /** The member that makes the invite comes first, and with more addresses: any of its networks may be the one that the new node is in. */
 const OWN_ADDRESSES_MAX = MULTIADDR_COUNT_MAX - (MEMBERS_MAX - 1) * ADDRESSES_MAX
-const OWNER_ONLY = 0o600
 
 /** The member that makes an invite. */
 interface Issuer {
@@ -73,7 +72,7 @@ export async function takeInvite (invite: Invite, { directory, peer, clusterId: 
   if (own !== undefined && own !== clusterId) {
     throw new Error(`${directory} holds a node of cluster ${own}, but the invite is for cluster ${clusterId}: give this node an empty directory with --data DIR`)
   }
-  await writeFileDurably(join(directory, INVITE_FILE), `${inviteText(invite)}\n`, OWNER_ONLY)
+  await writeFileDurably(join(directory, INVITE_FILE), `${inviteText(invite)}\n`)
   const members = multiaddrs.flatMap((multiaddr) => multiaddr.split('/p2p/').slice(1)) as PeerId[]
   return { clusterId, members, proof: { certificate, signature: sign(proofStatement(clusterId, peer)) } }
 }

@@ -4,9 +4,8 @@ import { open, readlink, realpath, rename, stat, unlink } from 'node:fs/promises
 import type { FileHandle } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
+import { PRIVATE_FILE_MODE } from '../base/index.js'
 import { BackupError, messageOf } from './errors.js'
-
-const OWNER_ONLY = 0o600
 
 export const isMissing = (error: unknown): boolean => (error as NodeJS.ErrnoException | undefined)?.code === 'ENOENT'
 
@@ -67,7 +66,7 @@ export class Files {
   }
 
   async #opened (path: string, flags: string): Promise<FileHandle> {
-    const file = await open(path, flags, OWNER_ONLY)
+    const file = await open(path, flags, PRIVATE_FILE_MODE)
     this.#open.push(file)
     return file
   }

@@ -1,5 +1,6 @@
 import { closeSync, existsSync, fstatSync, mkdirSync, openSync, renameSync, writeSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
+import { PRIVATE_DIRECTORY_MODE, PRIVATE_FILE_MODE } from '../base/index.js'
 
 /** A log file that would exceed this size is renamed to `log.1.jsonl`, replacing the previous one. */
 export const LOG_SIZE_BYTES_MAX = 10 * 1024 * 1024
@@ -54,19 +55,19 @@ export class RotatingLogFile implements LogFile {
 
   #open (): number {
     makeDirectory(resolve(this.#directory))
-    const descriptor = openSync(join(this.#directory, 'log.jsonl'), 'a')
+    const descriptor = openSync(join(this.#directory, 'log.jsonl'), 'a', PRIVATE_FILE_MODE)
     this.#descriptor = descriptor
     this.#sizeBytes = fstatSync(descriptor).size
     return descriptor
   }
 }
 
-/** Creates a directory and its missing parents. The recursive `mkdirSync` of Node.js would never return for a path under /proc. */
+/** Creates a private directory and its missing parents. The recursive `mkdirSync` of Node.js would never return for a path under /proc. */
 function makeDirectory (path: string): void {
   if (existsSync(path)) return
   if (dirname(path) !== path) makeDirectory(dirname(path))
   try {
-    mkdirSync(path)
+    mkdirSync(path, PRIVATE_DIRECTORY_MODE)
   } catch (problem) {
     if (!existsSync(path)) throw problem // otherwise a node has just created it
   }

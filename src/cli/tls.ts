@@ -3,6 +3,7 @@ import { isIP } from 'node:net'
 import { hostname, networkInterfaces } from 'node:os'
 import { join, resolve } from 'node:path'
 import { domainToASCII } from 'node:url'
+import { PRIVATE_FILE_MODE } from '../base/index.js'
 import { selfSigned } from '../certificates/index.js'
 import { originOf, SETTINGS } from '../config/index.js'
 import type { ConfigProblem } from '../config/index.js'
@@ -59,10 +60,11 @@ export async function writeSelfSigned ({ hosts: given, directory, days }: TlsCom
   if (existing !== undefined) throw new Error(`${existing} exists, and is never overwritten; choose another directory, such as --out ${join(directory, 'next')}`)
   const hosts = [...new Set([...given.length > 0 ? given : hostsOfThisMachine(), ...LOOPBACK_HOSTS])]
   const { cert, key, lastDay } = await selfSigned(hosts, days)
-  mkdirSync(directory, { recursive: true })
-  writeFileSync(keyPath, key, { flag: 'wx', mode: 0o600 })
+  // Everybody may read the certificate, but whoever can replace it chooses what clients trust.
+  mkdirSync(directory, { recursive: true, mode: 0o755 })
+  writeFileSync(keyPath, key, { flag: 'wx', mode: PRIVATE_FILE_MODE })
   try {
-    writeFileSync(certPath, cert, { flag: 'wx' })
+    writeFileSync(certPath, cert, { flag: 'wx', mode: 0o644 })
   } catch (error) {
     rmSync(keyPath)
     throw error

@@ -1,6 +1,7 @@
 import { randomFillSync } from 'node:crypto'
 import { open, rm, stat, truncate } from 'node:fs/promises'
 import { join } from 'node:path'
+import { PRIVATE_FILE_MODE } from '../base/index.js'
 
 const CHUNK_BYTES = 1024 * 1024
 
@@ -57,7 +58,7 @@ export class Ballast {
     const chunk = Buffer.allocUnsafe(CHUNK_BYTES)
     randomFillSync(chunk) // a file system with compression would store zeros without using space
     try {
-      const file = await open(this.#path, 'a')
+      const file = await open(this.#path, 'a', PRIVATE_FILE_MODE)
       try {
         for (; this.#sizeBytes < sizeBytes; this.#sizeBytes += CHUNK_BYTES) await file.writeFile(chunk)
       } finally {

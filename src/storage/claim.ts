@@ -1,6 +1,7 @@
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import { realpathSync } from 'node:fs'
 import { join } from 'node:path'
+import { PRIVATE_FILE_MODE } from '../base/index.js'
 import { DiskError } from '../ports/index.js'
 
 /**
@@ -24,7 +25,7 @@ const pidFile = (directory: string): string => join(directory, 'node.pid')
  * Stores this process's id, so that other processes can name it in their error messages. This file locks nothing: the lock is LevelDB's LOCK file.
  */
 export async function writePid (directory: string): Promise<void> {
-  await writeFile(pidFile(directory), `${process.pid}\n`)
+  await writeFile(pidFile(directory), `${process.pid}\n`, { mode: PRIVATE_FILE_MODE })
 }
 
 export async function removePid (directory: string): Promise<void> {

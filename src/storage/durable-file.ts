@@ -1,5 +1,6 @@
 import { mkdir, open, rename, stat } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
+import { PRIVATE_DIRECTORY_MODE, PRIVATE_FILE_MODE } from '../base/index.js'
 
 /** Makes a directory's entries durable: syncing a new file does not make its name durable. */
 export async function syncDirectory (directory: string): Promise<void> {
@@ -13,14 +14,14 @@ export async function syncDirectory (directory: string): Promise<void> {
 }
 
 /**
- * Creates a directory and its missing parents, durably. It does not use the recursive `mkdir` of Node.js, which never returns if the system answers
- * ENOENT although the parent exists, as it does under /proc.
+ * Creates a private directory and its missing parents, durably. It does not use the recursive `mkdir` of Node.js, which never returns if the system
+ * answers ENOENT although the parent exists, as it does under /proc.
  */
 export async function makeDirectory (directory: string): Promise<void> {
   if (await isDirectory(directory)) return
   const parent = dirname(resolve(directory))
   if (parent !== resolve(directory)) await makeDirectory(parent)
-  await mkdir(directory).catch(async (thrown: unknown) => {
+  await mkdir(directory, PRIVATE_DIRECTORY_MODE).catch(async (thrown: unknown) => {
     if (!await isDirectory(directory)) throw thrown // otherwise another node has just created it
   })
   await syncDirectory(parent)
@@ -28,10 +29,10 @@ export async function makeDirectory (directory: string): Promise<void> {
 
 const isDirectory = (path: string): Promise<boolean> => stat(path).then((found) => found.isDirectory(), () => false)
 
-/** Writes a small file atomically: after a power failure it is either complete or absent. */
-export async function writeFileDurably (path: string, text: string, mode?: number): Promise<void> {
+/** Writes a small private file atomically: after a power failure it is either complete or absent. */
+export async function writeFileDurably (path: string, text: string): Promise<void> {
   const temporary = `${path}.tmp`
-  const handle = await open(temporary, 'w', mode)
+  const handle = await open(temporary, 'w', PRIVATE_FILE_MODE)
   try {
     await handle.writeFile(text)
     await handle.sync()

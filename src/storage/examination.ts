@@ -1,6 +1,7 @@
 import { constants } from 'node:fs'
 import { access, open, rm, stat, statfs } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { PRIVATE_FILE_MODE } from '../base/index.js'
 import { livingHolder } from './claim.js'
 import { describeCause, hasCode } from './disk-errors.js'
 import { measureRoom } from './free-space.js'
@@ -81,7 +82,7 @@ async function nearestExisting (path: string): Promise<string> {
 
 async function timeSyncs (directory: string): Promise<number[]> {
   const path = join(directory, `.gokeydb-doctor-${process.pid}`)
-  const file = await open(path, 'wx', 0o600)
+  const file = await open(path, 'wx', PRIVATE_FILE_MODE)
   try {
     await rm(path) // at once, so that nothing stays if this process is killed
     const times: number[] = []

@@ -63,6 +63,7 @@ async function openClaimed (directory: string, options: LevelDiskOptions, releas
   const { availableBytes } = await measureRoom(directory)
   if (availableBytes < BALLAST_SHARE * options.reserveBytes) await ballast.makeRoom(availableBytes, await measureOpeningBytes(directory))
   const logs = await ReplayedLogs.keep(directory)
+  await makeDirectory(databaseDirectory(directory)) // LevelDB takes no mode, so only this folder keeps its files private
   const database = makeDatabase(directory, options, !marked)
   await openWithLowPriorityCompactions(database).catch(async (thrown: unknown) => { throw await toOpenError(directory, thrown) })
   try {

@@ -1,5 +1,6 @@
 import { link, mkdir, readFile, readdir, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
+import { PRIVATE_DIRECTORY_MODE } from '../base/index.js'
 import { hasCode } from './disk-errors.js'
 import { isBatchMissing } from './log-file.js'
 import { databaseDirectory } from './marker.js'
@@ -48,7 +49,7 @@ export class ReplayedLogs {
     const kept = join(directory, 'replayed')
     const before = await readdir(kept).catch(() => [])
     const logs = (await readdir(database).catch(() => [])).filter(isLog)
-    if (logs.length > 0) await mkdir(kept, { recursive: true })
+    if (logs.length > 0) await mkdir(kept, { recursive: true, mode: PRIVATE_DIRECTORY_MODE })
     for (const log of logs) {
       await link(join(database, log), join(kept, log)).catch((error: unknown) => { if (!hasCode(error, 'EEXIST')) throw error })
     }

@@ -3,6 +3,7 @@ import { access, rename, rm, writeFile } from 'node:fs/promises'
 import { sep } from 'node:path'
 import { setImmediate as nextPass, setTimeout as pause } from 'node:timers/promises'
 import { promisify } from 'node:util'
+import { PRIVATE_FILE_MODE } from '../base/index.js'
 import { DiskError } from '../ports/index.js'
 import type { DiskDone, SegmentFiles, SegmentRead } from '../ports/index.js'
 import { hasCode, toDiskError } from './disk-errors.js'
@@ -160,7 +161,7 @@ export class SegmentDirectory implements SegmentFiles {
     let old = recycled === undefined ? undefined : this.#forget(recycled)
     this.#report(this.#withSpace(0, async () => {
       if (this.#head.segment === 0) await makeDirectory(this.#directory)
-      if (old === undefined) await writeFile(this.nameOf(segment), '', { flag: 'a', flush: true })
+      if (old === undefined) await writeFile(this.nameOf(segment), '', { flag: 'a', mode: PRIVATE_FILE_MODE, flush: true })
       else await rename(old, this.nameOf(segment))
       old = undefined
       await syncDirectory(this.#directory)

@@ -4,7 +4,7 @@ import { dirname } from 'node:path'
 import { generateKeyPair, privateKeyFromProtobuf, privateKeyFromRaw, privateKeyToProtobuf } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import type { PrivateKey } from '@libp2p/interface'
-import { silentLogger, toPeerId } from '../base/index.js'
+import { PRIVATE_DIRECTORY_MODE, PRIVATE_FILE_MODE, silentLogger, toPeerId } from '../base/index.js'
 import type { Logger, PeerId } from '../base/index.js'
 import { START_AS_NEW_NODE } from '../ports/index.js'
 import { messageOf, TransportError } from './errors.js'
@@ -24,7 +24,6 @@ export const IDENTITY_FILE = 'identity.key'
 /** Size of an Ed25519 private key in libp2p's protobuf: type, length, 32 bytes of seed and 32 of public key. */
 const IDENTITY_BYTES = 68
 const SEED_BYTES = 32
-const OWNER_ONLY = 0o600
 /** The bytes before the seed in an Ed25519 private key in PKCS #8 format (RFC 8410, section 7). */
 const PKCS8_HEAD = Buffer.from('302e020100300506032b657004220420', 'hex')
 
@@ -128,7 +127,7 @@ function derivePublicKey (seed: Uint8Array): Buffer {
 async function restrictPermissions (file: string, logger: Logger): Promise<void> {
   const { mode } = await stat(file)
   if ((mode & 0o077) === 0) return
-  await chmod(file, OWNER_ONLY)
+  await chmod(file, PRIVATE_FILE_MODE)
   logger.warn('the identity file was readable by others; permissions tightened to 0600', { file, mode: (mode & 0o777).toString(8) })
 }
 
@@ -136,10 +135,10 @@ async function create (file: string): Promise<Identity> {
   const identity = await createIdentity()
   const directory = dirname(file)
   try {
-    await mkdir(directory, { recursive: true })
-    const handle = await open(temporaryFile(file), 'w', OWNER_ONLY)
+    await mkdir(directory, { recursive: true, mode: PRIVATE_DIRECTORY_MODE })
+    const handle = await open(temporaryFile(file), 'w', PRIVATE_FILE_MODE)
     try {
-      await handle.chmod(OWNER_ONLY) // an existing file keeps its old mode
+      await handle.chmod(PRIVATE_FILE_MODE) // an existing file keeps its old mode
       await handle.writeFile(privateKeyToProtobuf(identity.privateKey))
       await handle.sync()
     } finally {

@@ -10,6 +10,7 @@ import { readLogLine, RepetitionFilter } from '../../src/cli/log-line.js'
 import { formatProblem } from '../../src/config/index.js'
 import { SAMPLE } from '../config/sample.js'
 import { expect, skipped, suite } from '../harness.js'
+import { openPathsIn, withoutUmask } from '../permissions.js'
 import { oneFile } from './one-file.js'
 
 suite('lines of a stream', ({ test }) => {
@@ -61,6 +62,13 @@ suite('a log file', ({ test, before, after }) => {
     expect.ok(older.length <= 100 && newer.length <= 100)
     expect.match(`${older}${newer}`, /^line 0080\n(.*\n)+line 0099\n$/)
   })
+
+  test('is private, like the directories that are created for it', () => withoutUmask(() => {
+    const log = new RotatingLogFile(join(root, 'private/node'), fail, 4)
+    for (const line of ['one', 'two']) log.append(line)
+    log.close()
+    expect.equal(openPathsIn(root).filter((path) => path.startsWith('private')), [])
+  }))
 
   test('reports a failed write once, with its reason, and writes nothing more', () => {
     const reasons: string[] = []

@@ -1,11 +1,12 @@
 import { randomBytes } from 'node:crypto'
-import { cpSync, existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { chmodSync, cpSync, existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { silentLogger } from '../../src/base/index.js'
 import { DiskError } from '../../src/ports/index.js'
 import { downgradeDirectory, openLevelDisk, openNodeDisk } from '../../src/storage/index.js'
 import type { NodeDisk } from '../../src/storage/index.js'
 import { expect, skipped, suite } from '../harness.js'
+import { openPathsIn, withoutUmask } from '../permissions.js'
 import { FailingFiles } from '../process/failing-files.js'
 import { eventually, temporaryDirectory } from '../process/processes.js'
 import { mount, takeSpace, unmount } from '../process/small-disks.js'
@@ -171,5 +172,26 @@ suite('the log in real files', ({ test }) => {
     damage(directory, 'b')
     expect.match(await refusal(downgradeDirectory(directory)), /0000000001\.segment is damaged/)
     expect.ok(existsSync(firstSegment(directory)))
+  })
+})
+
+suite('the permissions of a data directory', ({ test }) => {
+  /** What other users may use once a value is stored, except for LevelDB's files, which their folder hides. */
+  const openAfterWriting = (root: string, below: string): Promise<string[]> => withoutUmask(async () => {
+    const disk = await open(join(root, below))
+    await write(disk, put('a', large('a')))
+    const found = openPathsIn(root)
+    await disk.close()
+    return [...found, ...openPathsIn(root)].filter((path) => !path.startsWith(join(below, 'db/')))
+  })
+
+  test('are for its owner alone, also those of its new parents', async () => {
+    expect.equal(await openAfterWriting(temporaryDirectory(), 'data/node1'), [])
+  })
+
+  test('stay as the operator has made them, but all that is created in it is private', async () => {
+    const volume = temporaryDirectory()
+    chmodSync(volume, 0o777)
+    expect.equal([await openAfterWriting(volume, ''), statSync(volume).mode & 0o777], [[], 0o777])
   })
 })

@@ -8,6 +8,7 @@ import { parseConfig } from '../../src/config/index.js'
 import { runInProcess } from '../cli/in-process.js'
 import { expect, suite } from '../harness.js'
 import { withFixture } from '../http/fixture.js'
+import { withoutUmask } from '../permissions.js'
 import { NodeProcess, temporaryDirectory } from '../process/processes.js'
 import { credentialsOf, DAY_MS, ELSEWHERE, withTls } from './fixture.js'
 
@@ -31,6 +32,12 @@ suite('gokeydb tls self-signed', ({ test }) => {
     expect.equal([statSync(key.value).mode & 0o777, certificate.ca, certificate.verify(certificate.publicKey)], [0o600, false, true])
     expect.is(Math.round((Date.parse(certificate.validTo) - Date.now()) / DAY_MS), 36_500)
   })
+
+  test('lets nobody else replace the files, whatever the umask', () => withoutUmask(async () => {
+    const out = join(temporaryDirectory(), 'tls')
+    await selfSigned('--out', out)
+    expect.equal(['', 'cert.pem', 'key.pem'].map((name) => statSync(join(out, name)).mode & 0o777), [0o755, 0o644, 0o600])
+  }))
 
   test('overwrites neither file', async () => {
     const out = temporaryDirectory()
