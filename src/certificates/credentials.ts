@@ -44,6 +44,8 @@ type Pair = Pick<TlsFiles, 'cert' | 'key'> & Pick<Credentials, 'certificate' | '
 type Trust = Pick<TlsFiles, 'ca'> & Pick<Credentials, 'authorities'>
 
 const NO_ROOT = 'holds no root, so no client would be accepted; add the root only if all that it signs may choose a name, or else make a root for clients alone'
+/** PEM, also in base64 as Kubernetes keeps it. Given instead of a path, it may hold the private key, and is not quoted. */
+const PEM_TEXT = /-----BEGIN|\n|^[A-Za-z\d+][A-Za-z\d+/]{63}/
 const NO_TRUST: Trust = { ca: undefined, authorities: [] }
 
 /** Checks that the files are whole and fit together, and reports all problems. An expired certificate is none: the node also serves its peers. */
@@ -90,6 +92,7 @@ class Files {
     try {
       text = this.#read(path)
     } catch (error) {
+      if (PEM_TEXT.test(path)) return void this.problems.push({ file, message: `${WHAT[file]} cannot be read; give its path, not its content` })
       return this.complain(file, `cannot be read (${messageOf(error)}); check the path, which begins at the working directory, and this user's permission`)
     }
     const parsed = parse(text)

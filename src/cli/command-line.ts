@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util'
 import { closest, didYouMean, partitionCountProblem } from '../base/index.js'
-import { originOf } from '../config/index.js'
+import { isHarmless, originOf } from '../config/index.js'
 import type { ConfigProblem, KeyOverride } from '../config/index.js'
 import { readBackupCommand } from './backup.js'
 import type { BackupCommand } from './backup.js'
@@ -124,6 +124,19 @@ const READERS: Readonly<Record<Exclude<CommandName, DataCommandName>, Reader>> =
 
 /** Parses the command line, and reads the environment variables for its options. @param argv the arguments after the program's name */
 export function parseCommandLine (argv: readonly string[], env: Environment): (Command & { readonly access?: Access }) | UsageError {
+  const command = readCommand(argv, env)
+  return command.kind === 'usage-error' ? { ...command, problems: command.problems.map((each) => unquoted(each, argv)) } : command
+}
+
+/** A problem is named after the argument that has it. If that could be a secret, its position is named instead. */
+function unquoted (found: ConfigProblem, argv: readonly string[]): ConfigProblem {
+  const { source } = found
+  const index = argv.findIndex((arg) => arg === source || arg.startsWith(`${source}=`))
+  const isFlag = /^--?[a-z_-]{1,24}\d{0,5}$/.test(source)
+  return index < 0 || isFlag || isHarmless(source) ? found : { ...found, source: `argument ${index + 1}` }
+}
+
+function readCommand (argv: readonly string[], env: Environment): (Command & { readonly access?: Access }) | UsageError {
   if (argv[0] === 'sim') return { kind: 'sim', args: argv.slice(1) }
   const problems: ConfigProblem[] = []
   const { given, words: [first, ...words] } = readTokens(argv, problems)

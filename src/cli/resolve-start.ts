@@ -3,7 +3,8 @@ import { didYouMean, isNodeName, toNodeName } from '../base/index.js'
 import type { NodeName } from '../base/index.js'
 import type { Credentials } from '../certificates/index.js'
 import {
-  checkOwnPorts, gatherProblems, INVITE_FILE, invitedDefaults, nodeSettings, originOf, parseConfig, parseInvite, readNodeOverrides, readSecret, readTls, standaloneSettings
+  checkOwnPorts, gatherProblems, INVITE_FILE, invitedDefaults, nodeSettings, originOf, parseConfig, parseInvite, readNodeOverrides, readSecret,
+  readTls, show, standaloneSettings
 } from '../config/index.js'
 import type { ConfigProblem, Fallback, NodeNames, NodeSettings, Report } from '../config/index.js'
 import type { Invite } from '../../protocols/cluster/index.js'
@@ -97,12 +98,12 @@ function readLogLevel (given: GivenValue | undefined, report: Report): LogLevel 
   if (given === undefined) return LOG_LEVEL_DEFAULT
   const level = LOG_LEVELS.find((known) => known === given.value)
   if (level !== undefined) return level
-  report(originOf(given.source), `must be one of ${LOG_LEVELS.join(', ')}, found "${given.value}"${didYouMean(given.value, LOG_LEVELS)}`)
+  report(originOf(given.source), `must be one of ${LOG_LEVELS.join(', ')}, found ${show(given.value)}${didYouMean(given.value, LOG_LEVELS)}`)
   return LOG_LEVEL_DEFAULT
 }
 
 function readSwitch (given: GivenValue | undefined, report: Report): boolean {
-  if (given !== undefined && given.value !== '0' && given.value !== '1') report(originOf(given.source), `must be 1 or 0, found "${given.value}"`)
+  if (given !== undefined && given.value !== '0' && given.value !== '1') report(originOf(given.source), `must be 1 or 0, found ${show(given.value)}`)
   return given?.value === '1'
 }
 
@@ -111,7 +112,7 @@ function withoutFile ({ node, name, environment, flags }: Options, report: Repor
     report(originOf(node.source), `names a node of a configuration file, but none is read; add --config FILE, or call this node --name ${node.value}`)
   }
   if (name !== undefined && !isNodeName(name.value)) {
-    report(originOf(name.source), `must be 1 to 64 letters, digits, ".", "_" or "-", beginning with a letter or digit, found "${name.value}"`)
+    report(originOf(name.source), `must be 1 to 64 letters, digits, ".", "_" or "-", beginning with a letter or digit, found ${show(name.value)}`)
   }
   const ownName = name !== undefined && isNodeName(name.value) ? toNodeName(name.value) : undefined
   const result = standaloneSettings(ownName, [...environment, ...flags])
@@ -142,7 +143,8 @@ export function readConfigFile (file: string, readFile: ReadFile, report: Report
   try {
     return readFile(file)
   } catch (problem) {
-    report(originOf(file), `cannot read the configuration file: ${problem instanceof Error ? problem.message : String(problem)}`)
+    if (/\n|: /.test(file)) report(originOf('--config'), 'must be the path of the file, not its content') // which may hold the secret
+    else report(originOf(file), `cannot read the configuration file: ${problem instanceof Error ? problem.message : String(problem)}`)
     return undefined
   }
 }

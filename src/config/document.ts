@@ -1,5 +1,5 @@
 import { isAlias, isMap, isScalar, isSeq, LineCounter, parseDocument } from 'yaml'
-import type { Document, Node, ParsedNode } from 'yaml'
+import type { Document, ErrorCode, Node, ParsedNode } from 'yaml'
 import type { Origin, Report } from './problem.js'
 
 /** A YAML value with its position in the file. */
@@ -29,7 +29,7 @@ export function readDocument (text: string, file: string, report: Report): Locat
     report(start, `the file has ${text.length} characters; at most ${CONFIG_SIZE_MAX} are allowed`)
     return undefined
   }
-  const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, stringKeys: true, uniqueKeys: true })
+  const document = parseQuietly(text, lines)
   const originAt = (offset: number): Origin => {
     const { line, col } = lines.linePos(offset)
     return { source: file, line: Math.max(line, 1), column: Math.max(col, 1) }
@@ -49,10 +49,30 @@ export function readDocument (text: string, file: string, report: Report): Locat
   }
 }
 
-function describeSyntax (code: string, message: string): string {
+/** If one of these variables is set, for whatever program, the `yaml` package prints all that it reads. It has no option against that. */
+const DEBUG_VARIABLES = ['LOG_TOKENS', 'LOG_STREAM']
+
+function parseQuietly (text: string, lineCounter: LineCounter): Document.Parsed {
+  const hidden = Object.entries(process.env).filter(([name]) => DEBUG_VARIABLES.includes(name))
+  for (const [name] of hidden) delete process.env[name]
+  try {
+    return parseDocument(text, { lineCounter, prettyErrors: false, stringKeys: true, uniqueKeys: true })
+  } finally {
+    Object.assign(process.env, Object.fromEntries(hidden))
+  }
+}
+
+/** The problems for which the `yaml` package has fixed sentences. Its other messages quote the file, and so perhaps the secret. */
+const FIXED_MESSAGES: readonly ErrorCode[] = [
+  'BAD_INDENT', 'BLOCK_AS_IMPLICIT_KEY', 'BLOCK_IN_FLOW', 'MISSING_CHAR', 'MULTILINE_IMPLICIT_KEY', 'NON_STRING_KEY', 'TAB_AS_INDENT'
+]
+
+function describeSyntax (code: ErrorCode, message: string): string {
   if (code === 'DUPLICATE_KEY') return 'this key is given twice; keep one of them'
   if (code === 'MULTIPLE_DOCS') return 'the file holds several YAML documents; keep one, without "---" in between'
-  return `YAML syntax: ${message.trim().replace(/\s+/g, ' ')}`
+  if (code === 'BAD_DQ_ESCAPE') return 'YAML syntax: a backslash in double quotes begins an escape, and this is none; use single quotes'
+  if (FIXED_MESSAGES.includes(code)) return `YAML syntax: ${message.trim().replace(/\s+/g, ' ')}`
+  return 'YAML syntax: this cannot stand here; check indentation, commas and brackets, and put a value that begins with a sign in quotes'
 }
 
 class TooLargeError extends Error {}
@@ -77,7 +97,7 @@ class Walker {
     if (isAlias(node)) {
       const target = node.resolve(this.#document)
       if (target !== undefined) return { ...this.locate(target, at, depth + 1), at }
-      this.#report(at, `there is no anchor "&${node.source}" before this`)
+      this.#report(at, '"*" refers to an anchor, but none of that name comes before this; if it begins a value, put that in quotes')
       return { kind: 'scalar', at, value: undefined }
     }
     if (isMap(node)) {

@@ -3,8 +3,8 @@ import type { NodeName } from '../base/index.js'
 import { toPlain } from './document.js'
 import type { Located } from './document.js'
 import type { TcpAddress } from './multiaddr.js'
-import { show } from './problem.js'
 import type { Origin, Report } from './problem.js'
+import { show } from './quoting.js'
 import { checkValue } from './reader.js'
 import type { Field } from './reader.js'
 import { hostSchema, nodeNameSchema } from './schema.js'
@@ -28,7 +28,8 @@ export function readHosts (located: Located, report: Report): HostsRead | undefi
     if (seen.has(key)) continue // already reported as a key that is given twice
     seen.add(key)
     const name = checkValue({ name: 'a key of network.hosts', at: keyAt, rank: 0, value: key }, nodeNameSchema, report)
-    const address = checkValue({ name: `network.hosts.${key}`, at: value.at, rank: 0, value: toPlain(value) }, hostSchema, report)
+    const path = name === undefined ? 'its address' : `network.hosts.${key}`
+    const address = checkValue({ name: path, at: value.at, rank: 0, value: toPlain(value) }, hostSchema, report)
     if (name !== undefined) entries.push({ name, address })
   }
   return { at: located.at, entries }

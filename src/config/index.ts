@@ -8,6 +8,7 @@ export { checkOwnPorts, nodeSettings, readNodeOverrides, standaloneSettings } fr
 export type { NodeOverrides, NodeSettings } from './node-settings.js'
 export { formatProblem, gatherProblems, originOf } from './problem.js'
 export type { ConfigProblem, Origin, Report } from './problem.js'
+export { isHarmless, show } from './quoting.js'
 export type { Field, KeyOverride } from './reader.js'
 export { readSecret } from './secret.js'
 export { OVERRIDABLE_KEYS, SETTINGS } from './settings.js'

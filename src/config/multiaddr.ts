@@ -3,6 +3,7 @@ import { multiaddr } from '@multiformats/multiaddr'
 import { isPeerId } from '../base/index.js'
 import type { Multiaddr } from '../base/index.js'
 import { MULTIADDR_SIZE_BYTES_MAX } from '../../protocols/index.js'
+import { isHarmless, show } from './quoting.js'
 
 /** The parts of a multiaddr (a libp2p address) that GoKeyDB supports: `/ip4/10.0.0.4/tcp/9080/p2p/12D3KooW…`. */
 export interface TcpAddress {
@@ -28,19 +29,20 @@ export function parseTcpAddress (text: string): TcpAddressResult {
   try {
     components = multiaddr(text).getComponents()
   } catch (problem) {
+    if (!isHarmless(text)) return { ok: false, reason: 'is malformed' } // the library's message quotes a part of it
     return { ok: false, reason: `is malformed (${problem instanceof Error ? problem.message : String(problem)})` }
   }
   const [host, tcp, p2p, ...rest] = components
   const protocol = PROTOCOLS.find((known) => known === host?.name)
   if (protocol === undefined || host?.value === undefined) return { ok: false, reason: 'must begin with /ip4, /ip6, /dns, /dns4 or /dns6' }
-  if (protocol.startsWith('dns') && !isHostName(host.value)) return { ok: false, reason: `names a malformed host "${host.value}"` }
+  if (protocol.startsWith('dns') && !isHostName(host.value)) return { ok: false, reason: `names a malformed host (${show(host.value)})` }
   const base = { protocol, host: host.value, port: undefined, peer: undefined }
   if (tcp === undefined) return { ok: true, address: base }
   if (tcp.name !== 'tcp') return { ok: false, reason: `has /${tcp.name} after the host where only /tcp is supported` }
   const address = { ...base, port: Number(tcp.value) }
   if (p2p === undefined) return { ok: true, address }
   if (p2p.name !== 'p2p' || rest.length > 0) return { ok: false, reason: 'may have nothing but /p2p/ID after the port' }
-  if (p2p.value === undefined || !isPeerId(p2p.value)) return { ok: false, reason: `has a malformed peer id "${p2p.value ?? ''}"` }
+  if (p2p.value === undefined || !isPeerId(p2p.value)) return { ok: false, reason: `has a malformed peer id (${show(p2p.value)})` }
   return { ok: true, address: { ...address, peer: p2p.value } }
 }
 

@@ -21,23 +21,14 @@ export type Report = (at: Origin, message: string) => void
 /** `file:line:column: message`, or `--flag: message`. */
 export function formatProblem ({ source, line, column, message }: ConfigProblem): string {
   const text = line === undefined ? `${source}: ${message}` : `${source}:${line}:${column ?? 1}: ${message}`
-  // An invite or token in the wrong place would be quoted, and a node's stderr is its log.
-  return text.replace(/(gkdb_(?:invite\.)?)[\w-]{20,}…?/g, '$1…')
+  // Names and paths are quoted as they were given (for values see `quoting.ts`), but an invite, a token and a URL's password can be recognised.
+  return text.replace(/(gkdb_(?:invite\.)?)[\w-]{20,}…?/g, '$1…').replace(/:\/\/\S*@/g, '://…@')
 }
 
 /** Sorts by source, then line, then column. */
 function byPosition (a: ConfigProblem, b: ConfigProblem): number {
   if (a.source !== b.source) return a.source < b.source ? -1 : 1
   return (a.line ?? 0) - (b.line ?? 0) || (a.column ?? 0) - (b.column ?? 0)
-}
-
-/** Formats a value for an error message. Strings are quoted, and cut after 60 characters. */
-export function show (value: unknown): string {
-  if (value === null || value === undefined) return 'nothing'
-  if (Array.isArray(value)) return `a list of ${value.length}`
-  if (typeof value === 'object') return 'a mapping'
-  const text = typeof value === 'number' ? String(value) : JSON.stringify(value)
-  return text.length > 60 ? `${text.slice(0, 60)}…` : text
 }
 
 /** A `Report` that collects problems, and returns them sorted by position. */

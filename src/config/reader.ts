@@ -2,8 +2,9 @@ import { safeParse } from 'valibot'
 import { didYouMean } from '../base/index.js'
 import { toPlain } from './document.js'
 import type { Located } from './document.js'
-import { originOf, show } from './problem.js'
+import { originOf } from './problem.js'
 import type { Origin, Report } from './problem.js'
+import { show } from './quoting.js'
 import { LIST_ITEMS_MAX } from './schema.js'
 import type { ValueSchema } from './schema.js'
 
@@ -48,7 +49,8 @@ export class MappingReader {
     this.#overrides = overrides
     const empty = located.kind === 'scalar' && (located.value === null || located.value === undefined)
     if (located.kind !== 'mapping' && !empty) {
-      report(located.at, `${name === '' ? 'the file' : name} must be a mapping of keys, found ${show(toPlain(located))}`)
+      const found = name === '' && located.kind === 'scalar' ? 'a single value' : show(toPlain(located)) // it may be the secret's file
+      report(located.at, `${name === '' ? 'the file' : name} must be a mapping of keys, found ${found}`)
     }
     this.#entries = new Map(located.kind === 'mapping' ? located.entries.map((entry) => [entry.key, entry]) : [])
   }
@@ -111,9 +113,14 @@ export class MappingReader {
 
   /** Reports every key that was not read. */
   finish (): void {
-    for (const [key, { keyAt }] of this.#entries) {
+    for (const [key, { keyAt, value }] of this.#entries) {
       if (this.#knownKeys.has(key)) continue
-      this.#report(keyAt, `there is no key ${show(this.#path(key))}${didYouMean(key, this.#knownKeys, this.#path(''))}`)
+      const meant = didYouMean(key, this.#knownKeys, this.#path(''))
+      // `{secret:X}` and `{secret: X,Y}` turn the secret, or its end, into a key without a value.
+      const isName = meant === '' ? /^[a-z_.-]{1,32}$/.test(key) && toPlain(value) !== null : /^[\w.-]+$/.test(key)
+      this.#report(keyAt, isName
+        ? `there is no key "${this.#path(key)}"${meant}`
+        : `${this.#name || 'the file'} has no such key${meant || '; write "key: value" with a space, and put a value with commas in quotes'}`)
     }
   }
 

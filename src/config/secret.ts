@@ -15,7 +15,9 @@ export function readSecret (source: Field<SecretSource> | undefined, readFile: (
   try {
     text = readFile(path)
   } catch (problem) {
-    report(source.at, `cannot read the secret file "${path}": ${problem instanceof Error ? problem.message : String(problem)}`)
+    // Neither the path nor the system's message is quoted, because the secret itself may have been given instead of its path.
+    const code = (problem as NodeJS.ErrnoException).code ?? 'failed'
+    report(source.at, `cannot read the secret file (${code}); give the path of a file that this user may read, not the secret itself`)
     return undefined
   }
   const secret = text.replace(/\r?\n$/, '')

@@ -38,7 +38,7 @@ const WRONG: ReadonlyArray<{ line: string, problems: string[] }> = [
   { line: '--help=yes', problems: ['--help: takes no value'] },
   { line: 'begin', problems: [`begin: ${UNKNOWN}`] },
   { line: 'strat', problems: [`strat: ${UNKNOWN}; did you mean "start"?`] },
-  { line: 'config=c.yaml', problems: [`config=c.yaml: ${UNKNOWN}`] },
+  { line: 'config=c.yaml', problems: [`argument 1: ${UNKNOWN}`] },
   { line: 'start node1', problems: ['node1: "start" takes options only'] },
   { line: '-- --port 1', problems: [`--port: ${UNKNOWN}`] },
   { line: 'local', problems: ['local: needs the configuration file of the cluster to run: --config FILE'] },
@@ -64,7 +64,7 @@ const WRONG: ReadonlyArray<{ line: string, problems: string[] }> = [
   { line: 'leave --port 8081', problems: ['--port: belongs to "start" and "join", not to "leave"; usage: gokeydb leave [HOST:PORT] [-node=NAME]'] },
   { line: 'completion', problems: ['completion: takes the name of one shell: gokeydb completion bash|zsh|fish'] },
   { line: 'completion csh', problems: ['completion: takes the name of one shell: gokeydb completion bash|zsh|fish'] },
-  { line: 'toString', problems: [`toString: ${UNKNOWN}`] },
+  { line: 'toString', problems: [`argument 1: ${UNKNOWN}`] },
   { line: '--data D sim', problems: ['sim: comes first: gokeydb sim [options]'] }
 ]
 

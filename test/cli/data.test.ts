@@ -39,7 +39,7 @@ const WRONG: ReadonlyArray<readonly [line: string, problem: string]> = [
   ['del k --prefix p', '--prefix: "del" takes one key or one prefix'],
   ['del --prefix p --if-value v', '--if-value: does not work with --prefix, whose keys are not deleted in one step'],
   ['incr k 1.5', '1.5: is not a whole number of 64 bits'],
-  ['incr k 9223372036854775808', '9223372036854775808: is not a whole number of 64 bits'],
+  ['incr k 9223372036854775808', 'argument 3: is not a whole number of 64 bits'],
   ['DECR k', 'DECR: unknown command; use "gokeydb incr KEY -1"'],
   ['get k --port 8081', '--port: belongs to "start" and "join", not to "get"; name the node to ask with --url'],
   ['scan a --prefix b', '--prefix: "scan" takes one prefix'],

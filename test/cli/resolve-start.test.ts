@@ -17,7 +17,7 @@ const FILES: Readonly<Record<string, string>> = {
 
 function readFile (path: string): string {
   const text = FILES[path]
-  if (text === undefined) throw new Error(`ENOENT: no such file or directory, open '${path}'`)
+  if (text === undefined) throw Object.assign(new Error(`ENOENT: no such file or directory, open '${path}'`), { code: 'ENOENT' })
   return text
 }
 
@@ -131,6 +131,8 @@ suite('the node to start', ({ test }) => {
   })
 })
 
+const NO_SECRET_FILE = 'cannot read the secret file (ENOENT); give the path of a file that this user may read, not the secret itself'
+
 /** Errors for which the process exits with code 2 before it creates anything. */
 const WRONG: ReadonlyArray<{ line: string, env?: Environment, problems: string[] }> = [
   { line: '-config=c.yaml', problems: [`-node: is missing: say which node of c.yaml this is, one of ${NAMES}`] },
@@ -141,7 +143,7 @@ const WRONG: ReadonlyArray<{ line: string, env?: Environment, problems: string[]
   { line: '-config=unnamed.yaml', problems: ['-node: is missing: say which node of unnamed.yaml this is', 'unnamed.yaml:4:15: cluster.master_slaves[0].master must be a name of 1 to 64 letters, digits, ".", "_" or "-", beginning with a letter or digit, found 1'] },
   { line: '-config=big.yaml', problems: [`-node: is missing: say which node of big.yaml this is, one of ${Array.from({ length: 20 }, (_, index) => `node${index + 1}`).join(', ')}, … (64 in all)`] },
   { line: '-config=gone.yaml -node=node1 --port=x', problems: ['--port: must be a whole number from 0 to 65535, found "x"', "gone.yaml: cannot read the configuration file: ENOENT: no such file or directory, open 'gone.yaml'"] },
-  { line: '-config=lost.yaml -node=node1', problems: ["lost.yaml:2:16: cannot read the secret file \"nowhere\": ENOENT: no such file or directory, open 'nowhere'"] },
+  { line: '-config=lost.yaml -node=node1', problems: [`lost.yaml:2:16: ${NO_SECRET_FILE}`] },
   { line: '-config=c.yaml -node=node1 --name=node2', problems: ['--name: is "node2" but -node is "node1"; with a configuration file, -node gives the name, so leave --name out'] },
   { line: '-config=c.yaml -node=node1 --port=9080', problems: ["/ip4/0.0.0.0/tcp/9080: this node's HTTP port is 9080 too; change one of the two ports"] },
   { line: '--node=node1', problems: ['--node: names a node of a configuration file, but none is read; add --config FILE, or call this node --name node1'] },
@@ -156,7 +158,7 @@ const WRONG: ReadonlyArray<{ line: string, env?: Environment, problems: string[]
   { line: '--port=9080', problems: ["/ip4/127.0.0.1/tcp/9080: this node's HTTP port is 9080 too; change one of the two ports"] },
   { line: '--listen=/ip4/127.0.0.1/tcp/1 --listen=/ip4/127.0.0.1/tcp/1', problems: ['/ip4/127.0.0.1/tcp/1: this node would listen at this address twice; list it only once'] },
   { line: '', env: { GOKEYDB_NETWORK_PORT: '-1', GOKEYDB_TUNING_REQUESTS_MAX: 'many' }, problems: ['GOKEYDB_NETWORK_PORT: must be a whole number from 0 to 65535, found -1', 'GOKEYDB_TUNING_REQUESTS_MAX: must be a whole number from 1 to 65536, found "many"'] },
-  { line: '--secret-file=nowhere', problems: ["--secret-file: cannot read the secret file \"nowhere\": ENOENT: no such file or directory, open 'nowhere'"] }
+  { line: '--secret-file=nowhere', problems: [`--secret-file: ${NO_SECRET_FILE}`] }
 ]
 
 suite('an invalid start', ({ test }) => {

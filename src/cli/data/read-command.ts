@@ -1,5 +1,6 @@
 import { TIMEOUT_MS_MAX } from '../../client/index.js'
 import type { Check, ScanRequest, WatchRequest } from '../../client/index.js'
+import { show } from '../../config/index.js'
 import { commandInfo } from '../commands.js'
 import type { DataCommandName } from '../commands.js'
 import { nodeUrl } from '../members.js'
@@ -88,7 +89,7 @@ export function urlsOf (args: Arguments): string[] {
   const [source, lists] = args.has('url') ? ['--url', args.texts('url')] : [VARIABLES.urls, [args.variable(VARIABLES.urls) ?? '']]
   const addresses = lists.flatMap((list) => list.split(',')).map((address) => address.trim()).filter((address) => address !== '')
   if (args.has('url') && addresses.length === 0) args.refuse(source, 'names no node')
-  return addresses.flatMap((address) => nodeUrl(address) ?? args.refuse(source, `"${address}" is not an HTTP address; write HOST:PORT, PORT or http://HOST:PORT`) ?? [])
+  return addresses.flatMap((address) => nodeUrl(address) ?? args.refuse(source, `${show(address)} is not an HTTP address; write HOST:PORT, PORT or http://HOST:PORT`) ?? [])
 }
 
 /** A fenced write must be in the database of its lock. */

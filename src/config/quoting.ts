@@ -1,0 +1,25 @@
+/**
+ * What a message may repeat of a configuration. Messages go to journals and log collectors, and a slip puts a secret anywhere: a missing space makes
+ * it a key, and wrong indentation a part of the value above. No shape tells a secret, so text is quoted only if it has the shape of something else.
+ */
+const HARMLESS: readonly RegExp[] = [
+  /^.{0,5}$/, // too short to protect anything
+  /^[a-z./_-]{1,10}$/, // a word
+  /^-?(\d{1,6}(\.\d{1,3})? ?[a-z]{0,3}|Infinity)$/i, // a number, perhaps with its unit
+  /^([a-z]+:\/\/)?[a-z\d*-]+((\.[a-z\d-]+)+(:\d{1,5})?|:\d{1,5})\/?$/, // a file's name, or an address without a password and a path
+  /^[a-z]+:\/\/[a-z]{1,10}\/?$/, // the same with a host such as localhost
+  /^\/(ip[46]|dns[46]?)\/[a-z\d.:-]+(\/(tcp|udp)\/\d{1,6})?(\/p2p\/\w+)?$/ // a multiaddr
+]
+
+export const isHarmless = (text: string): boolean => HARMLESS.some((shape) => shape.test(text))
+
+/** Describes a value for an error message. What could be a secret is not quoted, and the rest is cut after 60 characters. */
+export function show (value: unknown): string {
+  if (value === null || value === undefined) return 'nothing'
+  if (Array.isArray(value)) return `a list of ${value.length}`
+  if (typeof value === 'object') return 'a mapping'
+  if (typeof value === 'string' && !isHarmless(value)) return `text of ${value.length} characters`
+  if (typeof value === 'number' && !isHarmless(String(value))) return 'a long number'
+  const text = typeof value === 'number' ? String(value) : JSON.stringify(value)
+  return text.length > 60 ? `${text.slice(0, 60)}…` : text
+}
