@@ -1,5 +1,6 @@
-import { readFileSync } from 'node:fs'
+import { readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { isOpenToOthers } from './base/index.js'
 import type { Machine } from './cli/index.js'
 import { keyProofs } from './key-proof.js'
 import { containerMemoryBytes, descriptorsMax, nowMs, wallClock } from './runtime/index.js'
@@ -15,6 +16,10 @@ export const thisMachine = (present: Machine['present']): Machine => ({
   readFile: (path) => readFileSync(path, 'utf8'),
   timeMs: () => nowMs() + wallClock.offsetMs(),
   examine: (directory) => examineDirectory(directory, IDENTITY_FILE),
+  isExposed: (path) => {
+    const found = statSync(path, { throwIfNoEntry: false })
+    return process.platform !== 'win32' && found?.isFile() === true && isOpenToOthers(found)
+  },
   peerOf: (directory) => readIdentity(join(directory, IDENTITY_FILE)).then((identity) => identity?.peer, () => undefined),
   tryHandshakes,
   present,

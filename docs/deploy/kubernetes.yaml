@@ -63,7 +63,7 @@ spec:
       securityContext:
         runAsNonRoot: true
         fsGroup: 1000
-        fsGroupChangePolicy: OnRootMismatch # otherwise each start makes the node's private key readable for the group
+        fsGroupChangePolicy: OnRootMismatch # otherwise each start makes the node's data and private key readable for the group
         seccompProfile: {type: RuntimeDefault}
       affinity:
         podAntiAffinity: # make this "required…" if there are three machines: two copies on one machine are lost together

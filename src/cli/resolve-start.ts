@@ -30,7 +30,8 @@ export interface StartSettings extends Omit<NodeSettings, 'secret' | 'fallback' 
 }
 
 export type StartResult =
-  | { readonly ok: true, readonly settings: StartSettings }
+  /** `secretFiles` are the paths from which a secret or the TLS key was read. */
+  | { readonly ok: true, readonly settings: StartSettings, readonly secretFiles: readonly string[] }
   | { readonly ok: false, readonly problems: readonly ConfigProblem[] }
 
 /** Reads a whole file as UTF-8; `path` is relative to the working directory. Throws if the file cannot be read. */
@@ -63,7 +64,7 @@ export function resolveStart (options: Options, readFile: ReadFile): StartResult
   const stored = parseInvite(storedInvite(settings.dataDirectory, readFile)?.value ?? '')
   const isRemoved = settings.secret === undefined && settings.fallback !== undefined
   const kept = isRemoved ? undefined : typeof stored !== 'string' && stored.certificate.key === invite.certificate.key ? stored.secret : invite.secret
-  return { ok: true, settings: { ...settings, invite: { ...invite, secret: kept }, secret: settings.secret ?? kept, join: [...invite.multiaddrs, ...settings.join] } }
+  return { ...result, settings: { ...settings, invite: { ...invite, secret: kept }, secret: settings.secret ?? kept, join: [...invite.multiaddrs, ...settings.join] } }
 }
 
 /** A directory that cannot be read is reported when the node opens it. */
@@ -91,7 +92,13 @@ function resolveOwn (options: Options, readFile: ReadFile): StartResult {
   const fallback = settings?.fallback && { secret: readSecret(settings.fallback.secret, readFile, report) }
   const tls = readTls(settings?.tls, readFile, report)
   if (problems().length > 0 || settings === undefined) return { ok: false, problems: problems() }
-  return { ok: true, settings: { ...settings, secret, fallback, tls, logLevel, leave, isInsecure } }
+  return { ok: true, settings: { ...settings, secret, fallback, tls, logLevel, leave, isInsecure }, secretFiles: secretFilesOf(settings) }
+}
+
+function secretFilesOf ({ secret, fallback, tls }: NodeSettings): string[] {
+  const given = [secret, fallback?.secret].filter((field) => field !== undefined)
+  const paths = given.flatMap(({ value, at }) => value.kind === 'file' ? [value.path] : at.line === undefined ? [] : [at.source])
+  return tls === undefined ? paths : [...paths, tls.key.value]
 }
 
 function readLogLevel (given: GivenValue | undefined, report: Report): LogLevel {

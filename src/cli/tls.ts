@@ -9,6 +9,7 @@ import { originOf, SETTINGS } from '../config/index.js'
 import type { ConfigProblem } from '../config/index.js'
 import { SELF_SIGNED } from './flags.js'
 import type { GivenFlags } from './flags.js'
+import { shellText } from './text.js'
 
 /** `gokeydb tls self-signed`. */
 export interface TlsCommand {
@@ -73,9 +74,8 @@ export async function writeSelfSigned ({ hosts: given, directory, days }: TlsCom
 }
 
 function instructions (certPath: string, keyPath: string, hosts: readonly string[], lastDay: string): string {
-  const isSimple = (path: string): boolean => /^[\w./-]+$/.test(path)
-  const inYaml = (path: string): string => isSimple(path) ? path : JSON.stringify(path)
-  const cert = isSimple(certPath) ? certPath : `'${certPath.replaceAll('\'', '\'\\\'\'')}'`
+  const inYaml = (path: string): string => /^[\w./-]+$/.test(path) ? path : JSON.stringify(path)
+  const cert = shellText(certPath)
   const host = hosts.find((each) => !each.startsWith('*')) ?? 'localhost'
   const port = SETTINGS['network.port'].default
   const url = `https://${host.includes(':') ? `[${host}]` : host}:${port}`

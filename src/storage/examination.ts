@@ -1,7 +1,7 @@
 import { constants } from 'node:fs'
-import { access, open, rm, stat, statfs } from 'node:fs/promises'
+import { access, open, readdir, rm, stat, statfs } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { PRIVATE_FILE_MODE } from '../base/index.js'
+import { isOpenToOthers, PRIVATE_FILE_MODE } from '../base/index.js'
 import { livingHolder } from './claim.js'
 import { describeCause, hasCode } from './disk-errors.js'
 import { measureRoom } from './free-space.js'
@@ -28,6 +28,8 @@ export type Examination = { readonly unusable: string } | {
   readonly log: LogExamination | undefined
   /** Other users can read the node's private key. */
   readonly isKeyExposed: boolean
+  /** Which of the directory (`.`) and its entries give other users any permission. */
+  readonly exposed: readonly string[]
   readonly availableBytes: number
   readonly capacityBytes: number
   /** A node takes no new values once less than this is free. */
@@ -62,12 +64,20 @@ export async function examineDirectory (directory: string, keyFile: string): Pro
       isLost: !current && (marked || remains || key !== undefined || log.fileCount > 0),
       log: current && marked ? log : undefined,
       isKeyExposed: process.platform !== 'win32' && key !== undefined && (key.mode & 0o004) !== 0,
+      exposed: exists && process.platform !== 'win32' ? await exposedIn(directory) : [],
       fileSystem: process.platform === 'linux' ? FILE_SYSTEMS.get((await statfs(existing)).type >>> 0) : undefined,
       syncMs: room.availableBytes < reserveBytes ? [] : await timeSyncs(existing)
     }
   } catch (error) {
     return { unusable: describeCause(error) }
   }
+}
+
+/** It does not look into folders: LevelDB's files get their modes from the umask, and are hidden by their folder. */
+async function exposedIn (directory: string): Promise<string[]> {
+  const names = ['.', ...(await readdir(directory)).sort()]
+  const areOpen = await Promise.all(names.map((name) => stat(join(directory, name)).then(isOpenToOthers, () => false))) // a node may just delete it
+  return names.filter((_, index) => areOpen[index])
 }
 
 async function nearestExisting (path: string): Promise<string> {

@@ -1,6 +1,8 @@
+import { execSync } from 'node:child_process'
 import { chmodSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { type Machine, parseCommandLine, runDoctor } from '../../src/cli/index.js'
+import { isOpenToOthers } from '../../src/base/index.js'
+import { type Machine, parseCommandLine, runDoctor, writeSelfSigned } from '../../src/cli/index.js'
 import { thisMachine } from '../../src/examined-machine.js'
 import { openNodeDisk } from '../../src/storage/index.js'
 import { expect, suite } from '../harness.js'
@@ -10,7 +12,7 @@ import { addressOf, startTestNode, stopTestNodes } from '../transport/transport-
 import { answering } from './answering.js'
 
 const real = thisMachine(() => Promise.resolve({}))
-const DISK = { exists: false, holder: undefined, isLost: false, log: undefined, isKeyExposed: false, availableBytes: 5e10, capacityBytes: 1e11, reserveBytes: 1e9, fileSystem: undefined, syncMs: [1] }
+const DISK = { exists: false, holder: undefined, isLost: false, log: undefined, isKeyExposed: false, exposed: [], availableBytes: 5e10, capacityBytes: 1e11, reserveBytes: 1e9, fileSystem: undefined, syncMs: [1] }
 const withDisk = (change: object): Partial<Machine> => ({ examine: () => Promise.resolve({ ...DISK, ...change }) })
 
 /** The exit code and the codes of the problems, except for that of NTP, which depends on the machine. */
@@ -110,6 +112,34 @@ suite('gokeydb doctor, before a node starts', ({ test }) => {
     expect.match(await problemsOf([...ANY_PORTS, '--data', directory], {}), /^critical data_lost, warning key_exposed/)
     expect.not.ok(existsSync(join(directory, 'db')))
     expect.is(await problemsOf([...ANY_PORTS, '--data', join(directory, 'identity.key')], {}), 'critical directory_unusable')
+  })
+
+  test('names the data and the secrets that other users may use, with commands that mend that', async () => {
+    const root = join(temporaryDirectory(), 'it\'s here')
+    const at = (name: string): string => join(root, name)
+    await writeSelfSigned({ kind: 'tls', hosts: [], directory: root, days: 365 })
+    mkdirSync(at('node1/db'), { recursive: true })
+    writeFileSync(at('old'), 'old')
+    writeFileSync(at('c.yaml'), JSON.stringify({ cluster: { nodes: 1, secret: 'new', fallback_secret_file: at('old') }, storage: { path: root } }))
+    for (const name of ['node1', 'node1/db', 'old', 'c.yaml', 'key.pem', 'cert.pem']) chmodSync(at(name), 0o755)
+    const exposed = async (): Promise<Array<{ what: string, next: string }>> => {
+      const command = parseCommandLine(['doctor', '--json', ...ANY_PORTS, '--config', at('c.yaml'), '--node=node1', '--tls-cert', at('cert.pem'), '--tls-key', at('key.pem')], {})
+      if (command.kind !== 'doctor') throw new Error(JSON.stringify(command))
+      const { checks } = JSON.parse((await runDoctor(command, real)).text) as { checks: Array<{ code: string, what: string, next: string }> }
+      return checks.filter(({ code }) => code.endsWith('_exposed'))
+    }
+    const found = await exposed()
+    expect.equal(found.map(({ what }) => what.replace(`${root}/`, '')), [
+      ...['c.yaml', 'old', 'key.pem'].map((name) => `${name} holds a secret, but other users have permissions for it.`),
+      'In node1, other users have permissions for the directory itself and db.'
+    ])
+    for (const { next } of found) execSync(next.slice(next.indexOf('chmod')))
+    expect.equal(await exposed(), [])
+  })
+
+  test('accepts a group only if root has chosen it for a file of its own', () => {
+    const files = [[0o640, 0, 1000], [0o644, 0, 1000], [0o640, 0, 0], [0o640, 1000, 1000], [0o600, 1000, 1000]] as const
+    expect.equal(files.map(([mode, uid, gid]) => isOpenToOthers({ mode, uid, gid })), [false, true, true, true, false])
   })
 })
 

@@ -3,6 +3,7 @@ import { CredentialsWatcher } from '../../certificates/index.js'
 import { chooseMemory, formatProblem, isLoopbackMultiaddr } from '../../config/index.js'
 import type { ConfigProblem } from '../../config/index.js'
 import type { StartSettings } from '../resolve-start.js'
+import { shellText } from '../text.js'
 import { type Diagnosis, diagnosesOf } from './diagnosis.js'
 import type { Machine } from './machine.js'
 
@@ -12,6 +13,11 @@ const { ok, warning, critical } = diagnosesOf('configuration')
 const DESCRIPTORS_MIN = 4096
 
 export const invalid = (problem: ConfigProblem): Diagnosis => critical('configuration_invalid', formatProblem(problem), 'Correct this: the node does not start with it.')
+
+/** Names each file with a secret in it that is not private. */
+export const secretFileDiagnoses = (paths: readonly string[], machine: Machine): Diagnosis[] =>
+  [...new Set(paths)].filter((path) => machine.isExposed(path)).map((path) =>
+    warning('secret_exposed', `${path} holds a secret, but other users have permissions for it.`, `Let the node's user own it, and run: chmod go= ${shellText(path)}`))
 
 /** Looks at settings that are valid for what is unwise. */
 export function * configurationDiagnoses (settings: StartSettings, file: string | undefined, machine: Machine): Iterable<Diagnosis> {

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { sizeText } from '../text.js'
+import { listText, shellText, sizeText } from '../text.js'
 import { type Diagnosis, diagnosesOf } from './diagnosis.js'
 import type { DirectoryFacts, LogFacts, Machine } from './machine.js'
 
@@ -12,6 +12,8 @@ const SYNC_SLOW_MS = 25
 /** Space is low below this share of the disk, unless that is more than `LOW_BYTES_MAX`. */
 const LOW_SHARE = 0.1
 const LOW_BYTES_MAX = 10 * 1024 ** 3
+/** A node has about eight entries in its directory. */
+const ENTRIES_SHOWN_MAX = 10
 
 /** Examines a data directory. Undefined if the disk does not answer. */
 export const examineInTime = (directory: string, machine: Machine): Promise<DirectoryFacts | undefined> =>
@@ -26,11 +28,12 @@ export function * diskDiagnoses (directory: string, facts: DirectoryFacts | unde
     yield critical('directory_unusable', `This user cannot keep data in ${directory}: ${facts.unusable}.`, 'Run this as the node\'s user, give the directory to that user, or choose another one with --data.')
     return
   }
-  const { exists, isLost, isKeyExposed, fileSystem, availableBytes, capacityBytes, reserveBytes, syncMs } = facts
+  const { exists, isLost, isKeyExposed, exposed, fileSystem, availableBytes, capacityBytes, reserveBytes, syncMs } = facts
   if (isLost) yield critical('data_lost', `${directory} belonged to a node, but its database is gone.`, 'Mount the right disk, or remove the whole directory and start as a new node (docs/when-a-machine-is-lost.md).')
   else yield ok('directory', exists ? `${directory} can be written.` : `${directory} does not exist yet, and can be created.`)
   if (facts.log !== undefined) yield * logDiagnoses(`${directory}/log`, facts.log)
   if (isKeyExposed) yield warning('key_exposed', 'Other users can read the node\'s key, which makes them administrators.', `chmod 600 ${directory}/identity.key`)
+  if (exposed.length > 0) yield dataExposed(directory, exposed)
   if (fileSystem === 'memory') yield warning('disk_in_memory', `${directory} is in memory, so a reboot loses its data.`, 'Choose a directory on a disk with --data.')
   if (fileSystem === 'network') yield warning('disk_on_network', `${directory} is on a network file system, whose locks and fsync may not be reliable.`, 'Use a local disk or a block device.')
   const room = `${sizeText(availableBytes)} of ${sizeText(capacityBytes)} are free, and a node keeps ${sizeText(reserveBytes)} in reserve.`
@@ -41,6 +44,12 @@ export function * diskDiagnoses (directory: string, facts: DirectoryFacts | unde
   if (medianMs === undefined) return
   const times = `An fsync takes ${medianMs.toFixed(1)} ms; the slowest of ${syncMs.length} took ${syncMs.at(-1)?.toFixed(1)} ms.`
   yield medianMs < SYNC_SLOW_MS ? ok('fsync', times) : warning('fsync_slow', times, 'Every write waits that long. Use an SSD, and keep other heavy writers off it.')
+}
+
+function dataExposed (directory: string, exposed: readonly string[]): Diagnosis {
+  const names = exposed.slice(0, ENTRIES_SHOWN_MAX).map((name) => name === '.' ? 'the directory itself' : name)
+  const all = listText(exposed.length > names.length ? [...names, `${exposed.length - names.length} more`] : names)
+  return warning('data_exposed', `In ${directory}, other users have permissions for ${all}.`, `chmod -R go= ${shellText(directory)}`)
 }
 
 /** These are only warnings, because it takes the database to tell whether a file is needed. */

@@ -4,7 +4,7 @@ import { type Outcome, messageOf } from '../check.js'
 import type { Command, Options } from '../command-line.js'
 import { type StartSettings, resolveStart } from '../resolve-start.js'
 import { clockDiagnosis } from './clock.js'
-import { configurationDiagnoses, invalid } from './configuration.js'
+import { configurationDiagnoses, invalid, secretFileDiagnoses } from './configuration.js'
 import { type Diagnosis, diagnosesOf, reportOf } from './diagnosis.js'
 import { diskDiagnoses, examineInTime } from './disk.js'
 import type { Machine } from './machine.js'
@@ -46,9 +46,11 @@ const notAsked = (error: unknown, next: string): Diagnosis => error instanceof A
 async function byOptions (options: Options, machine: Machine): Promise<Diagnosis[]> {
   const resolved = resolveStart(options, machine.readFile)
   if (!resolved.ok) return resolved.problems.map(invalid)
-  const { settings } = resolved
+  const { settings, secretFiles } = resolved
   const facts = await examineInTime(settings.dataDirectory, machine)
-  const own = [...configurationDiagnoses(settings, options.config, machine), ...diskDiagnoses(settings.dataDirectory, facts)]
+  const own = [
+    ...configurationDiagnoses(settings, options.config, machine), ...secretFileDiagnoses(secretFiles, machine), ...diskDiagnoses(settings.dataDirectory, facts)
+  ]
   const holder = facts !== undefined && 'holder' in facts ? facts.holder : undefined
   // A node in a container has written a process id that means nothing here, so any node that has been started is looked for at its port.
   const reached = facts !== undefined && 'exists' in facts && facts.exists ? await contactOwn(settings, machine).catch((error: unknown) => new Error('no contact', { cause: error })) : undefined

@@ -15,6 +15,7 @@ export type DirectoryFacts = { readonly unusable: string } | {
   readonly isLost: boolean
   readonly log: LogFacts | undefined
   readonly isKeyExposed: boolean
+  readonly exposed: readonly string[]
   readonly availableBytes: number
   readonly capacityBytes: number
   readonly reserveBytes: number
@@ -33,6 +34,8 @@ export interface Machine {
   /** In ms since 1970. */
   timeMs (): number
   examine (directory: string): Promise<DirectoryFacts>
+  /** Whether the mode of a file gives other users any permission. False if it cannot be found. */
+  isExposed (path: string): boolean
   /** The peer id of the key in a data directory, if it has one that can be read. */
   peerOf (directory: string): Promise<string | undefined>
   /** Whether the node at each address has the secret, or the fallback. It gets no connection by this. */
