@@ -16,12 +16,26 @@ const PARTS_MAX = 8
  * be stored instead of the value.
  */
 const ENCODED = /^\s*(?:base64|quoted-printable)\s*$/i
+/** The library's `filename` is not used, because it prints a stack trace for each name in a charset that it does not know. */
+const FILE_NAME = /;\s*filename\*?\s*=/i
 
 /**
  * Returns the fields of a `multipart/form-data` body (RFC 7578) as `parseForm` does, each with its bytes unchanged. Browsers send such bodies for
  * forms with files, and so does `curl -F value=@photo.png`. The whole body is parsed at once, so any parse error is caught here, as a `Refusal`.
  */
 export function readMultipart (contentType: string, body: Buffer, known: FormFields): Array<Buffer | undefined> | Refusal {
+  try {
+    return readParts(contentType, body, known, (bytes) => bytes)
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ERR_ENCODING_INVALID_ENCODED_DATA') throw error
+    // The library reads the headers of a part only as UTF-8, but clients send file names in other charsets too (RFC 7578 section 4.2). Any bytes are
+    // valid Latin-1, so it gets the body converted from that, and the values are converted back.
+    return readParts(contentType, Buffer.from(body.toString('latin1')), known, (bytes) => Buffer.from(bytes.toString(), 'latin1'))
+  }
+}
+
+/** @param asSent returns the bytes that the client has sent for those of a part */
+function readParts (contentType: string, body: Buffer, known: FormFields, asSent: (bytes: Buffer) => Buffer): Array<Buffer | undefined> | Refusal {
   const values: Array<Buffer | undefined> = known.names.map(() => undefined)
   const boundary = getMultipartBoundary(contentType)
   if (boundary === null) return broken('its Content-Type has no boundary')
@@ -34,9 +48,12 @@ export function readMultipart (contentType: string, body: Buffer, known: FormFie
       if (typeof index !== 'number') return index
       if (values[index] !== undefined) return badRequest(part.name, 'comes twice')
       if (ENCODED.test(part.headers['content-transfer-encoding'] ?? '')) return badRequest(part.name, 'has a Content-Transfer-Encoding; send its bytes as they are')
-      const value = Buffer.from(part.arrayBuffer)
+      const value = asSent(Buffer.from(part.arrayBuffer))
+      const isFile = FILE_NAME.test(part.headers['content-disposition'] ?? '')
       // The charset only matters for fields that are text, not for files. Apache's HttpClient sends text in ISO-8859-1 by default.
-      if (part.filename === undefined && !isAscii(value) && hasOtherCharset((part.headers['content-type'] ?? '').split(';'))) return badRequest(part.name, 'is text in another charset; send it in UTF-8')
+      if (!isFile && !isAscii(value) && hasOtherCharset((part.headers['content-type'] ?? '').split(';'))) {
+        return badRequest(part.name, 'is text in another charset; send it in UTF-8')
+      }
       values[index] = value
     }
     return count === 0 ? broken('it has no parts') : values

@@ -186,6 +186,21 @@ suite('set, get and delete', ({ test, before, after, beforeEach }) => {
     expect.is(asApache.status, 200)
   })
 
+  test('the name of an uploaded file may be in any charset, and nothing is printed about it', async () => {
+    const { warn } = console
+    console.warn = (text) => { throw new Error(`printed: ${text}`) }
+    try {
+      for (const name of ['filename="caf\xe9.txt"', 'filename*=unknown\'\'a.txt']) {
+        const parts = ['name=key\r\n\r\n\xc3\xbc', `name=value; ${name}\r\nContent-Type: text/plain; charset=latin1\r\n\r\n\xff\0\xc3\xbc`]
+        const body = Buffer.from(`${parts.map((part) => `--x\r\nContent-Disposition: form-data; ${part}\r\n`).join('')}--x--\r\n`, 'latin1')
+        expect.is((await set(body, { 'Content-Type': 'multipart/form-data; boundary=x' })).status, 200, name)
+        expect.is((await bytesOf(await get('key=%C3%BC'))).toString('hex'), 'ff00c3bc')
+      }
+    } finally {
+      console.warn = warn
+    }
+  })
+
   test('a malformed multipart form, or one with other fields, is refused with the reason', async () => {
     const part = (name: string): string => `--x\r\nContent-Disposition: form-data; name="${name}"\r\n\r\n1\r\n`
     const table: Array<[contentType: string, body: string, status: number, says: RegExp]> = [
