@@ -104,6 +104,14 @@ suite('web pages', ({ test }) => {
     expect.is(await ask({ Origin: 'http://shop.example' }), 403)
   }))
 
+  test('are refused for a `Referer` that is no URL, also when the check has been optimized', () => {
+    const pages = new WebPages([], [])
+    // The bytes of this host name would be valid as UTF-8, but headers are Latin-1.
+    const headers: Record<string, string> = { 'host': 'localhost', 'sec-fetch-site': 'cross-site', 'referer': 'http://\xc3\x80/' }
+    const request = { method: 'GET', path: '/get', header: (name: string) => headers[name] } as Parameters<WebPages['onRequest']>[0]
+    for (let count = 0; count < 50_000; count++) expect.is(pages.onRequest(request)?.code, 'origin_refused')
+  })
+
   test('of an app can be allowed, although its origin names no host', () => withPages(['app://notes.example'], async (ask) => {
     expect.is(await ask({ Origin: 'app://notes.example' }), FOUND)
     expect.is(await ask({ 'Host': 'notes.example', 'Accept-Language': 'en' }), 421)

@@ -101,7 +101,14 @@ const isLinkToPage = (request: ArrivingRequest, origin: string | undefined): boo
   origin === undefined && request.method === 'GET' && request.path === '/' && request.header('sec-fetch-mode') === 'navigate' && wantsPage(request)
 
 /** The origin of a URL, or undefined if the URL is missing or invalid. */
-const originOf = (url: string | undefined): string | undefined => url !== undefined && URL.canParse(url) ? new URL(url).origin : undefined
+function originOf (url: string | undefined): string | undefined {
+  // `URL.canParse` of Node.js 20 misjudges text that is not ASCII once its caller is optimized (findings/node-can-parse-changes-its-answer.sh).
+  try {
+    return url === undefined ? undefined : new URL(url).origin
+  } catch {
+    return undefined
+  }
+}
 
 /**
  * Whether the request comes from a page with the same origin as this node, or directly from the user, for example from the address bar. A request
