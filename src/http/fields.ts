@@ -74,7 +74,7 @@ export const checkDatabase = (given: unknown): number | Refusal => given === und
 
 /** Parses a positive number of seconds, which may have a fraction, and returns whole ms: at least 1, at most `msMax`. */
 export function checkSeconds (field: string, given: unknown, msMax: number): number | Refusal {
-  const seconds = typeof given === 'number' ? given : /^(?:[0-9]+\.?[0-9]*|\.[0-9]+)$/.test(textOf(given)) ? Number(textOf(given)) : NaN
+  const seconds = typeof given === 'number' ? given : /^(?:[0-9]+(?:\.[0-9]*)?|\.[0-9]+)$/.test(textOf(given)) ? Number(textOf(given)) : NaN
   const secondsMax = Math.floor(msMax / 1000)
   if (seconds > 0 && seconds <= secondsMax) return Math.max(1, Math.round(seconds * 1000))
   return badValue(field, `a number of seconds above 0 and up to ${secondsMax}, such as 60 or 0.5`, given)

@@ -67,7 +67,8 @@ export function charsetProblem (contentType: string | undefined, format: BodyFor
 /** Whether the parameters of a `Content-Type` name a charset whose bytes may differ from UTF-8. */
 export function hasOtherCharset (parameters: readonly string[]): boolean {
   return parameters.some((parameter) => {
-    const charset = /^\s*charset\s*=\s*"?([^"]*?)"?\s*$/i.exec(parameter)?.[1]?.toLowerCase()
+    // One pattern for the quotes and the spaces around them would take cubic time.
+    const charset = /^\s*charset\s*=(.*)/i.exec(parameter)?.[1]?.trim().replaceAll('"', '').toLowerCase()
     return charset !== undefined && charset !== 'utf-8' && charset !== 'utf8' && charset !== 'us-ascii'
   })
 }

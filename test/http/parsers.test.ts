@@ -1,5 +1,5 @@
 import { type KvErrorCode, outcomeByCode } from '../../src/base/index.js'
-import { checkConsistency, checkKey, checkTimeout, checkValue } from '../../src/http/fields.js'
+import { checkConsistency, checkKey, checkTimeout, checkTtl, checkValue } from '../../src/http/fields.js'
 import { statusByCode } from '../../src/http/index.js'
 import { parseJsonDelete, parseJsonSet } from '../../src/http/json-body.js'
 import { bodyFormat, charsetProblem, wantsJson } from '../../src/http/media.js'
@@ -40,6 +40,14 @@ suite('content types', ({ test }) => {
       expect.is(refusal(bodyFormat(contentType, undefined))['code'], 'unsupported_media_type', contentType)
     }
     expect.is(refusal(bodyFormat('application/json', 'gzip'))['code'], 'unsupported_media_type')
+  })
+
+  test('a long run of spaces or digits does not stall the parser', () => {
+    const start = process.cpuUsage()
+    expect.is(refusal(charsetProblem(`application/json; charset=${' '.repeat(4000)}a"b`, 'json', Buffer.from('ü')))['code'], 'unsupported_media_type')
+    expect.is(refusal(checkTtl(`${'1'.repeat(200_000)}x`))['field'], 'ttl')
+    const tookMs = process.cpuUsage(start).user / 1000
+    expect.ok(tookMs < 1000 * slowness(), `it took ${tookMs} ms`)
   })
 
   test('another charset is accepted if the text is the same in UTF-8', () => {
