@@ -1,10 +1,11 @@
 /** Both front ends in this process, before a real node with a simulated disk and clock. The test decides which tokens exist, and everybody needs one. */
 import { Gate, Limits, newSecret } from '../../src/access/index.js'
-import type { ClientQuota } from '../../src/access/index.js'
+import type { ClientQuota, GateOptions } from '../../src/access/index.js'
 import { silentLogger } from '../../src/base/index.js'
 import type { Logger } from '../../src/base/index.js'
 import { createHttpServer, httpOptionsDefault } from '../../src/http/index.js'
 import type { HttpOptions } from '../../src/http/index.js'
+import type { Middleware } from '../../src/http/middleware/hooks.js'
 import { RedisServer, redisOptionsDefault } from '../../src/redis/index.js'
 import type { RedisOptions } from '../../src/redis/index.js'
 import type { MapToken } from '../../protocols/cluster/index.js'
@@ -34,16 +35,22 @@ interface Options {
   readonly requestsMax?: number
   readonly redis?: Partial<RedisOptions>
   readonly http?: Partial<HttpOptions>
+  readonly node?: GatedNode
+  readonly gate?: Pick<GateOptions, 'timeMs' | 'verify'>
+  readonly middleware?: readonly Middleware[]
+  /** For the two servers. */
+  readonly log?: Logger
 }
 
 export async function withGuarded ({ trusts = 'none', quota = {}, requestsMax = 10_000, ...options }: Options, body: (guarded: Guarded) => Promise<void>): Promise<void> {
-  const node = await startGatedNode()
+  const node = options.node ?? await startGatedNode()
   let tokens: readonly MapToken[] = []
   const audited: string[] = []
   const log: Logger = { ...silentLogger, info: (_text, fields) => { audited.push([fields?.['who'], fields?.['act'], fields?.['outcome']].join(': ')) } }
-  const gate = new Gate({ accessList: () => ({ members: [], tokens }) }, log, { trusts, limits: new Limits({ quota, requestsMax }) })
-  const redis = new RedisServer(node, { ...redisOptionsDefault, ...options.redis }, silentLogger, gate)
-  const http = createHttpServer(node.api, { ...httpOptionsDefault, ...options.http }, silentLogger, undefined, redis, gate)
+  const members = node.accessList()?.members ?? []
+  const gate = new Gate({ accessList: () => ({ members, tokens }) }, log, { ...options.gate, trusts, limits: new Limits({ quota, requestsMax }) })
+  const redis = new RedisServer(node, { ...redisOptionsDefault, ...options.redis }, options.log ?? silentLogger, gate)
+  const http = createHttpServer(node.api, { ...httpOptionsDefault, ...options.http }, options.log ?? silentLogger, options.middleware, redis, gate)
   const { port } = await http.listen('127.0.0.1', 0)
   const clients: RespClient[] = []
   try {
