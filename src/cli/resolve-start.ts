@@ -64,7 +64,8 @@ export function resolveStart (options: Options, readFile: ReadFile): StartResult
   const stored = parseInvite(storedInvite(settings.dataDirectory, readFile)?.value ?? '')
   const isRemoved = settings.secret === undefined && settings.fallback !== undefined
   const kept = isRemoved ? undefined : typeof stored !== 'string' && stored.certificate.key === invite.certificate.key ? stored.secret : invite.secret
-  return { ...result, settings: { ...settings, invite: { ...invite, secret: kept }, secret: settings.secret ?? kept, join: [...invite.multiaddrs, ...settings.join] } }
+  const invited = { invite: { ...invite, secret: kept }, secret: settings.secret ?? kept, join: [...invite.multiaddrs, ...settings.join] }
+  return { ...result, settings: { ...settings, ...invited } }
 }
 
 /** A directory that cannot be read is reported when the node opens it. */

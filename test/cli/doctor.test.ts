@@ -123,7 +123,8 @@ suite('gokeydb doctor, before a node starts', ({ test }) => {
     writeFileSync(at('c.yaml'), JSON.stringify({ cluster: { nodes: 1, secret: 'new', fallback_secret_file: at('old') }, storage: { path: root } }))
     for (const name of ['node1', 'node1/db', 'old', 'c.yaml', 'key.pem', 'cert.pem']) chmodSync(at(name), 0o755)
     const exposed = async (): Promise<Array<{ what: string, next: string }>> => {
-      const command = parseCommandLine(['doctor', '--json', ...ANY_PORTS, '--config', at('c.yaml'), '--node=node1', '--tls-cert', at('cert.pem'), '--tls-key', at('key.pem')], {})
+      const files = ['--config', at('c.yaml'), '--tls-cert', at('cert.pem'), '--tls-key', at('key.pem')]
+      const command = parseCommandLine(['doctor', '--json', '--node=node1', ...ANY_PORTS, ...files], {})
       if (command.kind !== 'doctor') throw new Error(JSON.stringify(command))
       const { checks } = JSON.parse((await runDoctor(command, real)).text) as { checks: Array<{ code: string, what: string, next: string }> }
       return checks.filter(({ code }) => code.endsWith('_exposed'))

@@ -48,7 +48,9 @@ suite('no message quotes a secret', ({ test }) => {
       '--config|cluster: {secret: X}', '--tls-cert|c.yaml|--tls-key|-----BEGIN PRIVATE KEY----- X', 'members|redis://:X@db', 'get|a|--url|redis://:X@db',
       '--origin|https://me:X@shop.example'
     ], (line) => printed(line.split('|')))
-    for (const name of ['CLUSTER_SECRET_FILE', 'NETWORK_REQUIRE_TOKEN', 'INSECURE']) expectHidden(['X'], (value) => printed([], '', { [`GOKEYDB_${name}`]: value }))
+    for (const name of ['CLUSTER_SECRET_FILE', 'NETWORK_REQUIRE_TOKEN', 'INSECURE']) {
+      expectHidden(['X'], (value) => printed([], '', { [`GOKEYDB_${name}`]: value }))
+    }
     expectHidden(['redis://:X@db'], (value) => printed(['members'], '', { GOKEYDB_URL: value }))
     expect.not.match(printed(['tls', 'self-signed', '--host', `https://me:${MARK}@db`]), MARK)
   })

@@ -117,7 +117,8 @@ suite('a secret file', ({ test }) => {
 
   test('is refused if it is missing, empty or too long', () => {
     const fail = (path: string): string => { throw Object.assign(new Error(`ENOENT: ${path}`), { code: 'ENOENT' }) }
-    expect.equal(read({ kind: 'file', path: 'gone' }, fail).problems, ['c.yaml:3:4: cannot read the secret file (ENOENT); give the path of a file that this user may read, not the secret itself'])
+    expect.equal(read({ kind: 'file', path: 'gone' }, fail).problems,
+      ['c.yaml:3:4: cannot read the secret file (ENOENT); give the path of a file that this user may read, not the secret itself'])
     expect.equal(read({ kind: 'file', path: 'e' }, () => '\n').problems, ['c.yaml:3:4: the secret file "e" is empty'])
     expect.equal(read({ kind: 'file', path: 'l' }, () => 'x'.repeat(1025)).problems, ['c.yaml:3:4: the secret file "l" holds 1025 characters; at most 1024 are allowed'])
   })

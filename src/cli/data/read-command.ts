@@ -89,7 +89,8 @@ export function urlsOf (args: Arguments): string[] {
   const [source, lists] = args.has('url') ? ['--url', args.texts('url')] : [VARIABLES.urls, [args.variable(VARIABLES.urls) ?? '']]
   const addresses = lists.flatMap((list) => list.split(',')).map((address) => address.trim()).filter((address) => address !== '')
   if (args.has('url') && addresses.length === 0) args.refuse(source, 'names no node')
-  return addresses.flatMap((address) => nodeUrl(address) ?? args.refuse(source, `${show(address)} is not an HTTP address; write HOST:PORT, PORT or http://HOST:PORT`) ?? [])
+  return addresses.flatMap((address) =>
+    nodeUrl(address) ?? args.refuse(source, `${show(address)} is not an HTTP address; write HOST:PORT, PORT or http://HOST:PORT`) ?? [])
 }
 
 /** A fenced write must be in the database of its lock. */

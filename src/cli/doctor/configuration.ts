@@ -16,8 +16,8 @@ export const invalid = (problem: ConfigProblem): Diagnosis => critical('configur
 
 /** Names each file with a secret in it that is not private. */
 export const secretFileDiagnoses = (paths: readonly string[], machine: Machine): Diagnosis[] =>
-  [...new Set(paths)].filter((path) => machine.isExposed(path)).map((path) =>
-    warning('secret_exposed', `${path} holds a secret, but other users have permissions for it.`, `Let the node's user own it, and run: chmod go= ${shellText(path)}`))
+  [...new Set(paths)].filter((path) => machine.isExposed(path)).map((path) => warning('secret_exposed',
+    `${path} holds a secret, but other users have permissions for it.`, `Let the node's user own it, and run: chmod go= ${shellText(path)}`))
 
 /** Looks at settings that are valid for what is unwise. */
 export function * configurationDiagnoses (settings: StartSettings, file: string | undefined, machine: Machine): Iterable<Diagnosis> {
