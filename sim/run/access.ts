@@ -7,12 +7,13 @@ import type { Scenario } from '../scenario/scenario.js'
 import { askForInvite, giveInvite } from '../world/invites.js'
 import type { SimulatedInvite } from '../world/invites.js'
 import { SimulatedDriver } from '../world/virtual-node.js'
-import type { VirtualNode, World } from '../world/world.js'
+import type { VirtualNode } from '../world/world.js'
 import type { Commands } from './commands.js'
 import { canSpare } from './safety.js'
 import { selectNode } from './selectors.js'
 import type { SelectionContext } from './selectors.js'
 import { TokenHolders } from './token-holders.js'
+import type { HoldersContext } from './token-holders.js'
 
 /** How often the operators look at the nodes, in virtual µs. */
 const CHECK_EVERY_US = 100_000
@@ -24,13 +25,10 @@ const TIMEOUT = { timeoutMs: 5000 }
 /** After healing, all nodes must have been admitted within this many virtual ms. A node with an outdated map waits for a minute by design. */
 const ADMITTED_MS = 120_000
 
-export interface AccessContext {
-  readonly world: World
-  readonly seed: string
+export interface AccessContext extends HoldersContext {
   readonly scenario: Scenario
   readonly observer: Observer
   readonly commands: Commands
-  violate (invariant: string, text: string, node?: string): void
 }
 
 /**

@@ -3,8 +3,7 @@ import type { KvErrorDetail } from '../../src/base/index.js'
 import { nothingHeld } from '../../src/ports/index.js'
 import type { KvAnswer, Requester } from '../../src/ports/index.js'
 import { Totals } from '../store/totals.js'
-import type { VirtualNode } from '../world/world.js'
-import type { AccessContext } from './access.js'
+import type { VirtualNode, World } from '../world/world.js'
 
 /** The longest gap between two rounds of requests, in virtual µs: for a valid token, and for one that is revoked. */
 const GAP_US_MAX = { valid: 100_000, revoked: 10_000 }
@@ -13,20 +12,26 @@ const KEY_COUNT = 8
 /** Only requests that begin after a revocation write these keys, so they must never exist. */
 const lateKey = (number: number): Buffer => Buffer.from(`late-${number}`)
 
+export interface HoldersContext {
+  readonly world: World
+  readonly seed: string
+  violate (invariant: string, text: string, node?: string): void
+}
+
 /**
  * Clients that use tokens, and go on trying after the revocation, at every node that lets them in. A node lets a token in while its own map has it, as
  * the gate of a real node does.
  */
 export class TokenHolders {
   readonly totals = new Totals()
-  readonly #context: AccessContext
+  readonly #context: HoldersContext
   readonly #random: Prng
   /** The hashes of the tokens whose revocation was answered "done". */
   readonly #revoked = new Set<string>()
   #hasTriedLate = false
   #isOver = false
 
-  constructor (context: AccessContext) {
+  constructor (context: HoldersContext) {
     this.#context = context
     this.#random = new Prng(`${context.seed}/token holders`)
   }

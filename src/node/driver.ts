@@ -151,18 +151,7 @@ export class NodeDriver extends LocalApi implements Turn {
       case 'duplicate-connected':
         this.parts.cluster.duplicateConnected(input.peer, input.remote, input.refuse, nowMs)
         return
-      case 'peer-disconnected': {
-        const member = this.parts.cluster.memberOf(input.peer)
-        this.parts.cluster.disconnected(input.peer)
-        this.parts.early.take(input.peer)
-        this.parts.ahead.take(input.peer)
-        this.parts.peerManager.disconnected(input.peer, nowMs)
-        if (member !== undefined) this.parts.replicas.memberDisconnected(member, nowMs)
-        this.parts.gateway.disconnected(input.peer)
-        this.parts.changes.lost(input.peer)
-        this.parts.receivedRequests.giveUp(nowMs, input.peer)
-        return
-      }
+      case 'peer-disconnected': this.#disconnected(input.peer, nowMs); return
       case 'dial-failed':
         this.parts.cluster.dialFailed(input.target, input.reason, nowMs, this.parts.peerManager)
         if (input.refused) this.parts.peerManager.refused(input.target, nowMs)
@@ -196,6 +185,18 @@ export class NodeDriver extends LocalApi implements Turn {
         return
       default: this.administer(input, nowMs)
     }
+  }
+
+  #disconnected (peer: PeerId, nowMs: number): void {
+    const member = this.parts.cluster.memberOf(peer)
+    this.parts.cluster.disconnected(peer)
+    this.parts.early.take(peer)
+    this.parts.ahead.take(peer)
+    this.parts.peerManager.disconnected(peer, nowMs)
+    if (member !== undefined) this.parts.replicas.memberDisconnected(member, nowMs)
+    this.parts.gateway.disconnected(peer)
+    this.parts.changes.lost(peer)
+    this.parts.receivedRequests.giveUp(nowMs, peer)
   }
 
   /** Holds a frame about keys or logs back while its sender knows of a revocation that this node does not (`DESIGN.md`, "When rights end"). */
