@@ -11,7 +11,6 @@ import type { DiskError, DiskUse, NodeInput, NodeOptions, Turn } from '../ports/
 import { NodeParts } from './assembly.js'
 import type { NodePorts } from './assembly.js'
 import type { EarlyFrame } from './connections/early-frames.js'
-import { isCostly } from './connections/request-limits.js'
 import { TICK_MS } from './housekeeping.js'
 import { LocalApi } from './local-api.js'
 import type { BootState } from './persistence/boot.js'
@@ -222,7 +221,7 @@ export class NodeDriver extends LocalApi implements Turn {
     const { requestLimits } = this.parts
     try {
       if (channel === 'cluster') {
-        for (const message of decodeClusterFrame(payload)) if (!isCostly(message) || requestLimits.allows(peer, nowMs)) this.parts.cluster.step(peer, message, nowMs)
+        for (const message of decodeClusterFrame(payload)) if (requestLimits.allowsMessage(peer, message, nowMs)) this.parts.cluster.step(peer, message, nowMs)
         return
       }
       // Frames on the other channels are only handled once the peer's handshake is accepted. A few that arrive earlier are stored until then.

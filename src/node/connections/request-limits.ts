@@ -11,12 +11,11 @@ const MEMBER_REQUESTS_MAX = 32
 /** The lower limit for a peer that is not a member. A joining node needs only the cluster map and the member list. */
 const NON_MEMBER_REQUESTS_MAX = 4
 
-/** Whether a message of a few bytes asks for an answer that may be large, or take long to compute. */
-export function isCostly (message: ClusterMessage): boolean {
-  const { kind } = message.kind === 'forward' ? message.message : message
-  return kind === 'map-request' || kind === 'plan-request' || kind === 'survey-request' || kind === 'settings-request' || kind === 'copies-request' ||
-    kind === 'change-request' || kind === 'admit-request' || kind === 'found-accept' || kind === 'activity-request'
-}
+const COSTLY_KINDS: ReadonlySet<string> = new Set<ClusterMessage['kind']>([
+  'map-request', 'plan-request', 'survey-request', 'settings-request', 'copies-request', 'change-request', 'admit-request', 'found-accept', 'activity-request'
+])
+/** Any client can make its node send these. So each is counted by itself, and none can keep the node from fetching the map or revoking a token. */
+const REPORT_KINDS: ReadonlySet<string> = new Set<ClusterMessage['kind']>(['plan-request', 'survey-request', 'settings-request', 'activity-request'])
 
 /**
  * Rate-limits the costly requests of each peer. One network frame can contain thousands of requests, and all answers from one pass of the node's main
@@ -25,21 +24,27 @@ export function isCostly (message: ClusterMessage): boolean {
  */
 export class RequestLimits {
   readonly #cluster: { isMember (peer: PeerId): boolean }
-  readonly #counts = new Map<PeerId, number>()
+  readonly #counts = new Map<string, number>()
   #periodEndsMs = -Infinity
 
   constructor (cluster: { isMember (peer: PeerId): boolean }) {
     this.#cluster = cluster
   }
 
-  /** Counts a costly request. @returns whether to answer it */
-  allows (peer: PeerId, nowMs: number): boolean {
+  /** Counts a message if it is one of a few bytes that asks for an answer that may be large, or take long to compute. @returns whether to handle it */
+  allowsMessage (peer: PeerId, message: ClusterMessage, nowMs: number): boolean {
+    const { kind } = message.kind === 'forward' ? message.message : message
+    return !COSTLY_KINDS.has(kind) || this.allows(peer, nowMs, REPORT_KINDS.has(kind) ? kind : '')
+  }
+
+  /** Counts a costly request. @param account names the requests that are counted together @returns whether to answer it */
+  allows (peer: PeerId, nowMs: number, account = ''): boolean {
     if (nowMs >= this.#periodEndsMs) {
       this.#periodEndsMs = nowMs + PERIOD_MS
       this.#counts.clear()
     }
-    const count = (this.#counts.get(peer) ?? 0) + 1
-    this.#counts.set(peer, count)
+    const count = (this.#counts.get(peer + account) ?? 0) + 1
+    this.#counts.set(peer + account, count)
     return count <= NON_MEMBER_REQUESTS_MAX || (count <= MEMBER_REQUESTS_MAX && this.#cluster.isMember(peer))
   }
 }
