@@ -73,6 +73,8 @@ export type KvRequestMessage = {
      * - If it is another peer's id, the sender is relaying the write for that peer.
      */
     readonly origin?: PeerId | undefined
+    /** Only with an idempotency key: a number that stands for the client, so that the master can keep room for others. */
+    readonly client?: number
   }
 )
 

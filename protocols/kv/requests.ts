@@ -30,6 +30,7 @@ export function writeRequest (writer: Writer, request: KvRequestMessage): void {
     writeCommand(writer, 7, request.command)
     if (request.origin !== undefined) writer.string(8, request.origin)
     if (request.isTraced === true) writer.bool(9, true)
+    if (request.client !== undefined) writer.uint(10, request.client)
   }
 }
 
@@ -120,6 +121,7 @@ export function readWrite (reader: Reader): KvMessage | undefined {
   let command: Command | undefined
   let origin: PeerId | undefined
   let isTraced = false
+  let client: number | undefined
   for (;;) {
     const field = reader.field()
     switch (field) {
@@ -130,7 +132,8 @@ export function readWrite (reader: Reader): KvMessage | undefined {
           id, partition: partitionFrom(partition), epoch: epochFrom(epoch), timeoutMs: timeoutMsFrom(timeoutMs),
           op: 'write', generation: generationFrom(generation), floor, command
         } as const
-        return { kind: 'request', request: traced(origin === undefined ? request : { ...request, origin }, isTraced) }
+        const routed = origin === undefined ? request : { ...request, origin }
+        return { kind: 'request', request: traced(client === undefined ? routed : { ...routed, client }, isTraced) }
       }
       case 1: id = reader.uint(); break
       case 2: partition = reader.uint(); break
@@ -141,6 +144,7 @@ export function readWrite (reader: Reader): KvMessage | undefined {
       case 7: command = readCommand(reader.message()); break
       case 8: origin = readPeerId(reader); break
       case 9: isTraced = reader.uint() !== 0; break
+      case 10: client = reader.uint(); break
       default: reader.skip(); continue
     }
     seen = markSeen(seen, field)

@@ -1,6 +1,6 @@
 import { Prng } from '../../src/base/index.js'
 import type { KvErrorDetail } from '../../src/base/index.js'
-import { nothingHeld } from '../../src/ports/index.js'
+import { ownHolder } from '../../src/ports/index.js'
 import type { KvAnswer, Requester } from '../../src/ports/index.js'
 import { Totals } from '../store/totals.js'
 import type { VirtualNode, World } from '../world/world.js'
@@ -71,7 +71,7 @@ export class TokenHolders {
     const { driver } = node
     const lapse = (): KvErrorDetail | undefined => driver?.accessList()?.tokens?.some((token) => token.hash === hash) === true ? undefined : REVOKED
     if (driver === undefined || lapse() !== undefined) return
-    const requester: Requester = { client: { held: nothingHeld() }, lapse }
+    const requester: Requester = { client: ownHolder(), lapse }
     const options = { requester, timeoutMs: this.#random.between(50, 2000), consistency: 'linearizable' } as const
     const [number, way] = [this.#random.below(KEY_COUNT), this.#random.below(4)]
     const key = isLate ? lateKey(number) : Buffer.from(`token-${number}`)

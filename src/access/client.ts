@@ -51,6 +51,8 @@ class RateLimit {
 export class Client implements Holder {
   /** For messages: `the token web`, `the address 10.0.0.7`. */
   readonly name: string
+  /** By the principal that was last admitted for it. */
+  isAdmin = false
   /** By `Resource`. */
   readonly held = nothingHeld()
   readonly hasRates: boolean

@@ -1,6 +1,6 @@
 import { FairQueue } from '../base/index.js'
 import type { KvErrorDetail } from '../base/index.js'
-import { Budget, nothingHeld, RESERVE_SHARE, RESOURCES, TUNING } from '../ports/index.js'
+import { Budget, limitWithin, nothingHeld, RESOURCES, TUNING } from '../ports/index.js'
 import type { QueueUse, Requester, Resource } from '../ports/index.js'
 import { addressBlockOf } from '../sockets/index.js'
 import type { Caller } from './caller.js'
@@ -21,7 +21,7 @@ export const NO_CONNECTIONS_LEFT: KvErrorDetail = { code: 'overloaded', reason: 
 
 const NO_TIME_LEFT: KvErrorDetail = { code: 'overloaded', reason: 'it gets more requests than it has time for', retryAfterSeconds: 1 }
 
-const SHOWN_AS: Readonly<Record<Resource, Pick<QueueUse, 'name' | 'unit'>>> = {
+const SHOWN_AS = {
   [RESOURCES.connections]: { name: 'client_connections', unit: 'items' },
   [RESOURCES.requests]: { name: 'client_requests', unit: 'items' },
   [RESOURCES.lastingRequests]: { name: 'http_streams', unit: 'items' },
@@ -29,8 +29,12 @@ const SHOWN_AS: Readonly<Record<Resource, Pick<QueueUse, 'name' | 'unit'>>> = {
   [RESOURCES.answerBytes]: { name: 'http_answers', unit: 'bytes' },
   [RESOURCES.redisConnections]: { name: 'redis_connections', unit: 'items' },
   [RESOURCES.commandBytes]: { name: 'redis_commands', unit: 'bytes' },
-  [RESOURCES.replyBytes]: { name: 'redis_replies', unit: 'bytes' }
-}
+  [RESOURCES.replyBytes]: { name: 'redis_replies', unit: 'bytes' },
+  [RESOURCES.reports]: { name: 'client_reports', unit: 'items' },
+  [RESOURCES.questions]: { name: 'coordinator_questions', unit: 'items' }
+} as const satisfies Partial<Record<Resource, Pick<QueueUse, 'name' | 'unit'>>>
+
+type ShownResource = keyof typeof SHOWN_AS
 
 export interface LimitsOptions {
   readonly quota?: ClientQuota
@@ -54,7 +58,7 @@ export class Limits {
   readonly anonymous = new FairQueue<string, Slot>()
   /** Stands for all clients that have not been admitted. */
   readonly anonymousClient = new Client(ANONYMOUS.name)
-  readonly #budgets = new Map<Resource, Budget>()
+  readonly #budgets = new Map<ShownResource, Budget>()
   readonly #clients = new Map<string, Client>()
   #sweepCount = SWEEP_COUNT_MIN
 
@@ -62,11 +66,11 @@ export class Limits {
     this.quota = quota
     this.hasRates = new Client('', quota).hasRates
     this.connections = this.newBudget(RESOURCES.connections, connectionsMax + SPARE_CONNECTIONS)
-    this.requests = this.newBudget(RESOURCES.requests, Math.ceil(requestsMax / (1 + RESERVE_SHARE)))
+    this.requests = this.newBudget(RESOURCES.requests, limitWithin(requestsMax))
   }
 
   /** A budget that `uses` lists. */
-  newBudget (resource: Resource, max: number): Budget {
+  newBudget (resource: ShownResource, max: number): Budget {
     const budget = new Budget(resource, max)
     this.#budgets.set(resource, budget)
     return budget
@@ -145,6 +149,7 @@ export class Slot {
   assign (principal: Principal): KvErrorDetail | undefined {
     if (principal === this.#principal || this.#isReleased) return undefined
     const client = this.#limits.clientNamed(principal.lapse === undefined ? `the address ${this.#block}` : `the token ${principal.name}`)
+    client.isAdmin = principal.isAdmin
     const problem = client === this.client ? undefined : this.#connectionProblem(client)
     if (problem !== undefined) return problem
     if (this.isAnonymous) {

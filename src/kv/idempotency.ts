@@ -7,7 +7,7 @@ import type { StoreResult, Transaction } from '../../protocols/kv/index.js'
 /** How long a result is kept, in ms of logged time. */
 export const IDEMPOTENCY_MS = 10 * 60_000
 /** If a result has more bytes of values than this, a repetition is only told that the transaction was committed. */
-const KEPT_VALUE_BYTES_MAX = 64 * 1024
+export const KEPT_VALUE_BYTES_MAX = 64 * 1024
 const FINGERPRINT_BYTES = 8
 
 /** Tells a repetition from a mistake of the client. It need not resist an attack: only clients with the same rights share keys (`src/access`). */

@@ -4,7 +4,7 @@
  */
 export { Counts, type Amount } from './counts.js'
 export type { Evaluation } from './evaluation.js'
-export { fingerprintOf, repeatedResult } from './idempotency.js'
+export { fingerprintOf, IDEMPOTENCY_MS, KEPT_VALUE_BYTES_MAX, repeatedResult } from './idempotency.js'
 export { ValueOverlay, type OverlayObserver } from './overlay.js'
 export type { UnflushedWrite } from './unflushed-write.js'
 export {
@@ -14,7 +14,7 @@ export {
 export { hasEnded, placeOf, RECORD_OVERHEAD_BYTES, UnloadedValue, valueBytesOf } from './records.js'
 export { decodeSession, encodeSession } from './session-codec.js'
 export { SEQUENCE_MAX, type Session } from './session.js'
-export { KvState, type KvBoot } from './state.js'
+export { IDEMPOTENCY_BYTES_MAX, KvState, type KvBoot } from './state.js'
 export {
   SESSION_LIMITS, type AppliedCommand, type AppliedCommands, type AppliedResult, type KvChange, type KvWrite, type SessionLimits, type StoredValue,
   type ValueReader

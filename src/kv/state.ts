@@ -9,7 +9,7 @@ import { SESSION_LIMITS, type AppliedCommand, type AppliedCommands, type Applied
 import { writeBucket, type BucketOf } from './write-bucket.js'
 
 /** Once the records of a partition's idempotency keys take this many bytes, transactions with new keys are refused until some records have ended. */
-const IDEMPOTENCY_BYTES_MAX = 64 * 1024 * 1024
+export const IDEMPOTENCY_BYTES_MAX = 64 * 1024 * 1024
 
 const EXPIRED: AppliedResult = { kind: 'expired' }
 const MISROUTED: AppliedResult = { kind: 'misrouted' }

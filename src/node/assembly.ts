@@ -37,6 +37,7 @@ import { SnapshotReceiver } from './snapshots/snapshot-receiver.js'
 import { SnapshotSender } from './snapshots/snapshot-sender.js'
 import { HeldSnapshots } from './store/held-snapshots.js'
 import { ListingCache } from './store/listing-cache.js'
+import { Listings } from './store/listings.js'
 import { NumberedPlaces } from './store/numbered-places.js'
 import { Queries } from './store/queries.js'
 import { Reaper } from './store/reaper.js'
@@ -144,7 +145,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     this.#queries = new Queries({ ranges: this.ranges, listings, replicas, turn }, held)
     this.housekeeping = new Housekeeping([cluster, this.time, this.peerManager, this.rebalancer, this.watches, places, held, this.snapshotCalls, new Reaper({ queues: replicas.queues, ranges: this.ranges, turn })])
     this.receivedRequests = new ReceivedRequests({ cluster, replicas, gateway: this.gateway, places, held, outbox, turn, mapComparisons: new RequestLimits(cluster) }, REMOTE_REQUESTS_FACTOR * options.tuning.requestsMax)
-    this.store = new StoreCalls({ cluster, replicas, gateway: this.gateway, answers: this.answers, places, turn })
+    this.store = new StoreCalls({ cluster, replicas, gateway: this.gateway, answers: this.answers, places, listings: new Listings(cluster), turn })
     this.snapshots = new SnapshotReceiver({ cluster, replicas, commit, sides, effects, log, turn }, options.tuning)
     this.#sender = new SnapshotSender({ cluster, replicas, commit, disk, effects, log, turn })
   }

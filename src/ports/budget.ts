@@ -1,18 +1,38 @@
 /** What clients hold, each with a `Budget`. The numbers are positions in `Holder.held`. */
-export const RESOURCES = { connections: 0, requests: 1, lastingRequests: 2, bodyBytes: 3, answerBytes: 4, redisConnections: 5, commandBytes: 6, replyBytes: 7 } as const
+export const RESOURCES = {
+  // At the ports for clients.
+  connections: 0, requests: 1, lastingRequests: 2, bodyBytes: 3, answerBytes: 4, redisConnections: 5, commandBytes: 6, replyBytes: 7, reports: 8, questions: 9,
+  // In the node.
+  routedRequests: 10, listings: 11, watchBytes: 12
+} as const
 export type Resource = (typeof RESOURCES)[keyof typeof RESOURCES]
 
+const NOTHING_HELD = Object.values(RESOURCES).map(() => 0)
+
 /** An amount of 0 for each resource. */
-export const nothingHeld = (): number[] => [0, 0, 0, 0, 0, 0, 0, 0]
+export const nothingHeld = (): number[] => [...NOTHING_HELD]
 
 /** A client, as budgets know it. */
 export interface Holder {
+  /** The same at every node. */
+  readonly name: string
+  readonly isAdmin: boolean
   /** By `Resource`. */
   readonly held: number[]
 }
 
-/** Beyond a budget's limit there is a reserve of this share, for clients that hold little. One of them may take half of it. */
-export const RESERVE_SHARE = 1 / 8
+/** Stands for the callers that name no `Requester`: the node itself, and the program that embeds it. */
+export const ownHolder = (): Holder => ({ name: '', isAdmin: true, held: nothingHeld() })
+
+/** Beyond a budget's limit there is a reserve of this share, for clients that hold little. Each may take a third, and only administrators the last one. */
+export const RESERVE_SHARE = 3 / 16
+
+/** The limit that, together with its reserve, comes to `total`. */
+export const limitWithin = (total: number): number => Math.ceil(total / (1 + RESERVE_SHARE))
+
+/** Whether the reserve above the limit `max` lets a client hold `own`, and all clients together `all`. */
+export const fitsReserve = (max: number, own: number, all: number, isAdmin: boolean): boolean =>
+  own <= max * RESERVE_SHARE / 3 && all <= max * (1 + RESERVE_SHARE * (isAdmin ? 1 : 2 / 3))
 
 /**
  * Limits how much of one resource all clients hold at the same time. A lone client may take all of it. The others then still have the reserve, and
@@ -40,7 +60,7 @@ export class Budget {
 
   /** Whether the client holds so little that it may take this much more, even if others have used up the limit. */
   hasReserve (client: Holder, amount: number, max = this.max): boolean {
-    return (client.held[this.resource] as number) + amount <= max * RESERVE_SHARE / 2 && this.#held + amount <= max * (1 + RESERVE_SHARE)
+    return fitsReserve(max, (client.held[this.resource] as number) + amount, this.#held + amount, client.isAdmin)
   }
 
   /** Takes an amount until `release` is called. Returns false, and takes nothing, if there is no room. */

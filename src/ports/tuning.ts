@@ -180,7 +180,7 @@ const MEMORY_TUNING = {
   turnReadBytesMax: Infinity,
   /** If events of more than this many bytes wait for all readers of watches together, the readers with the most are cut off. */
   watchQueuesBytesMax: 64 * 1024 * 1024,
-  /** Bytes that watches may take without their waiting events; further watches are refused. Enough for some 60,000 of one short key each. */
+  /** Bytes that watches may take without their waiting events; further watches are refused. Enough for some 50,000 of one short key each. */
   watchesBytesMax: 96 * 1024 * 1024,
   /** Bytes of the newest changes for watches that may be in memory only. Also the size of the whole history while the disk is short of room. */
   historyMemoryBytesMax: 8 * 1024 * 1024

@@ -54,14 +54,14 @@ suite('who counts as one client', ({ test }) => {
 })
 
 suite('limits', ({ test }) => {
-  test('a lone client may take a whole budget, and two others still get their reserve', () => {
+  test('a lone client may take a whole budget, two others still get their reserve, and after them an administrator', () => {
     const budget = new Budget(RESOURCES.bodyBytes, 160)
-    const taken = ['greedy', 'second', 'third', 'fourth'].map((name) => {
-      const client = new Client(name)
+    const taken = ['greedy', 'second', 'third', 'fourth', 'admin'].map((name) => {
+      const client = Object.assign(new Client(name), { isAdmin: name === 'admin' })
       while (budget.take(client, 1));
       return client.held[RESOURCES.bodyBytes]
     })
-    expect.equal(taken, [160, 10, 10, 0])
+    expect.equal(taken, [160, 10, 10, 0, 10])
   })
 
   test('a rate allows a burst of one second, and refused requests do not count', () => {
@@ -106,7 +106,7 @@ suite('limits', ({ test }) => {
 })
 
 suite('a client that has taken all of a budget', ({ test }) => {
-  test('for waiting requests gets 429, while another token is served', () => withGuarded({ requestsMax: 36 }, async ({ port, grant }) => {
+  test('for waiting requests gets 429, while another token is served', () => withGuarded({ requestsMax: 38 }, async ({ port, grant }) => {
     const [greedy, modest] = [grant('greedy', ALL), grant('modest', ALL)]
     const secrets = [...Array<string>(40).fill(greedy), modest] // as from a proxy, and in one piece, so that all wait at the same time
     const client = new RawClient(port).send(secrets.map((secret, at) => put(secret, `k${at}`, 1)).join(''))

@@ -98,7 +98,7 @@ suite('watches over HTTP', ({ test }) => {
       { kind: 'changes', changes: [{ ...change(one), database: 2, previous: Buffer.from([0xff]) }], position: undefined }, { kind: 'current', position: '12' },
       { kind: 'ended', detail: { code: 'stopping' }, position: '13' })
     const targets = [['key', 'a'], ['key', 'c'], ['prefix', 'b']].map(([kind, key = '']) => ({ database: 2, kind, key: Buffer.from(key) }))
-    expect.equal(request, { targets, since: '7', withPrevious: true, latestOnly: false })
+    expect.equal(request, { targets, since: '7', withPrevious: true, latestOnly: false, requester: request.requester })
     expect.equal((await (await asked).text()).split('\n\n'), [
       'event: mark\nid: 8\ndata: {"position":"8"}',
       'id: 9\ndata: {"changes":[{"key":"a","kind":"set","value":"1","revision":9}]}',

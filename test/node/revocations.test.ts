@@ -1,7 +1,7 @@
 import type { KvErrorDetail } from '../../src/base/index.js'
 import { partitionAt } from '../../src/cluster-map/index.js'
 import { bucketOf } from '../../src/placement/index.js'
-import { nothingHeld } from '../../src/ports/index.js'
+import { ownHolder } from '../../src/ports/index.js'
 import type { CallOptions, ChangeCallback, NodeApi, Requester } from '../../src/ports/index.js'
 import type { MapToken } from '../../protocols/cluster/index.js'
 import type { World } from '../../sim/world/world.js'
@@ -38,7 +38,7 @@ const STORE_CALLS: Readonly<Record<string, Call>> = {
 async function outcomes (world: World, at: string, calls: readonly Call[], token?: string): Promise<string[]> {
   const api = world.node(at).driver as NodeApi
   const lapse = (): KvErrorDetail | undefined => api.accessList()?.tokens?.some(({ name }) => name === token) === true ? undefined : { code: 'unauthorized', reason: 'revoked' }
-  const requester: Requester | undefined = token === undefined ? undefined : { client: { held: nothingHeld() }, lapse }
+  const requester: Requester | undefined = token === undefined ? undefined : { client: ownHolder(), lapse }
   expect.is(requester?.lapse?.(), undefined, `${at} lets the token in`)
   const found = new Map<number, string>()
   for (const [index, call] of calls.entries()) call(api, { timeoutMs: 4000, requester }, (failure) => { found.set(index, failure?.code ?? 'done') })

@@ -1,5 +1,6 @@
 import { describeKvError, Prng, toBucket, toRevision } from '../../src/base/index.js'
 import type { Bucket } from '../../src/base/index.js'
+import { Listings } from '../../src/node/store/listings.js'
 import { Clearing } from '../../src/node/store/clear.js'
 import { count as countKeys } from '../../src/node/store/count.js'
 import type { Scans } from '../../src/node/store/scans.js'
@@ -388,7 +389,7 @@ suite('a clear', ({ test }) => {
       for (let bucket: number = buckets.first; bucket <= last; bucket++) cleared.push(bucket)
       queueMicrotask(() => { done({ result: { kind: 'cleared', revision: toRevision(1), keyCount: 1, last } }) })
     }
-    const parts = { cluster: { map: mapOn(await filledWorld(), 'a'), level: 2 }, gateway: { command }, turn: { nowMs: 0 } } as unknown as StoreParts
+    const parts = { cluster: { map: mapOn(await filledWorld(), 'a'), level: 2 }, gateway: { command }, listings: new Listings({ map: undefined }), turn: { nowMs: 0 } } as unknown as StoreParts
     const answer = await new Promise((resolve) => { new Clearing(parts, {} as Scans, { timeoutMs: 1000 }, resolve).begin({ database: 0 }) })
     expect.equal(answer, { kind: 'cleared', keyCount: 12 })
     expect.equal(cleared.sort((one, other) => one - other), Array.from({ length: 1024 }, (_, bucket) => bucket))
@@ -419,7 +420,7 @@ suite('a count', ({ test }) => {
       const last = toBucket(Math.min(buckets.last, buckets.first + 99))
       queueMicrotask(() => { done({ result: { kind: 'count', keyCount: last - buckets.first + 1, sizeBytes: 0, last } }) })
     }
-    const parts = { cluster: { map: mapOn(await filledWorld(), 'a'), level: 2 }, gateway: { query }, turn: { nowMs: 0 } } as unknown as StoreParts
+    const parts = { cluster: { map: mapOn(await filledWorld(), 'a'), level: 2 }, gateway: { query }, listings: new Listings({ map: undefined }), turn: { nowMs: 0 } } as unknown as StoreParts
     expect.equal(await new Promise((resolve) => { countKeys(parts, 0, { timeoutMs: 1000 }, resolve) }), { kind: 'count', keyCount: 1024, sizeBytes: 0 })
   })
 })

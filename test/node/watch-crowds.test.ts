@@ -101,7 +101,7 @@ suite('watches that get in each other\'s way', ({ test }) => {
     const targets = Array.from({ length: 1000 }, (_, i) => oneKey(`${i}`.padEnd(1024)))
     const firsts = []
     for (let i = 0; i < 5; i++) firsts.push((await new WatchClient(world, targets).open('a')).ended?.code ?? 'begun')
-    expect.equal(firsts, ['begun', 'begun', 'begun', 'begun', 'overloaded'])
+    expect.equal(firsts, ['begun', 'begun', 'begun', 'overloaded', 'overloaded'])
   })
 
   test('many pulls of large changes are not all answered in one turn', async () => {

@@ -206,7 +206,7 @@ const response: fc.Arbitrary<KvResponseMessage> = fc.oneof(
 export const kvMessage: fc.Arbitrary<KvMessage> = fc.oneof(
   fc.record({ ...routed, op: fc.constant('get' as const), key, consistency: fc.constantFrom('linearizable', 'local') })
     .map((request) => ({ kind: 'request' as const, request })),
-  fc.record({ ...routed, op: fc.constant('write' as const), generation, floor: count, command, origin: peer, isTraced: fc.constant(true as const) }, { requiredKeys: ['id', 'partition', 'epoch', 'timeoutMs', 'op', 'generation', 'floor', 'command'] })
+  fc.record({ ...routed, op: fc.constant('write' as const), generation, floor: count, command, origin: peer, client: count, isTraced: fc.constant(true as const) }, { requiredKeys: ['id', 'partition', 'epoch', 'timeoutMs', 'op', 'generation', 'floor', 'command'] })
     .map((request) => ({ kind: 'request' as const, request })),
   fc.record({ ...routed, op: fc.constant('query' as const), bucket: anyBucket, query, consistency: fc.constantFrom('linearizable', 'local') })
     .chain((request) => fc.constantFrom(request, { ...request, isTraced: true as const }))

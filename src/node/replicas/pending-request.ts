@@ -25,6 +25,8 @@ export interface PendingWrite {
   readonly operation: LoggedWrite
   /** The epoch of the map by which `peer` has judged the client's rights. */
   readonly epoch: number
+  /** Who has asked (`clientNumberOf`). Only for a write with an idempotency key. */
+  readonly client?: number | undefined
   readonly deadlineMs: number
   settle (result: RequestResult): void
 }

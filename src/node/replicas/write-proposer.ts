@@ -7,6 +7,7 @@ import type { Command, CommandEntry, Transaction } from '../../../protocols/kv/i
 import { DiskError } from '../../ports/index.js'
 import type { KvMachine } from '../state-machines/kv-machine.js'
 import { AwaitedResults } from './awaited-results.js'
+import { IdempotencyReserve } from './idempotency-reserve.js'
 import type { LargeWrites } from './large-writes.js'
 import { failed, failUnreadable, MOVED } from './pending-request.js'
 import type { RequestResult, PendingWrite } from './pending-request.js'
@@ -61,6 +62,8 @@ export class WriteProposer {
   readonly #limits: WriteLimits
   #writes: PendingWrite[] = []
   readonly #proposed = new AwaitedResults()
+  /** Undefined until this master gets an idempotency key. */
+  #reserve: IdempotencyReserve | undefined
   /** The index of the newest entry with a write that needs the time. */
   #timedIndex = 0
   /** Where the log ended when this master first proposed writes. Undefined until then. */
@@ -149,6 +152,7 @@ export class WriteProposer {
           continue
         }
       }
+      if (write.op === 'transaction' && this.#lacksReserve(work, write.transaction, stored, nowMs)) continue
       bytes += write.op === 'set' ? write.key.length + write.value.length : write.op === 'delete' ? write.key.length : commandSizeGuess(command) + stored.keptBytes
       readBytes += stored.readBytes
       taken.push(work)
@@ -254,6 +258,17 @@ export class WriteProposer {
       return true
     }
     return this.#queue.replica.voterCount === 1 && this.#failedUnread(work)
+  }
+
+  /** Refuses a write whose idempotency key would take room that is kept for other clients. */
+  #lacksReserve (work: PendingWrite, transaction: Transaction, { keptBytes }: Touched, nowMs: number): boolean {
+    const { client } = work
+    if (client === undefined) return false
+    const { machine, replica: { group: { appliedIndex, lastIndex } } } = this.#queue
+    this.#reserve ??= new IdempotencyReserve()
+    if (this.#reserve.admits(client, transaction, keptBytes, { storedBytes: machine.counts.idempotencyBytes, appliedIndex, lastIndex }, nowMs)) return false
+    work.settle(this.#firstResult(work) ?? failed('overloaded', 'the partition keeps as many idempotency keys of this client as it can'))
+    return true
   }
 
   /** The result that a write's idempotency key has already. A retry must get it even if the log takes no new writes. */

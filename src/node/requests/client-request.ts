@@ -4,7 +4,9 @@ import { querySizeGuess, withExpiry, writeValueBytes } from '../../../protocols/
 import type { CommandResult, Consistency, LoggedWrite, Query, QueryResult, ReplicaTrace, StoreResult } from '../../../protocols/kv/index.js'
 import type { Failed, KvAnswer, Requester, StoreOptions } from '../../ports/index.js'
 import type { RequestChannel } from '../connections/outbox.js'
+import { clientNumberOf } from '../replicas/idempotency-reserve.js'
 import type { PendingRead, RequestResult, PendingWrite } from '../replicas/pending-request.js'
+import { hasIdempotencyKey } from '../replicas/write-needs.js'
 
 /** How long a request waits for a master to be found before it is sent through another node, in ms. Longer than an election takes. */
 const DETOUR_AFTER_MS = 1000
@@ -134,6 +136,11 @@ export class ClientRequest implements PendingRead, PendingWrite {
   /** Size of the values that the request carries. */
   get bytes (): number {
     return this.write !== undefined ? writeValueBytes(this.write) : this.query === undefined ? 0 : querySizeGuess(this.query)
+  }
+
+  get client (): number | undefined {
+    const { requester, write } = this
+    return requester !== undefined && write !== undefined && hasIdempotencyKey(write) ? clientNumberOf(requester.client) : undefined
   }
 
   get operation (): LoggedWrite {

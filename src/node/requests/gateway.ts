@@ -4,7 +4,8 @@ import { partitionAt } from '../../cluster-map/index.js'
 import type { AppliedCommand } from '../../kv/index.js'
 import { bucketOf } from '../../placement/index.js'
 import type { Consistency, KvRequestMessage, KvResponseMessage, LoggedWrite, Query, WriteOperation } from '../../../protocols/kv/index.js'
-import type { AnswerCallback } from '../../ports/index.js'
+import { Budget, limitWithin, RESOURCES } from '../../ports/index.js'
+import type { AnswerCallback, Requester } from '../../ports/index.js'
 import type { RequestChannel } from '../connections/outbox.js'
 import { answers, ClientRequest, toAnswer } from './client-request.js'
 import type { CommandAnswer, GatewayAnswer, QueryAnswer, RequestContent, RequestOptions, RequestOwner } from './client-request.js'
@@ -53,6 +54,8 @@ export class Gateway implements RequestOwner {
   readonly #deadlines = new Deadlines<ClientRequest>()
   readonly #writes = new SequenceWindow<ClientRequest>()
   readonly #forwarded: ForwardedRequests
+  /** The waiting requests that have a requester. One call of a client may make many: a batch, a scan or a count. */
+  readonly #shares: Budget
   /** For each partition without a replica here, the peer that last answered a request or was named as the master. */
   readonly #hints = new Map<PartitionId, PeerId>()
   /**
@@ -78,6 +81,7 @@ export class Gateway implements RequestOwner {
     this.#parts = parts
     this.#options = options
     this.#forwarded = new ForwardedRequests(parts)
+    this.#shares = new Budget(RESOURCES.routedRequests, limitWithin(options.requestsMax))
     this.#unrouted = new UnroutedRequests(options.unroutedBytesMax)
     this.#nowMs = nowMs
     this.#checkAtMs = nowMs
@@ -164,7 +168,7 @@ export class Gateway implements RequestOwner {
     const answer = tell as (answer: GatewayAnswer) => void
     const { bucket, write } = content
     const partition = this.#partitionAt(bucket)
-    const refusal = this.#refusal(partition)
+    const refusal = this.#refusal(partition, requester)
     if (refusal !== undefined) {
       this.#failed++
       answer({ kind: 'failed', detail: refusal })
@@ -182,6 +186,7 @@ export class Gateway implements RequestOwner {
     request.requester = requester
     if (write !== undefined) this.#writes.open(request)
     this.#waiting++
+    if (requester !== undefined) this.#shares.add(requester.client, 1)
     this.#deadlines.add(request)
     this.#idle.push(request)
   }
@@ -192,10 +197,11 @@ export class Gateway implements RequestOwner {
     return map === undefined ? undefined : partitionAt(map, bucket).id
   }
 
-  #refusal (partition: PartitionId | undefined): KvErrorDetail | undefined {
+  #refusal (partition: PartitionId | undefined, requester: Requester | undefined): KvErrorDetail | undefined {
     if (this.#closed) return { code: 'stopping' }
     const { requestsMax } = this.#options
-    if (this.#waiting >= requestsMax) return { code: 'overloaded', reason: `${this.#waiting} requests are waiting`, retryAfterSeconds: 1 }
+    const isFull = this.#waiting >= requestsMax || (requester !== undefined && !this.#shares.hasRoom(requester.client, 1))
+    if (isFull) return { code: 'overloaded', reason: `${this.#waiting} requests are waiting`, retryAfterSeconds: 1 }
     if (partition === undefined || !this.#unrouted.refuses(partition, requestsMax)) return undefined
     return { code: 'overloaded', reason: `${this.#unrouted.count} requests wait for a master already`, retryAfterSeconds: 1 }
   }
@@ -317,12 +323,15 @@ export class Gateway implements RequestOwner {
   }
 
   /** The object literals repeat the common fields, because V8 takes 4 µs to copy a shared object with `...` and add fields to the copy. */
-  #messageFor ({ id, partition, deadlineMs, key, bucket, query, write, consistency, sequence, isDetour }: ClientRequest, nowMs: number): KvRequestMessage {
+  #messageFor (request: ClientRequest, nowMs: number): KvRequestMessage {
+    const { id, partition, deadlineMs, key, bucket, query, write, consistency, sequence, isDetour, client } = request
     const { epoch } = this.#parts.cluster
     const timeoutMs = Math.max(1, Math.ceil(deadlineMs - nowMs))
     if (query !== undefined) return { id, partition, epoch, timeoutMs, op: 'query', bucket, query, consistency }
     if (write === undefined) return { id, partition, epoch, timeoutMs, op: 'get', key, consistency }
-    return { id, partition, epoch, timeoutMs, op: 'write', generation: this.generation, floor: this.floor, command: { sequence, write }, origin: isDetour ? this.self : undefined }
+    const origin = isDetour ? this.self : undefined
+    const message = { id, partition, epoch, timeoutMs, op: 'write', generation: this.generation, floor: this.floor, command: { sequence, write }, origin } as const
+    return client === undefined ? message : { ...message, client }
   }
 
   #resend (nowMs: number): void {
@@ -494,6 +503,7 @@ export class Gateway implements RequestOwner {
     this.#deadlines.remove(request)
     if (request.write !== undefined) this.#writes.close(request.sequence)
     this.#waiting--
+    if (request.requester !== undefined) this.#shares.release(request.requester.client, 1)
     if (answer.kind === 'failed') this.#failed++
     else this.#answered++
     request.answer(answer)

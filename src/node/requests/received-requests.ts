@@ -110,7 +110,7 @@ export class ReceivedRequests {
         settle(failed('stopping', 'this node is stopping', queue.replica.master))
         return
       }
-      const { generation, floor, command, origin = from } = request
+      const { generation, floor, command, epoch, client, origin = from } = request
       // A non-member could forge a write in another node's name and give it a high generation (the count of that node's process starts). The
       // partition would then reject that node's real writes, because their generation is lower.
       if (origin !== from && !this.#parts.cluster.isMember(from)) {
@@ -126,7 +126,7 @@ export class ReceivedRequests {
           return
         }
       }
-      const work: PendingWrite = { bucket, peer: origin, generation, sequence: command.sequence, floor, operation: command.write, epoch: request.epoch, deadlineMs, settle }
+      const work: PendingWrite = { bucket, peer: origin, generation, sequence: command.sequence, floor, operation: command.write, epoch, client, deadlineMs, settle }
       queue.write(work)
       return
     }

@@ -6,7 +6,7 @@ import { ALL_BUCKETS } from '../../disk-format/index.js'
 import { databaseBucket, tagBucket } from '../../placement/index.js'
 import { KEY_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { CountQuery, QueryResult, ScanQuery } from '../../../protocols/kv/index.js'
-import type { Failed, StoreOptions } from '../../ports/index.js'
+import type { Failed, Requester, StoreOptions } from '../../ports/index.js'
 import type { StoreParts } from './store-parts.js'
 
 export const failure = (detail: KvErrorDetail): Failed => ({ kind: 'failed', detail })
@@ -60,6 +60,10 @@ export class Deadline {
   get options (): StoreOptions | undefined {
     const timeoutMs = Math.round(this.#atMs - this.#parts.turn.nowMs)
     return timeoutMs > 0 ? { ...this.#options, timeoutMs } : undefined
+  }
+
+  get requester (): Requester | undefined {
+    return this.#options.requester
   }
 
   get isHalfOver (): boolean {

@@ -47,6 +47,12 @@ export class Clearing {
    */
   #clearDatabase (database: number | 'all'): void {
     const deadline = new Deadline(this.#parts, this.#options)
+    this.#parts.listings.run<readonly KvErrorDetail[]>(deadline.requester, { buckets: bucketsOf(database), keyCount: 0 }, (ended) => {
+      this.#finish('detail' in ended ? [ended.detail] : ended)
+    }, (done) => { this.#clearPieces(database, deadline, done) })
+  }
+
+  #clearPieces (database: number | 'all', deadline: Deadline, ended: (problems: readonly KvErrorDetail[]) => void): void {
     const pieces = piecesOf(this.#parts, bucketsOf(database))
     inParallel(pieces, COMMAND_COUNT_MAX, (buckets, done) => {
       this.#log(buckets.first, { op: 'clear', database, buckets }, deadline, done, (result) => {
@@ -56,7 +62,7 @@ export class Clearing {
         if (rest !== undefined) pieces.push(rest)
         return coverageProblem(buckets, result.last)
       })
-    }, (problems) => { this.#finish(problems) })
+    }, ended)
   }
 
   /** Each page has the whole timeout, because the number of pages has no limit. */

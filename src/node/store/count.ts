@@ -15,6 +15,10 @@ export function count (parts: StoreParts, database: number, options: StoreOption
     return
   }
   const deadline = new Deadline(parts, options)
+  parts.listings.run<CountAnswer>(options.requester, { buckets: bucketsOf(database), keyCount: 0 }, answer, (done) => { addUp(parts, database, deadline, done) })
+}
+
+function addUp (parts: StoreParts, database: number, deadline: Deadline, answer: (answer: CountAnswer) => void): void {
   const pieces = piecesOf(parts, bucketsOf(database))
   const sum = { kind: 'count' as const, keyCount: 0, sizeBytes: 0 }
   inParallel(pieces, QUERY_COUNT_MAX, (buckets, done) => {

@@ -3,11 +3,11 @@
  * such a number. So the node that makes the cursor keeps the key under the number `place`, and other nodes ask it. If the node is gone or has forgotten
  * the key, the bucket begins again: keys may come twice, but none is left out. The place 0 is the beginning of a bucket.
  */
-import { toBucket } from '../../base/index.js'
+import { FairQueue, toBucket } from '../../base/index.js'
 import type { Bucket, Generation, PeerId } from '../../base/index.js'
 import { partitionAt } from '../../cluster-map/index.js'
 import type { KvResponseMessage, PlaceQuery } from '../../../protocols/kv/index.js'
-import type { Turn } from '../../ports/index.js'
+import type { Holder, Turn } from '../../ports/index.js'
 import type { ClusterView } from '../cluster/cluster-view.js'
 import type { Outbox } from '../connections/outbox.js'
 import type { Gateway } from '../requests/gateway.js'
@@ -46,14 +46,36 @@ interface Asked {
 }
 
 interface Kept {
+  readonly client: Holder | undefined
   readonly bucket: Bucket
   readonly subject: number
   readonly after: Uint8Array
 }
 
-function keep (places: Map<number, Kept>, place: number, kept: Kept, countMax: number): void {
-  places.set(place, kept)
-  if (places.size > countMax) places.delete(places.keys().next().value as number)
+/** The keys of cursors, by place. When there are too many, the client that has most loses its oldest. */
+class KeptPlaces {
+  readonly #byPlace = new Map<number, Kept>()
+  readonly #byClient = new FairQueue<Holder | undefined, number>()
+  readonly #countMax: number
+
+  constructor (countMax: number) {
+    this.#countMax = countMax
+  }
+
+  get (place: number): Kept | undefined {
+    return this.#byPlace.get(place)
+  }
+
+  add (place: number, kept: Kept): void {
+    this.#byPlace.set(place, kept)
+    this.#byClient.add(kept.client, place)
+    if (this.#byPlace.size > this.#countMax) this.delete(this.#byClient.oldestOfLongest() as number)
+  }
+
+  delete (place: number): boolean {
+    this.#byClient.delete(this.#byPlace.get(place)?.client, place)
+    return this.#byPlace.delete(place)
+  }
 }
 
 /** The parts of a numeric cursor. */
@@ -73,9 +95,8 @@ export function parseNumberedPlace (text: string): NumberedPlace | undefined {
 /** Makes numeric cursors, and finds their keys again, here or at the node that made them. */
 export class NumberedPlaces {
   readonly #parts: NumberedPlacesParts
-  /** By place, oldest first. */
-  readonly #kept = new Map<number, Kept>()
-  readonly #used = new Map<number, Kept>()
+  readonly #kept = new KeptPlaces(KEPT_COUNT_MAX)
+  readonly #used = new KeptPlaces(USED_COUNT_MAX)
   /** By the id of the request. */
   readonly #asked = new Map<number, Asked>()
   #lastPlace: number
@@ -85,10 +106,10 @@ export class NumberedPlaces {
     this.#lastPlace = generation % (PLACES / PLACES_PER_GENERATION) * PLACES_PER_GENERATION
   }
 
-  cursorOf (subject: ScanSubject, { bucket, after }: ScanPlace): string {
+  cursorOf (subject: ScanSubject, { bucket, after }: ScanPlace, client?: Holder): string {
     if (after === undefined) return String(bucket * MEMBERS * PLACES)
     const place = this.#lastPlace = this.#lastPlace % (PLACES - 1) + 1
-    keep(this.#kept, place, { bucket, subject: checksumOfSubject(subject), after: Uint8Array.from(after) }, KEPT_COUNT_MAX) // a copy, which keeps no page alive
+    this.#kept.add(place, { client, bucket, subject: checksumOfSubject(subject), after: Uint8Array.from(after) }) // a copy, which keeps no page alive
     return String((bucket * MEMBERS + (this.#parts.cluster.selfMember ?? 0) % MEMBERS) * PLACES + place)
   }
 
@@ -96,7 +117,7 @@ export class NumberedPlaces {
   keyOf ({ bucket, subject, place }: PlaceQuery): Uint8Array | undefined {
     const kept = this.#kept.get(place) ?? this.#used.get(place)
     if (kept?.bucket !== bucket || kept.subject !== subject) return undefined
-    if (this.#kept.delete(place)) keep(this.#used, place, kept, USED_COUNT_MAX)
+    if (this.#kept.delete(place)) this.#used.add(place, kept)
     return kept.after
   }
 

@@ -50,7 +50,7 @@ interface Asked {
 /** Answers the scan queries that reach this node's replicas. */
 export class ReplicaScans {
   readonly #parts: ReplicaScansParts
-  readonly #slots = new Slots(SLOTS)
+  readonly #slots = new Slots(SLOTS.runningMax)
 
   constructor (parts: ReplicaScansParts) {
     this.#parts = parts
@@ -59,13 +59,13 @@ export class ReplicaScans {
   /** Settles `work`, now or later. The replica's state must be as new as the query's consistency needs. */
   answer (asked: Asked): void {
     const { sliceVersion } = asked.queue.machine
-    const isTaken = this.#slots.enter((leave) => {
+    if (this.#slots.waitingCount >= SLOTS.waitingMax) return asked.work.settle(failed('overloaded', `${SLOTS.waitingMax} scans are waiting for the disk`))
+    this.#slots.enter((leave) => {
       new ReplicaScan(this.#parts, asked, sliceVersion, (result) => {
         if (asked.moment.isLocal || !asked.queue.pageWaitsForTime(asked.work, firstEndMs(result))) asked.work.settle(result)
         leave()
       }).next()
     })
-    if (!isTaken) asked.work.settle(failed('overloaded', `${SLOTS.waitingMax} scans are waiting for the disk`))
   }
 }
 

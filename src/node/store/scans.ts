@@ -8,19 +8,15 @@ import { decodeCursor, encodeCursor, NO_CURSOR, OTHER_SCAN } from './scan-cursor
 import type { ScanPlace } from './scan-cursor.js'
 import { PageGathering } from './scan-page.js'
 import type { Page, PageRequest } from './scan-page.js'
-import { Slots } from './slots.js'
 import { levelProblem } from './store-parts.js'
 import type { StoreParts } from './store-parts.js'
 
-/** Pages that are gathered together, and pages that wait for that. There are many slots, because a page keeps its own while a partition is away. */
-const SLOTS = { runningMax: 64, waitingMax: 4096 }
 /** An error message shows this many characters of a cursor. */
 const SHOWN_LENGTH_MAX = 80
 
 /** Carries out `StoreApi.scan` (`../DESIGN.md`, "Scans"). */
 export class Scans {
   readonly #parts: StoreParts
-  readonly #slots = new Slots(SLOTS)
 
   constructor (parts: StoreParts) {
     this.#parts = parts
@@ -38,7 +34,7 @@ export class Scans {
     const { subject, buckets } = first
     const { cursor, hasNumericCursor = false } = request
     const deadline = new Deadline(this.#parts, options)
-    const cursorOf = (next: ScanPlace): string => hasNumericCursor ? places.cursorOf(subject, next) : encodeCursor(clusterId, subject, next)
+    const cursorOf = (next: ScanPlace): string => hasNumericCursor ? places.cursorOf(subject, next, options.requester?.client) : encodeCursor(clusterId, subject, next)
     const continueAt = (place: ScanPlace): void => {
       this.page({ ...first, place }, deadline, (page) => { answer(page.kind === 'failed' ? page : { kind: 'page', keys: page.keys, cursor: page.next && cursorOf(page.next) }) })
     }
@@ -59,13 +55,9 @@ export class Scans {
       done({ kind: 'page', keys: [], next: undefined })
       return
     }
-    const isTaken = this.#slots.enter((leave) => {
-      new PageGathering(this.#parts, request, deadline, (page) => {
-        done(page)
-        leave()
-      }).begin()
+    this.#parts.listings.run<Page>(deadline.requester, { buckets: request.buckets, keyCount: request.limit }, done, (gathered) => {
+      new PageGathering(this.#parts, request, deadline, gathered).begin()
     })
-    if (!isTaken) done(failure({ code: 'overloaded', reason: `${SLOTS.waitingMax} scans are waiting`, retryAfterSeconds: 1 }))
   }
 }
 

@@ -5,6 +5,7 @@ import type { Cluster } from '../cluster/cluster.js'
 import type { DeferredAnswers } from '../requests/deferred-answers.js'
 import type { Gateway } from '../requests/gateway.js'
 import type { TracerParts } from '../requests/request-tracer.js'
+import type { Listings } from './listings.js'
 import type { NumberedPlaces } from './numbered-places.js'
 
 /** The parts of the node with which clients' calls are carried out. */
@@ -14,6 +15,7 @@ export interface StoreParts {
   readonly replicas: TracerParts['replicas']
   readonly answers: DeferredAnswers
   readonly places: NumberedPlaces
+  readonly listings: Listings
   readonly turn: Turn
 }
 

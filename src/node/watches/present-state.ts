@@ -3,10 +3,10 @@ import type { Failed, KeyChange, ScannedKey, StoreApi, StoreOptions } from '../.
 import type { Position } from './position.js'
 import { GIVE_UP_MS } from './pulls.js'
 import type { Target } from './targets.js'
+import type { Watch } from './watch.js'
 
 /** Keys in one page, which becomes one event. */
 const PAGE_KEYS_MAX = 250
-const OPTIONS: StoreOptions = { timeoutMs: GIVE_UP_MS }
 
 export type StatePage = { readonly kind: 'page', readonly changes: readonly KeyChange[] } | Failed
 
@@ -17,13 +17,15 @@ export type StatePage = { readonly kind: 'page', readonly changes: readonly KeyC
 export class PresentState {
   readonly #store: Pick<StoreApi, 'scan' | 'transact'>
   readonly #targets: readonly Target[]
+  readonly #options: StoreOptions
   readonly #start: Position
   #at = 0
   #cursor: string | undefined
 
-  constructor (store: Pick<StoreApi, 'scan' | 'transact'>, targets: readonly Target[], start: Position) {
+  constructor (store: Pick<StoreApi, 'scan' | 'transact'>, { targets, requester }: Pick<Watch, 'targets' | 'requester'>, start: Position) {
     this.#store = store
     this.#targets = targets
+    this.#options = { timeoutMs: GIVE_UP_MS, requester }
     this.#start = start
   }
 
@@ -43,10 +45,10 @@ export class PresentState {
     }
     if (kind === 'prefix') {
       const request = { database, prefix: key, reverse: false, order: bucket === undefined ? 'any' : 'bytes', withValues: true, limit: PAGE_KEYS_MAX, cursor: this.#cursor } as const
-      this.#store.scan(request, OPTIONS, (answer) => { if (answer.kind === 'failed') done(answer); else found(answer.keys, answer.cursor) })
+      this.#store.scan(request, this.#options, (answer) => { if (answer.kind === 'failed') done(answer); else found(answer.keys, answer.cursor) })
       return
     }
-    this.#store.transact({ database, checks: [], operations: [{ op: 'get', key }], onFailure: 'abort' }, OPTIONS, (answer) => {
+    this.#store.transact({ database, checks: [], operations: [{ op: 'get', key }], onFailure: 'abort' }, this.#options, (answer) => {
       const result = answer.kind === 'committed' ? answer.results?.[0] : undefined
       if (answer.kind === 'failed') done(answer)
       else if (result?.kind !== 'value') found([], undefined)

@@ -1,4 +1,5 @@
 import type { Bucket, KvErrorDetail } from '../../base/index.js'
+import { Budget, limitWithin, ownHolder, RESOURCES } from '../../ports/index.js'
 import type { WatchReader, WatchRequest } from '../../ports/index.js'
 import { EVERY_BUCKET, Scope } from './position.js'
 import { ReaderQueue } from './reader-queue.js'
@@ -23,12 +24,12 @@ export class WatchList {
   readonly queued: QueuedBytes = { total: 0, readers: new Set() }
   readonly #byReader = new Map<WatchReader, Watch>()
   readonly #groups = new Map<string, WatchGroup>()
-  readonly #bytesMax: number
-  #bytes = 0
+  readonly #bytes: Budget
+  readonly #own = ownHolder()
 
   /** @param bytesMax `NodeTuning.watchesBytesMax` */
   constructor (bytesMax: number) {
-    this.#bytesMax = bytesMax
+    this.#bytes = new Budget(RESOURCES.watchBytes, limitWithin(bytesMax))
   }
 
   get size (): number {
@@ -63,8 +64,7 @@ export class WatchList {
     const problem = targetsProblem(request.targets)
     if (problem !== undefined) return problem
     const targets = distinctTargets(request.targets)
-    if (this.#bytes + bytesOf(targets) > this.#bytesMax) return { code: 'overloaded', reason: `it has ${this.size} watches`, retryAfterSeconds: 1 }
-    this.#bytes += bytesOf(targets)
+    if (!this.#bytes.take(request.requester?.client ?? this.#own, bytesOf(targets))) return { code: 'overloaded', reason: `it has ${this.size} watches`, retryAfterSeconds: 1 }
     const own = scopeOf(targets)
     const group = this.#groups.get(nameOf(own)) ?? { scope: own, watches: new Set(), markAtMs }
     const watch = new Watch(request, targets, group.scope, new ReaderQueue(reader, this.queued))
@@ -76,7 +76,7 @@ export class WatchList {
 
   delete (watch: Watch): void {
     this.#byReader.delete(watch.queue.reader)
-    this.#bytes -= bytesOf(watch.targets)
+    this.#bytes.release(watch.requester?.client ?? this.#own, bytesOf(watch.targets))
     watch.queue.clear()
     const group = this.#groups.get(nameOf(watch.scope))
     if (group?.watches.delete(watch) === true && group.watches.size === 0) this.#groups.delete(nameOf(watch.scope))

@@ -1,5 +1,5 @@
 import type { KvErrorDetail } from '../../base/index.js'
-import type { WatchEvent, WatchRequest } from '../../ports/index.js'
+import type { Requester, WatchEvent, WatchRequest } from '../../ports/index.js'
 import type { Scope } from './position.js'
 import { Parcel } from './reader-queue.js'
 import type { ReaderQueue } from './reader-queue.js'
@@ -11,6 +11,7 @@ export class Watch {
   readonly scope: Scope
   readonly withPrevious: boolean
   readonly latestOnly: boolean
+  readonly requester: Requester | undefined
   readonly queue: ReaderQueue
   /**
    * - `starting`: it waits for the present revisions of its buckets (`Heads`).
@@ -22,11 +23,12 @@ export class Watch {
   /** Rises whenever the watch starts again, so that answers for an earlier start can be ignored. */
   startCount = 0
 
-  constructor ({ withPrevious, latestOnly }: WatchRequest, targets: readonly Target[], scope: Scope, queue: ReaderQueue) {
+  constructor ({ withPrevious, latestOnly, requester }: WatchRequest, targets: readonly Target[], scope: Scope, queue: ReaderQueue) {
     this.targets = targets
     this.scope = scope
     this.withPrevious = withPrevious
     this.latestOnly = latestOnly
+    this.requester = requester
     this.queue = queue
   }
 

@@ -132,7 +132,7 @@ export class Watches implements LiveFeedOwner, WatchOwner {
   #beginWithState (watch: Watch, head: Position): void {
     watch.queue.clear()
     watch.tell({ kind: 'reset' })
-    this.#catchUps.add(watch, head, new PresentState(this.#parts.store, watch.targets, head))
+    this.#catchUps.add(watch, head, new PresentState(this.#parts.store, watch, head))
   }
 
   reset (watch: Watch): void {
