@@ -91,7 +91,7 @@ async function open (settings: NodeSettings, log: Logger, ends: Pick<NodePorts, 
   const tls = tlsGateOf(settings, log, undo)
   const surroundings = (): Surroundings => driver === undefined ? {} : { disk: disk.measurement(), peers: transport.counters(), sendQueue: transport.fullestQueue(), redis: redis.counts, certificate: tls?.report() }
   const redis: RedisServer = new RedisServer({ ...api, timeMs, surroundings }, redisOptionsOf(settings, connections.clients, budgets), log, gate)
-  const httpServer = createHttpServer(api, { ...httpOptionsOf(settings, connections.clients, budgets), timeMs, lab: settings.lab, tls, surroundings, newInvite: () => newInvite({ api, signatures, secret: settings.secret }) }, log, middlewareOf(settings, log), redis, gate)
+  const httpServer = createHttpServer(api, { ...httpOptionsOf(settings, connections.clients, budgets), timeMs, lab: settings.lab, tls, surroundings, newInvite: () => newInvite({ api, signatures, secret: settings.secret }) }, log, middlewareOf(settings, log, gate.log), redis, gate)
   const http = await listen(settings, httpServer, redis, undo)
   const transport = await createTransport({
     privateKey: identity.privateKey,

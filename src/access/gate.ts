@@ -1,10 +1,12 @@
-import type { KvErrorDetail, Logger, Signatures } from '../base/index.js'
+import { outcomeByCode } from '../base/index.js'
+import type { KvErrorCode, KvErrorDetail, Logger, Signatures } from '../base/index.js'
 import type { NodeApi } from '../ports/index.js'
 import { certificateProblem, certifiedName } from '../sockets/index.js'
 import type { MapToken } from '../../protocols/cluster/index.js'
 import type { Caller } from './caller.js'
 import { Limits } from './limits.js'
 import { ADMIN_RIGHTS, Principal } from './principal.js'
+import { QuietLog } from './quiet-log.js'
 import { hashOf, isOwnSecret, parseProof, withoutSecrets } from './secrets.js'
 import type { Proof } from './secrets.js'
 
@@ -12,8 +14,6 @@ import type { Proof } from './secrets.js'
 const PROOF_MS = 60_000
 /** How often requests that last are checked for a token that has lapsed, in ms. */
 const RECHECK_MS = 250
-/** Milliseconds between two log lines about refused clients. */
-const REFUSAL_LOG_INTERVAL_MS = 10_000
 
 const HOW = 'make one on a member\'s machine with "gokeydb token create NAME --write \'*\'" (to monitor: --read none; to back up or administer: --admin), and send it as "Authorization: Bearer TOKEN", with AUTH, or in GOKEYDB_TOKEN'
 const unauthorized = (reason: string): KvErrorDetail => ({ code: 'unauthorized', reason })
@@ -54,9 +54,10 @@ export interface Presented {
 /** Finds out who a client is, from the tokens in this node's copy of the cluster map. It asks no other node. */
 export class Gate {
   readonly limits: Limits
+  /** For all lines that clients can cause. */
+  readonly log: QuietLog
   readonly #node: Pick<NodeApi, 'accessList'>
   readonly #options: Required<Omit<GateOptions, 'limits'>>
-  readonly #log: Logger
   #tokens = NO_TOKENS
   #byHash = new Map<string, Principal>()
   /** The secrets that were found valid, so that a request costs no hash. At most one for each token. */
@@ -65,13 +66,11 @@ export class Gate {
   readonly #certified = new WeakMap<Caller, Principal>()
   readonly #lasting = new Set<() => void>()
   #timer: NodeJS.Timeout | undefined
-  #refusedCount = 0
-  #loggedAtMs = -Infinity
 
   constructor (node: Pick<NodeApi, 'accessList'>, log: Logger, { trusts = 'local', timeMs = () => Infinity, verify = () => false, limits = new Limits() }: GateOptions = {}) {
     this.limits = limits
     this.#node = node
-    this.#log = log
+    this.log = new QuietLog(log)
     this.#options = { trusts, timeMs, verify }
   }
 
@@ -111,19 +110,16 @@ export class Gate {
     return cancel
   }
 
-  /** Logs an administrative act. @param outcome `done`, or the code of the error */
+  /** Logs an administrative act. No flood hides one that an administrator has carried out. @param outcome `done`, or the code of the error */
   audit (principal: Principal, address: string | undefined, act: string, outcome: string): void {
-    this.#log.info('audit', { who: principal.name, clientAddress: address, act: withoutSecrets(act), outcome })
+    const who = principal.name
+    const mayHaveChanged = principal.isAdmin && outcomeByCode[outcome as KvErrorCode] !== 'unchanged'
+    this.log.write('info', 'audit', { who, clientAddress: address, act: withoutSecrets(act), outcome }, `${who} ${outcome} ${mayHaveChanged ? act : ''}`)
   }
 
-  /** Notes that a client was turned away. Outsiders cannot fill the log this way. One without an address had gone already, and may have been local. */
+  /** Notes that a client was turned away. One without an address had gone already, and may have been local. */
   noteRefusal (address: string | undefined): void {
-    if (address === undefined) return
-    this.#refusedCount++
-    const nowMs = performance.now()
-    if (nowMs - this.#loggedAtMs < REFUSAL_LOG_INTERVAL_MS) return
-    this.#loggedAtMs = nowMs
-    this.#log.warn('a client without a valid token was refused (docs/security.md)', { clientAddress: address, refusedSinceStart: this.#refusedCount })
+    if (address !== undefined) this.log.warn('a client without a valid token was refused (docs/security.md)', { clientAddress: address })
   }
 
   #holderOf (secret: string, user: string | undefined): Principal | KvErrorDetail {

@@ -1,6 +1,6 @@
 import { type IncomingMessage, type Server, type ServerResponse, createServer } from 'node:http'
 import type { Socket } from 'node:net'
-import { ANONYMOUS, Gate, guardedApi, Limits, SPARE_CONNECTIONS } from '../access/index.js'
+import { ANONYMOUS, Gate, guardedApi, Limits, QuietLog, SPARE_CONNECTIONS } from '../access/index.js'
 import type { Logger } from '../base/index.js'
 import { type NodeApi, RESERVE_SHARE, RESOURCES } from '../ports/index.js'
 import { type Destination, type ListenAddress, type OtherProtocol, listen } from '../sockets/index.js'
@@ -20,8 +20,6 @@ import { RequestCounts } from './middleware/request-counts.js'
 import { WebPages } from './middleware/web-pages.js'
 import { PageWriter } from './store/key-list.js'
 
-/** Milliseconds between two log lines about closed connections. */
-const DROP_LOG_INTERVAL_MS = 10_000
 /**
  * A stopping server first closes idle connections. After this many ms, it also closes connections whose last bytes were not a request, such as the
  * line break that old clients send after a body.
@@ -44,7 +42,6 @@ export class HttpServer {
   #drainTimer: NodeJS.Timeout | undefined
   /** How many connections were closed because there were too many. */
   #closedCount = 0
-  #closedLoggedAtMs = -Infinity
 
   constructor (api: NodeApi, options: HttpOptions, log: Logger, middleware: readonly Middleware[], other: OtherProtocol | undefined, gate: Gate) {
     assertHttpOptions(options)
@@ -53,7 +50,7 @@ export class HttpServer {
       publicApi: guardedApi(api, ANONYMOUS, gate.limits.anonymousClient),
       gate,
       options,
-      log,
+      log: new QuietLog(log),
       bodies: gate.limits.newBudget(RESOURCES.bodyBytes, options.bodiesBytesMax),
       bodyQueue: options.queuedBodiesBytesMax === undefined ? undefined : new BodyQueue(options.queuedBodiesBytesMax),
       answers: gate.limits.newBudget(RESOURCES.answerBytes, options.answersBytesMax),
@@ -162,6 +159,7 @@ export class HttpServer {
       // Closing the port resets connections that are not accepted yet, so the event loop first accepts those in the kernel's queue.
       setImmediate(() => {
         server.close(() => {
+          for (const log of [this.#shared.log, this.#shared.gate.log]) log.endPeriod()
           clearTimeout(end)
           clearInterval(idle)
           connections.destroyAll() // handshakes on the other protocol's own port
@@ -211,9 +209,6 @@ export class HttpServer {
 
   #logClosedConnections (text: string, closed: number): void {
     this.#closedCount += closed
-    const nowMs = performance.now()
-    if (nowMs - this.#closedLoggedAtMs < DROP_LOG_INTERVAL_MS) return
-    this.#closedLoggedAtMs = nowMs
     this.#shared.log.warn(text, { connectionsMax: this.#shared.options.connectionsMax, closedSinceStart: this.#closedCount })
   }
 }

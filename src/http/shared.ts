@@ -1,5 +1,4 @@
-import type { Gate } from '../access/index.js'
-import type { Logger } from '../base/index.js'
+import type { Gate, QuietLog } from '../access/index.js'
 import type { Budget, NodeApi } from '../ports/index.js'
 import type { BodyQueue } from './body-queue.js'
 import type { Connections } from './connections.js'
@@ -16,7 +15,7 @@ export interface HttpShared {
   readonly publicApi: NodeApi
   readonly gate: Gate
   readonly options: HttpOptions
-  readonly log: Logger
+  readonly log: QuietLog
   /** Limits the total bytes of request bodies that are held at once. */
   readonly bodies: Budget
   /** The queue in which large request bodies wait to be read. Undefined if they are read without queueing. */

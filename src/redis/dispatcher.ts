@@ -138,7 +138,7 @@ export class Dispatcher implements Context {
     }
     pending.store = session.store // the client may have been admitted only now
     if (command === undefined) return this.#refuse(pending, unknownCommand(words, queued !== undefined))
-    const excess = session.slot.client.hasRates ? this.#rateProblem(command, words, pending.sinceMs) : undefined
+    const excess = session.slot.client.hasRates ? this.#rateProblem(command, words, pending) : undefined
     if (excess !== undefined) return this.#deny(pending, excess)
     if (command.arity < 0 ? words.length < -command.arity : words.length !== command.arity) return this.#refuse(pending, wrongArity(command.name))
     try {
@@ -159,11 +159,12 @@ export class Dispatcher implements Context {
     this.#refuse(pending, SKIPPED[reason])
   }
 
-  /** Only commands that reach the store count. Without a refused `MULTI` or `SELECT`, those behind it would do something else. */
-  #rateProblem ({ kind }: Command, words: Args, nowMs: number): KvErrorDetail | undefined {
+  /** Only commands that reach the store are refused for it. Without a refused `MULTI` or `SELECT`, those behind it would do something else. */
+  #rateProblem ({ kind }: Command, words: Args, pending: PendingCommand): KvErrorDetail | undefined {
     if (kind !== 'keyed' && kind !== 'exclusive') return undefined
     const { client } = this.session.slot
-    const problem = client.countRequest(nowMs)
+    const problem = client.countRequest(pending.sinceMs)
+    pending.isCounted = true
     if (problem === undefined) client.countBytes(words.reduce((sum, { length }) => sum + length, 0))
     return problem
   }
@@ -263,9 +264,11 @@ export class Dispatcher implements Context {
     else this.#lanes.add(watched?.database ?? database, pending)
   }
 
-  /** Refuses a command without trying it. A transaction that lacks it must not be carried out. */
+  /** Refuses a command without trying it. That counts against its client's rate, and a transaction that lacks it must not be carried out. */
   #refuse (pending: PendingCommand, text: string): void {
-    const { queued } = this.session
+    const { queued, slot } = this.session
+    pending.isRefused = true
+    if (!pending.isCounted) slot.client.countRequest(pending.sinceMs)
     if (queued !== undefined) {
       queued.isAborted = true
       queued.entries.length = queued.sizeBytes = 0

@@ -1,3 +1,4 @@
+import { ANONYMOUS } from '../access/index.js'
 import { assert } from '../base/index.js'
 import type { Logger } from '../base/index.js'
 import type { Check } from '../../protocols/kv/index.js'
@@ -26,6 +27,10 @@ export class PendingCommand implements WholeJob {
   name = ''
   /** Whether it is an `AUTH`, or a `HELLO` with one. */
   isSignIn = false
+  /** Whether it has been counted against its client's rate. */
+  isCounted = false
+  /** Whether it has got an error without being tried. */
+  isRefused = false
   protocol: Protocol = 2
   actions = NO_ACTIONS
   watched: readonly Check[] | undefined
@@ -149,23 +154,26 @@ export class ReplyQueue implements ReplyOrder {
   take (writer: ReplyWriter | undefined, nowMs: number): void {
     const { accessLog } = this.#server
     let count = 0
-    for (const { reply, protocol, heldBytes, name, sinceMs } of this.#commands) {
+    for (const command of this.#commands) {
+      const { reply, protocol, heldBytes, name, sinceMs } = command
       if (reply === undefined) break
       count++
       writer?.add(reply, protocol)
       this.room.hold(-heldBytes)
       if (!(reply instanceof ErrorReply)) this.#session.slot.client.countBytes(heldBytes)
-      if (accessLog !== undefined) this.#logAccess(accessLog, name, reply, nowMs - sinceMs)
+      if (accessLog !== undefined) this.#logAccess(accessLog, command, reply, nowMs - sinceMs)
       if (nowMs - sinceMs >= SLOW_MS && name !== '') this.#server.noteSlow(name, nowMs - sinceMs, this.#session)
     }
     if (count > 0) this.#commands.splice(0, count)
   }
 
-  /** Of an error only the code is logged, because its text may quote arguments. @param command empty if the command is not known */
-  #logAccess (log: Logger, command: string, reply: Reply, ms: number): void {
+  /** Of an error only the code is logged, because its text may quote arguments. The lines of outsiders and of refusals are summed up. */
+  #logAccess (log: Logger, { name: command, isRefused }: PendingCommand, reply: Reply, ms: number): void {
     const { principal, caller } = this.#session
     const outcome = reply instanceof ErrorReply ? reply.text.split(' ', 1)[0] : 'done'
-    log.info('redis command', { command, who: principal.name, clientAddress: caller.address, outcome, durationMs: Math.round(ms * 1000) / 1000 })
+    const fields = { command, who: principal.name, clientAddress: caller.address, outcome, durationMs: Math.round(ms * 1000) / 1000 }
+    if (principal === ANONYMOUS || isRefused) this.#server.gate.log.write('info', 'redis command', fields, `${principal.name} ${outcome}`)
+    else log.info('redis command', fields)
   }
 
   /** Gives this reply to all commands that have none. */

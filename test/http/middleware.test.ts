@@ -1,3 +1,4 @@
+import { QuietLog } from '../../src/access/index.js'
 import type { KvErrorDetail } from '../../src/base/index.js'
 import { WebPages, createHttpServer, httpOptionsDefault } from '../../src/http/index.js'
 import { AccessLog } from '../../src/http/middleware/access-log.js'
@@ -36,7 +37,7 @@ async function withPlanted (body: (parts: Parts) => Promise<void>): Promise<void
   const lines: string[] = []
   const say = (message: string, fields: object = {}): void => { lines.push(`${message} ${JSON.stringify(fields)}`) }
   const log = { debug: say, info: say, warn: say, error: say }
-  const server = createHttpServer(node, { ...httpOptionsDefault, lingerMs: 50 }, log, [new WebPages([], []), planted, new AccessLog(log)])
+  const server = createHttpServer(node, { ...httpOptionsDefault, lingerMs: 50 }, log, [new WebPages([], []), planted, new AccessLog(log, new QuietLog(log))])
   const { port } = await server.listen('127.0.0.1', 0)
   try {
     await body({ planted, node, port, lines })

@@ -1,21 +1,28 @@
-import { withoutSecrets } from '../../access/index.js'
+import { ANONYMOUS, type QuietLog, withoutSecrets } from '../../access/index.js'
 import type { Logger } from '../../base/index.js'
 import { quote } from '../refusal.js'
 import type { AnsweredRequest, Middleware } from './hooks.js'
 
-/** Logs a line for each request, without its key and value. */
+/** The statuses of requests that no limit of their client bounds. */
+const REFUSALS: ReadonlySet<number> = new Set([401, 403, 429])
+
+/** Logs a line for each request, without its key and value. Those of outsiders and of refusals are summed up. */
 export class AccessLog implements Middleware {
   readonly #log: Logger
+  readonly #quiet: QuietLog
   readonly #level: 'debug' | 'info'
 
-  constructor (log: Logger, level: 'debug' | 'info' = 'debug') {
+  constructor (log: Logger, quiet: QuietLog, level: 'debug' | 'info' = 'debug') {
     this.#log = log
+    this.#quiet = quiet
     this.#level = level
   }
 
   onAnswer ({ method, path, principal, clientAddress, status, bodyBytes, answerBytes, durationMs }: AnsweredRequest): void {
-    this.#log[this.#level]('http request', {
+    const fields = {
       method, path: quote(withoutSecrets(path)), who: principal.name, clientAddress, status, bodyBytes, answerBytes, durationMs: Math.round(durationMs * 1000) / 1000
-    })
+    }
+    if (principal === ANONYMOUS || REFUSALS.has(status)) this.#quiet.write(this.#level, 'http request', fields, `${principal.name} ${status}`)
+    else this.#log[this.#level]('http request', fields)
   }
 }
