@@ -2,6 +2,13 @@ import type { KvErrorDetail } from '../base/index.js'
 import type { ActivityReport, CallOptions, ChangeCallback, Failed, Holder, NodeApi, PlacedKey, Requester, StoreApi, StoreOptions, WatchReader } from '../ports/index.js'
 import type { Transaction } from '../../protocols/kv/index.js'
 import type { Principal } from './principal.js'
+import type { TimeSlice } from './time-slice.js'
+
+/**
+ * About what the node spends on a call, in ms. It does that work in its own turn, where nothing says whose it is. So the clients' time is charged in
+ * advance, or one slice could begin the work of seconds. Reads and writes of one key cost too little for that, and listings have a limit in the node.
+ */
+const COST_MS = { operation: 0.01, watchTarget: 0.01, mapChanges: 1 }
 
 const failed = (detail: KvErrorDetail): Failed => ({ kind: 'failed', detail })
 
@@ -18,7 +25,7 @@ export function transactionProblem (principal: Principal, { database, checks, op
  * `Requester`, so that the node can check again later. A new method of `NodeApi` does not compile until it is decided here. Reports are passed on: who
  * may see them is decided by the route.
  */
-export function guardedApi (api: NodeApi, principal: Principal, client: Holder): NodeApi {
+export function guardedApi (api: NodeApi, principal: Principal, client: Holder, slice: Pick<TimeSlice, 'charge'>): NodeApi {
   const { lapse } = principal
   const requester: Requester = { client, lapse }
   const own = <Options extends CallOptions>(options: Options): Options => ({ ...options, requester })
@@ -28,7 +35,7 @@ export function guardedApi (api: NodeApi, principal: Principal, client: Holder):
     else answer(problem)
   }
   return {
-    store: guardedStore(api.store, principal, requester),
+    store: guardedStore(api.store, principal, requester, slice),
     get: (key, { timeoutMs, consistency }, answer) => {
       const problem = lapse?.() ?? principal.keyProblem('read', 0, key)
       if (problem === undefined) api.get(key, { timeoutMs, consistency, requester }, answer)
@@ -47,10 +54,18 @@ export function guardedApi (api: NodeApi, principal: Principal, client: Holder):
     changeTokens: (change, options, answer) => { asAdmin(answer, () => { api.changeTokens(change, own(options), answer) }) },
     changeAdmission: (change, options, answer) => { asAdmin(answer, () => { api.changeAdmission(change, own(options), answer) }) },
     accessList: () => principal.isAdmin ? api.accessList() : undefined,
-    plan: (options, answer) => { api.plan(own(options), answer) },
+    // A dry run computes a whole placement at the coordinator.
+    plan: (options, answer) => {
+      const problem = options.partitions === undefined ? undefined : lapse?.() ?? principal.adminProblem()
+      if (problem === undefined) api.plan(own(options), answer)
+      else answer(failed(problem))
+    },
     settings: (options, answer) => { api.settings(own(options), answer) },
     map: () => api.map(),
-    watchMap: (options, answer) => api.watchMap(own(options), answer),
+    watchMap: (options, answer) => {
+      slice.charge(COST_MS.mapChanges)
+      return api.watchMap(own(options), answer)
+    },
     status: () => api.status(),
     measurements: () => api.measurements(),
     members: () => api.members(),
@@ -70,7 +85,7 @@ function readableActivity (report: ActivityReport, principal: Principal): Activi
   return { ...report, hotKeys: report.hotKeys.filter(isReadable), slowKeys: report.slowKeys.filter(isReadable) }
 }
 
-function guardedStore (store: StoreApi, principal: Principal, requester: Requester): StoreApi {
+function guardedStore (store: StoreApi, principal: Principal, requester: Requester, slice: Pick<TimeSlice, 'charge'>): StoreApi {
   // Not with `...`, which takes V8 microseconds if it has to add a field.
   const own = ({ timeoutMs, consistency = 'linearizable', onTrace }: StoreOptions): StoreOptions => ({ timeoutMs, consistency, onTrace, requester })
   const refuses = (problem: KvErrorDetail | undefined, answer: (failure: Failed) => void): boolean => {
@@ -81,7 +96,8 @@ function guardedStore (store: StoreApi, principal: Principal, requester: Request
   return {
     transact: (transaction, options, answer) => {
       if (refuses(transactionProblem(principal, transaction), answer)) return
-      const { database, idempotencyKey } = transaction
+      const { database, idempotencyKey, checks, operations } = transaction
+      slice.charge((checks.length + operations.length) * COST_MS.operation)
       store.transact(idempotencyKey === undefined ? transaction : { ...transaction, idempotencyKey: principal.ownIdempotencyKey(database, idempotencyKey) }, own(options), answer)
     },
     scan: (request, options, answer) => {
@@ -100,6 +116,7 @@ function guardedStore (store: StoreApi, principal: Principal, requester: Request
       let problem: KvErrorDetail | undefined
       for (const { database, kind, key } of request.targets) problem ??= kind === 'key' ? principal.keyProblem('read', database, key) : principal.prefixProblem('read', database, key)
       const isRefused = refuses(problem, ({ detail }) => { reader.event({ kind: 'ended', detail, position: undefined }) })
+      slice.charge(request.targets.length * COST_MS.watchTarget)
       return isRefused ? { resume: () => {}, cancel: () => {} } : store.watch({ ...request, requester }, guardedReader(reader, principal))
     }
   }

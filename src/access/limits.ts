@@ -8,11 +8,15 @@ import { Client } from './client.js'
 import type { ClientQuota } from './client.js'
 import { ANONYMOUS } from './principal.js'
 import type { Principal } from './principal.js'
+import { SharedWork } from './shared-work.js'
 import { TimeSlice } from './time-slice.js'
 import type { IfLate } from './time-slice.js'
 
 /** Clients may have this many connections beyond the node's limit, since an idle one that makes room is closed only a moment later. */
 export const SPARE_CONNECTIONS = 16
+const REPORT_COUNT_MAX = 1024
+/** With its reserve, this leaves the node a few of the 64 questions that it lets wait. */
+const QUESTION_COUNT_MAX = 48
 /** Records of clients are not looked through for unused ones while there are fewer than this. */
 const SWEEP_COUNT_MIN = 1024
 
@@ -53,7 +57,11 @@ export class Limits {
   readonly connections: Budget
   /** Requests on keys that have no answer yet. With its reserve, this is the node's own limit, which knows no clients. */
   readonly requests: Budget
+  /** Requests for reports that have no answer yet, and the questions to the coordinator that they have led to. */
+  readonly reports: Budget
+  readonly questions: Budget
   readonly slice = new TimeSlice()
+  readonly shared = new SharedWork(this.slice)
   /** Connections whose client has not been admitted, by `addressBlockOf`. */
   readonly anonymous = new FairQueue<string, Slot>()
   /** Stands for all clients that have not been admitted. */
@@ -67,6 +75,8 @@ export class Limits {
     this.hasRates = new Client('', quota).hasRates
     this.connections = this.newBudget(RESOURCES.connections, connectionsMax + SPARE_CONNECTIONS)
     this.requests = this.newBudget(RESOURCES.requests, limitWithin(requestsMax))
+    this.reports = this.newBudget(RESOURCES.reports, REPORT_COUNT_MAX)
+    this.questions = this.newBudget(RESOURCES.questions, QUESTION_COUNT_MAX)
   }
 
   /** A budget that `uses` lists. */
@@ -180,6 +190,13 @@ export class Slot {
   /** Calls `resume` in a later time slice. Clients take turns, and anonymous ones count by their addresses. */
   awaitSlice (resume: () => void, ifLate: IfLate): void {
     this.#limits.slice.wait(this.isAnonymous ? this.#block : this.client.name, resume, ifLate)
+  }
+
+  /** Does a step of work for the connection's client, and counts its time: now, or in a later slice if this one is over. */
+  inTurn (step: () => void): void {
+    const { slice } = this.#limits
+    if (slice.isOver) this.awaitSlice(() => { slice.run(step) }, 'wait')
+    else slice.run(step)
   }
 
   /** The connection is closed, or belongs to another protocol from now on. Further calls do nothing. */

@@ -32,6 +32,8 @@ interface Waiter {
 export class TimeSlice {
   #sliceMs = SLICE_MS.max
   #spentMs = 0
+  /** Since when `run` has been working without counting it. Undefined outside of `run`. */
+  #runningSinceMs: number | undefined
   #isRenewing = false
   #isShedding = false
   /** When the last slice began, if it left connections waiting. */
@@ -53,16 +55,36 @@ export class TimeSlice {
   /** Counts the work since `sinceMs`, by `performance.now()`. @returns the time now */
   spend (sinceMs: number): number {
     const nowMs = performance.now()
-    this.#spentMs += nowMs - sinceMs
-    if (this.#spentMs >= RENEW_SHARE * this.#sliceMs && !this.#isRenewing) {
-      this.#isRenewing = true
-      setImmediate(this.#begin)
-    }
+    this.charge(nowMs - sinceMs)
     return nowMs
   }
 
+  /** Counts work that is done elsewhere. */
+  charge (ms: number): void {
+    this.#spentMs += ms
+    if (this.#spentMs >= RENEW_SHARE * this.#sliceMs) this.#renewSoon()
+  }
+
+  /** Does a step of work now, and counts it. Calls may be nested. */
+  run (step: () => void): void {
+    const isNested = this.#runningSinceMs !== undefined
+    this.#runningSinceMs ??= performance.now()
+    try {
+      step()
+    } finally {
+      const nowMs = this.spend(this.#runningSinceMs)
+      this.#runningSinceMs = isNested ? nowMs : undefined
+    }
+  }
+
+  #renewSoon (): void {
+    if (this.#isRenewing) return
+    this.#isRenewing = true
+    setImmediate(this.#begin)
+  }
+
   /**
-   * Calls `resume` in a later slice, once however often it is given. It has to do its work at once. Owners take turns. Only while `isOver`.
+   * Calls `resume` in a later slice, once however often it is given. It has to do its work at once. Owners take turns.
    * @param ifLate with `shed`, it is called while `isShedding` if its turn does not come in time
    */
   wait (owner: string, resume: () => void, ifLate: IfLate): void {
@@ -71,6 +93,7 @@ export class TimeSlice {
     const waiter = { owner, resume, sinceMs: performance.now() }
     this.#queue.add(owner, waiter)
     if (ifLate === 'shed') this.#sheddable.add(owner, waiter)
+    this.#renewSoon()
   }
 
   readonly #begin = (): void => {

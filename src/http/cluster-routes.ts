@@ -3,14 +3,15 @@ import type { KvErrorDetail } from '../base/index.js'
 import { keyBodyBytesMax, readBody } from './body.js'
 import { formatOf, parseQuery } from './data-routes.js'
 import type { Route } from './data-routes.js'
-import type { Exchange } from './exchange.js'
+import type { Exchange, ReportBody } from './exchange.js'
 import { checkPartitions, checkTimeout } from './fields.js'
 import { formFields, parseForm } from './form.js'
 import type { FormFields } from './form.js'
 import { parseJsonFields } from './json-body.js'
 import { charsetProblem } from './media.js'
 import { Refusal, badRequest, quote } from './refusal.js'
-import { toJson } from './report-routes.js'
+import { reportsOverloaded } from './reply.js'
+import { jsonBytes } from './to-json.js'
 
 const memberFields = formFields('member', 'timeout')
 const recoveryFields = formFields('lost', 'timeout')
@@ -77,7 +78,7 @@ export function cancelPlan (exchange: Exchange, query: string): void {
   })
 }
 
-/** `GET /v1/cluster/plan`: the current plan, or the last one. With `?partitions=COUNT`, what a plan for this many partitions would do. */
+/** `GET /v1/cluster/plan`: the current plan, or the last one. With `?partitions=COUNT`, for administrators: what such a plan would do. */
 export function plan (exchange: Exchange, query: string): void {
   const fields = parseQuery(query, planFields)
   if (fields instanceof Refusal) return exchange.fail(fields.detail)
@@ -85,10 +86,9 @@ export function plan (exchange: Exchange, query: string): void {
   if (partitions instanceof Refusal) return exchange.fail(partitions.detail)
   const timeoutMs = checkTimeout(fields[1], exchange.shared.options.timeoutMsDefault)
   if (timeoutMs instanceof Refusal) return exchange.fail(timeoutMs.detail)
-  exchange.api.plan({ partitions, timeoutMs }, exchange.awaitAnswer((answer) => {
-    if (answer.kind === 'failed') exchange.fail(answer.detail)
-    else exchange.succeedJson(toJson(answer.plan))
-  }))
+  askCoordinator(exchange, `plan ${partitions} ${timeoutMs}`, (done) => {
+    exchange.api.plan({ partitions, timeoutMs }, (answer) => { done(() => answer.kind === 'failed' ? answer.detail : jsonBytes(answer.plan)) })
+  })
 }
 
 /** `GET /v1/cluster/config`: the settings that the cluster follows, and the files and commands that they came from. */
@@ -97,10 +97,19 @@ export function config (exchange: Exchange, query: string): void {
   if (fields instanceof Refusal) return exchange.fail(fields.detail)
   const timeoutMs = checkTimeout(fields[0], exchange.shared.options.timeoutMsDefault)
   if (timeoutMs instanceof Refusal) return exchange.fail(timeoutMs.detail)
-  exchange.api.settings({ timeoutMs }, exchange.awaitAnswer((report) => {
-    if (report === undefined) exchange.fail({ code: 'not_ready', reason: 'it belongs to no cluster yet' })
-    else exchange.succeedJson(toJson(report))
-  }))
+  askCoordinator(exchange, `settings ${timeoutMs}`, (done) => {
+    exchange.api.settings({ timeoutMs }, (report) => { done(() => report === undefined ? { code: 'not_ready', reason: 'it belongs to no cluster yet' } : jsonBytes(report)) })
+  })
+}
+
+/** A question takes one of its client's places, so only the requests of that client share it. The coordinator computes once for all. */
+function askCoordinator (exchange: Exchange, question: string, ask: (done: (write: () => ReportBody) => void) => void): void {
+  const { client, shared: { gate: { limits: { questions } } } } = exchange
+  exchange.report(`${question} for ${client.name}`, async () => {
+    if (!questions.take(client, 1)) return reportsOverloaded
+    const write = await new Promise(ask).finally(() => { questions.release(client, 1) })
+    return write()
+  })
 }
 
 /** Returns the callback that answers a request for a change. It sends `done` as JSON if the change is in effect, and otherwise the error. */

@@ -8,13 +8,16 @@ import type { Connection } from './connections.js'
 import { type HeaderName, PROXY_HEADERS, TERM_HEADERS } from './fast/head.js'
 import { LARGE_ANSWER_BYTES_MIN, type LargeAnswer } from './large-answer.js'
 import { splitPath } from './paths.js'
-import { type CommonHeaders, type FailOptions, type Header, answersOverloaded, bodiesOverloaded } from './reply.js'
+import { type CommonHeaders, type FailOptions, type Header, answersOverloaded, bodiesOverloaded, readJsonHeaders, reportsOverloaded } from './reply.js'
 import type { HttpShared } from './shared.js'
 
 /** Unread bodies up to this announced length are read and discarded, so that the connection can be kept. */
 const DISCARD_BYTES_MAX = 64 * 1024
 /** An outsider can leave a large answer unread. So outsiders get one only below this share of the room for those. */
 const OUTSIDERS_SHARE = 1 / 8
+
+/** The bytes of a report, or why there is none. */
+export type ReportBody = Uint8Array | KvErrorDetail
 
 /** A request that node:http has read, and its answer. */
 export class Exchange extends BaseExchange {
@@ -107,6 +110,31 @@ export class Exchange extends BaseExchange {
   override releaseBody (): void {
     super.releaseBody()
     this.#leaveBodyQueue?.()
+  }
+
+  /** Runs the route in a turn of the request's client. */
+  beginInTurn (route: () => void): void {
+    this.begin(() => { this.connection.slot.inTurn(() => { if (!this.settled) this.run(route) }) })
+  }
+
+  /** Whatever a route does later, such as writing the node's answer, counts against the clients' time too. */
+  override run (step: () => void): void {
+    this.shared.gate.limits.slice.run(() => { super.run(step) })
+  }
+
+  /**
+   * Answers with a report that is computed once for all who ask for it at the same time (`SharedWork`).
+   * @param key names the report, with everything that it depends on
+   */
+  report (key: string, compute: () => ReportBody | Promise<ReportBody>, common = readJsonHeaders): void {
+    const { client, shared: { gate: { limits } } } = this
+    if (!limits.reports.take(client, 1)) return this.fail(reportsOverloaded)
+    limits.shared.ask(this.connection.slot, key, compute, this.awaitAnswer((outcome) => {
+      limits.reports.release(client, 1)
+      const body = this.principal.lapse?.() ?? outcome()
+      if (body instanceof Uint8Array) this.succeed(body, common)
+      else this.fail(body)
+    }))
   }
 
   /** Like `succeed`, for a route that needs no token. */

@@ -15,7 +15,7 @@ interface LastingRequest {
   whenSettled (cleanUp: () => void): void
 }
 
-/** The requests that keep their connection busy for long: watches, scans as streams, and reads with `?wait=`. They end if their token lapses. */
+/** The requests that keep their connection busy for long: watches, scans as streams, and waits for a key or the map. They end if their token lapses. */
 export class LastingRequests {
   readonly #budget: Budget
   readonly #gate: Gate

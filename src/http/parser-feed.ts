@@ -25,13 +25,14 @@ export function feedNodeHttp (connection: Connection, unread: Buffer, { slice }:
   socket.off('data', parse).on('data', (chunk: Buffer) => {
     let at = 0
     // After a CONNECT, node:http has no parser for the socket any more.
-    for (let nowMs = performance.now(); at < chunk.length && !socket.destroyed && Reflect.get(socket, 'parser') !== null; nowMs = slice.spend(nowMs)) {
+    while (at < chunk.length && !socket.destroyed && Reflect.get(socket, 'parser') !== null) {
       if (slice.isOver) slot.awaitSlice(resume, 'shed')
       if (slice.isOver || isFull() || socket.isPaused()) return socket.pause().unshift(chunk.subarray(at))
       const isInBody = connection.newestRequest?.isComplete === false
       if (connection.closing && !isInBody) return // no further request is answered
       const sizeBytes = connection.closing ? PIECE_BYTES.admitted : slot.isAnonymous ? PIECE_BYTES.anonymous : isInBody ? chunk.length : PIECE_BYTES.admitted
-      parse(at === 0 && sizeBytes >= chunk.length ? chunk : chunk.subarray(at, at + sizeBytes))
+      const piece = at === 0 && sizeBytes >= chunk.length ? chunk : chunk.subarray(at, at + sizeBytes)
+      slice.run(() => { parse(piece) })
       at += sizeBytes
     }
   })

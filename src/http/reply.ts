@@ -75,6 +75,9 @@ export const unexpected: KvErrorDetail = { code: 'internal', reason: 'unexpected
 /** The error for when too many requests on keys have no answer yet. */
 export const requestsOverloaded: KvErrorDetail = { code: 'overloaded', reason: 'too many requests are waiting', retryAfterSeconds: 1 }
 
+/** The error for when too many requests for reports have no answer yet. */
+export const reportsOverloaded: KvErrorDetail = { code: 'overloaded', reason: 'too many reports are being asked for', retryAfterSeconds: 1 }
+
 /** The error for when the server already holds too many bytes of request bodies. */
 export const bodiesOverloaded: KvErrorDetail = { code: 'overloaded', reason: 'too many bytes of request bodies at once', retryAfterSeconds: 1 }
 

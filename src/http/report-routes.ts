@@ -1,11 +1,13 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import { ANONYMOUS } from '../access/index.js'
+import { memoized } from '../base/index.js'
 import type { KvErrorDetail } from '../base/index.js'
 import { METRICS_CONTENT_TYPE, metricsText } from '../metrics/index.js'
-import type { MemberReport, ReadinessReport } from '../ports/index.js'
-import type { Exchange } from './exchange.js'
+import type { ReadinessReport } from '../ports/index.js'
+import type { Exchange, ReportBody } from './exchange.js'
 import { errorObject } from './error-status.js'
 import { CommonHeaders } from './reply.js'
-import { toJson } from './to-json.js'
+import { jsonBytes, toJson } from './to-json.js'
 
 /**
  * `/status` waits until `failureTolerance` (how many nodes may fail now) is known. It checks again up to `RECHECKS_MAX` times, every
@@ -21,13 +23,14 @@ export { toJson }
  * for the failure tolerance, which takes a moment.
  */
 export function status (exchange: Exchange): void {
-  const answer = (rechecks: number): void => {
-    const report = exchange.api.status()
-    if (report === undefined) exchange.fail({ code: 'not_ready', reason: 'it is still starting' })
-    else if (report.failureTolerance !== undefined || rechecks === 0) exchange.succeedJson(toJson({ ...report, tls: exchange.shared.options.tls?.report(), routes: exchange.shared.counts.report() }))
-    else setTimeout(() => { answer(rechecks - 1) }, RECHECK_EVERY_MS)
+  const { api, shared: { options, counts } } = exchange
+  const compute = (rechecks: number): ReportBody | Promise<ReportBody> => {
+    const report = api.status()
+    if (report === undefined) return { code: 'not_ready', reason: 'it is still starting' }
+    if (report.failureTolerance !== undefined || rechecks === 0) return jsonBytes({ ...report, tls: options.tls?.report(), routes: counts.report() })
+    return sleep(RECHECK_EVERY_MS).then(() => compute(rechecks - 1))
   }
-  answer(RECHECKS_MAX)
+  exchange.report('status', () => compute(RECHECKS_MAX))
 }
 
 const metricsHeaders = new CommonHeaders('Content-Type', METRICS_CONTENT_TYPE, 'Cache-Control', 'no-store')
@@ -35,11 +38,17 @@ const metricsHeaders = new CommonHeaders('Content-Type', METRICS_CONTENT_TYPE, '
 /** `GET /metrics`: for Prometheus. A node that is still starting answers too, with what it has. */
 export function metrics (exchange: Exchange): void {
   const { api, shared: { counts, options, gate } } = exchange
-  metricsText({ certificate: options.tls?.report(), ...options.surroundings?.(), status: api.status(), node: api.measurements(), budgets: gate.limits.uses(), routes: counts.all() }).then(
-    exchange.awaitAnswer((text) => { exchange.succeed(Buffer.from(text), metricsHeaders) }),
-    exchange.awaitAnswer((error: unknown) => { throw error })
-  )
+  exchange.report('metrics', async () => {
+    const writing = metricsText({ certificate: options.tls?.report(), ...options.surroundings?.(), status: api.status(), node: api.measurements(), budgets: gate.limits.uses(), routes: counts.all() })
+    const sinceMs = performance.now()
+    const bytes = Buffer.from(await writing)
+    gate.limits.slice.spend(sinceMs) // prom-client writes the text in microtasks
+    return bytes
+  }, metricsHeaders)
 }
+
+const membersJson = memoized((found: readonly object[]) => jsonBytes({ members: found }))
+const partitionsJson = memoized((found: readonly object[]) => jsonBytes({ partitions: found }))
 
 const isVerbose = (query: string): boolean => /(?:^|&)verbose(?:=|&|$)/.test(query)
 const asksCaughtUp = (query: string): boolean => /(?:^|&)caught-up(?:=|&|$)/.test(query)
@@ -50,14 +59,13 @@ const asksCaughtUp = (query: string): boolean => /(?:^|&)caught-up(?:=|&|$)/.tes
  */
 export function members (exchange: Exchange, query: string): void {
   const { api } = exchange
-  const send = (found: readonly MemberReport[]): void => { exchange.succeedJson(toJson({ members: found })) }
-  if (isVerbose(query)) api.surveyMembers(exchange.awaitAnswer(send))
-  else send(api.members())
+  if (isVerbose(query)) exchange.report('surveyed members', () => new Promise<readonly object[]>((resolve) => { api.surveyMembers(resolve) }).then(membersJson))
+  else exchange.report('members', () => membersJson(api.members()))
 }
 
 /** `GET /v1/partitions`: the partitions and their masters (Raft leaders). The node asks the other members which partitions they lead. */
 export function partitions (exchange: Exchange): void {
-  exchange.api.surveyPartitions(exchange.awaitAnswer((found) => { exchange.succeedJson(toJson({ partitions: found })) }))
+  exchange.report('partitions', () => new Promise<readonly object[]>((resolve) => { exchange.api.surveyPartitions(resolve) }).then(partitionsJson))
 }
 
 /** `GET /livez`: 200 as long as the process can answer. */

@@ -47,7 +47,7 @@ export class HttpServer {
     assertHttpOptions(options)
     const counts = new RequestCounts(paths())
     const shared: HttpShared = {
-      publicApi: guardedApi(api, ANONYMOUS, gate.limits.anonymousClient),
+      publicApi: guardedApi(api, ANONYMOUS, gate.limits.anonymousClient, gate.limits.slice),
       gate,
       options,
       log: new QuietLog(log),
@@ -82,7 +82,7 @@ export class HttpServer {
       const connection = shared.connections.of(request.socket)
       if (connection === undefined || connection.closing || shared.connections.hasGivenUp) return
       const exchange = new Exchange(request, response, connection, shared)
-      exchange.begin(() => { route(exchange) })
+      exchange.beginInTurn(() => { route(exchange) })
     }
     // `FastFront` answers simple reads and writes of keys without node:http, which sees a connection only when `FastFront` hands it over.
     const listeners = server.listeners('connection')

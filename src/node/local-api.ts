@@ -1,9 +1,10 @@
+import { memoized } from '../base/index.js'
 import type { Consistency, WriteOperation } from '../../protocols/kv/index.js'
 import { storeApiOf } from '../ports/index.js'
 import type { ActivityCallback, AdminRequest, AdmissionChange, AnswerCallback, CallOptions, ChangeCallback, ChangeMemberOptions, ClusterState, AccessList, MapCallback, MapReport, MasterNews, Measurements, MemberReport, NearbyRequest, NearbyValue, NodeApi, NodeCounts, NodeInput, PartitionReport, PlanCallback, ReadinessReport, SettingsCallback, StatusReport, SurveyedMember, SurveyedPartition, TokenChange } from '../ports/index.js'
 import type { NodeParts } from './assembly.js'
 import { changeAdmission } from './coordination/admission-changes.js'
-import type { SurveyAnswer, SurveySource } from './coordination/survey.js'
+import type { Findings, SurveyAnswer, SurveySource } from './coordination/survey.js'
 import { changeTokens } from './coordination/token-changes.js'
 import { ClusterStates, masterNews } from './status/cluster-state.js'
 import { measurementsOf } from './status/measurements.js'
@@ -21,6 +22,8 @@ import { surveyAnswer, surveyedMembers, surveyedPartitions } from './status/surv
 export abstract class LocalApi implements NodeApi, SurveySource {
   protected abstract readonly parts: NodeParts
   readonly #clusterStates = new ClusterStates()
+  readonly #surveyedMembers = memoized((findings: Findings) => surveyedMembers(this.view(), findings))
+  readonly #surveyedPartitions = memoized((findings: Findings) => surveyedPartitions(this.view(), findings))
   readonly store = storeApiOf((call) => { this.input({ kind: 'store', call }) })
 
   /** Queues an input and schedules a turn of the main loop. */
@@ -121,9 +124,9 @@ export abstract class LocalApi implements NodeApi, SurveySource {
       case 'change-admission': changeAdmission(changing, { self: this.view().options.peer, known: this.parts.peerManager }, request.change, request.options, request.answer); return
       case 'settings': this.#reportSettings(request.options, nowMs, request.answer); return
       case 'activity': this.parts.rebalancer.activity.ask(nowMs, request.answer); return
-      case 'survey-members': surveys.ask('members', nowMs, (findings) => { request.answer(surveyedMembers(this.view(), findings)) }); return
+      case 'survey-members': surveys.ask('members', nowMs, (findings) => { request.answer(this.#surveyedMembers(findings)) }); return
       case 'survey-masters': this.#reportMasters(request.members, nowMs, request.answer); return
-      case 'survey-partitions': surveys.ask('partitions', nowMs, (findings) => { request.answer(surveyedPartitions(this.view(), findings)) }); return
+      case 'survey-partitions': surveys.ask('partitions', nowMs, (findings) => { request.answer(this.#surveyedPartitions(findings)) }); return
       case 'watch-map': if (request.isWanted()) request.onStarted(watches.watch(request.after, request.options.timeoutMs, nowMs, request.answer))
     }
   }

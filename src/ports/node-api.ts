@@ -168,8 +168,8 @@ export interface PartitionReport {
 export interface SurveyedMember extends MemberReport {
   /**
    * A `silent` member did not answer in time: it is busy or unreachable, or runs a version that does not support surveys. A member is `not_asked` if
-   * it is known to have died or left, or is not in the cluster map. It is also `not_asked` if too many clients were already waiting for the survey,
-   * or if the survey had already opened as many connections as it may.
+   * it is known to have died or left, or is not in the cluster map. It is also `not_asked` if the survey had already opened as many connections
+   * as it may.
    */
   readonly answer: 'given' | 'silent' | 'not_asked'
   readonly version: string | undefined

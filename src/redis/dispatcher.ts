@@ -84,7 +84,10 @@ export class Dispatcher implements Context {
     else if (exclusive?.begin !== undefined && this.#replies.unansweredCount === 1) {
       const { begin } = exclusive
       exclusive.begin = undefined
-      begin()
+      this.session.slot.inTurn(() => {
+        begin()
+        this.#lanes.start()
+      })
     }
     this.#lanes.start()
   }

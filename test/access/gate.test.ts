@@ -124,7 +124,7 @@ suite('what a token may do', ({ test }) => {
 
   test('no change of the cluster and no burst of reads reaches the node, whatever a route has let through', () => {
     const reached: unknown[] = []
-    const api = guardedApi(new Proxy({} as NodeApi, { get: (_target, name) => () => reached.push(name) }), web, new Client('web'))
+    const api = guardedApi(new Proxy({} as NodeApi, { get: (_target, name) => () => reached.push(name) }), web, new Client('web'), { charge () {} })
     const [options, ignore] = [{ timeoutMs: 1 }, (): void => {}]
     const unread = undefined as never
     api.scale(unread, options, ignore)

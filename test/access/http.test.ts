@@ -131,6 +131,14 @@ suite('tokens over HTTP', ({ test }) => {
     }
   }))
 
+  test('a dry run of a plan needs an administrator, and the running plan does not', () => withGuarded({}, async ({ grant, send, node }) => {
+    const [root, web] = [grant('root', { isAdmin: true }), grant('web', { write: ['*'] })]
+    const running = setInterval(() => { node.advance(10) }, 1)
+    const answers = await Promise.all([send('GET /v1/cluster/plan?partitions=8', root), send('GET /v1/cluster/plan?partitions=8', web), send('GET /v1/cluster/plan', web)])
+    clearInterval(running)
+    expect.equal(answers.map((answer) => answer.slice(0, 3)), ['200', '403', '200'])
+  }))
+
   test('a token learns its own rights, and nothing of its secret', () => withGuarded({}, async ({ grant, send }) => {
     const answer = await send('GET /v1/rights', grant('web', { read: ['motd'], write: ['session:*'], databases: [1] }))
     expect.match(answer, /^200.*\{"name":"web","admin":false,"read":\["motd"\],"write":\["session:\*"\],"db":\[1\]\}\s*$/)

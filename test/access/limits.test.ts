@@ -106,15 +106,35 @@ suite('limits', ({ test }) => {
 })
 
 suite('a client that has taken all of a budget', ({ test }) => {
-  test('for waiting requests gets 429, while another token is served', () => withGuarded({ requestsMax: 38 }, async ({ port, grant }) => {
+  test('for waiting requests gets 429, while another token is served', () => withGuarded({ requestsMax: 38 }, async ({ port, grant, node }) => {
     const [greedy, modest] = [grant('greedy', ALL), grant('modest', ALL)]
-    const secrets = [...Array<string>(40).fill(greedy), modest] // as from a proxy, and in one piece, so that all wait at the same time
+    const secrets = [...Array<string>(40).fill(greedy), modest] // as from a proxy
+    node.hold()
     const client = new RawClient(port).send(secrets.map((secret, at) => put(secret, `k${at}`, 1)).join(''))
+    await until('the last request waits', () => String(node.held.at(-1)?.transaction?.operations[0]?.key) === 'k40')
+    node.release()
     const statuses: number[] = []
     while (statuses.length < secrets.length) statuses.push((await client.answer()).status)
     expect.equal(statuses, [...Array<number>(32).fill(201), ...Array<number>(8).fill(429), 201])
     client.close()
   }))
+
+  for (const [queue, target] of [['coordinator_questions', '/v1/cluster/plan?timeout='], ['http_streams', '/v1/cluster/map?after=1000&timeout=']] as const) {
+    test(`for ${queue} gets 429, while another token is served`, () => withGuarded({ http: { connectionsMax: 64 } }, async ({ port, grant, limits, node }) => {
+      const ask = (secret: string, count: number): RawClient =>
+        new RawClient(port).send(Array.from({ length: count }, (_, at) => get(secret, '').replace('/v1/kv/', `${target}${1000 + at}`)).join(''))
+      const used = (): number | undefined => limits.uses().find(({ name }) => name === queue)?.used
+      const greedy = ask(grant('greedy', ALL), 49)
+      await until('the budget is used up', () => used() === 48)
+      const modest = ask(grant('modest', ALL), 1)
+      await until('the other token has its place', () => used() === 49)
+      node.advance(2000)
+      const statuses: number[] = []
+      while (statuses.length < 49) statuses.push((await greedy.answer()).status)
+      expect.equal([...statuses.slice(-2), (await modest.answer()).status], [200, 429, 200])
+      for (const client of [greedy, modest]) client.close()
+    }))
+  }
 
   test('for bodies gets 429, while another token is served', () => withGuarded({ http: { bodiesBytesMax: 100_000 } }, async ({ limits, port, grant, send }) => {
     const [greedy, modest] = [grant('greedy', ALL), grant('modest', ALL)]

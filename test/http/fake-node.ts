@@ -88,7 +88,7 @@ export class FakeNode implements NodeApi {
   }
 
   plan (options: { readonly partitions: number | undefined, readonly timeoutMs: number }, answer: PlanCallback): void {
-    this.calls.push({ kind: 'plan', ...options })
+    this.calls.push({ kind: 'plan', partitions: options.partitions, timeoutMs: options.timeoutMs })
     if (this.mode.kind === 'fails') answer({ kind: 'failed', detail: this.mode.detail })
     else answer({ kind: 'plan', plan: this.plan_ })
   }
@@ -128,7 +128,7 @@ export class FakeNode implements NodeApi {
   readonly watchers = new Set<MapCallback>()
 
   watchMap (options: { readonly after: number, readonly timeoutMs: number }, answer: MapCallback): () => void {
-    this.calls.push({ kind: 'watch', ...options })
+    this.calls.push({ kind: 'watch', after: options.after, timeoutMs: options.timeoutMs })
     this.watchers.add(answer)
     return () => { this.watchers.delete(answer) }
   }

@@ -1,5 +1,5 @@
 import { toLogIndex, toMemberId, toPartitionId, toRevision, toTerm } from '../../src/base/index.js'
-import { betterClaim, SURVEY_CLIENTS_MAX, SURVEY_DIALS_MAX, SURVEY_MS_MAX } from '../../src/node/coordination/survey.js'
+import { betterClaim, SURVEY_DIALS_MAX, SURVEY_MS_MAX } from '../../src/node/coordination/survey.js'
 import type { MasterClaim } from '../../src/node/coordination/survey.js'
 import type { SurveyedMember, SurveyedPartition } from '../../src/ports/index.js'
 import { decodeClusterFrame } from '../../protocols/cluster/index.js'
@@ -138,18 +138,17 @@ suite('a survey of the members', ({ test }) => {
     expect.equal(members.filter(({ name }) => name === 'a' || name === 'f').map(({ ready }) => ready), [true, false])
   })
 
-  test('answers a limited number of clients together when a member is silent, and keeps nothing', async () => {
+  test('gives all who wait for a silent member the same report, and keeps nothing', async () => {
     const world = await cluster('silent')
     const { driver } = world.node('j1')
     world.pause('f', 1_500_000)
-    const answers: string[] = []
-    for (let i = 0; i <= SURVEY_CLIENTS_MAX; i++) driver?.surveyMembers((members) => { answers.push(members.filter(({ name }) => name >= 'e').map(({ name, answer, version }) => `${name} ${answer} ${version}`).join()) })
-    expect.ok(await world.until(() => answers.length > 0, 10))
-    expect.equal(answers.splice(0), ['j1 given 0.0.0,e not_asked undefined,f not_asked undefined'])
-    expect.is(driver?.counts().underWay['surveyClients'], SURVEY_CLIENTS_MAX)
-    expect.ok(await world.until(() => answers.length > 0, ANSWER_MS_MAX))
+    const reports: Array<readonly SurveyedMember[]> = []
+    for (let i = 0; i < 100; i++) driver?.surveyMembers((members) => { reports.push(members) })
+    expect.ok(await world.until(() => reports.length > 0, ANSWER_MS_MAX))
     await world.run(5000)
-    expect.equal(answers, Array.from({ length: SURVEY_CLIENTS_MAX }, () => 'j1 given 0.0.0,e given 0.0.0,f silent undefined'), 'the late answers change nothing')
+    expect.equal([reports.length, new Set(reports).size], [100, 1])
+    const shown = reports[0]?.filter(({ name }) => name >= 'e').map(({ name, answer, version }) => `${name} ${answer} ${version}`)
+    expect.equal(shown, ['j1 given 0.0.0', 'e given 0.0.0', 'f silent undefined'], 'the late answers change nothing')
     expect.is(leftBehind(driver?.counts()), '')
   })
 })

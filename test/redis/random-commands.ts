@@ -58,7 +58,7 @@ export class RandomCommands {
 
   #withoutKeys (): Command {
     const command = this.#pick<Command>([['PING'], ['PING', this.#value()], ['ECHO', this.#value()], ['EXEC'], ['DISCARD'], ['UNWATCH'], ['FLUSHDB'], ['CLIENT', 'GETNAME'],
-      ['CLIENT', 'SETNAME', this.#value()], ['NOSUCH', ...this.#some(0, 3, () => this.#pick(['', 'a\r\n', 'x'.repeat(60), 'x'.repeat(200)]))], ['AUTH', this.#value()], ['AUTH', 'default', this.#value()], ['EVALSHA', 'f'.repeat(40), this.#value()],
+      ['CLIENT', 'SETNAME', this.#value()], ['NOSUCH', ...this.#some(0, 3, () => this.#pick(['', 'a\r\n', 'x'.repeat(60), 'x'.repeat(200)]))], ['AUTH', 'default', this.#value()], ['EVALSHA', 'f'.repeat(40), this.#value()],
       ['KEYS', this.#mix.keys[0] as string], ['KEYS', `*${this.#pick(['a', '[a]', '[^b-z\n]', '\\a', '[a-a', '[\\a]', '[]', '\\', '[a-]'])}`]])
     return command[0] === 'CLIENT' ? command : this.#spoiled(command)
   }

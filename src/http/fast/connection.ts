@@ -60,6 +60,8 @@ export class FastConnection {
   #wasUnfinished = false
   /** Whether more input follows the request that is being handled. */
   #isFollowed = false
+  /** The work since then is not counted in the time slice yet. */
+  #sinceMs = 0
   #corked = false
   /** The connection is closed after the answers in progress, because the client has asked for that or may not keep it. */
   #isCloseRequested = false
@@ -155,8 +157,17 @@ export class FastConnection {
       this.record.slot.awaitSlice(this.#onSlice, 'shed')
       return this.#pause(bytes)
     }
+    this.#sinceMs = nowMs
     this.#parse(bytes)
-    slice.spend(nowMs)
+    slice.spend(this.#sinceMs)
+  }
+
+  /** Counts the time of the requests so far. @returns whether those that follow have to wait for another slice */
+  #isOutOfTime (): boolean {
+    const { slice } = this.#front.shared.gate.limits
+    this.#sinceMs = slice.spend(this.#sinceMs)
+    if (slice.isOver) this.record.slot.awaitSlice(this.#onSlice, 'shed')
+    return slice.isOver
   }
 
   #parse (bytes: Buffer): void {
@@ -178,6 +189,7 @@ export class FastConnection {
       this.#isCloseRequested = headReader.isLast
       this.#begin(bytes)
       if (this.#isCloseRequested) return
+      if (next < bytes.length && this.#isOutOfTime()) return this.#pause(bytes.subarray(next))
     }
   }
 

@@ -53,7 +53,7 @@ export class AccessControl implements Middleware {
   #apiOf (principal: Principal, client: Client): NodeApi {
     if (principal !== this.#last?.principal || client !== this.#last.client) {
       const apis = this.#apis.get(client) ?? new WeakMap<Principal, NodeApi>()
-      const api = apis.get(principal) ?? guardedApi(this.#api, principal, client)
+      const api = apis.get(principal) ?? guardedApi(this.#api, principal, client, this.#gate.limits.slice)
       this.#apis.set(client, apis.set(principal, api))
       this.#last = { principal, client, api }
     }

@@ -8,10 +8,10 @@ import type { Cluster } from './cluster.js'
 import { mapChange, mapReport, unnamed } from './map-report.js'
 
 /**
- * Maximum number of clients that wait at this node for the cluster map to change. Further clients are told to retry. A higher limit costs more
- * memory, and more time to answer all clients after each change.
+ * Maximum number of clients that wait at this node for the cluster map to change. Further clients are told to retry. The HTTP port lets fewer
+ * wait, and shares those among its clients (`../../http/lasting-requests.ts`).
  */
-export const MAP_WATCHERS_MAX = 1024
+export const MAP_WATCHERS_MAX = 4096
 /**
  * A client may need changes that were made before this process started. Other nodes are asked for them every `REQUEST_EVERY_MS`. The client waits up
  * to `OLD_CHANGES_MS_MAX`, because a process that has just started has to find the other nodes first.

@@ -1,4 +1,4 @@
-import { partitionCountProblem, SYSTEM_PARTITION } from '../../base/index.js'
+import { memoized, partitionCountProblem, SYSTEM_PARTITION } from '../../base/index.js'
 import type { Generation, KvErrorDetail } from '../../base/index.js'
 import { memberById } from '../../cluster-map/index.js'
 import { CANCELLED_BY_OPERATOR } from '../../../protocols/cluster/index.js'
@@ -11,7 +11,7 @@ import type { Outbox } from '../connections/outbox.js'
 import type { ReplicaSet } from '../replicas/replica-set.js'
 import type { ChangeAnswer, Changes } from './changes.js'
 import { planReport } from './plan-report.js'
-import type { PlanQuestions } from './plan-questions.js'
+import type { PlanAnswer, PlanQuestions } from './plan-questions.js'
 
 /**
  * This node forwards a new node's request for admission to the coordinator, and waits this many ms for the answer. The new node repeats its request
@@ -20,6 +20,8 @@ import type { PlanQuestions } from './plan-questions.js'
 const ADMIT_MS = 900
 /** While this many changes are in progress, requests for admission are not forwarded, to leave room for changes that clients request. */
 const ADMISSIONS_MAX = 32
+
+const reportOf = memoized(({ plan, map }: NonNullable<PlanAnswer>) => planReport(plan, map))
 
 /** The parts of the node that `CoordinatorClient` works with. */
 export interface CoordinatorClientParts {
@@ -113,7 +115,7 @@ export class CoordinatorClient {
     else {
       this.#parts.questions.ask(partitionCount, options.timeoutMs, nowMs, (found) => {
         if (found === undefined) answer({ kind: 'failed', detail: { code: 'not_ready', reason: this.#noAnswerReason(undefined) } })
-        else answer({ kind: 'plan', plan: planReport(found.plan, found.map) })
+        else answer({ kind: 'plan', plan: reportOf(found) })
       })
     }
   }

@@ -12,11 +12,6 @@ export const SURVEY_MS_MAX = 1000
 /** How often silent members are asked again, in ms. A request is lost if it overtakes a handshake, or if a relaying member cannot pass it on. */
 const ASK_EVERY_MS = 250
 /**
- * The most clients that can wait for one survey. They are all answered in one pass of the main loop, and each report on 1024 partitions takes
- * several ms. Further clients are answered at once, with what this node knows by itself.
- */
-export const SURVEY_CLIENTS_MAX = 16
-/**
  * The most connections that one survey opens in a cluster without a full mesh. Each costs 10 to 40 ms of CPU time, which delays requests. Members
  * beyond this limit are not asked. The connections stay open for at least a minute, so the next survey reaches further.
  */
@@ -127,18 +122,14 @@ export class Surveys {
   }
 
   /**
-   * Begins a survey, or joins the one that is running on the same subject.
+   * Begins a survey, or joins the one that is running on the same subject. All who wait for it get the same findings.
    * @param answer called once, when all members have answered, or after `SURVEY_MS_MAX` at the latest
    * @param isWanted limits the members that a new survey asks
    */
   ask (subject: SurveySubject, nowMs: number, answer: (findings: Findings) => void, isWanted: (member: MemberId) => boolean = () => true): void {
     const { map } = this.#parts.cluster
     const running = this.#running.get(subject)
-    if (running !== undefined) {
-      if (running.clients.length < SURVEY_CLIENTS_MAX) running.clients.push(answer)
-      else answer(this.#withOwnAnswer(new Findings(map)))
-      return
-    }
+    if (running !== undefined) return void running.clients.push(answer)
     const survey: Survey = { id: this.#nextId++, findings: new Findings(map), clients: [answer], deadlineMs: nowMs + SURVEY_MS_MAX, askAtMs: nowMs }
     for (const member of map === undefined ? [] : membersToAsk(this.#parts, subject, map, isWanted)) survey.findings.silent.add(member)
     if (survey.findings.silent.size === 0) this.#end(subject, survey)
@@ -188,14 +179,9 @@ export class Surveys {
 
   #end (subject: SurveySubject, { findings, clients }: Survey): void {
     this.#running.delete(subject)
-    this.#withOwnAnswer(findings)
-    for (const answer of clients) answer(findings)
-  }
-
-  #withOwnAnswer (findings: Findings): Findings {
     const { cluster: { selfMember }, source } = this.#parts
     if (selfMember !== undefined) findings.add(selfMember, source.surveyAnswer(false))
-    return findings
+    for (const answer of clients) answer(findings)
   }
 }
 

@@ -30,6 +30,7 @@ export interface CoordinatorServiceParts {
 export class CoordinatorService implements ChangeReview, PlanSource {
   readonly #parts: CoordinatorServiceParts
   readonly #replaceAfterMs: number
+  #answered = { atMs: -Infinity, map: undefined as ClusterMap | undefined, byCount: new Map<number | undefined, PlanAnswer>() }
 
   /** @param replaceAfterMs how long the coordinator waits for an absent member, in ms */
   constructor (parts: CoordinatorServiceParts, replaceAfterMs: number) {
@@ -116,7 +117,16 @@ export class CoordinatorService implements ChangeReview, PlanSource {
     return { kind: 'gone', needed: coordinator.problems.ofLeave(map, member) }
   }
 
+  /** All who ask in one turn get the same answer. */
   planAnswer (partitionCount: number | undefined, nowMs: number): PlanAnswer {
+    const map = this.#parts.replicas.coordinatorMap
+    if (nowMs !== this.#answered.atMs || map !== this.#answered.map) this.#answered = { atMs: nowMs, map, byCount: new Map() }
+    const { byCount } = this.#answered
+    if (!byCount.has(partitionCount)) byCount.set(partitionCount, this.#newPlanAnswer(partitionCount, nowMs))
+    return byCount.get(partitionCount)
+  }
+
+  #newPlanAnswer (partitionCount: number | undefined, nowMs: number): PlanAnswer {
     const { coordinator, replicas } = this.#parts
     const map = replicas.coordinatorMap
     const plan = coordinator.plan(partitionCount, nowMs)

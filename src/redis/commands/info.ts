@@ -40,13 +40,15 @@ const textOf = (name: string, fields: InfoSection): string => `# ${name}\r\n${Ob
 
 /** The keyspace has only the connection's database, and only if the client may read all of it. */
 export function info (args: Args, command: Exclusive): void {
-  const { server, session: { database, principal } } = command
+  const { server, session: { database, principal, slot } } = command
   const { node } = server
   const asked = args.map(word)
   const isNamed = (section: string): boolean => [section.toLowerCase(), 'all', 'everything'].some((name) => asked.includes(name))
   const isWanted = (section: string): boolean => asked.length === 0 || asked.includes('default') || isNamed(section)
-  const answer = (keyspace: InfoSection): void => {
-    const readings = { ...node.surroundings?.(), status: node.status(), node: node.measurements(), budgets: server.gate.limits.uses() }
+  const { limits } = server.gate
+  const read = (): Readings => ({ ...node.surroundings?.(), status: node.status(), node: node.measurements(), budgets: limits.uses() })
+  const answer = (keyspace: InfoSection): void => { limits.shared.ask(slot, 'INFO', read, (outcome) => { write(outcome(), keyspace) }) }
+  const write = (readings: Readings, keyspace: InfoSection): void => {
     command.done(new TextReply([
       ...Object.entries(defaultSections(server, readings, keyspace)).filter(([name]) => isWanted(name)).map(([name, fields]) => textOf(name, fields)),
       ...Object.entries(INFO_SECTIONS).filter(([name]) => isNamed(name)).map(([name, fieldsOf]) => textOf(name, fieldsOf(readings)))

@@ -1,0 +1,64 @@
+import type { TimeSlice } from './time-slice.js'
+
+/** Returns the result of the work, or throws its error. */
+export type Outcome<Result> = () => Result
+
+/** A connection's turns. `Slot` implements it. */
+interface Turns {
+  awaitSlice (resume: () => void, ifLate: 'wait'): void
+  inTurn (step: () => void): void
+}
+
+interface Round {
+  outcome?: Outcome<unknown>
+  /** Undefined until the work has begun. */
+  waiting?: Array<(outcome: Outcome<unknown>) => void>
+}
+
+/**
+ * Computes a report once for all who ask at the same time, as a group commit writes once. Each asker waits for its own turn, and the first whose turn
+ * it is begins the work. Those who ask later form the next round, so nobody gets a result that is older than the request.
+ */
+export class SharedWork {
+  readonly #slice: TimeSlice
+  /** The rounds whose work has not begun. */
+  readonly #gathering = new Map<string, Round>()
+
+  constructor (slice: TimeSlice) {
+    this.#slice = slice
+  }
+
+  /**
+   * @param key the same for all askers that may get the same result
+   * @param answer is called in a turn of this connection
+   */
+  ask<Result> (turns: Turns, key: string, compute: () => Result | Promise<Result>, answer: (outcome: Outcome<Result>) => void): void {
+    const round = this.#gathering.get(key) ?? {}
+    this.#gathering.set(key, round)
+    const tell = answer as (outcome: Outcome<unknown>) => void
+    turns.awaitSlice(() => {
+      this.#slice.run(() => {
+        if (round.waiting === undefined) this.#begin(key, round, compute)
+        if (round.outcome !== undefined) tell(round.outcome)
+        else round.waiting?.push((outcome) => { turns.inTurn(() => { tell(outcome) }) })
+      })
+    }, 'wait')
+  }
+
+  #begin (key: string, round: Round, compute: () => unknown): void {
+    this.#gathering.delete(key)
+    const waiting: Round['waiting'] = round.waiting = []
+    const end = (outcome: Outcome<unknown>): void => {
+      round.outcome = outcome
+      for (const tell of waiting) tell(outcome)
+    }
+    const fail = (thrown: unknown): void => { end(() => { throw thrown }) }
+    try {
+      const result = compute()
+      if (result instanceof Promise) result.then((value: unknown) => { end(() => value) }, fail)
+      else end(() => result)
+    } catch (thrown) {
+      fail(thrown)
+    }
+  }
+}
