@@ -176,6 +176,7 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
       case 'retired-range-cleared': this.replicas.retired.clearRanges(completion.partition, completion.rest); return
       case 'draft-range-cleared': this.#sides.rangeCleared(completion.partition, completion.at); return
       case 'ranges-read': this.ranges.completed(completion); return
+      case 'large-page-due': this.#queries.scans.answerLargePage(); return
       case 'snapshot-unreadable': this.replicas.get(completion.partition)?.readFailed(completion.reason); return
       case 'snapshot-sent': this.#sender.sent(completion.transfer, completion.error, nowMs); return
       default: this.snapshots.completed(completion, nowMs)

@@ -33,8 +33,8 @@ export const MEMORY_BUDGETS = {
   watchesBytesMax: { least: 6 * MIB, most: 96 * MIB },
   historyMemoryBytesMax: { least: 2 * MIB, most: 8 * MIB },
   requestsMax: { least: 2000, most: 10_000 },
-  /** Applies only with a memory limit. Without one, each turn (pass of the node's main loop) answers all reads that are ready. */
-  turnReadBytesMax: { least: 2 * MIB, most: 32 * MIB },
+  /** Writing 4 MiB as JSON takes some 20 ms, for which all other requests wait. */
+  turnReadBytesMax: { least: 2 * MIB, most: 4 * MIB },
   /** The next budgets are for `HttpOptions`. This `least` value fits the largest request body: a value of 1 MiB in JSON, with every byte escaped. */
   bodiesBytesMax: { least: 6.5 * MIB, most: 64 * MIB },
   /** Applies only with a memory limit. Without one, request bodies are never queued. */

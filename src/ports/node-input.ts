@@ -39,6 +39,8 @@ export type Completion =
   | InstallCompletion
   /** The disk has read the ranges of a job of the `RangeReader`, or could not read them. */
   | { readonly kind: 'ranges-read', readonly job: number, readonly outcome: readonly RangeResult[] | { readonly code: DiskErrorCode, readonly reason: string } }
+  /** The next of the large pages that scans have read may be answered. */
+  | { readonly kind: 'large-page-due' }
   /** The state for an outgoing snapshot could not be read from the disk. */
   | { readonly kind: 'snapshot-unreadable', readonly partition: PartitionId, readonly reason: string }
   /** The receiver has the whole snapshot, unless there is an `error`. */

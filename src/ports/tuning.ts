@@ -177,7 +177,7 @@ const MEMORY_TUNING = {
   /** Snapshots that a node installs at once. Further streams wait for a free slot, or until their senders give up (`snapshotLimits.stallMs`). */
   snapshotInstallsMax: 8,
   /** Bytes of values that reads may return in one turn of the main loop. Further reads wait for the next turn, after these answers have been sent. */
-  turnReadBytesMax: Infinity,
+  turnReadBytesMax: 4 * 1024 * 1024,
   /** If events of more than this many bytes wait for all readers of watches together, the readers with the most are cut off. */
   watchQueuesBytesMax: 64 * 1024 * 1024,
   /** Bytes that watches may take without their waiting events; further watches are refused. Enough for some 50,000 of one short key each. */

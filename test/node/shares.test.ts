@@ -97,6 +97,21 @@ suite('a client with many scans', ({ test }) => {
     expect.is(new Set(answers.map(([, atUs]) => atUs)).size, 201, 'each in a turn of its own')
   })
 
+  test('gets only one page of large values in a turn, and so few such values', async () => {
+    const world = await grown('large', 'a', 1)
+    await transact(world, 'a', [{ op: 'set', key: KEY, value: Buffer.alloc(1024 * 1024) }], { database: 1 })
+    const { store } = world.node('a').driver as NodeApi
+    const get = { database: 1, checks: [], operations: [{ op: 'get', key: KEY }], onFailure: 'abort' } as const
+    const turnsOf = async (call: (answer: () => void) => void): Promise<number> => {
+      const answeredUs: number[] = []
+      for (let count = 0; count < 32; count++) call(() => { answeredUs.push(world.events.nowUs) })
+      expect.ok(await world.until(() => answeredUs.length === 32, 60_000))
+      return new Set(answeredUs).size
+    }
+    expect.is(await turnsOf((answer) => { store.scan({ ...PAGE, withValues: true }, optionsOf('greedy'), answer) }), 32)
+    expect.is(await turnsOf((answer) => { store.transact(get, optionsOf('greedy'), answer) }), 8)
+  })
+
   test('does not push the numeric cursor of another client out', async () => {
     const world = await grown('cursors', 'a', 1)
     await transact(world, 'a', ['a', 'b', 'c'].map((key) => ({ op: 'set', key: Buffer.from(key), value: KEY })), { database: 1 })

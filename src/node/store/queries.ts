@@ -11,12 +11,12 @@ import type { ReplicaScansParts } from './replica-scans.js'
 
 /** Answers queries at a replica that has the query's bucket, and whose state is as new as the query's consistency needs. */
 export class Queries {
-  readonly #scans: ReplicaScans
+  readonly scans: ReplicaScans
   readonly #held: HeldSnapshots
 
   constructor (parts: ReplicaScansParts, held: HeldSnapshots) {
     this.#held = held
-    this.#scans = new ReplicaScans(parts)
+    this.scans = new ReplicaScans(parts)
   }
 
   /** Has to settle `work`, now or later. @throws {DiskError | DecodeError} if the state cannot be read; the caller then settles `work` */
@@ -24,7 +24,7 @@ export class Queries {
     switch (query.kind) {
       case 'head': work.settle({ kind: 'query', result: { kind: 'head', range: queue.machine.slice.range, revision: queue.machine.revision }, ageMsMax: moment.ageMsMax }); return
       case 'transaction': this.#read(queue, work, query.transaction, moment); return
-      case 'scan': this.#scans.answer({ queue, work, query, moment }); return
+      case 'scan': this.scans.answer({ queue, work, query, moment }); return
       case 'count': this.#count(queue, work, query, moment); return
       case 'hold': this.#held.hold(queue, work); return
       case 'held':

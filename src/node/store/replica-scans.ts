@@ -32,11 +32,14 @@ const USUAL_ROUNDS_MAX = 4
 const AHEAD_FACTOR = 3
 const AHEAD_COUNT_MAX = 10_000
 
+/** One turn answers only one page with this many bytes, because writing a page for the client takes as long as hundreds of other requests. */
+const LARGE_PAGE_BYTES = 256 * 1024
+
 export interface ReplicaScansParts {
   readonly ranges: Pick<RangeReader, 'read'>
   readonly listings: ListingCache
   readonly replicas: Pick<ReplicaSet, 'queueAt'>
-  readonly turn: Pick<Turn, 'nowMs'>
+  readonly turn: Pick<Turn, 'nowMs' | 'input'>
 }
 
 /** A query that has reached a replica. */
@@ -51,6 +54,8 @@ interface Asked {
 export class ReplicaScans {
   readonly #parts: ReplicaScansParts
   readonly #slots = new Slots(SLOTS.runningMax)
+  /** Each answers a large page. They keep their slots until then. */
+  readonly #largePages: Array<() => void> = []
 
   constructor (parts: ReplicaScansParts) {
     this.#parts = parts
@@ -62,12 +67,29 @@ export class ReplicaScans {
     if (this.#slots.waitingCount >= SLOTS.waitingMax) return asked.work.settle(failed('overloaded', `${SLOTS.waitingMax} scans are waiting for the disk`))
     this.#slots.enter((leave) => {
       new ReplicaScan(this.#parts, asked, sliceVersion, (result) => {
-        if (asked.moment.isLocal || !asked.queue.pageWaitsForTime(asked.work, firstEndMs(result))) asked.work.settle(result)
-        leave()
+        const answer = (): void => {
+          if (asked.moment.isLocal || !asked.queue.pageWaitsForTime(asked.work, firstEndMs(result))) asked.work.settle(result)
+          leave()
+        }
+        if (pageBytes(result) < LARGE_PAGE_BYTES) answer()
+        else if (this.#largePages.push(answer) === 1) this.#inNextTurn()
       }).next()
     })
   }
+
+  answerLargePage (): void {
+    const answer = this.#largePages.shift()
+    if (this.#largePages.length > 0) this.#inNextTurn()
+    answer?.()
+  }
+
+  #inNextTurn (): void {
+    this.#parts.turn.input({ kind: 'work-done', completion: { kind: 'large-page-due' } })
+  }
 }
+
+const pageBytes = (answer: RequestResult): number =>
+  answer.kind === 'query' && answer.result.kind === 'scan' ? answer.result.keys.reduce((sum, found) => sum + foundBytes(found), 0) : 0
 
 /** The earliest expiry among the keys of an answer, or Infinity. */
 function firstEndMs (answer: RequestResult): number {
