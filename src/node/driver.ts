@@ -1,17 +1,12 @@
-import { AssertionError, DecodeError, isPeerId, toEpoch, toPeerId } from '../base/index.js'
+import { AssertionError, isPeerId, toPeerId } from '../base/index.js'
 import type { PeerId } from '../base/index.js'
 import type { NodeRecord } from '../disk-format/index.js'
-import { decodeClusterFrame } from '../../protocols/cluster/index.js'
-import { revokedEpochOf } from '../../protocols/index.js'
-import { decodeKvFrame } from '../../protocols/kv/index.js'
-import { decodeMembershipFrame } from '../../protocols/membership/index.js'
-import { decodeReplicationFrame } from '../../protocols/replication/index.js'
 import type { Fitness } from '../replication/index.js'
 import type { DiskError, DiskUse, NodeInput, NodeOptions, Turn } from '../ports/index.js'
 import { NodeParts } from './assembly.js'
 import type { NodePorts } from './assembly.js'
-import type { EarlyFrame } from './connections/early-frames.js'
 import { TICK_MS } from './housekeeping.js'
+import { IncomingFrames } from './incoming-frames.js'
 import { LocalApi } from './local-api.js'
 import type { BootState } from './persistence/boot.js'
 import { NearbyReads } from './requests/nearby-reads.js'
@@ -33,14 +28,13 @@ export class NodeDriver extends LocalApi implements Turn {
   readonly #options: NodeOptions
   readonly #boot: BootState
   protected readonly parts: NodeParts
+  readonly #frames: IncomingFrames
   readonly #startedMs: number
   readonly #masterless = new MasterlessTime()
   #inputs: NodeInput[] = []
   /** When the first of `#inputs` was queued, by the stopwatch. */
   #firstInputMs: number | undefined
   nowMs: number
-  /** The map's epoch when a frame was last held back for a newer one. */
-  #heldAtEpoch = 0
   #expireAtMs = 0
   #fitness: Fitness = 'fit'
   #proveDiskAtMs = 0
@@ -56,6 +50,7 @@ export class NodeDriver extends LocalApi implements Turn {
     this.nowMs = nowMs
     this.#startedMs = nowMs
     this.parts = new NodeParts(options, boot, ports, this)
+    this.#frames = new IncomingFrames(this.parts, ports)
     this.parts.cluster.begin(nowMs)
     ports.scheduler.requestTurn()
   }
@@ -77,7 +72,7 @@ export class NodeDriver extends LocalApi implements Turn {
     const inputs = this.#inputs
     this.#inputs = []
     for (const input of inputs) this.#take(input, nowMs)
-    this.#takeHeldFrames(nowMs)
+    this.#frames.takeHeld(nowMs)
     if (this.#failed !== undefined) return
     this.parts.replicas.tick(nowMs)
     this.parts.housekeeping.turn(inputs, nowMs)
@@ -131,11 +126,7 @@ export class NodeDriver extends LocalApi implements Turn {
         this.parts.gateway.write(input.operation, input, this.parts.answers.deferred(input.answer, input), nowMs)
         return
       case 'store': this.parts.takeCall(input.call); return
-      case 'frame':
-        this.parts.peerManager.heard(input.peer)
-        this.#takeHeldFrames(nowMs)
-        this.#frame(input.peer, input, nowMs)
-        return
+      case 'frame': this.#frames.take(input.peer, input, nowMs); return
       case 'flushed':
         this.parts.commit.complete(input.error)
         if (input.error !== undefined) this.#diskFailed(input.error)
@@ -196,70 +187,6 @@ export class NodeDriver extends LocalApi implements Turn {
     this.parts.gateway.disconnected(peer)
     this.parts.changes.lost(peer)
     this.parts.receivedRequests.giveUp(nowMs, peer)
-  }
-
-  /** Holds a frame about keys or logs back while its sender knows of a revocation that this node does not (`DESIGN.md`, "When rights end"). */
-  #holdsBack (peer: PeerId, frame: EarlyFrame): boolean {
-    const { cluster, ahead } = this.parts
-    const revokedEpoch = revokedEpochOf(frame.payload)
-    if (revokedEpoch <= cluster.epoch) return false
-    this.#heldAtEpoch = cluster.epoch
-    ahead.keep(peer, frame)
-    cluster.compare(peer, toEpoch(revokedEpoch))
-    return true
-  }
-
-  /** To be called before any other frame, which would overtake them. */
-  #takeHeldFrames (nowMs: number): void {
-    const { cluster, ahead } = this.parts
-    if (ahead.peerCount === 0 || cluster.epoch === this.#heldAtEpoch) return
-    for (const peer of ahead.peers) for (const frame of ahead.take(peer)) this.#frame(peer, frame, nowMs)
-  }
-
-  #frame (peer: PeerId, frame: EarlyFrame, nowMs: number): void {
-    const { channel, payload } = frame
-    const { requestLimits } = this.parts
-    try {
-      if (channel === 'cluster') {
-        for (const message of decodeClusterFrame(payload)) if (requestLimits.allowsMessage(peer, message, nowMs)) this.parts.cluster.step(peer, message, nowMs)
-        return
-      }
-      // Frames on the other channels are only handled once the peer's handshake is accepted. A few that arrive earlier are stored until then.
-      // Replication messages that arrive earlier are dropped, because Raft resends them.
-      if (!this.parts.cluster.isAccepted(peer)) {
-        if (channel === 'membership' || channel === 'kv' || channel === 'values') this.parts.early.keep(peer, { channel, payload })
-        return
-      }
-      switch (channel) {
-        case 'replication':
-        case 'urgent': {
-          const member = this.parts.cluster.memberOf(peer)
-          if (member === undefined || this.#holdsBack(peer, frame)) return
-          for (const message of decodeReplicationFrame(payload)) {
-            if (message.kind === 'vote-request') this.parts.replicas.voteWanted(message.partition, nowMs)
-            this.parts.replicas.step(member, message, nowMs)
-          }
-          return
-        }
-        case 'membership':
-          for (const message of decodeMembershipFrame(payload)) if (message.kind !== 'digest' || requestLimits.allows(peer, nowMs)) this.parts.peerManager.step(peer, message, nowMs)
-          return
-        case 'kv':
-        case 'values':
-          if (!this.parts.cluster.entry.isTrusted(peer) || this.#holdsBack(peer, frame)) return
-          for (const message of decodeKvFrame(payload)) {
-            if (message.kind === 'request') this.parts.receivedRequests.request(peer, message.request, nowMs)
-            else if (message.kind === 'response') this.parts.takeResponse(peer, message.response)
-            else if (message.kind === 'inquiry') this.parts.receivedRequests.inquiry(peer, message.ids)
-            else if (message.kind === 'inquiry-reply') this.parts.gateway.inquiryReply(peer, channel, message.ids, nowMs)
-            else this.parts.changes.step(peer, message)
-          }
-      }
-    } catch (error) {
-      if (!(error instanceof DecodeError)) throw error
-      this.#ports.log.warn('a peer sent a frame that cannot be decoded; the connection is closed', { peer, channel, reason: error.message })
-      this.#ports.effects.ask({ kind: 'hang-up', peer })
-    }
   }
 
   /** Nothing is sent or answered from now on: the process must exit. */

@@ -54,7 +54,7 @@ export const accessMutants: readonly Mutant[] = [
     area: 'access',
     about: 'A node takes entries and answers from a peer that knows of a revocation which the node itself lacks.',
     breaks: 'revocation: no default read or write succeeds that began after its token was revoked',
-    file: 'src/node/driver.ts',
+    file: 'src/node/incoming-frames.ts',
     find: 'if (revokedEpoch <= cluster.epoch) return false',
     replace: 'if (revokedEpoch >= 0) return false',
     scenario: 'token-revoked-unheard',

@@ -128,7 +128,7 @@ export const attendanceMutants: readonly Mutant[] = [
     area: 'scaling',
     about: 'A member that was away when a partition was created by a split never gets a vote in it.',
     breaks: 'a partition with a majority of its voters has a master',
-    file: 'src/node/driver.ts',
+    file: 'src/node/incoming-frames.ts',
     find: 'if (message.kind === \'vote-request\') this',
     replace: 'if (message.kind === \'vote-request\' && nowMs < 0) this',
     scenario: 'born-while-away',
