@@ -23,7 +23,6 @@ function budgetsOf (limitBytes: number): MemoryBudgets {
 suite('the budgets of a memory limit', ({ test }) => {
   test('do not exist without a limit, so every default stays', () => {
     expect.is(memoryBudgetsOf(Infinity), undefined)
-    expect.is(defaultTuning.turnReadBytesMax, Infinity)
     expect.is(defaultTuning.uncommittedBytesMax, defaultGroupOptions.uncommittedBytesMax)
     expect.is(httpOptionsDefault.queuedBodiesBytesMax, undefined)
   })
@@ -31,7 +30,7 @@ suite('the budgets of a memory limit', ({ test }) => {
   test('are the defaults if there is ample memory', () => {
     const budgets = budgetsOf(MEMORY_BYTES_AMPLE)
     expect.equal(budgetsOf(64 * MEMORY_BYTES_AMPLE), budgets)
-    expect.equal({ ...nodeTuningOf(configured, budgets), turnReadBytesMax: Infinity }, defaultTuning)
+    expect.equal(nodeTuningOf(configured, budgets), defaultTuning)
     expect.equal(toLevelDiskOptions({}, LARGE_DISK_BYTES, budgets), defaultLevelDiskOptions(LARGE_DISK_BYTES))
     expect.equal(
       [budgets.bodiesBytesMax, budgets.answersBytesMax, budgets.clientConnectionsMax, budgets.sendQueueBytesMax],

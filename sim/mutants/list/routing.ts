@@ -45,7 +45,7 @@ export const routingMutants: readonly Mutant[] = [
     replace: 'command: { sequence: sequence + (id - firstId) * 2 ** 20, write }, origin',
     more: [
       { file: 'src/node/requests/client-request.ts', find: lines('id = 0', '  target: PeerId | undefined'), replace: lines('id = 0', '  firstId = 0', '  target: PeerId | undefined') },
-      { file: 'src/node/requests/gateway.ts', find: '#messageFor ({ id, ', replace: '#messageFor ({ id, firstId, ' },
+      { file: 'src/node/requests/gateway.ts', find: 'const { id, partition, deadlineMs, key, ', replace: 'const { id, firstId, partition, deadlineMs, key, ' },
       { file: 'src/node/requests/gateway.ts', find: 'this.#forwarded.add(request, this.nextId(), peer, nowMs)', replace: lines('this.#forwarded.add(request, this.nextId(), peer, nowMs)', '    if (request.firstId === 0) request.firstId = request.id') }
     ],
     scenario: 'retry-across-master-change',
