@@ -74,7 +74,11 @@ const tokens: Paths[string] = {
     operationId: 'revokeToken',
     summary: 'Revoke a token',
     parameters: [required(inQuery('name', text(), 'web', 'The token\'s name.')), timeout],
-    responses: { 200: jsonAnswer('It is revoked.', object({ name: text(), revoked: flag() })), 404: jsonAnswer('There is no such token.', ref('Error')) }
+    responses: {
+      200: jsonAnswer('It is revoked, and every partition has confirmed that.', object({ name: text(), revoked: flag() })),
+      404: jsonAnswer('There is no such token.', ref('Error')),
+      504: jsonAnswer('It may not hold everywhere yet. Ask again.', ref('Error'))
+    }
   }
 }
 
@@ -116,7 +120,7 @@ export const clusterPaths: Paths = {
   '/v1/cluster/map': report('map', 'The cluster map, or its changes', anyOf(ref('ClusterMap'), ref('MapChanges')),
     inQuery('after', whole(), 0, 'Wait for the changes after this epoch of the map.'), timeout),
   '/v1/cluster/config': report('config', 'The settings that the cluster follows, with their origins', ref('Settings'), timeout),
-  '/v1/cluster/plan': report('plan', 'The progress of the last plan, or the steps that a new one would take', ref('Plan'), partitions, timeout),
+  '/v1/cluster/plan': report('plan', 'The progress of the last plan, or for administrators the steps that a new one would take', ref('Plan'), partitions, timeout),
   '/v1/rights': report('rights', 'What the asking client may do', object({ name: text('Of its token, or else in brackets, such as `(local)`.'), ...rights })),
   '/v1/tokens': tokens,
   '/v1/invites': invites,
