@@ -102,7 +102,7 @@ const isLinkToPage = (request: ArrivingRequest, origin: string | undefined): boo
 
 /** The origin of a URL, or undefined if the URL is missing or invalid. */
 function originOf (url: string | undefined): string | undefined {
-  // `URL.canParse` of Node.js 20 misjudges text that is not ASCII once its caller is optimized (findings/node-can-parse-changes-its-answer.sh).
+  // `URL.canParse` of Node.js 20 misjudges text that is not ASCII once its caller is optimized.
   try {
     return url === undefined ? undefined : new URL(url).origin
   } catch {
