@@ -44,7 +44,7 @@ import { Reaper } from './store/reaper.js'
 import { SnapshotCalls } from './store/snapshot-calls.js'
 import { StoreCalls } from './store/store-calls.js'
 import { WatchService } from './watches/watch-service.js'
-import { FitnessMonitor } from './fitness-monitor.js'
+import { FitnessMonitor } from './presence/fitness-monitor.js'
 import { Housekeeping } from './housekeeping.js'
 
 /** The interfaces through which a node uses its disk, network, timers, clock, log and keys, and ends its process. */

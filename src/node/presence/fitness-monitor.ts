@@ -1,5 +1,5 @@
-import type { Fitness } from '../replication/index.js'
-import type { NodeTuning } from '../ports/index.js'
+import type { Fitness } from '../../replication/index.js'
+import type { NodeTuning } from '../../ports/index.js'
 
 /** Disk flushes and turns of the main loop are allowed to be this many heartbeat intervals late: enough for busy machines and spinning disks. */
 const TOLERATED_BEATS = 1
