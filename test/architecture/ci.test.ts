@@ -32,7 +32,7 @@ suite('.ci/run', ({ test }) => {
     { name: 'fails if the tests do not build', npm: 'case "$1" in test) exit 2;; esac', npx: 'echo "4 passed, 0 failed"', code: 1, last: '4 passed, 1 failed' },
     { name: 'fails if passing tests exit with an error', npm: 'case "$1" in test) echo "9 passed, 0 failed"; exit 1;; esac', npx: 'echo "4 passed, 0 failed"', code: 1, last: '13 passed, 1 failed' },
     { name: 'fails if the linter does', npm: 'case "$1" in test) echo "10 passed, 0 failed";; run) test "$2" != lint;; esac', npx: 'echo "4 passed, 0 failed"', code: 1, last: '14 passed, 1 failed' },
-    { name: 'fails if a fresh seed does', npm: 'case "$1" in test) echo "10 passed, 0 failed";; run) test "$3" != sim;; esac', npx: 'echo "4 passed, 0 failed"', code: 1, last: '14 passed, 7 failed' },
+    { name: 'fails if a fresh seed does', npm: 'case "$1" in test) echo "10 passed, 0 failed";; run) test "$3" != sim;; esac', npx: 'echo "4 passed, 0 failed"', code: 1, last: '14 passed, 8 failed' },
     { name: 'fails if the packed archive does not work', npm: 'case "$1" in test) echo "10 passed, 0 failed";; run) test "$2" != test:package;; esac', npx: 'echo "4 passed, 0 failed"', code: 1, last: '14 passed, 1 failed' },
     { name: 'fails if a Redis client does', npm: 'case "$1" in test) echo "10 passed, 0 failed";; run) test "$2" != test:redis;; esac', npx: 'echo "4 passed, 0 failed"', code: 1, last: '14 passed, 1 failed' },
     { name: 'fails if Node.js 24 cannot be installed', npm: TESTS_PASS, npx: 'exit 1', code: 1, last: '10 passed, 1 failed' }
@@ -50,6 +50,6 @@ suite('.ci/run', ({ test }) => {
 
   test('installs, tests, lints, runs a soak beside fresh seeds, the long tests and the test of the package, tests network faults, Redis clients, the page, Prometheus and backups, and tests again with Node.js 24', () => {
     const { lines } = runCi(TESTS_PASS, 'echo "1 passed, 0 failed"')
-    expect.equal(lines.filter((line) => /^np[mx] /.test(line)), ['npm ci', 'npm test', 'npm run lint', 'npm run soak -- --minutes 10', 'npm run --ignore-scripts sim -- --fresh ', 'npm run --ignore-scripts sim -- --scalin', 'npm run --ignore-scripts sim -- --losses', 'npm run --ignore-scripts sim -- --edits ', 'npm run --ignore-scripts sim -- --store ', 'npm run --ignore-scripts sim -- --segmen', 'npm run --ignore-scripts sim -- segment-', 'npm run test:long --ignore-scripts', 'npm run test:package', 'npm run test:network', 'npm run test:redis', 'npm run test:page', 'npm run test:monitoring', 'npm run test:backup -- --keys 20000', 'npx -y -p node@24 node dist/test/run.js '])
+    expect.equal(lines.filter((line) => /^np[mx] /.test(line)), ['npm ci', 'npm test', 'npm run lint', 'npm run soak -- --minutes 10', 'npm run --ignore-scripts sim -- --fresh ', 'npm run --ignore-scripts sim -- --scalin', 'npm run --ignore-scripts sim -- --losses', 'npm run --ignore-scripts sim -- --edits ', 'npm run --ignore-scripts sim -- --revoca', 'npm run --ignore-scripts sim -- --store ', 'npm run --ignore-scripts sim -- --segmen', 'npm run --ignore-scripts sim -- segment-', 'npm run test:long --ignore-scripts', 'npm run test:package', 'npm run test:network', 'npm run test:redis', 'npm run test:page', 'npm run test:monitoring', 'npm run test:backup -- --keys 20000', 'npx -y -p node@24 node dist/test/run.js '])
   })
 })
