@@ -12,6 +12,7 @@ import type { Contender } from './contender.js'
 import { hasWrk, VALUE_BYTES } from './load.js'
 import { UsageError } from './options.js'
 import type { Options } from './options.js'
+import { withToken } from './security.js'
 import { LAYOUT_DEFAULT, startGoKeyDb } from './systems.js'
 import { usageOf } from './usage.js'
 
@@ -24,6 +25,7 @@ const WARM_UP_SECONDS = { set: 10, get: 4 } as const
 export async function measureAgainst (options: Options, say: (line: string) => void): Promise<void> {
   const pairCount = options.number('--clusters', 12, { min: 2 })
   const seconds = options.number('--seconds', 10)
+  const hasToken = options.flag('--token')
   const mains = [MAIN, oldMain(options.words()[0])]
   if (!hasWrk()) throw new UsageError('this measurement needs wrk')
   const ratios = new Map<string, number[]>()
@@ -31,7 +33,7 @@ export async function measureAgainst (options: Options, say: (line: string) => v
   for (let pair = 0; pair < pairCount; pair++) {
     const isSwapped = pair % 2 === 1
     const clusters: Contender[] = []
-    for (const main of isSwapped ? mains.toReversed() : mains) clusters.push(await start(main))
+    for (const main of isSwapped ? mains.toReversed() : mains) clusters.push(await start(main, hasToken))
     for (const workload of ['set', 'get'] as const) {
       await alternate(clusters, workload, WARM_UP_SECONDS[workload])
       const results = await alternate(clusters, workload, seconds)
@@ -45,9 +47,10 @@ export async function measureAgainst (options: Options, say: (line: string) => v
   for (const [what, found] of ratios) say(`${what}: ${describe(found)}`)
 }
 
-async function start (main: string): Promise<Contender> {
+async function start (main: string, hasToken: boolean): Promise<Contender> {
   const directory = temporaryDirectory()
-  const contender = httpContender(await startGoKeyDb(directory, { ...LAYOUT_DEFAULT, main }), VALUE_BYTES, directory)
+  const system = await startGoKeyDb(directory, { ...LAYOUT_DEFAULT, main })
+  const contender = httpContender(hasToken ? await withToken(system) : system, VALUE_BYTES, directory)
   await contender.preload()
   return contender
 }

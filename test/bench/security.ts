@@ -34,16 +34,16 @@ export const measureTls = (options: Options, say: Say): Promise<boolean> => meas
   protect: (system) => ({ ...system, set: { ...system.set, base: system.set.base.replace('http:', 'https:') } }) // all requests go to the address of the sets
 })
 
-/** `npm run bench -- token`, with one that has a prefix and expires. */
-export const measureToken = (options: Options, say: Say): Promise<boolean> => measureCost(options, say, {
-  name: 'token', owed: 0.97,
-  async protect (system) {
-    const made = await ask(system.set.base, 'POST', '/v1/tokens', JSON.stringify({ name: 'bench', write: ['key-*'], ttl: 86_400 }))
-    if (made.status !== 201) throw new Error(`no token was made: ${made.body}`)
-    const { token } = JSON.parse(made.body) as { token: string }
-    return { ...system, set: { ...system.set, token }, get: { ...system.get, token } }
-  }
-})
+/** `npm run bench -- token` */
+export const measureToken = (options: Options, say: Say): Promise<boolean> => measureCost(options, say, { name: 'token', owed: 0.97, protect: withToken })
+
+/** The same system, with requests that have a token with a prefix and an expiry. */
+export async function withToken (system: System): Promise<System> {
+  const made = await ask(system.set.base, 'POST', '/v1/tokens', JSON.stringify({ name: 'bench', write: ['key-*'], ttl: 86_400 }))
+  if (made.status !== 201) throw new Error(`no token was made: ${made.body}`)
+  const { token } = JSON.parse(made.body) as { token: string }
+  return { ...system, set: { ...system.set, token }, get: { ...system.get, token } }
+}
 
 async function measureCost (options: Options, say: Say, protection: Protection): Promise<boolean> {
   const { name } = protection
