@@ -14,10 +14,12 @@ const HASH = /^[0-9a-f]{64}$/
 /** An upper bound on the size of an encoded token, in bytes. */
 export const TOKEN_SIZE_BYTES_MAX = 160 + TOKEN_PATTERNS_SIZE_BYTES_MAX + 3 * TOKEN_PATTERN_COUNT_MAX + 4 * TOKEN_DATABASE_COUNT_MAX
 
+export const isTokenName = (name: string): boolean => NAME.test(name)
+
 /** Why a token cannot exist, as the field and the reason, in words for the person who has asked for it. Undefined if it is valid. */
 export function tokenProblem ({ name, hash, isAdmin, read, write, databases }: MapToken): readonly [field: string, reason: string] | undefined {
   const patterns = [...read, ...write]
-  if (!NAME.test(name)) return ['name', `must be 1 to ${NAME_LENGTH_MAX} letters, digits, ".", "_" or "-", beginning with a letter or digit`]
+  if (!isTokenName(name)) return ['name', `must be 1 to ${NAME_LENGTH_MAX} letters, digits, ".", "_" or "-", beginning with a letter or digit`]
   if (!HASH.test(hash)) return ['hash', `must have ${HASH_LENGTH} hexadecimal digits`]
   if (isAdmin) return patterns.length + databases.length > 0 ? ['admin', 'may do everything, so it cannot be limited by read, write or db'] : undefined
   if (patterns.length === 0) return ['rights', 'are absent; give read, write or admin']

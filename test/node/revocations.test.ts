@@ -12,14 +12,14 @@ import { transact, valueAt } from './store-world.js'
 const KEY = Buffer.from('password')
 const SET = { op: 'set', key: KEY, value: Buffer.from('planted') } as const
 
-const tokenOf = (name: string): MapToken =>
-  ({ name, hash: Buffer.from(name).toString('hex').padStart(64, '0'), createdAtMs: 1, expiresAtMs: undefined, isAdmin: true, read: [], write: [], databases: [] })
+const tokenOf = (name: string, secret: string): MapToken =>
+  ({ name, hash: Buffer.from(secret).toString('hex').padStart(64, '0'), createdAtMs: 1, expiresAtMs: undefined, isAdmin: true, read: [], write: [], databases: [] })
 
 /** Makes a call, and tells the code of its failure, or undefined. */
 type Call = (api: NodeApi, options: CallOptions, ended: ChangeCallback) => void
 
 const told = (ended: ChangeCallback) => (answer: { readonly kind: string, readonly detail?: KvErrorDetail }): void => { ended(answer.detail) }
-const add = (name: string): Call => (api, options, ended) => { api.changeTokens({ kind: 'add', token: tokenOf(name) }, options, ended) }
+const add = (name: string, secret = name): Call => (api, options, ended) => { api.changeTokens({ kind: 'add', token: tokenOf(name, secret) }, options, ended) }
 const revoke = (name: string): Call => (api, options, ended) => { api.changeTokens({ kind: 'revoke', name }, options, ended) }
 const get: Call = (api, options, ended) => { api.get(KEY, { ...options, consistency: 'linearizable' }, told(ended)) }
 const set: Call = (api, options, ended) => { api.write(SET, options, told(ended)) }
@@ -142,4 +142,21 @@ suite('a revocation', ({ test }) => {
     isOver = true
     expect.ok(hasLost && longestUs < 50_000, `${longestUs} µs`)
   })
+})
+
+suite('a revocation by name', ({ test }) => {
+  for (const [what, before] of [['made', []], ['replaced', [add('web')]]] as const) {
+    test(`does not succeed, nor find no token, at a node that was down while the token was ${what}`, async () => {
+      const world = await grown(what, 'abc', 1)
+      await outcomes(world, 'a', before)
+      await world.run(500)
+      world.crash('c')
+      await outcomes(world, 'a', [revoke('web')])
+      expect.equal(await outcomes(world, 'a', [add('web', 'another secret')]), ['done'])
+      world.start('c')
+      await world.until(() => world.node('c').driver !== undefined, 1000)
+      expect.equal([await outcomes(world, 'c', [revoke('web')]), await outcomes(world, 'c', [revoke('web')])], [['change_refused'], ['done']])
+      expect.is(mapOn(world, 'a').tokens, undefined)
+    })
+  }
 })

@@ -42,11 +42,7 @@ export function changeAndSee<Command extends MapCommand> (parts: SeenChangeParts
   if (cluster.level < change.level) return answer({ code: 'upgrade_pending', feature: change.feature, reason: cluster.whyLevelIsLow() })
   const deadlineMs = turn.nowMs + options.timeoutMs
   const command = change.commandFor(map)
-  if ('code' in command) {
-    // This may be the repetition of a revocation that was not confirmed.
-    if (command.code !== 'token_unknown' || map.revokedEpoch === undefined) return answer(command)
-    return confirmRevocations(parts, map, deadlineMs, (failure) => { answer(failure ?? command) })
-  }
+  if ('code' in command) return answer(command)
   const answerWhenSeen = (): void => {
     const own = cluster.map ?? map
     if (change.isSeen(own, command)) return change.needsConfirmation ? confirmRevocations(parts, own, deadlineMs, answer) : answer(undefined)

@@ -1,20 +1,24 @@
 import type { KvErrorDetail } from '../../base/index.js'
-import { tokenProblem } from '../../../protocols/cluster/index.js'
+import { isTokenName, tokenProblem } from '../../../protocols/cluster/index.js'
 import type { ClusterMap, MapCommand, MapToken } from '../../../protocols/cluster/index.js'
 import { COMMAND_LEVEL } from '../../../protocols/kv/index.js'
 import type { CallOptions, ChangeCallback, TokenChange } from '../../ports/index.js'
 import { changeAndSee } from './seen-changes.js'
 import type { SeenChangeParts } from './seen-changes.js'
 
+/** No token has it. A name that this node does not know is revoked with it, so that the coordinator says whether there is such a token. */
+const NO_HASH = '0'.repeat(64)
+
 /** Adds or revokes a token (`NodeApi.changeTokens`). */
 export function changeTokens (parts: SeenChangeParts, change: TokenChange, options: CallOptions, answer: ChangeCallback): void {
+  const isUnknown = change.kind === 'revoke' && parts.cluster.map?.tokens?.some(({ name }) => name === change.name) !== true
   changeAndSee<MapCommand & { readonly kind: 'add-token' | 'revoke-token' }>(parts, {
     level: COMMAND_LEVEL.tokens,
     feature: 'a token',
     needsConfirmation: change.kind === 'revoke',
     commandFor: (map) => change.kind === 'add' ? addition(map, change.token) : revocation(map, change.name),
     isSeen: ({ tokens = [] }, command) => command.kind === 'add-token' ? tokens.some(({ hash }) => hash === command.token.hash) : tokens.every(({ hash }) => hash !== command.hash)
-  }, options, answer)
+  }, options, (failure) => { answer(failure ?? (isUnknown ? { code: 'token_unknown' } : undefined)) })
 }
 
 function addition ({ epoch }: ClusterMap, token: MapToken): (MapCommand & { readonly kind: 'add-token' }) | KvErrorDetail {
@@ -23,6 +27,5 @@ function addition ({ epoch }: ClusterMap, token: MapToken): (MapCommand & { read
 }
 
 function revocation ({ tokens = [] }: ClusterMap, name: string): (MapCommand & { readonly kind: 'revoke-token' }) | KvErrorDetail {
-  const token = tokens.find((each) => each.name === name)
-  return token === undefined ? { code: 'token_unknown' } : { kind: 'revoke-token', name, hash: token.hash }
+  return isTokenName(name) ? { kind: 'revoke-token', name, hash: tokens.find((each) => each.name === name)?.hash ?? NO_HASH } : { code: 'token_unknown' }
 }

@@ -83,6 +83,10 @@ export class CoordinatorService implements ChangeReview, PlanSource {
         return { kind: 'scale', partitionCount, placement: command.placement, ...coordinator.estimate(map, partitionCount, nowMs) }
       }
       case 'recover': return recovery.complete(map, command)
+      case 'revoke-token': {
+        const isOther = map.tokens?.some(({ name, hash }) => name === command.name && hash !== command.hash) === true
+        return isOther ? { kind: 'refused', code: 'outdated', reason: `the token ${command.name} is newer than the map of the node that was asked; try again` } : command
+      }
       case 'revoke-node': {
         const problem = isRevoked(map, command.peer) ? undefined : coordinator.problems.ofRevocation(map, command.peer, (voter) => health.isRunning(voter) && !health.isHanging(voter))
         return problem === undefined || command.force ? { ...command, force: problem !== undefined } : { kind: 'refused', code: 'placement_impossible', reason: problem }
