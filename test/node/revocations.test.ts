@@ -29,6 +29,7 @@ const STORE_CALLS: Readonly<Record<string, Call>> = {
   set,
   transact: (api, options, ended) => { api.store.transact({ database: 0, checks: [], operations: [SET], onFailure: 'abort' }, options, told(ended)) },
   scan: (api, options, ended) => { api.store.scan({ database: 0, reverse: false, order: 'bytes', withValues: true, limit: 10 }, options, told(ended)) },
+  backup: (api, options, ended) => { api.store.snapshot({ step: 'hold', bucket: bucketOf(KEY) }, options, told(ended)) },
   count: (api, options, ended) => { api.store.count(0, options, told(ended)) },
   clear: (api, options, ended) => { api.store.clear({ database: 'all' }, options, told(ended)) },
   'clear a prefix': (api, options, ended) => { api.store.clear({ database: 0, prefix: KEY }, options, told(ended)) }

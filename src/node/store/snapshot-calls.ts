@@ -50,12 +50,16 @@ export class SnapshotCalls {
     this.#parts = parts
   }
 
-  take (request: SnapshotRequest, { timeoutMs }: StoreOptions, tell: Tell): void {
+  take (request: SnapshotRequest, { timeoutMs, requester }: StoreOptions, told: Tell): void {
+    const tell: Tell = (answer) => {
+      const lapse = requester?.lapse?.()
+      told(lapse === undefined ? answer : failure(lapse))
+    }
     const { cluster, gateway, time, turn } = this.#parts
     const problem = levelProblem(cluster, 'a backup')
     if (problem !== undefined) return tell(failure(problem))
     if (request.step !== 'hold') return this.#fetch(request, timeoutMs, tell)
-    gateway.query(request.bucket, { kind: 'hold' }, { timeoutMs }, (answer) => {
+    gateway.query(request.bucket, { kind: 'hold' }, { timeoutMs, requester }, (answer) => {
       if (answer.kind === 'failed') return tell(answer)
       const { kind: _, member, snapshot, ...rest } = answer.result
       const clusterId = cluster.clusterId ?? ''
