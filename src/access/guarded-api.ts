@@ -1,5 +1,6 @@
 import type { KvErrorDetail } from '../base/index.js'
 import type { ActivityReport, CallOptions, ChangeCallback, Failed, Holder, NodeApi, PlacedKey, Requester, StoreApi, StoreOptions, WatchReader } from '../ports/index.js'
+import { isTokenName } from '../../protocols/cluster/index.js'
 import type { Transaction } from '../../protocols/kv/index.js'
 import type { Principal } from './principal.js'
 import type { TimeSlice } from './time-slice.js'
@@ -27,7 +28,7 @@ export function transactionProblem (principal: Principal, { database, checks, op
  */
 export function guardedApi (api: NodeApi, principal: Principal, client: Holder, slice: Pick<TimeSlice, 'charge'>): NodeApi {
   const { lapse } = principal
-  const requester: Requester = { client, lapse }
+  const requester: Requester = { client, lapse, hasToken: isTokenName(principal.name) }
   const own = <Options extends CallOptions>(options: Options): Options => ({ ...options, requester })
   const asAdmin = (answer: ChangeCallback, call: () => void): void => {
     const problem = lapse?.() ?? principal.adminProblem()

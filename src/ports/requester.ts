@@ -10,6 +10,8 @@ export interface Requester {
    * a read (`../node/DESIGN.md`, "When rights end"). Undefined if the credential cannot end.
    */
   readonly lapse: (() => KvErrorDetail | undefined) | undefined
+  /** Whether it has its rights from a token, which a node with an old map may wrongly accept. */
+  readonly hasToken?: boolean
 }
 
 /** What every call has that waits for other nodes. */

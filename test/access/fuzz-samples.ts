@@ -101,7 +101,7 @@ export const HTTP_SAMPLES: readonly HttpSample[] = [
   http(200, 'DELETE /v1/tokens?name=web'),
   http(201, 'POST /v1/invites', [], { ttl: 60, timeout: 900 }),
   http(200, 'DELETE /v1/invites?required=false'),
-  http(504, 'POST /v1/cluster/recover?timeout=90', [FORM], 'lost=b,c'), // they are alive
+  http(409, 'POST /v1/cluster/recover?timeout=90', [FORM], 'lost=b,c'), // not with a token
   http(409, 'POST /v1/cluster/cancel?timeout=900'), // there is no plan
   http(200, 'POST /v1/cluster/stay', [], { member: 'c' }),
   http(409, 'POST /v1/cluster/leave?member=c'), // all three are needed

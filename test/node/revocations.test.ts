@@ -39,7 +39,7 @@ const STORE_CALLS: Readonly<Record<string, Call>> = {
 async function outcomes (world: World, at: string, calls: readonly Call[], token?: string): Promise<string[]> {
   const api = world.node(at).driver as NodeApi
   const lapse = (): KvErrorDetail | undefined => api.accessList()?.tokens?.some(({ name }) => name === token) === true ? undefined : { code: 'unauthorized', reason: 'revoked' }
-  const requester: Requester | undefined = token === undefined ? undefined : { client: ownHolder(), lapse }
+  const requester: Requester | undefined = token === undefined ? undefined : { client: ownHolder(), lapse, hasToken: true }
   expect.is(requester?.lapse?.(), undefined, `${at} lets the token in`)
   const found = new Map<number, string>()
   for (const [index, call] of calls.entries()) call(api, { timeoutMs: 4000, requester }, (failure) => { found.set(index, failure?.code ?? 'done') })
@@ -77,6 +77,14 @@ suite('a node that has missed a revocation', ({ test }) => {
     expect.equal(await outcomes(world, 'c', [revoke('app'), scale], 'web'), ['change_unknown', 'change_unknown'])
     await world.run(1000)
     expect.is(mapOn(world, 'a').epoch, epoch)
+  })
+
+  test('does not let that token recover the map, which would bring it back', async () => {
+    const world = await afterMissedRevocation('abc', 'c')
+    world.partition(['a', 'b'], ['c'])
+    await world.run(60_000)
+    const recover: Call = (api, options, ended) => { api.recover(['a', 'b'], options, ended) }
+    expect.equal([await outcomes(world, 'c', [recover], 'web'), await outcomes(world, 'c', [recover])], [['change_refused'], ['done']])
   })
 
   test('serves other tokens as soon as it has caught up', async () => {

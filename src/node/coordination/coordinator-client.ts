@@ -21,6 +21,12 @@ const ADMIT_MS = 900
 /** While this many changes are in progress, requests for admission are not forwarded, to leave room for changes that clients request. */
 const ADMISSIONS_MAX = 32
 
+/** Otherwise a revoked administrator could undo its revocation, at a node that was cut off when that was made. */
+const NOT_BY_TOKEN: KvErrorDetail = {
+  code: 'change_refused',
+  reason: 'without those members no node can tell whether a token was revoked; run the command on a member\'s machine, without a token or with --data DIR'
+}
+
 const reportOf = memoized(({ plan, map }: NonNullable<PlanAnswer>) => planReport(plan, map))
 
 /** The parts of the node that `CoordinatorClient` works with. */
@@ -71,6 +77,7 @@ export class CoordinatorClient {
     if (map === undefined) answer(NO_CLUSTER)
     else if (unknown !== undefined) answer({ code: 'member_unknown', name: unknown })
     else if (names.length === 0) answer({ code: 'bad_request', field: 'lost', reason: 'must name at least one member' })
+    else if (options.requester?.hasToken === true && 2 * map.systemVoters.filter((id) => lost.includes(id)).length >= map.systemVoters.length) answer(NOT_BY_TOKEN)
     else {
       this.#parts.changes.ask({ kind: 'recover', lost: lost.flatMap((member) => member ?? []), groups: [] }, options, nowMs, (given) => {
         // A recovery may take a minute. A node that was away may have an old cluster map, and at first accepts newer maps only from the peers
