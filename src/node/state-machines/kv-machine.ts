@@ -1,7 +1,8 @@
 import { assert, DecodeError, emptySlice, toBucket, toLogIndex, toRevision, unreachable } from '../../base/index.js'
 import type { Bucket, BucketRange, Epoch, Generation, LogIndex, PartitionId, PeerId, Revision, Slice } from '../../base/index.js'
 import {
-  decodeSession, encodeSession, fingerprintOf, hasEnded, idempotencyRecordKey, isValueRecord, KvState, placeOf, RECORD_OVERHEAD_BYTES, recordText, repeatedResult, UnloadedValue
+  decodeSession, encodeSession, fingerprintOf, hasEnded, idempotencyRecordKey, isValueRecord, KvState, placeOf, RECORD_OVERHEAD_BYTES, recordText, repeatedResult, UnloadedValue,
+  valueBytesOf
 } from '../../kv/index.js'
 import type { AppliedCommand, Counts, Evaluation, ValueOverlay, Session, StoredValue, UnflushedWrite } from '../../kv/index.js'
 import {
@@ -9,7 +10,7 @@ import {
   verifiedPayload, withChecksum, LARGE_VALUE_BYTES
 } from '../../disk-format/index.js'
 import { bucketOf } from '../../placement/index.js'
-import { decodeCommandEntry, decodeSliceCommand } from '../../../protocols/kv/index.js'
+import { decodeCommandEntry, decodeSliceCommand, TRANSACTION_SIZE_BYTES_MAX } from '../../../protocols/kv/index.js'
 import type { CommandEntry, CommandResult, LoggedWrite, SliceCommand, Transaction } from '../../../protocols/kv/index.js'
 import type { LogEntry } from '../../../protocols/replication/index.js'
 import type { SnapshotHeader } from '../../../protocols/snapshot/index.js'
@@ -212,7 +213,13 @@ export class KvMachine implements Machine {
 
   /** See `KvState.evaluate`. @throws {DiskError | DecodeError} */
   evaluate (transaction: Transaction, bucket: Bucket, timeMs?: number): Evaluation {
-    return this.#state.evaluate(transaction, bucket, this.#readRecord, timeMs)
+    let readBytes = 0
+    // A transaction may name 256 large values, and return 4 MiB of them. Beyond that, their sizes are enough.
+    return this.#state.evaluate(transaction, bucket, (_bucket, record, text) => {
+      const stored = this.#readRecord(bucket, record, text, readBytes < TRANSACTION_SIZE_BYTES_MAX ? readStored : peekStored)
+      readBytes += valueBytesOf(stored)
+      return stored
+    }, timeMs)
   }
 
   /** The stored answer to a transaction whose idempotency key was used before. @throws {DiskError | DecodeError} */
