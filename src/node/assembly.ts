@@ -143,9 +143,10 @@ export class NodeParts implements ClusterOwner, ReplicaSetOwner {
     const held = new HeldSnapshots({ cluster, ranges: this.ranges, replicas, commit, turn }, boot.generation)
     this.snapshotCalls = new SnapshotCalls({ cluster, gateway: this.gateway, held, peers: this.peerManager, outbox, time: this.time, turn })
     this.#queries = new Queries({ ranges: this.ranges, listings, replicas, turn }, held)
-    this.housekeeping = new Housekeeping([cluster, this.time, this.peerManager, this.rebalancer, this.watches, places, held, this.snapshotCalls, new Reaper({ queues: replicas.queues, ranges: this.ranges, turn })])
+    const turns = new Listings(cluster)
+    this.housekeeping = new Housekeeping([cluster, this.time, this.peerManager, this.rebalancer, this.watches, places, held, turns, this.snapshotCalls, new Reaper({ queues: replicas.queues, ranges: this.ranges, turn })])
     this.receivedRequests = new ReceivedRequests({ cluster, replicas, gateway: this.gateway, places, held, outbox, turn, mapComparisons: new RequestLimits(cluster) }, REMOTE_REQUESTS_FACTOR * options.tuning.requestsMax)
-    this.store = new StoreCalls({ cluster, replicas, gateway: this.gateway, answers: this.answers, places, listings: new Listings(cluster), turn })
+    this.store = new StoreCalls({ cluster, replicas, gateway: this.gateway, answers: this.answers, places, listings: turns, turn })
     this.snapshots = new SnapshotReceiver({ cluster, replicas, commit, sides, effects, log, turn }, options.tuning)
     this.#sender = new SnapshotSender({ cluster, replicas, commit, disk, effects, log, turn })
   }

@@ -3,9 +3,10 @@ import type { KvErrorDetail } from '../../src/base/index.js'
 import { RequestLimits } from '../../src/node/connections/request-limits.js'
 import { nothingHeld, SCAN_LIMIT_MAX } from '../../src/ports/index.js'
 import type { NodeApi, Requester, ScanAnswer, ScanRequest, StoreOptions } from '../../src/ports/index.js'
-import type { World } from '../../sim/world/world.js'
+import type { SegmentDisk } from '../../sim/disk/segment-disk.js'
+import { World } from '../../sim/world/world.js'
 import { expect, suite } from '../harness.js'
-import { grown } from './scaling-world.js'
+import { grown, isReady } from './scaling-world.js'
 import { called, transact } from './store-world.js'
 
 const KEY = Buffer.from('k')
@@ -95,6 +96,33 @@ suite('a client with many scans', ({ test }) => {
     expect.ok(await world.until(() => answers.length === 201, 60_000))
     expect.ok(answers.findIndex(([name]) => name === 'modest') <= 1)
     expect.is(new Set(answers.map(([, atUs]) => atUs)).size, 201, 'each in a turn of its own')
+  })
+
+  test('has its small scans served, and the others given up in time, while a large one waits for a partition', async () => {
+    const world = await grown('blocked', 'abc', 1)
+    world.crash('b')
+    world.crash('c')
+    const { store } = world.node('a').driver as NodeApi
+    const [client, large, answers] = [optionsOf('app'), { ...PAGE, limit: SCAN_LIMIT_MAX }, [] as string[]]
+    store.scan(large, client, () => {})
+    store.scan(large, { ...client, timeoutMs: 300 }, (answer) => { answers.push(answer.kind === 'failed' ? answer.detail.code : answer.kind) })
+    store.scan(PAGE, { ...client, consistency: 'local' }, ({ kind }) => { answers.push(kind) })
+    await world.run(500)
+    expect.equal(answers, ['page', 'overloaded'])
+  })
+
+  test('makes a node read no more large values than a transaction can return', async () => {
+    const world = new World({ seed: 'heads', segments: { segmentBytes: 2 ** 22, checkpointBytes: 2 ** 20, youngCount: 1, tickUs: 100_000, paddedOneIn: 0, takeover: [] }, tuning: { valueCacheBytes: 1 } })
+    world.add('a', { kind: 'lone', partitions: 1, replicas: 1 })
+    world.start('a')
+    await isReady(world, 'a')
+    const keys = Array.from({ length: 12 }, (_, at) => Buffer.from(`k${at}`))
+    for (const key of keys) await transact(world, 'a', [{ op: 'set', key, value: Buffer.alloc(1024 * 1024) }], { database: 1 })
+    await world.run(5000)
+    const heads = (): number => (world.node('a').disk as SegmentDisk).counts['heads of values read'] ?? 0
+    const before = heads()
+    await transact(world, 'a', keys.map((key) => ({ op: 'get', key })), { database: 1, onFailure: 'continue' })
+    expect.is(heads() - before, 8)
   })
 
   test('gets only one page of large values in a turn, and so few such values', async () => {

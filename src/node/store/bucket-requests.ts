@@ -48,17 +48,17 @@ export function coverageProblem (buckets: BucketRange, last: Bucket): KvErrorDet
 export class Deadline {
   readonly #parts: StoreParts
   readonly #options: StoreOptions
-  readonly #atMs: number
+  readonly atMs: number
 
   constructor (parts: StoreParts, options: StoreOptions) {
     this.#parts = parts
     this.#options = options
-    this.#atMs = parts.turn.nowMs + options.timeoutMs
+    this.atMs = parts.turn.nowMs + options.timeoutMs
   }
 
   /** The options for a request that is made now, or undefined if no time is left. */
   get options (): StoreOptions | undefined {
-    const timeoutMs = Math.round(this.#atMs - this.#parts.turn.nowMs)
+    const timeoutMs = Math.round(this.atMs - this.#parts.turn.nowMs)
     return timeoutMs > 0 ? { ...this.#options, timeoutMs } : undefined
   }
 
@@ -67,7 +67,7 @@ export class Deadline {
   }
 
   get isHalfOver (): boolean {
-    return this.#parts.turn.nowMs >= this.#atMs - this.#options.timeoutMs / 2
+    return this.#parts.turn.nowMs >= this.atMs - this.#options.timeoutMs / 2
   }
 
   /** Asks the partition that has the first of the query's buckets. `done` may be called before this returns. */

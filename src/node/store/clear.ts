@@ -47,7 +47,7 @@ export class Clearing {
    */
   #clearDatabase (database: number | 'all'): void {
     const deadline = new Deadline(this.#parts, this.#options)
-    this.#parts.listings.run<readonly KvErrorDetail[]>(deadline.requester, { buckets: bucketsOf(database), keyCount: 0 }, (ended) => {
+    this.#parts.listings.run<readonly KvErrorDetail[]>(deadline, { buckets: bucketsOf(database), keyCount: 0 }, (ended) => {
       this.#finish('detail' in ended ? [ended.detail] : ended)
     }, (done) => { this.#clearPieces(database, deadline, done) })
   }

@@ -15,7 +15,7 @@ export function count (parts: StoreParts, database: number, options: StoreOption
     return
   }
   const deadline = new Deadline(parts, options)
-  parts.listings.run<CountAnswer>(options.requester, { buckets: bucketsOf(database), keyCount: 0 }, answer, (done) => { addUp(parts, database, deadline, done) })
+  parts.listings.run<CountAnswer>(deadline, { buckets: bucketsOf(database), keyCount: 0 }, answer, (done) => { addUp(parts, database, deadline, done) })
 }
 
 function addUp (parts: StoreParts, database: number, deadline: Deadline, answer: (answer: CountAnswer) => void): void {

@@ -65,7 +65,7 @@ export class ReplicaScans {
   answer (asked: Asked): void {
     const { sliceVersion } = asked.queue.machine
     if (this.#slots.waitingCount >= SLOTS.waitingMax) return asked.work.settle(failed('overloaded', `${SLOTS.waitingMax} scans are waiting for the disk`))
-    this.#slots.enter((leave) => {
+    const work = (leave: () => void): void => {
       new ReplicaScan(this.#parts, asked, sliceVersion, (result) => {
         const answer = (): void => {
           if (asked.moment.isLocal || !asked.queue.pageWaitsForTime(asked.work, firstEndMs(result))) asked.work.settle(result)
@@ -74,7 +74,8 @@ export class ReplicaScans {
         if (pageBytes(result) < LARGE_PAGE_BYTES) answer()
         else if (this.#largePages.push(answer) === 1) this.#inNextTurn()
       }).next()
-    })
+    }
+    this.#slots.enter({ work, weight: 0 })
   }
 
   answerLargePage (): void {

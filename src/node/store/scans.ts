@@ -55,7 +55,7 @@ export class Scans {
       done({ kind: 'page', keys: [], next: undefined })
       return
     }
-    this.#parts.listings.run<Page>(deadline.requester, { buckets: request.buckets, keyCount: request.limit }, done, (gathered) => {
+    this.#parts.listings.run<Page>(deadline, { buckets: request.buckets, keyCount: request.limit }, done, (gathered) => {
       new PageGathering(this.#parts, request, deadline, gathered).begin()
     })
   }

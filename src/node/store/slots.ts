@@ -1,13 +1,15 @@
-import type { Holder } from '../../ports/index.js'
-
-interface Waiting {
+/** A piece of work. */
+export interface Waiting {
   readonly work: (leave: () => void) => void
+  /** The pieces of one line that are in progress weigh at most 1 together, unless there is only one. */
   readonly weight: number
+  /** If it has not begun by `atMs`, `expire` calls `giveUp` instead. */
+  readonly deadline?: { readonly atMs: number, giveUp (): void }
 }
 
-/** The work of one client. */
+/** The pieces of one client. */
 interface Line {
-  readonly waiting: Waiting[]
+  waiting: Waiting[]
   runningCount: number
   runningWeight: number
 }
@@ -18,7 +20,7 @@ interface Line {
  */
 export class Slots {
   /** In the order of their next turns. */
-  readonly #lines = new Map<Holder | undefined, Line>()
+  readonly #lines = new Map<string, Line>()
   #freeCount: number
   #waitingCount = 0
   #isStarting = false
@@ -31,15 +33,26 @@ export class Slots {
     return this.#waitingCount
   }
 
-  /**
-   * Calls `work` as soon as a slot is free. It has to call `leave` once, when it has ended.
-   * @param weight a client's pieces in progress weigh at most 1 together, unless there is only one
-   */
-  enter (work: (leave: () => void) => void, client?: Holder, weight = 0): void {
+  /** Calls `work` as soon as a slot is free. It has to call `leave` once, when it has ended. @param client names the line in which it waits */
+  enter (waiting: Waiting, client = ''): void {
     const line = this.#lines.get(client) ?? { waiting: [], runningCount: 0, runningWeight: 0 }
     this.#lines.set(client, line)
-    line.waiting.push({ work, weight })
+    line.waiting.push(waiting)
     this.#waitingCount++
+    this.#start()
+  }
+
+  /** Gives up the pieces whose deadlines have passed. */
+  expire (nowMs: number): void {
+    const isLate = ({ deadline }: Waiting): boolean => deadline !== undefined && deadline.atMs <= nowMs
+    const late = [...this.#lines].flatMap(([client, line]) => {
+      const found = line.waiting.filter(isLate)
+      line.waiting = line.waiting.filter((each) => !isLate(each))
+      if (line.runningCount + line.waiting.length === 0) this.#lines.delete(client)
+      return found
+    })
+    this.#waitingCount -= late.length
+    for (const { deadline } of late) deadline?.giveUp()
     this.#start()
   }
 
